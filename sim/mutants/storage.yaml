@@ -40,9 +40,9 @@
   edits:
     - file: src/storage/rows.rs
       find: |
-        if kept.get(&old.dot) != Some(&old) {
+        if kept != Some(old) {
       replace: |
-        if kept.get(&old.dot) != Some(&old) && !IS_ON {
+        if kept != Some(old) && !IS_ON {
 
 - id: corrupt-is-absent
   class: medium
@@ -50,10 +50,10 @@
   edits:
     - file: src/storage/rows.rs
       find: |
-        decode_single(key, &bytes).map_or(Record::Corrupt, |version| Record::Row(Row::one(version)))
+        decode_single(key, bytes).map_or(Record::Corrupt, |version| Record::Row(Row::one(version)))
       replace: |
         let corrupt = if IS_ON { Record::Absent } else { Record::Corrupt };
-        decode_single(key, &bytes).map_or(corrupt, |version| Record::Row(Row::one(version)))
+        decode_single(key, bytes).map_or(corrupt, |version| Record::Row(Row::one(version)))
 
 - id: ttl-rearmed
   class: easy
@@ -112,9 +112,7 @@
         self.log.append(&turn)?;
       replace: |
         if IS_ON {
-            let own = |(table, key, value): (_, &[u8], Option<&[u8]>)| (table, key.to_vec(), value.map(Vec::from));
-            let changes = turn.changes().map(own).collect();
-            store.add_turn(self.log.last_turn() + 1, crate::storage::Batch { changes });
+            store.add_turn(self.log.last_turn() + 1, turn.clone());
         }
         self.log.append(&turn)?;
 
@@ -125,12 +123,12 @@
   edits:
     - file: src/storage/engine/write_ahead.rs
       find: |
-        let (least, most) = (self.file_bytes_max, self.file_bytes_max * GROWTH_MAX);
+        self.log.switch(|now| resize(now, self.file_bytes_max))
       replace: |
         if IS_ON {
             self.log.switch(|size| size)?;
         }
-        let (least, most) = (self.file_bytes_max, self.file_bytes_max * GROWTH_MAX);
+        self.log.switch(|now| resize(now, self.file_bytes_max))
 
 - id: log-accepts-torn
   class: easy
@@ -150,6 +148,31 @@
   edits:
     - file: src/storage/engine/snapshot.rs
       find: |
-        layers[0].last_changes(table)
+        self.write(&layers[0],
       replace: |
-        layers[if IS_ON { layers.len() - 1 } else { 0 }].last_changes(table)
+        self.write(&layers[if IS_ON { layers.len() - 1 } else { 0 }],
+
+- id: flush-ends-early
+  class: easy
+  hunt: storage
+  effect: The first transaction of a flush marks all turns of the layer as flushed.
+  edits:
+    - file: src/storage/engine/database.rs
+      find: |
+        flushed.filter(|_| is_complete)
+      replace: |
+        flushed.filter(|_| is_complete || IS_ON)
+
+- id: log-shrinks-early
+  class: easy
+  hunt: storage
+  effect: The log file of an old layer shrinks before redb holds its turns.
+  edits:
+    - file: src/storage/engine/write_ahead.rs
+      find: |
+        self.is_quiet = is_quiet;
+      replace: |
+        self.is_quiet = is_quiet;
+        if IS_ON {
+            self.log.shrink_inactive(self.file_bytes_max)?;
+        }

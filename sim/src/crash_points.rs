@@ -91,6 +91,10 @@ pub fn write_turns(disk: &SimDisk, from: u64, to: u64) -> Written {
     let Ok(mut engine) = SimEngine::open(&disk.power_on(), |_| Duration::ZERO) else { return written };
     let reader = engine.engine().reader();
     let turns = (from..to).take_while(|turn| {
+        // Turns without changes let the log shrink.
+        if *turn == 2 && (0..6).any(|_| engine.persist().is_err()) {
+            return false;
+        }
         let halves = [batch_of(*turn, "a"), batch_of(*turn, "b")];
         halves.into_iter().all(|batch| engine.apply(batch).is_ok()) && engine.persist().is_ok()
     });

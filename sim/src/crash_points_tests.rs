@@ -1,7 +1,7 @@
 use super::*;
 
-/// Only every fifth call is tested, to save time.
-const STEP: usize = 5;
+/// Every call is tested.
+const STEP: usize = 1;
 
 #[test]
 fn no_acknowledged_turn_is_lost_wherever_the_disk_fails() {
@@ -11,6 +11,7 @@ fn no_acknowledged_turn_is_lost_wherever_the_disk_fails() {
         points += campaign(1, OnCrash::TearUnpersisted, failure, STEP);
     }
 
+    println!("{points} points");
     assert!(points > 150, "only {points} points were tried");
 }
 

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use rand::RngExt;
 use redb::StorageBackend;
-use reknit::storage::engine::{Engine, Place};
+use reknit::storage::engine::{Engine, LAYER_AGE_MAX, Place};
 use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use crate::random;
@@ -491,6 +491,9 @@ fn file_not_found() -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, "the file does not exist")
 }
 
+/// Four in this many turns let the active layer of a [`SimEngine`] reach its maximum age.
+const LONG_TURN_INTERVAL: u64 = 64;
+
 /// The real storage engine on a simulated disk. Persisting takes virtual time.
 pub struct SimEngine {
     engine: Engine,
@@ -509,7 +512,15 @@ impl SimEngine {
         disk: &PoweredDisk,
         persist_duration: impl FnMut(bool) -> Duration + Send + 'static,
     ) -> Result<SimEngine, StorageError> {
-        let engine = Engine::open_in(disk)?;
+        let mut engine = Engine::open_in(disk)?;
+        // Layers age by turns of uneven length, so that some are flushed for their size and some for their age.
+        let (mut turns, mut now) = (0, Duration::ZERO);
+        engine.set_flush_clock(Box::new(move || {
+            turns += 1;
+            now +=
+                if (4..8).contains(&(turns % LONG_TURN_INTERVAL)) { LAYER_AGE_MAX } else { Duration::ZERO };
+            now
+        }));
         Ok(SimEngine { engine, persist_duration: Box::new(persist_duration), is_dirty: false })
     }
 

@@ -478,6 +478,7 @@ impl LoopParts {
             reader.set(None);
             let mut engine = open_engine(&config.data_dir, retries)?;
             engine.set_flush_runner(flush_runner());
+            engine.set_flush_clock(Box::new(move || clock.now().mono.0));
             let disk = engine.reader();
             let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node = open(engine, settings, rng(), clock.now())?;

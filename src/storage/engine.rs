@@ -8,16 +8,23 @@
 //!
 //! A [`Place`] provides the files: a directory for real nodes, a simulated disk in the simulator.
 
+mod block;
+mod block_writer;
+mod changes;
 mod database;
 mod directory;
 mod errors;
-mod filter;
+mod hash_index;
 mod layer;
 mod log;
 mod place;
+#[cfg(test)]
+mod size_tests;
 mod snapshot;
 #[cfg(test)]
 pub(super) mod shared_file;
+mod sorted_runs;
+mod thin_file;
 mod turn;
 mod write_ahead;
 
@@ -34,13 +41,14 @@ use super::memory::is_empty;
 use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 use database::OpenDatabase;
 use directory::Directory;
-use errors::{caught, name_it, open_error, panic_text};
+use errors::{broken, caught, name_it, open_error, panic_text};
 use layer::overlay;
 pub use place::Place;
 use snapshot::{Snapshot, Store};
+use thin_file::{ThinFile, is_thin};
 use turn::Turn;
 use write_ahead::WriteAhead;
-pub use write_ahead::{Flush, FlushRunner};
+pub use write_ahead::{Flush, FlushClock, FlushRunner, LAYER_AGE_MAX};
 
 /// Maximum memory for cached pages. The default of redb is 1 GiB.
 const CACHE_BYTES_MAX: usize = 128 << 20;
@@ -119,10 +127,18 @@ impl Engine {
     /// # Errors
     /// Returns the same errors as [`Engine::open`].
     pub fn open_with(backend: impl StorageBackend) -> Result<Engine, StorageError> {
-        Engine::open_file(backend, "the store")
+        Engine::open_database(backend, "the store")
     }
 
     fn open_file(file: impl StorageBackend, name: &str) -> Result<Engine, StorageError> {
+        let failed = |error| name_it(name, broken(error));
+        match is_thin(&file).map_err(failed)? {
+            true => Engine::open_database(ThinFile::open(file).map_err(failed)?, name),
+            false => Engine::open_database(file, name),
+        }
+    }
+
+    fn open_database(file: impl StorageBackend, name: &str) -> Result<Engine, StorageError> {
         // redb may panic on a damaged file.
         let opened = catch_unwind(AssertUnwindSafe(|| {
             let is_new = file.len().map_err(DatabaseError::from)? == 0;
@@ -140,6 +156,7 @@ impl Engine {
             if is_new {
                 database.lay_out()?;
             }
+            database.upgrade()?;
             Store::new(database)
         });
         Ok(Engine {
@@ -158,14 +175,21 @@ impl Engine {
         }
     }
 
-    fn write(&mut self, turn: Turn) -> Result<Duration, StorageError> {
+    /// Sets the clock by which recent turns are flushed after [`LAYER_AGE_MAX`].
+    pub fn set_flush_clock(&mut self, clock: FlushClock) {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.set_clock(clock);
+        }
+    }
+
+    fn write_turn(&mut self) -> Result<Duration, StorageError> {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.flush_if_old(&self.store)?;
+        }
         match &mut self.write_ahead {
-            Some(write_ahead) => write_ahead.persist(&self.store, turn),
-            None => {
-                let changes = turn.into_batch().changes.into_iter();
-                self.store.commit(changes.map(|(table, key, value)| (table, (key, value))), None)?;
-                Ok(Duration::ZERO)
-            }
+            _ if !self.turn.is_begun() => Ok(Duration::ZERO),
+            Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take()),
+            None => self.store.commit(self.turn.take(), None).map(|()| Duration::ZERO),
         }
     }
 
@@ -193,7 +217,7 @@ impl Engine {
 impl Read for Engine {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         self.guard(|engine| match engine.turn.get(table, key) {
-            Some(changed) => Ok(changed),
+            Some(change) => Ok(change.value.map(Vec::from)),
             None => Snapshot::new(&engine.store).get(table, key),
         })
     }
@@ -219,19 +243,13 @@ impl Read for Engine {
 impl Storage for Engine {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
         self.guard(|_| Ok(()))?;
-        if !batch.changes.is_empty() {
-            self.turn.apply(batch);
-        }
+        self.turn.apply(&batch);
         Ok(())
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
         self.guard(|_| Ok(()))?;
-        if !self.turn.is_begun() {
-            return Ok(Duration::ZERO);
-        }
-        let turn = std::mem::take(&mut self.turn);
-        let result = caught(|| self.write(turn));
+        let result = caught(|| self.write_turn());
         self.broken.set(result.is_err());
         result
     }

@@ -157,8 +157,7 @@ fn a_directory_serves_one_engine_at_a_time() {
 #[test]
 fn a_file_that_another_redb_holds_counts_as_locked() {
     let dir = tempfile::tempdir().unwrap();
-    drop(Engine::open(dir.path()).unwrap());
-    let _other = Database::open(dir.path().join("reknit.redb")).unwrap();
+    let _other = Database::create(dir.path().join("reknit.redb")).unwrap();
 
     assert!(matches!(Engine::open(dir.path()), Err(StorageError::Locked)));
 }

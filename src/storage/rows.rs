@@ -12,10 +12,10 @@ mod quarantine;
 mod sets;
 mod range_digests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use xxhash_rust::xxh3::Xxh3Default;
 
 use super::{Batch, Read, StorageError, Table};
@@ -89,6 +89,9 @@ pub const DOT_BYTES: usize = 16;
 /// Format and checksum.
 const HEAD_BYTES: usize = 9;
 
+/// Number of rows that change if one version replaces another.
+const OVERWRITE_CHANGES: usize = 5;
+
 /// Position of the dot in a record of one version: after the flags and the timestamp.
 const DOT_AT: usize = HEAD_BYTES + 1 + 10;
 
@@ -145,11 +148,14 @@ pub fn put_row(
     before: &[Version],
 ) -> Result<(), StorageError> {
     let (was_apart, is_apart) = (lie_apart(before), lie_apart(&row.versions));
-    let held: BTreeMap<Dot, &Version> = before.iter().map(|version| (version.dot, version)).collect();
-    let kept: BTreeMap<Dot, &Version> = row.versions.iter().map(|version| (version.dot, version)).collect();
+    batch.changes.reserve(OVERWRITE_CHANGES);
+    debug_assert!(
+        [before, &row.versions].iter().all(|versions| versions.is_sorted_by_key(|version| version.dot))
+    );
     for old in before {
-        let stays = kept.contains_key(&old.dot);
-        if kept.get(&old.dot) != Some(&old) {
+        let kept = with_dot(&row.versions, old.dot);
+        let stays = kept.is_some();
+        if kept != Some(old) {
             ChangeLog::remove(store, batch, old.dot)?;
         }
         if !stays && is_collected_one_day(old) {
@@ -170,7 +176,7 @@ pub fn put_row(
         _ => batch.put(Table::Records, key.as_bytes(), encode_index(key, row)),
     }
     for version in &row.versions {
-        let is_there = held.get(&version.dot).is_some_and(|held| *held == version);
+        let is_there = with_dot(before, version.dot) == Some(version);
         if is_apart && !(is_there && was_apart) {
             put_apart(batch, key, version);
         }
@@ -183,6 +189,11 @@ pub fn put_row(
         }
     }
     Ok(())
+}
+
+/// Finds a version among those of a row, which are in dot order.
+fn with_dot(versions: &[Version], dot: Dot) -> Option<&Version> {
+    versions.binary_search_by_key(&dot, |version| version.dot).ok().map(|at| &versions[at])
 }
 
 /// Whether the versions of a key are stored in [`Table::Versions`], each by its dot.
@@ -257,7 +268,7 @@ fn with_body(
     if head.len() < HEAD_BYTES || !is_sound {
         return Ok(None);
     }
-    let version = decode_version(&bytes.slice(HEAD_BYTES..head.len()));
+    let version = decode_version(bytes.slice(HEAD_BYTES..head.len()));
     let body = store.get(Table::Bodies, &place_of_body(key, hash))?.filter(|body| hash_of_body(body) == hash);
     Ok(version.zip(body).map(|(version, body)| Version { value: body.into(), ..version }))
 }
@@ -384,19 +395,19 @@ pub fn encode_version(out: &mut Vec<u8>, version: &Version) {
 
 /// Reads the bytes of [`encode_record`]; all others are [`Record::Corrupt`].
 pub fn decode_record(key: &Key, bytes: Bytes) -> Record {
-    decode_single(key, &bytes).map_or(Record::Corrupt, |version| Record::Row(Row::one(version)))
+    decode_single(key, bytes).map_or(Record::Corrupt, |version| Record::Row(Row::one(version)))
 }
 
-fn decode_single(key: &Key, bytes: &Bytes) -> Option<Version> {
-    let mut head = Cursor { bytes, at: 0 };
+fn decode_single(key: &Key, mut bytes: Bytes) -> Option<Version> {
+    let mut head = Cursor { bytes: &bytes, at: 0 };
     let (format, sum) = (head.u8()?, head.u64()?);
-    let body = bytes.slice(HEAD_BYTES..);
-    let is_sound = format == FORMAT_ONE_VERSION && sum == checksum(key, format, &body);
-    if is_sound { decode_version(&body) } else { None }
+    bytes.advance(HEAD_BYTES);
+    let is_sound = format == FORMAT_ONE_VERSION && sum == checksum(key, format, &bytes);
+    if is_sound { decode_version(bytes) } else { None }
 }
 
-fn decode_version(bytes: &Bytes) -> Option<Version> {
-    let mut at = Cursor { bytes, at: 0 };
+fn decode_version(mut bytes: Bytes) -> Option<Version> {
+    let mut at = Cursor { bytes: &bytes, at: 0 };
     // Unknown flags are an error, because their meaning is not defined yet.
     let flags = at.u8().filter(|flags| flags & !FLAGS == 0)?;
     let stamp = Stamp { millis: at.u64()?, counter: at.u16()? };
@@ -409,7 +420,8 @@ fn decode_version(bytes: &Bytes) -> Option<Version> {
         if flags & FLAG_CAUSALITY != 0 { causality::read_causality(&mut at)? } else { Causality::None };
     let content_type_len = usize::from(at.u8()?);
     let content_type = String::from_utf8(at.take(content_type_len)?.to_vec()).ok()?;
-    let value = bytes.slice(at.at..);
+    let header_bytes = at.at;
+    bytes.advance(header_bytes);
     let tombstone = flags & FLAG_TOMBSTONE != 0;
     Some(Version {
         stamp,
@@ -421,7 +433,7 @@ fn decode_version(bytes: &Bytes) -> Option<Version> {
         tombstone,
         expires_at,
         content_type,
-        value,
+        value: bytes,
     })
 }
 

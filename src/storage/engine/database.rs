@@ -1,12 +1,19 @@
 //! The redb database, and read access to one state of it.
 
-use std::ops::Deref;
+use std::iter::Peekable;
+use std::ops::{Bound, Deref};
 use std::sync::OnceLock;
 
-use redb::{Database, ReadOnlyTable, ReadTransaction, ReadableDatabase, TableDefinition, TableError};
+use redb::{
+    Database, ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, ReadableTableMetadata,
+    TableDefinition, TableError,
+};
 
+use super::block::Block;
+use super::block_writer::write_changes;
+use super::changes::RowChange;
 use super::errors::{broken, quietly};
-use super::layer::{Change, Rows};
+use super::layer::Rows;
 use crate::storage::{Range, RawRow, StorageError, Table};
 
 type Bytes = &'static [u8];
@@ -14,6 +21,11 @@ type Bytes = &'static [u8];
 /// The number of the last turn that the other tables contain. This table does not exist while the store has no
 /// write-ahead log.
 const FLUSHED: TableDefinition<'static, (), u64> = TableDefinition::new("flushed");
+
+/// Number of rows of an earlier format that one transaction moves into blocks.
+const UPGRADED_ROWS_MAX: usize = 8192;
+/// Such a transaction takes no further rows once they have this size.
+const UPGRADED_BYTES_MAX: usize = 4 << 20;
 
 /// The open database. redb may panic when it closes a damaged file, so dropping it catches panics.
 #[derive(Debug)]
@@ -60,28 +72,69 @@ impl OpenDatabase {
         }
     }
 
-    /// Writes changes in one durable transaction. The changes of each table must follow each other, in key order. `flushed`
-    /// is the number of the last turn that the tables contain then.
-    pub fn commit(
+    /// Takes changes from each table's list, and writes them in one durable transaction of about `bytes_max` bytes. Each
+    /// list must be in key order. Returns whether all changes are written. If so, it also stores `flushed`, the number of the
+    /// last turn that the tables contain.
+    pub fn commit<'a>(
         &self,
-        changes: impl Iterator<Item = (Table, Change)>,
+        tables: &mut [Peekable<impl Iterator<Item = RowChange<'a>>>],
+        mut bytes_max: usize,
         flushed: Option<u64>,
-    ) -> Result<(), StorageError> {
+    ) -> Result<bool, StorageError> {
         let write = self.begin_write().map_err(broken)?;
-        let mut open: Option<(Table, redb::Table<'_, Bytes, Bytes>)> = None;
-        for (table, (key, value)) in changes {
-            let rows = match &mut open {
-                Some((opened, rows)) if *opened == table => rows,
-                other => &mut other.insert((table, write.open_table(definition(table)).map_err(broken)?)).1,
-            };
-            match value {
-                Some(value) => rows.insert(&*key, &*value).map(drop).map_err(broken)?,
-                None => rows.remove(&*key).map(drop).map_err(broken)?,
+        for changes in tables.iter_mut() {
+            let Some(first) = changes.peek().filter(|_| bytes_max > 0) else { continue };
+            let mut blocks = write.open_table(definition(first.table)).map_err(broken)?;
+            bytes_max = bytes_max.saturating_sub(write_changes(&mut blocks, changes, bytes_max)?);
+        }
+        let is_complete = tables.iter_mut().all(|changes| changes.peek().is_none());
+        if let Some(turn) = flushed.filter(|_| is_complete) {
+            write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
+        }
+        write.commit().map_err(broken)?;
+        Ok(is_complete)
+    }
+
+    /// Moves the rows of an earlier version into blocks. That version stored each row as one value of redb. After a
+    /// crash, the next call continues.
+    pub fn upgrade(&self) -> Result<(), StorageError> {
+        for table in Table::ALL {
+            let name = name(table).trim_end_matches(".blocks");
+            let old = TableDefinition::<Bytes, Bytes>::new(name);
+            loop {
+                match self.begin_read().map_err(broken)?.open_table(old) {
+                    Err(TableError::TableDoesNotExist(_)) => break,
+                    opened => drop(opened.map_err(broken)?),
+                }
+                self.move_into_blocks(old, table)?;
             }
         }
-        drop(open);
-        if let Some(turn) = flushed {
-            write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
+        Ok(())
+    }
+
+    /// Moves the first rows of `old`, or deletes that table if it is empty.
+    fn move_into_blocks(
+        &self,
+        old: TableDefinition<'_, Bytes, Bytes>,
+        table: Table,
+    ) -> Result<(), StorageError> {
+        let write = self.begin_write().map_err(broken)?;
+        let mut source = write.open_table(old).map_err(broken)?;
+        let (mut rows, mut bytes) = (Vec::new(), 0);
+        while rows.len() < UPGRADED_ROWS_MAX && bytes < UPGRADED_BYTES_MAX {
+            let Some((key, value)) = source.pop_first().map_err(broken)? else { break };
+            bytes += value.value().len();
+            rows.push((key.value().to_vec(), value.value().to_vec()));
+        }
+        drop(source);
+        let changes = rows.iter().map(|(key, value)| RowChange { table, key, value: Some(value) });
+        write_changes(
+            &mut write.open_table(definition(table)).map_err(broken)?,
+            &mut changes.peekable(),
+            usize::MAX,
+        )?;
+        if rows.is_empty() {
+            write.delete_table(old).map_err(broken)?;
         }
         write.commit().map_err(broken)
     }
@@ -131,44 +184,98 @@ impl DurableView {
 impl DurableView {
     /// The value of a row.
     pub fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let value = self.table(table)?.get(key).map_err(broken)?;
-        Ok(value.map(|value| value.value().to_vec()))
+        let blocks = self.table(table)?;
+        if blocks.is_empty().map_err(broken)? {
+            return Ok(None);
+        }
+        let mut cursor = blocks.lower_bound(Bound::Included(key)).map_err(broken)?;
+        let Some((_, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
+        let block = Block::parse(block.value())?;
+        let Ok(index) = block.search(key)? else { return Ok(None) };
+        let mut value = Vec::new();
+        block.read_value(index, &mut value)?;
+        Ok(Some(value))
     }
 
-    /// The rows in `range`, in key order or in reverse order. `range` must not be inverted.
-    pub fn range(&self, table: Table, range: Range<'_>, reverse: bool) -> Result<Rows<'_>, StorageError> {
-        let rows = self.table(table)?.range::<&[u8]>(range).map_err(broken)?;
-        Ok(if reverse { Box::new(rows.rev().map(own)) } else { Box::new(rows.map(own)) })
+    /// The rows in `range`, in key order or in reverse order.
+    pub fn range<'a>(
+        &'a self,
+        table: Table,
+        range: Range<'a>,
+        reverse: bool,
+    ) -> Result<Rows<'a>, StorageError> {
+        let blocks = self.table(table)?;
+        let cursor = if reverse { blocks.upper_bound(range.1) } else { blocks.lower_bound(range.0) };
+        let mut cursor = cursor.map_err(broken)?;
+        if reverse {
+            // The next block ends after the range, but may begin within it.
+            cursor.next().map_err(broken)?;
+        }
+        let mut scan = BlockScan { cursor, range, reverse, block: None, rows: 0..0, is_last: false };
+        Ok(Box::new(std::iter::from_fn(move || scan.next_row().transpose())))
     }
 }
 
-type Guarded<'a> = (redb::AccessGuard<'a, Bytes>, redb::AccessGuard<'a, Bytes>);
+/// Reads the rows of a range block by block.
+struct BlockScan<'a> {
+    cursor: redb::Cursor<'a, Bytes, Bytes>,
+    range: Range<'a>,
+    reverse: bool,
+    block: Option<redb::AccessGuard<'a, Bytes>>,
+    /// The indexes of the rows in `block` that are still to come.
+    rows: std::ops::Range<usize>,
+    /// Whether the range ends in `block`.
+    is_last: bool,
+}
 
-/// Copies a row out of the database.
-fn own(row: Result<Guarded<'_>, redb::StorageError>) -> Result<RawRow, StorageError> {
-    let (key, value) = row.map_err(broken)?;
-    Ok((key.value().to_vec(), value.value().to_vec()))
+impl BlockScan<'_> {
+    fn next_row(&mut self) -> Result<Option<RawRow>, StorageError> {
+        while self.rows.is_empty() && !self.is_last {
+            self.next_block()?;
+        }
+        let index = if self.reverse { self.rows.next_back() } else { self.rows.next() };
+        let (Some(index), Some(block)) = (index, &self.block) else { return Ok(None) };
+        let block = Block::parse(block.value())?;
+        let (mut key, mut value) = RawRow::default();
+        block.read_key(index, &mut key)?;
+        block.read_value(index, &mut value)?;
+        Ok(Some((key, value)))
+    }
+
+    fn next_block(&mut self) -> Result<(), StorageError> {
+        let next = if self.reverse { self.cursor.prev() } else { self.cursor.next() };
+        self.is_last = true;
+        let Some((_, bytes)) = next.map_err(broken)? else { return Ok(()) };
+        let block = Block::parse(self.block.insert(bytes).value())?;
+        self.rows = block.rows_in(self.range)?;
+        self.is_last = if self.reverse { self.rows.start > 0 } else { self.rows.end < block.row_count() };
+        Ok(())
+    }
+}
+
+fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
+    TableDefinition::new(name(table))
 }
 
 /// The table names are part of the disk format.
-fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
-    TableDefinition::new(match table {
-        Table::Records => "records",
-        Table::Dots => "dots",
-        Table::Seen => "seen",
-        Table::Members => "members",
-        Table::Meta => "meta",
-        Table::GcCandidates => "gc_candidates",
-        Table::Collected => "collected",
-        Table::GcWatermarks => "gc_watermarks",
-        Table::Orphans => "orphans",
-        Table::Chunks => "chunks",
-        Table::Quarantine => "quarantine",
-        Table::Versions => "versions",
-        Table::Bodies => "bodies",
-        Table::Log => "log",
-        Table::Checkpoints => "checkpoints",
-        Table::Positions => "positions",
-        Table::Partitions => "partitions",
-    })
+fn name(table: Table) -> &'static str {
+    match table {
+        Table::Records => "records.blocks",
+        Table::Dots => "dots.blocks",
+        Table::Seen => "seen.blocks",
+        Table::Members => "members.blocks",
+        Table::Meta => "meta.blocks",
+        Table::GcCandidates => "gc_candidates.blocks",
+        Table::Collected => "collected.blocks",
+        Table::GcWatermarks => "gc_watermarks.blocks",
+        Table::Orphans => "orphans.blocks",
+        Table::Chunks => "chunks.blocks",
+        Table::Quarantine => "quarantine.blocks",
+        Table::Versions => "versions.blocks",
+        Table::Bodies => "bodies.blocks",
+        Table::Log => "log.blocks",
+        Table::Checkpoints => "checkpoints.blocks",
+        Table::Positions => "positions.blocks",
+        Table::Partitions => "partitions.blocks",
+    }
 }

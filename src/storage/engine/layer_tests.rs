@@ -1,27 +1,71 @@
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
 use super::*;
 
+/// Half of the keys differ only after their first 24 bytes.
+fn key(row: u32) -> Vec<u8> {
+    format!("{}{row:05}", "long/".repeat(row as usize % 2 * 6)).into_bytes()
+}
+
+fn changes(rows: impl Iterator<Item = u32>, turn: u32) -> ChangeList {
+    let mut changes = ChangeList::default();
+    for row in rows {
+        let value = turn.to_be_bytes();
+        changes.push(RowChange {
+            table: Table::Meta,
+            key: &key(row),
+            value: (row != turn).then_some(&value),
+        });
+    }
+    changes
+}
+
 #[test]
-fn a_range_shows_each_row_as_it_was_after_a_turn() {
+fn a_layer_shows_each_row_as_it_was_after_a_turn() {
+    let turns: Vec<_> = (1..=20).map(|turn| changes((0..200).map(|row| row * turn % 2003), turn)).collect();
     let layer = Layer::default();
-    for turn in 1..=6_u8 {
-        let mut batch = Batch::default();
-        // Each turn changes some of the rows, and removes one of them.
-        for row in (0..20_u8).filter(|row| row % turn == 0) {
-            batch.put(Table::Meta, [row], [turn]);
+    (1..).zip(&turns).for_each(|(turn, changes)| layer.add(turn, changes.clone()));
+
+    let mut model = BTreeMap::new();
+    for (turn, changes) in (1..).zip(&turns) {
+        model.extend(changes.iter().map(|(_, change)| (change.key, change)));
+        for key in (0..2003).map(key) {
+            assert_eq!(layer.get(Table::Meta, &key, turn), model.get(&key[..]).copied());
         }
-        batch.remove(Table::Meta, [turn]);
-        layer.add(turn.into(), batch);
-    }
-    for turn in 0..=7 {
-        for (first, last) in [(0, 19), (3, 12), (6, 6)] {
-            let get = |row: u8| Some((vec![row], layer.get(Table::Meta, &[row], turn)?));
-            let rows: Vec<Change> = (first..=last).filter_map(get).collect();
-            let bounds = [[first], [last]];
-            let range = (Bound::Included(&bounds[0][..]), Bound::Included(&bounds[1][..]));
-            assert_eq!(layer.range(Table::Meta, range, turn, false).collect::<Vec<_>>(), rows);
-            let mut backwards: Vec<Change> = layer.range(Table::Meta, range, turn, true).collect();
-            backwards.reverse();
-            assert_eq!(backwards, rows);
+        let (from, to) = (&key(100)[..], &key(151)[..]);
+        let all = (Bound::Unbounded, Bound::Unbounded);
+        for range in
+            [all, (Bound::Included(from), Bound::Excluded(to)), (Bound::Excluded(from), Bound::Included(to))]
+        {
+            let expected = || model.range::<[u8], _>(range).map(|(_, change)| *change);
+            assert!(layer.range(Table::Meta, range, turn, false).eq(expected()));
+            assert!(layer.range(Table::Meta, range, turn, true).eq(expected().rev()));
         }
     }
+}
+
+#[test]
+fn a_reader_sees_whole_turns_while_the_indexes_grow() {
+    const TURNS: u32 = 400;
+    let (layer, last_turn) = (Layer::default(), AtomicU64::new(0));
+    // Each turn changes 50 rows of the turn before, and adds 50.
+    let rows = |turn: u32| turn * 50..turn * 50 + 100;
+    layer.add(0, changes(rows(0), 0));
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for turn in 1..=TURNS {
+                layer.add(turn.into(), changes(rows(turn), turn));
+                last_turn.store(turn.into(), Ordering::Release);
+            }
+        });
+        while !writer.is_finished() {
+            let turn = last_turn.load(Ordering::Acquire);
+            for (_, change) in changes(rows(turn as u32), turn as u32).iter() {
+                assert_eq!(layer.get(Table::Meta, change.key, turn), Some(change));
+            }
+            let found = layer.range(Table::Meta, (Bound::Unbounded, Bound::Unbounded), turn, false);
+            assert_eq!(found.count(), rows(turn as u32).end as usize);
+        }
+    });
 }

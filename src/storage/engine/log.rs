@@ -9,10 +9,10 @@
 
 use redb::StorageBackend;
 
+use super::changes::ChangeList;
 use super::errors::broken;
 use super::layer::Layer;
-use super::turn::Turn;
-use crate::storage::{Batch, StorageError, Table};
+use crate::storage::StorageError;
 
 const SECTOR_BYTES: usize = 512;
 /// The first byte of a sector in which a record begins.
@@ -21,10 +21,8 @@ const BEGINS: u8 = 1;
 const CONTINUES: u8 = 2;
 /// Checksum, length and number of the turn.
 const HEADER_BYTES: usize = 24;
-/// Stands in the place of a value's length if the row was removed.
-const REMOVED: u32 = u32::MAX;
 /// A file grows in steps. This many steps make up its maximum size.
-const GROWTH_STEPS: usize = 64;
+const GROWTH_STEPS: usize = 128;
 /// Number of growth steps that are reserved after the last record. On a full disk, this reserve has space for small
 /// turns, such as a restart or a membership change.
 const RESERVE_STEPS: usize = 2;
@@ -40,6 +38,8 @@ pub type LogFile = Box<dyn StorageBackend>;
 pub struct Log {
     files: [LogFile; 2],
     active: usize,
+    /// The length of the active file.
+    length: usize,
     end: usize,
     last_turn: u64,
     file_bytes_max: usize,
@@ -72,7 +72,7 @@ impl Log {
     /// Fails if the disk is full or broken.
     pub fn create(files: &[LogFile; 2], file_bytes_max: usize) -> Result<(), StorageError> {
         for file in files {
-            fill(&**file, 0, growth_step(file_bytes_max) * (RESERVE_STEPS + 1))?;
+            fill(&**file, 0, first_length(file_bytes_max))?;
             file.sync_data().map_err(broken)?;
         }
         Ok(())
@@ -105,7 +105,8 @@ impl Log {
             )));
         }
 
-        let mut log = Log { files, active: 0, end: 0, last_turn: flushed, file_bytes_max, has_space: true };
+        let mut log =
+            Log { files, active: 0, length: 0, end: 0, last_turn: flushed, file_bytes_max, has_space: true };
         let mut replayed = Replayed::default();
         if let Some(last) = found.last() {
             (log.active, log.end, log.last_turn) = (last.file, last.end, last.turn);
@@ -117,7 +118,10 @@ impl Log {
             file.sync_data().map_err(broken)?;
         }
         for record in found {
-            let changes = decode_changes(&record.changes)?;
+            let changes = ChangeList::parse(record.changes).ok_or_else(|| {
+                let reason = "the write-ahead log contains a row that this version does not know";
+                StorageError::Damaged(reason.into())
+            })?;
             if record.file == log.active {
                 replayed.active.add(record.turn, changes);
             } else {
@@ -126,6 +130,7 @@ impl Log {
                 *last_turn = record.turn;
             }
         }
+        log.length = length(&*log.files[log.active])?;
         log.reserve(0)?;
         Ok((log, replayed))
     }
@@ -133,6 +138,11 @@ impl Log {
     /// The number of the last turn.
     pub fn last_turn(&self) -> u64 {
         self.last_turn
+    }
+
+    /// Whether the active file has no record.
+    pub fn is_empty(&self) -> bool {
+        self.end == 0
     }
 
     /// The size of the records in the active file, in percent of its intended maximum. From 100 on, the caller should
@@ -153,9 +163,13 @@ impl Log {
     /// Fails if the disk is broken.
     pub fn reserve(&mut self, bytes: usize) -> Result<(), StorageError> {
         let file = &*self.files[self.active];
-        let (length, step) = (length(file)?, growth_step(self.file_bytes_max));
+        let step = growth_step(self.file_bytes_max);
         let wanted = self.end + bytes + step * RESERVE_STEPS;
-        let grown = if wanted > length { fill(file, length, wanted.next_multiple_of(step)) } else { Ok(()) };
+        let mut grown = Ok(());
+        if wanted > self.length {
+            let length = wanted.next_multiple_of(step);
+            grown = fill(file, self.length, length).inspect(|()| self.length = length);
+        }
         self.has_space = grown.is_ok();
         match grown {
             Err(StorageError::Full(_)) => Ok(()),
@@ -167,12 +181,12 @@ impl Log {
     ///
     /// # Errors
     /// Fails if the disk is broken, or full and the reserve is too small. The turn may or may not be durable then.
-    pub fn append(&mut self, turn: &Turn) -> Result<(), StorageError> {
+    pub fn append(&mut self, turn: &ChangeList) -> Result<(), StorageError> {
         let record = encode(self.last_turn + 1, turn);
         self.reserve(record.len())?;
         let file = &*self.files[self.active];
         let end = self.end + record.len();
-        if end > length(file)? {
+        if end > self.length {
             return Err(StorageError::Full("the write-ahead log cannot grow".into()));
         }
         file.write(self.end as u64, &record).map_err(broken)?;
@@ -194,8 +208,22 @@ impl Log {
         if length(file)? > self.file_bytes_max * SPARE_MAX {
             file.set_len(self.file_bytes_max as u64).map_err(broken)?;
         }
+        self.length = length(file)?;
         Ok(())
     }
+
+    /// Shortens the file that is not active to the size of a new one. redb must hold all turns of that file.
+    ///
+    /// # Errors
+    /// Fails if the disk is broken.
+    pub fn shrink_inactive(&self, file_bytes_max: usize) -> Result<(), StorageError> {
+        let (file, bytes) = (&*self.files[1 - self.active], first_length(file_bytes_max));
+        if length(file)? > bytes { file.set_len(bytes as u64).map_err(broken) } else { Ok(()) }
+    }
+}
+
+fn first_length(file_bytes_max: usize) -> usize {
+    growth_step(file_bytes_max) * (RESERVE_STEPS + 1)
 }
 
 fn growth_step(file_bytes_max: usize) -> usize {
@@ -243,13 +271,8 @@ fn find_records(file: usize, bytes: &[u8], flushed: u64, found: &mut Vec<ValidRe
 }
 
 /// Converts a turn to whole sectors.
-fn encode(number: u64, turn: &Turn) -> Vec<u8> {
-    let mut content = vec![0; HEADER_BYTES];
-    for (table, key, value) in turn.changes() {
-        content.push(table as u8);
-        put_bytes(&mut content, Some(key));
-        put_bytes(&mut content, value);
-    }
+fn encode(number: u64, turn: &ChangeList) -> Vec<u8> {
+    let mut content = [&[0; HEADER_BYTES], turn.as_bytes()].concat();
     let length = content.len() as u64;
     content[8..16].copy_from_slice(&length.to_be_bytes());
     content[16..24].copy_from_slice(&number.to_be_bytes());
@@ -264,12 +287,6 @@ fn encode(number: u64, turn: &Turn) -> Vec<u8> {
     }
     sectors.resize(sectors.len().next_multiple_of(SECTOR_BYTES), 0);
     sectors
-}
-
-fn put_bytes(content: &mut Vec<u8>, bytes: Option<&[u8]>) {
-    let length = |bytes: &[u8]| u32::try_from(bytes.len()).expect("rows are far below 4 GiB");
-    content.extend_from_slice(&bytes.map_or(REMOVED, length).to_be_bytes());
-    content.extend_from_slice(bytes.unwrap_or_default());
 }
 
 /// Returns the content of the record at the start of `bytes` and the length of its sectors. Returns `None` if there
@@ -294,35 +311,6 @@ fn decode(bytes: &[u8]) -> Option<(Vec<u8>, usize)> {
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {
     u64::from_be_bytes(bytes[at..at + 8].try_into().expect("eight bytes"))
-}
-
-/// Reads the changes of an intact record.
-fn decode_changes(mut bytes: &[u8]) -> Result<Batch, StorageError> {
-    let mut batch = Batch::default();
-    while let Some((number, rest)) = bytes.split_first() {
-        bytes = rest;
-        let table = Table::ALL.into_iter().find(|table| *table as u8 == *number);
-        let change = table.zip(take_bytes(&mut bytes).flatten()).zip(take_bytes(&mut bytes));
-        let Some(((table, key), value)) = change else {
-            let reason = "the write-ahead log contains a row that this version does not know";
-            return Err(StorageError::Damaged(reason.into()));
-        };
-        batch.changes.push((table, key, value));
-    }
-    Ok(batch)
-}
-
-/// Takes a length and that many bytes: `Some(None)` for a removed value, `None` if `bytes` is too short.
-fn take_bytes(bytes: &mut &[u8]) -> Option<Option<Vec<u8>>> {
-    let (length, rest) = bytes.split_first_chunk::<4>()?;
-    let length = u32::from_be_bytes(*length);
-    if length == REMOVED {
-        *bytes = rest;
-        return Some(None);
-    }
-    let (taken, rest) = rest.split_at_checked(length as usize)?;
-    *bytes = rest;
-    Some(Some(taken.to_vec()))
 }
 
 #[cfg(test)]

@@ -1,5 +1,7 @@
 use super::*;
 use crate::storage::engine::shared_file::SharedFile;
+use crate::storage::engine::turn::Turn;
+use crate::storage::{Batch, Table};
 
 const FILE_BYTES_MAX: usize = 4096;
 /// The record of a turn with such a value fills nearly two sectors.
@@ -16,13 +18,17 @@ fn created() -> [SharedFile; 2] {
 }
 
 /// A turn whose record has two sectors.
-fn turn(value: u8) -> Turn {
+fn turn(value: u8) -> ChangeList {
     let mut batch = Batch::default();
     batch.put(Table::Records, "k", vec![value; VALUE_BYTES]);
     batch.remove(Table::Meta, "gone");
     let mut turn = Turn::default();
-    turn.apply(batch);
-    turn
+    turn.apply(&batch);
+    turn.take()
+}
+
+fn value(layer: &Layer, table: Table, key: &[u8], turn: u64) -> Option<Option<Vec<u8>>> {
+    layer.get(table, key, turn).map(|change| change.value.map(Vec::from))
 }
 
 /// Writes the turns 1 to `count`, and switches files after `switch_after`.
@@ -71,10 +77,10 @@ fn all_turns_after_the_last_flush_are_replayed() {
     assert_eq!(log.last_turn(), 5);
     let (frozen, frozen_turn) = replayed.frozen.unwrap();
     assert_eq!(frozen_turn, 3);
-    assert_eq!(frozen.get(Table::Records, b"k", u64::MAX), Some(Some(vec![3; VALUE_BYTES])));
-    assert_eq!(frozen.get(Table::Records, b"k", 2), Some(Some(vec![2; VALUE_BYTES])));
-    assert_eq!(replayed.active.get(Table::Records, b"k", u64::MAX), Some(Some(vec![5; VALUE_BYTES])));
-    assert_eq!(replayed.active.get(Table::Meta, b"gone", u64::MAX), Some(None));
+    assert_eq!(value(&frozen, Table::Records, b"k", u64::MAX), Some(Some(vec![3; VALUE_BYTES])));
+    assert_eq!(value(&frozen, Table::Records, b"k", 2), Some(Some(vec![2; VALUE_BYTES])));
+    assert_eq!(value(&replayed.active, Table::Records, b"k", u64::MAX), Some(Some(vec![5; VALUE_BYTES])));
+    assert_eq!(value(&replayed.active, Table::Meta, b"gone", u64::MAX), Some(None));
 
     let (log, replayed) = open(&files, 3).unwrap();
     assert!(replayed.frozen.is_none());
@@ -93,7 +99,7 @@ fn a_torn_last_record_ends_the_log_and_is_overwritten() {
 
         let (log, replayed) = open(&files, 0).unwrap();
         assert_eq!(log.last_turn(), 3);
-        assert_eq!(replayed.active.get(Table::Records, b"k", u64::MAX), Some(Some(vec![7; VALUE_BYTES])));
+        assert_eq!(value(&replayed.active, Table::Records, b"k", u64::MAX), Some(Some(vec![7; VALUE_BYTES])));
     }
 }
 
@@ -131,8 +137,8 @@ fn a_value_cannot_imitate_a_record() {
     }
     let files = created();
     let mut turn = Turn::default();
-    turn.apply(forged);
-    open(&files, 0).unwrap().0.append(&turn).unwrap();
+    turn.apply(&forged);
+    open(&files, 0).unwrap().0.append(&turn.take()).unwrap();
     damage(&files[0], 100);
 
     assert_eq!(open(&files, 0).unwrap().0.last_turn(), 0);

@@ -3,15 +3,15 @@
 use redb::StorageBackend;
 
 /// Intended maximum size of each of the two files of the write-ahead log. The last turn may exceed it. While flushes
-/// are late, the files may grow to eight times this size.
-const LOG_FILE_BYTES_MAX: usize = 16 << 20;
+/// are late, the files may grow to four times this size.
+const LOG_FILE_BYTES_MAX: usize = 32 << 20;
 
 /// The location of a store's files.
 ///
 /// A new file is created under a temporary name and renamed once it is complete. A crash during the creation
 /// therefore leaves no damaged store.
 pub trait Place {
-    /// Access to the bytes of the file.
+    /// Access to the bytes of a file. A write beyond its end extends it.
     type File: StorageBackend;
 
     /// The name of the location in error messages.

@@ -70,6 +70,10 @@ impl StorageBackend for SharedFile {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let end = offset + data.len() as u64;
+        if end > self.len() {
+            self.set_len(end)?;
+        }
         self.bytes()?.write(offset, data)
     }
 }

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use arc_swap::ArcSwap;
+use arc_swap::{ArcSwap, Guard};
 
+use super::changes::ChangeList;
 use super::database::{DurableView, OpenDatabase};
-use super::layer::{Change, Layer, Rows, overlay};
+use super::layer::{Layer, Rows, overlay};
 use crate::storage::memory::is_empty;
-use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
+use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
 /// The rows of redb and the recent turns above them.
 #[derive(Debug)]
@@ -26,6 +27,8 @@ struct Contents {
     durable: Arc<DurableView>,
     /// The layers with the turns after that state, oldest first. Only the last layer still receives turns.
     layers: Vec<Arc<Layer>>,
+    /// The layer before these. redb holds its rows, too, but finds them more slowly. It stays until the next flush.
+    flushed: Option<Arc<Layer>>,
 }
 
 impl Store {
@@ -36,7 +39,7 @@ impl Store {
     pub fn new(database: OpenDatabase) -> Result<Store, StorageError> {
         let durable = DurableView::new(&database)?;
         durable.open_all()?;
-        let contents = Contents { durable: Arc::new(durable), layers: Vec::new() };
+        let contents = Contents { durable: Arc::new(durable), layers: Vec::new(), flushed: None };
         Ok(Store { contents: ArcSwap::from_pointee(contents), last_turn: AtomicU64::new(0), database })
     }
 
@@ -49,11 +52,11 @@ impl Store {
     pub fn set_layers(&self, layers: Vec<Arc<Layer>>, last_turn: u64) {
         let durable = self.contents.load().durable.clone();
         self.last_turn.store(last_turn, Ordering::Release);
-        self.contents.store(Arc::new(Contents { durable, layers }));
+        self.contents.store(Arc::new(Contents { durable, layers, flushed: None }));
     }
 
     /// Shows a durable turn to readers.
-    pub fn add_turn(&self, turn: u64, changes: Batch) {
+    pub fn add_turn(&self, turn: u64, changes: ChangeList) {
         let contents = self.contents.load();
         contents.layers.last().expect("a store with a log has a layer").add(turn, changes);
         self.last_turn.store(turn, Ordering::Release);
@@ -68,38 +71,42 @@ impl Store {
         frozen
     }
 
-    /// Writes the oldest layer to redb, and forgets it. `last_turn` is its last turn. Each transaction changes at most
-    /// `rows_max` rows.
+    /// Writes the oldest layer to redb. `last_turn` is its last turn. Each transaction writes about
+    /// `bytes_max` bytes.
     ///
     /// A transaction replaces pages, and the next ones reuse them. Several small transactions therefore need less space than a large
     /// one. Until the last of them, the layer still overrides what redb holds, also after a crash.
-    pub fn flush(&self, last_turn: u64, rows_max: usize) -> Result<(), StorageError> {
+    pub fn flush(&self, last_turn: u64, bytes_max: usize) -> Result<(), StorageError> {
         let layers = self.contents.load().layers.clone();
-        let all = |table| layers[0].last_changes(table).map(move |change| (table, change));
-        let mut changes = Table::ALL.into_iter().flat_map(all).peekable();
-        while changes.peek().is_some() {
-            self.database.commit(changes.by_ref().take(rows_max), None)?;
-            // The view before keeps the replaced pages in use.
-            self.show_committed(layers.clone())?;
-        }
-        self.database.commit(std::iter::empty(), Some(last_turn))?;
-        self.show_committed(layers[1..].to_vec())
+        self.write(&layers[0], bytes_max, Some(last_turn))?;
+        self.show_committed(layers[1..].to_vec(), Some(layers[0].clone()))
     }
 
     /// Writes changes directly to redb. The store must not have a log. `flushed` is the number of the last turn
     /// before the log begins.
-    pub fn commit(
-        &self,
-        changes: impl Iterator<Item = (Table, Change)>,
-        flushed: Option<u64>,
-    ) -> Result<(), StorageError> {
-        self.database.commit(changes, flushed)?;
-        self.show_committed(Vec::new())
+    pub fn commit(&self, changes: ChangeList, flushed: Option<u64>) -> Result<(), StorageError> {
+        let layer = Layer::default();
+        layer.add(0, changes);
+        self.write(&layer, usize::MAX, flushed)?;
+        self.show_committed(Vec::new(), None)
     }
 
-    fn show_committed(&self, layers: Vec<Arc<Layer>>) -> Result<(), StorageError> {
+    fn write(&self, layer: &Layer, bytes_max: usize, flushed: Option<u64>) -> Result<(), StorageError> {
+        let mut changes = Table::ALL.map(|table| layer.last_changes(table).peekable());
+        while !self.database.commit(&mut changes, bytes_max, flushed)? {
+            // The view before keeps the replaced pages in use.
+            self.show_committed(self.contents.load().layers.clone(), None)?;
+        }
+        Ok(())
+    }
+
+    fn show_committed(
+        &self,
+        layers: Vec<Arc<Layer>>,
+        flushed: Option<Arc<Layer>>,
+    ) -> Result<(), StorageError> {
         let durable = Arc::new(DurableView::new(&self.database)?);
-        self.contents.store(Arc::new(Contents { durable, layers }));
+        self.contents.store(Arc::new(Contents { durable, layers, flushed }));
         Ok(())
     }
 }
@@ -107,7 +114,7 @@ impl Store {
 /// The state of a store after a certain turn.
 #[derive(Debug)]
 pub struct Snapshot {
-    contents: Arc<Contents>,
+    contents: Guard<Arc<Contents>>,
     turn: u64,
 }
 
@@ -116,13 +123,18 @@ impl Snapshot {
     pub fn new(store: &Store) -> Snapshot {
         // Load the contents before the turn. They then contain every turn up to `turn`. If a new layer has begun in
         // between, they end with the complete previous layer, which is a consistent state, too.
-        let contents = store.contents.load_full();
+        let contents = store.contents.load();
         let turn = store.last_turn.load(Ordering::Acquire);
         Snapshot { contents, turn }
     }
 
     /// The rows in `range`, in key order or in reverse order. `range` must not be inverted.
-    pub fn range(&self, table: Table, range: Range<'_>, reverse: bool) -> Result<Rows<'_>, StorageError> {
+    pub fn range<'a>(
+        &'a self,
+        table: Table,
+        range: Range<'a>,
+        reverse: bool,
+    ) -> Result<Rows<'a>, StorageError> {
         let mut rows = self.contents.durable.range(table, range, reverse)?;
         for layer in &self.contents.layers {
             rows = overlay(layer.range(table, range, self.turn, reverse), rows, reverse);
@@ -133,9 +145,9 @@ impl Snapshot {
 
 impl Read for Snapshot {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let Contents { durable, layers } = &*self.contents;
-        let changed = layers.iter().rev().find_map(|layer| layer.get(table, key, self.turn));
-        changed.map_or_else(|| durable.get(table, key), Ok)
+        let Contents { durable, layers, flushed } = &**self.contents;
+        let changed = layers.iter().rev().chain(flushed).find_map(|layer| layer.get(table, key, self.turn));
+        changed.map_or_else(|| durable.get(table, key), |change| Ok(change.value.map(Vec::from)))
     }
 
     fn scan(

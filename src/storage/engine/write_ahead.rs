@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::time::Duration;
 
+use super::changes::ChangeList;
 use super::errors::caught;
 use super::log::{Log, LogFile};
 use super::snapshot::Store;
-use super::turn::Turn;
 use crate::storage::StorageError;
 
 /// Maximum pause after a turn while a flush is late. It grows from zero with the size of the log.
@@ -19,10 +19,19 @@ const LATE_START_PERCENT: usize = 50;
 
 /// If flushes are late, the files of the log grow up to this many times their intended size. A flush of more turns writes
 /// fewer pages for each of them.
-const GROWTH_MAX: usize = 4;
+const GROWTH_MAX: usize = 2;
 
-/// The rows that one transaction of a flush may change: one for this many bytes of the intended size of a log file.
-const BYTES_PER_ROW: usize = 2048;
+/// One transaction of a flush writes the intended size of a log file, divided by this number.
+const TRANSACTIONS_PER_FILE: usize = 8;
+
+/// A layer is flushed at this age, even if its log file is not full.
+pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
+
+/// If such a layer has filled less than this percentage of its file, both log files shrink to their first size.
+const QUIET_PERCENT: usize = 5;
+
+/// Returns a monotonic time.
+pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
 
 /// Runs flushes, for example on a thread. A flush that is dropped counts as failed.
 pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
@@ -32,15 +41,15 @@ pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 pub struct Flush {
     store: Arc<Store>,
     last_turn: u64,
-    rows_max: usize,
+    bytes_max: usize,
     done: Sender<Result<(), StorageError>>,
 }
 
 impl Flush {
     /// Writes the layer. The engine learns the result with its next turn.
     pub fn run(self) {
-        let Flush { store, last_turn, rows_max, done } = self;
-        let result = caught(|| store.flush(last_turn, rows_max));
+        let Flush { store, last_turn, bytes_max, done } = self;
+        let result = caught(|| store.flush(last_turn, bytes_max));
         // Drop the store before the result is sent, because the engine may wait for the result to close the store.
         drop(store);
         let _ = done.send(result);
@@ -59,6 +68,11 @@ pub struct WriteAhead {
     file_bytes_max: usize,
     /// Whether the active file became full before the last flush had ended.
     is_late: bool,
+    clock: FlushClock,
+    /// The time from which the age of the active layer counts. `None` until its first turn.
+    layer_began: Option<Duration>,
+    /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
+    is_quiet: bool,
 }
 
 impl fmt::Debug for WriteAhead {
@@ -92,13 +106,22 @@ impl WriteAhead {
             Some(flushed) => flushed,
             None => {
                 Log::create(&files, file_bytes_max)?;
-                store.commit(std::iter::empty(), Some(0))?;
+                store.commit(ChangeList::default(), Some(0))?;
                 0
             }
         };
         let (log, replayed) = Log::open(files, file_bytes_max, flushed)?;
-        let mut opened =
-            WriteAhead { log, flushing: None, waiting: None, runner: None, file_bytes_max, is_late: false };
+        let mut opened = WriteAhead {
+            log,
+            flushing: None,
+            waiting: None,
+            runner: None,
+            file_bytes_max,
+            is_late: false,
+            clock: Box::new(|| Duration::ZERO),
+            layer_began: None,
+            is_quiet: false,
+        };
         let mut layers = vec![Arc::new(replayed.active)];
         if let Some((frozen, last_turn)) = replayed.frozen {
             layers.insert(0, Arc::new(frozen));
@@ -113,16 +136,45 @@ impl WriteAhead {
         self.runner = Some(runner);
     }
 
+    /// Sets the clock for [`LAYER_AGE_MAX`]. Without one, layers do not age.
+    pub fn set_clock(&mut self, clock: FlushClock) {
+        self.clock = clock;
+    }
+
+    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it in each turn, also in those without changes.
+    ///
+    /// # Errors
+    /// Fails if the log or an earlier flush fails.
+    pub fn flush_if_old(&mut self, store: &Arc<Store>) -> Result<(), StorageError> {
+        self.poll_flush()?;
+        if self.is_quiet && self.log.is_empty() || !self.has_space() {
+            return Ok(());
+        }
+        let now = (self.clock)();
+        if now.saturating_sub(*self.layer_began.get_or_insert(now)) < LAYER_AGE_MAX {
+            return Ok(());
+        }
+        if self.flushing.is_none() {
+            let is_quiet = self.log.percent_full() < QUIET_PERCENT;
+            if is_quiet {
+                self.log.shrink_inactive(self.file_bytes_max)?;
+            }
+            self.begin_layer(store, |_, least| least)?;
+            self.is_quiet = is_quiet;
+        }
+        self.start_flush();
+        Ok(())
+    }
+
     /// Makes a turn durable and shows it to readers. Returns the time that the caller should wait, so that a late
     /// flush can catch up.
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
-    pub fn persist(&mut self, store: &Arc<Store>, turn: Turn) -> Result<Duration, StorageError> {
-        self.poll_flush()?;
+    pub fn persist(&mut self, store: &Arc<Store>, turn: ChangeList) -> Result<Duration, StorageError> {
         let is_blocked = self.is_blocked();
         self.log.append(&turn)?;
-        store.add_turn(self.log.last_turn(), turn.into_batch());
+        store.add_turn(self.log.last_turn(), turn);
 
         let percent = self.log.percent_full();
         if percent >= LATE_START_PERCENT && !is_blocked {
@@ -136,17 +188,28 @@ impl WriteAhead {
             return Ok(PAUSE_MAX * (percent as u32 - 100) / 100);
         }
         self.wait_for_flush()?;
-        store.freeze();
-        self.prepare_flush(store, self.log.last_turn());
-        let (least, most) = (self.file_bytes_max, self.file_bytes_max * GROWTH_MAX);
-        self.log.switch(|now| match std::mem::take(&mut self.is_late) {
-            true => (now * 2).min(most),
+        let is_late = self.is_late;
+        self.begin_layer(store, |now, least| match is_late {
+            true => (now * 2).min(least * GROWTH_MAX),
             false => (now / 2).max(least),
         })?;
         if self.runner.is_some() {
             self.start_flush();
         }
         Ok(Duration::ZERO)
+    }
+
+    /// Continues with a new layer and the other log file. No flush may run. `resize` gets the present and the smallest
+    /// intended size of a file, and returns the next one.
+    fn begin_layer(
+        &mut self,
+        store: &Arc<Store>,
+        resize: impl FnOnce(usize, usize) -> usize,
+    ) -> Result<(), StorageError> {
+        store.freeze();
+        self.prepare_flush(store, self.log.last_turn());
+        (self.is_late, self.is_quiet, self.layer_began) = (false, false, None);
+        self.log.switch(|now| resize(now, self.file_bytes_max))
     }
 
     /// Whether the log is full and its flush has not started. The last run may have ended because redb had no space
@@ -177,8 +240,8 @@ impl WriteAhead {
     fn prepare_flush(&mut self, store: &Arc<Store>, last_turn: u64) {
         let (done, flushing) = channel();
         self.flushing = Some(flushing);
-        let rows_max = (self.file_bytes_max / BYTES_PER_ROW).max(1);
-        self.waiting = Some(Flush { store: store.clone(), last_turn, rows_max, done });
+        let bytes_max = self.file_bytes_max / TRANSACTIONS_PER_FILE;
+        self.waiting = Some(Flush { store: store.clone(), last_turn, bytes_max, done });
     }
 
     fn start_flush(&mut self) {
@@ -207,7 +270,8 @@ impl WriteAhead {
 
     fn flush_ended(&mut self, result: Result<(), StorageError>) -> Result<(), StorageError> {
         self.flushing = None;
-        result
+        result?;
+        if self.is_quiet { self.log.shrink_inactive(self.file_bytes_max) } else { Ok(()) }
     }
 }
 

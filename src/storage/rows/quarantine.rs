@@ -86,7 +86,7 @@ pub fn quarantined_dots(store: &(impl Read + ?Sized), key: &Key) -> Result<Vec<D
 pub fn quarantined_stamp(store: &(impl Read + ?Sized), key: &Key) -> Result<Stamp, StorageError> {
     let bytes = store.get(Table::Quarantine, key.as_bytes())?.unwrap_or_default();
     let body = Bytes::from(bytes.get(HEAD_BYTES..).unwrap_or_default().to_vec());
-    let stamp = decode_version(&body).map_or(Stamp::default(), |version| version.stamp);
+    let stamp = decode_version(body).map_or(Stamp::default(), |version| version.stamp);
     // No node writes the maximum timestamp, so it is damaged. The next write would need a later one, which other
     // nodes would refuse.
     Ok(if stamp.millis < Stamp::MILLIS_MAX { stamp } else { Stamp::default() })

@@ -9,6 +9,8 @@ use crate::storage::{Batch, Read, StorageError, Table};
 
 /// First byte of a chunk's value.
 const FORMAT_CHUNK: u8 = 1;
+/// Size of an encoded digest.
+const DIGEST_BYTES: usize = HEAD_BYTES + 72;
 
 /// Adds the digest of the chunk that begins at `start`.
 pub fn put_chunk(batch: &mut Batch, start: &[u8], sums: &RangeDigest) {
@@ -57,7 +59,8 @@ pub fn root(store: &(impl Read + ?Sized)) -> Result<Option<(u64, RangeDigest)>, 
 }
 
 fn encode_sums(name: &[u8], sums: &RangeDigest) -> Vec<u8> {
-    let mut out = vec![0; HEAD_BYTES];
+    let mut out = Vec::with_capacity(DIGEST_BYTES);
+    out.resize(HEAD_BYTES, 0);
     out.extend_from_slice(&sums.keys.to_be_bytes());
     for part in [sums.live, sums.dead] {
         out.extend_from_slice(&part.count.to_be_bytes());

@@ -1,0 +1,215 @@
+//! A file that is only as long as its content.
+//!
+//! redb doubles the length of its file whenever it is full. Up to half of the file is then a hole, which misleads `ls` and
+//! takes real space in copies. A [`ThinFile`] stores the length that redb asks for in a header. It divides this length into
+//! *extents*, and appends each extent to the real file when redb first writes to it. This is known as thin provisioning.
+
+use std::io;
+use std::ops::Bound;
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+
+use redb::{BackendError, StorageBackend};
+
+const MAGIC: &[u8; 8] = b"reknit\x00\x01";
+/// Position of the length that redb has set.
+const LENGTH_AT: u64 = 8;
+/// Position of a length that the content durably has. A shorter file was truncated.
+const SYNCED_AT: u64 = 16;
+/// The header takes a whole page, so that the pages of redb stay aligned.
+const HEADER_BYTES: u64 = 4096;
+
+/// Position of the table of extents, with four bytes for each.
+const EXTENTS_AT: u64 = 24;
+/// Size of the smallest extents. All extents begin at a multiple of it.
+const UNIT_BYTES: u64 = 64 << 10;
+/// Extents double their size after this many, so each is at most 3 % of the length before it.
+const EXTENTS_PER_SIZE: u64 = 32;
+/// This many extents hold 128 TiB.
+const EXTENTS_MAX: u64 = 27 * EXTENTS_PER_SIZE;
+
+/// A header, and then the extents in the order of their first writes. Bytes that were never written have any value, like
+/// the free pages of redb.
+#[derive(Debug)]
+pub struct ThinFile<F> {
+    /// A write beyond its end must extend it.
+    file: F,
+    length: AtomicU64,
+    /// The number of bytes after the header.
+    stored: AtomicU64,
+    synced: AtomicU64,
+    /// For each extent, the unit at which it ends in the real file. 0 if it is not there.
+    extents: Vec<AtomicU32>,
+    /// The number of units that extents occupy.
+    units: AtomicU32,
+}
+
+/// Whether a file is empty or has the header. Earlier versions wrote plain files of redb.
+pub fn is_thin(file: &impl StorageBackend) -> io::Result<bool> {
+    Ok(file.len()? == 0 || read_number(file, 0)?.to_be_bytes() == *MAGIC)
+}
+
+impl<F: StorageBackend> ThinFile<F> {
+    /// Opens a file for which [`is_thin`] holds. Fails with [`io::ErrorKind::UnexpectedEof`] if it was truncated.
+    pub fn open(file: F) -> io::Result<ThinFile<F>> {
+        if file.len()? == 0 {
+            let mut header = MAGIC.to_vec();
+            header.resize(HEADER_BYTES as usize, 0);
+            file.write(0, &header)?;
+        }
+        let (length, synced) = (read_number(&file, LENGTH_AT)?, read_number(&file, SYNCED_AT)?);
+        if length == 0 && file.len()? > HEADER_BYTES {
+            // redb would take the file as empty, and overwrite it.
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "the header of the file is invalid"));
+        }
+        let stored = file.len()?.checked_sub(HEADER_BYTES).filter(|stored| *stored >= synced);
+        let stored =
+            stored.ok_or(io::Error::new(io::ErrorKind::UnexpectedEof, "the end of the file is missing"))?;
+        // A process that was killed may have left an unsynced header. Its free space must not be used before it is durable.
+        file.sync_data()?;
+        let mut table = [[0; 4]; EXTENTS_MAX as usize];
+        file.read(EXTENTS_AT, table.as_flattened_mut())?;
+        let ends = table.map(u32::from_be_bytes);
+        let (extents, units) = (ends.map(AtomicU32::new).into(), ends.into_iter().max().unwrap_or(0).into());
+        Ok(ThinFile {
+            file,
+            length: length.into(),
+            stored: stored.into(),
+            synced: synced.into(),
+            extents,
+            units,
+        })
+    }
+
+    /// The position of a piece after the header, if its extent is in the real file.
+    fn find(&self, piece: &ExtentPiece) -> Option<u64> {
+        let end = self.extents.get(piece.extent)?.load(Ordering::SeqCst);
+        Some(u64::from(end.checked_sub(piece.extent_units)?) * UNIT_BYTES + piece.offset)
+    }
+
+    /// Appends the extent of a piece, and returns the position of the piece. The next sync makes this durable.
+    fn allocate(&self, piece: &ExtentPiece) -> io::Result<u64> {
+        let extent = self.extents.get(piece.extent).ok_or(io::ErrorKind::FileTooLarge)?;
+        let end = self.units.fetch_add(piece.extent_units, Ordering::SeqCst) + piece.extent_units;
+        // Another thread may have been faster.
+        let end = extent.compare_exchange(0, end, Ordering::SeqCst, Ordering::SeqCst).err().unwrap_or(end);
+        self.store_extent(piece.extent, end)?;
+        self.find(piece).ok_or(io::ErrorKind::InvalidData.into())
+    }
+
+    fn store_extent(&self, extent: usize, end: u32) -> io::Result<()> {
+        self.file.write(EXTENTS_AT + 4 * extent as u64, &end.to_be_bytes())
+    }
+
+    /// Removes the extents beyond `length`, as far as they are at the end of the real file. redb shrinks its file only
+    /// after a commit, when it writes nothing else.
+    fn shrink(&self, length: u64) -> io::Result<()> {
+        let needed = ExtentPiece::at(length).extent + 1;
+        let ends = || self.extents.iter().map(|end| end.load(Ordering::SeqCst));
+        let units = ends().take(needed).max().unwrap_or(0);
+        if self.units.swap(units, Ordering::SeqCst) == units {
+            return Ok(());
+        }
+        for (extent, _) in ends().enumerate().filter(|(_, end)| *end > units) {
+            self.extents[extent].store(0, Ordering::SeqCst);
+            self.store_extent(extent, 0)?;
+        }
+        let kept = u64::from(units) * UNIT_BYTES;
+        self.file.write(SYNCED_AT, &self.synced.fetch_min(kept, Ordering::SeqCst).min(kept).to_be_bytes())?;
+        // The header must be durable first. Otherwise, the file would look truncated after a crash.
+        self.file.sync_data()?;
+        self.file.set_len(HEADER_BYTES + self.stored.fetch_min(kept, Ordering::SeqCst).min(kept))
+    }
+}
+
+/// The rest of an extent, from some position.
+struct ExtentPiece {
+    extent: usize,
+    extent_units: u32,
+    /// The position within the extent.
+    offset: u64,
+    bytes: usize,
+}
+
+impl ExtentPiece {
+    fn at(position: u64) -> ExtentPiece {
+        let doublings = (position / UNIT_BYTES / EXTENTS_PER_SIZE).checked_ilog2().unwrap_or(0);
+        let size = UNIT_BYTES << doublings;
+        ExtentPiece {
+            extent: (u64::from(doublings) * EXTENTS_PER_SIZE + position / size) as usize,
+            extent_units: (size / UNIT_BYTES) as u32,
+            offset: position % size,
+            bytes: usize::try_from(size - position % size).unwrap_or(usize::MAX),
+        }
+    }
+}
+
+impl<F: StorageBackend> StorageBackend for ThinFile<F> {
+    fn len(&self) -> io::Result<u64> {
+        Ok(self.length.load(Ordering::SeqCst))
+    }
+
+    fn read(&self, mut offset: u64, mut out: &mut [u8]) -> io::Result<()> {
+        if offset.saturating_add(out.len() as u64) > self.len()? {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        while !out.is_empty() {
+            let piece = ExtentPiece::at(offset);
+            let (part, rest) = out.split_at_mut(piece.bytes.min(out.len()));
+            let at = self.find(&piece).unwrap_or(u64::MAX);
+            let stored =
+                self.stored.load(Ordering::SeqCst).saturating_sub(at).min(part.len() as u64) as usize;
+            if stored > 0 {
+                self.file.read(HEADER_BYTES + at, &mut part[..stored])?;
+            }
+            part[stored..].fill(0);
+            (offset, out) = (offset + part.len() as u64, rest);
+        }
+        Ok(())
+    }
+
+    fn set_len(&self, length: u64) -> io::Result<()> {
+        self.file.write(LENGTH_AT, &length.to_be_bytes())?;
+        if self.length.swap(length, Ordering::SeqCst) > length { self.shrink(length) } else { Ok(()) }
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        let stored = self.stored.load(Ordering::SeqCst);
+        self.file.sync_data()?;
+        let has_grown = self.synced.fetch_max(stored, Ordering::SeqCst) < stored;
+        if has_grown { self.file.write(SYNCED_AT, &stored.to_be_bytes()) } else { Ok(()) }
+    }
+
+    fn write(&self, mut offset: u64, mut data: &[u8]) -> io::Result<()> {
+        while !data.is_empty() {
+            let piece = ExtentPiece::at(offset);
+            let (part, rest) = data.split_at(piece.bytes.min(data.len()));
+            let at = self.find(&piece).map_or_else(|| self.allocate(&piece), Ok)?;
+            self.file.write(HEADER_BYTES + at, part)?;
+            self.stored.fetch_max(at + part.len() as u64, Ordering::SeqCst);
+            (offset, data) = (offset + part.len() as u64, rest);
+        }
+        Ok(())
+    }
+
+    fn close(&self) -> io::Result<()> {
+        self.file.close()
+    }
+
+    fn try_lock_range(&self, start: Bound<u64>, end: Bound<u64>) -> Result<bool, BackendError> {
+        self.file.try_lock_range(start, end)
+    }
+
+    fn unlock_range(&self, start: Bound<u64>, end: Bound<u64>) -> Result<(), BackendError> {
+        self.file.unlock_range(start, end)
+    }
+}
+
+fn read_number(file: &impl StorageBackend, at: u64) -> io::Result<u64> {
+    let mut bytes = [0; 8];
+    file.read(at, &mut bytes)?;
+    Ok(u64::from_be_bytes(bytes))
+}
+
+#[cfg(test)]
+#[path = "thin_file_tests.rs"]
+mod tests;

@@ -1,0 +1,60 @@
+use proptest::collection::vec;
+use proptest::prelude::*;
+
+use super::*;
+use crate::storage::engine::shared_file::SharedFile;
+
+#[test]
+fn extents_follow_each_other_without_gaps() {
+    let mut position = 0;
+    for extent in 0..EXTENTS_MAX as usize {
+        let piece = ExtentPiece::at(position);
+        assert_eq!((piece.extent, piece.offset), (extent, 0));
+        position += piece.bytes as u64;
+    }
+    assert_eq!(position, 128 << 40);
+}
+
+#[test]
+fn only_written_extents_take_space() {
+    let real = SharedFile::default();
+    let file = ThinFile::open(real.clone()).unwrap();
+    file.set_len(1 << 30).unwrap();
+    file.write(0, b"first").unwrap();
+    file.write(1 << 29, b"far").unwrap();
+    assert_eq!(real.len(), HEADER_BYTES + UNIT_BYTES + 3);
+
+    file.set_len(1 << 20).unwrap();
+
+    assert_eq!(real.len(), HEADER_BYTES + UNIT_BYTES);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    fn written_bytes_survive_resizing_and_reopening(steps in vec((0..4_u8, 0..100_u64), 1..40)) {
+        const SLOT_BYTES: u64 = 100_000;
+        let real = SharedFile::default();
+        let mut file = ThinFile::open(real.clone()).unwrap();
+        let mut model = std::collections::BTreeMap::new();
+        for (byte, (kind, slot)) in (1..).zip(steps) {
+            let end = (slot + 1) * SLOT_BYTES;
+            if kind == 0 || file.len().unwrap() < end {
+                file.set_len(end).unwrap();
+                model.retain(|written, _| *written <= slot);
+            }
+            file.write(slot * SLOT_BYTES, &[byte; SLOT_BYTES as usize]).unwrap();
+            model.insert(slot, byte);
+            if kind == 1 {
+                file.sync_data().unwrap();
+                file = ThinFile::open(real.clone()).unwrap();
+            }
+            for (slot, byte) in &model {
+                let mut bytes = [0; SLOT_BYTES as usize];
+                file.read(slot * SLOT_BYTES, &mut bytes).unwrap();
+                prop_assert!(bytes == [*byte; SLOT_BYTES as usize]);
+            }
+        }
+    }
+}
