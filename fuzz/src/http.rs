@@ -15,13 +15,12 @@ use redb::backends::InMemoryBackend;
 use reknit::api::{self, App, Info, SharedReader, Tokens};
 use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
 use reknit::driver::{self, Clock, DurableNotifier, Network};
-use reknit::http::server::{ConnectionMetrics, RequestLimits};
+use reknit::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
 use reknit::model::{Address, Instant, NodeId, Now, Version, WallTime};
 use reknit::node::{Node, Settings};
 use reknit::storage::engine::Engine;
 use tokio::time::Instant as TokioInstant;
 use tokio_util::sync::CancellationToken;
-use tower::ServiceExt;
 
 /// Maximum number of requests per input.
 const REQUESTS_MAX: usize = 6;
@@ -124,12 +123,14 @@ pub fn run(bytes: &[u8]) {
 
 async fn play(input: &mut Unstructured<'_>) -> Result<()> {
     let router = api::router(app());
+    let connection = ConnectionInfo::new(([192, 0, 2, 1], 4000).into());
     for _ in 0..input.int_in_range(1..=REQUESTS_MAX)? {
-        let Some(request) = request(input)? else { continue };
+        let Some(mut request) = request(input)? else { continue };
+        request.headers_mut().entry("host").or_insert(HeaderValue::from_static("node1"));
         let (asked, is_head) = (format!("{request:?}"), request.method() == Method::HEAD);
-        let answer = tokio::time::timeout(PATIENCE, router.clone().oneshot(request)).await;
+        let answer = tokio::time::timeout(PATIENCE, router.handle(request, &connection)).await;
         let answer = answer.unwrap_or_else(|_| panic!("no answer to {asked}"));
-        check(&asked, is_head, answer.expect("a router has no errors")).await;
+        check(&asked, is_head, answer).await;
     }
     Ok(())
 }

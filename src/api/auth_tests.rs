@@ -3,7 +3,6 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::Request;
 use http_body_util::BodyExt;
-use tower::ServiceExt;
 
 use super::*;
 use crate::api::testbed::{Bed, problem};
@@ -163,7 +162,7 @@ async fn a_revoked_token_ends_its_watch_and_leaves_others_open() {
         let request = Request::get("/changes?since=now")
             .header("accept", "text/event-stream")
             .header("authorization", format!("Bearer {token}"));
-        let response = bed.router.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
+        let response = bed.respond(request.body(Body::empty()).unwrap()).await;
         assert_eq!(response.status(), 200);
         response.into_body()
     };

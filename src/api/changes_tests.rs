@@ -1,6 +1,5 @@
 use http_body_util::BodyExt;
 use serde_json::Value;
-use tower::ServiceExt;
 
 use super::*;
 use crate::api::testbed::{Bed, BedSetup, problem};
@@ -104,7 +103,7 @@ async fn read_until(body: &mut axum::body::Body, text: &mut String, what: &str) 
 async fn watch(bed: &Bed, last_id: &str) -> axum::body::Body {
     let request = HttpRequest::builder().uri("/changes").header("accept", EVENT_STREAM);
     let request = request.header("last-event-id", last_id).body(axum::body::Body::empty()).unwrap();
-    let response = bed.router.clone().oneshot(request).await.unwrap();
+    let response = bed.respond(request).await;
     assert_eq!(response.headers()["content-type"], EVENT_STREAM);
     response.into_body()
 }

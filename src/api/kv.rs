@@ -28,6 +28,11 @@ const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
 
 /// `PUT /kv/{key}`
 pub async fn put(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    write_key(&state, request).await
+}
+
+/// Answers a `PUT`.
+pub async fn write_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let PutParams { key, content_type, ttl, offset, write } = PutParams::read(&parts)?;
     let value = media::whole_body(body).await?;
@@ -77,6 +82,11 @@ const READ_PARAMETERS: [&str; 7] = {
 
 /// `GET /kv/{key}`, and `HEAD`
 pub async fn get(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    read_key(&state, request).await
+}
+
+/// Answers a `GET`.
+pub async fn read_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, _) = request.into_parts();
     let key = key(&parts)?;
     let params = Params::parse(parts.uri.query(), &READ_PARAMETERS)?;
@@ -85,10 +95,10 @@ pub async fn get(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
         if question.is_some() {
             return Err(params::bad("use only one of explain, heads, versions and at".into()));
         }
-        return state.explain(&key).await;
+        return Box::pin(state.explain(&key)).await;
     }
     if let Some(question) = question {
-        return state.answer_history(key, question).await;
+        return Box::pin(state.answer_history(key, question)).await;
     }
     let quorum = QuorumRead::read(&params)?;
     let if_match = Tags::read(&parts.headers, &IF_MATCH)?;
@@ -108,7 +118,7 @@ pub async fn get(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
         Some(tag) => {
             let has_it = if_none_match.is_some_and(|tags| tags.names(tag));
             match live.pop().expect("a key with a tag has a value") {
-                version if live.is_empty() => state.value_response(version, has_it),
+                version if live.is_empty() => state.value_response(tag, version, has_it),
                 _ if has_it => (StatusCode::NOT_MODIFIED, [(ETAG, etag(tag))]).into_response(),
                 last => {
                     live.push(last);
@@ -152,7 +162,7 @@ impl ApiState {
         id: VersionId,
     ) -> Result<(), Problem> {
         let Some(key) = key else { return Ok(()) };
-        let record = self.record(key).await?;
+        let record = Box::pin(self.record(key)).await?;
         let Some(version) = record.versions().iter().find(|version| version.dot == id.dot) else {
             return Ok(());
         };

@@ -3,7 +3,7 @@
 use axum::body::{Body, to_bytes};
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use bytes::Bytes;
 use serde::Serialize;
 use serde::de::IgnoredAny;
@@ -24,7 +24,9 @@ pub fn json(value: &impl Serialize) -> Response {
     // Frees unused capacity. It would stay allocated until the client has read the response, and memory limits do not
     // count it.
     bytes.shrink_to_fit();
-    ([(CONTENT_TYPE, HeaderValue::from_static(JSON))], bytes).into_response()
+    let mut response = Response::new(Body::from(bytes));
+    response.headers_mut().insert(CONTENT_TYPE, const { HeaderValue::from_static(JSON) });
+    response
 }
 
 /// The body of a PUT or POST, which the server has buffered and bounded already.

@@ -57,6 +57,9 @@ pub const ROUTES: [&str; 33] = [
 pub struct Route(&'static str);
 
 impl Route {
+    /// The route of one key.
+    pub const KEY: Route = Route("/kv/{*key}");
+
     /// The route that axum matched; `none` for an unknown path.
     pub fn of(path: Option<&MatchedPath>) -> Route {
         let known = path.and_then(|path| ROUTES.iter().find(|route| **route == path.as_str()));

@@ -1,54 +1,68 @@
 //! Middleware of all routes: request ids, framing checks, authorization, and counters.
 
 use std::future::ready;
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
+use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use axum::body::{Body, HttpBody};
-use axum::extract::{ConnectInfo, MatchedPath, Request};
+use axum::extract::{MatchedPath, Request, State};
 use axum::http::header::{CONNECTION, HOST, HeaderValue, TRANSFER_ENCODING};
 use axum::http::request::Parts;
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, HeaderName, Method, Version};
+use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, StreamExt, stream};
+use tokio_util::sync::CancellationToken;
 
 use super::auth::{self, Grant};
 use super::metrics::Route;
 use super::problem::{self, Code, Problem};
 use super::state::ApiState;
-use crate::http::server::Next;
 
 /// Identifies a request in responses and logs. A client may set it.
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 /// Longest request id that is accepted from a client, in bytes.
 const REQUEST_ID_BYTES_MAX: usize = 128;
 
-/// The outermost middleware: checks a request, runs it, and completes the response.
-pub async fn handle(state: Arc<ApiState>, request: Request, next: Next) -> Response {
-    let began = state.app.clock.now().mono;
-    let id = request_id(&state, request.headers());
-    let method = request.method().clone();
+/// [`handle`] as the outermost layer of a router.
+pub async fn layer(State(state): State<Arc<ApiState>>, request: Request, next: Next) -> Response {
     let route = Route::of(request.extensions().get::<MatchedPath>());
+    handle(&state, route, request, |request| next.run(request)).await
+}
+
+/// Checks a request, calls `handler` with it, and completes the response.
+pub async fn handle<F: Future<Output = Response>>(
+    state: &ApiState,
+    route: Route,
+    request: Request,
+    handler: impl FnOnce(Request) -> F,
+) -> Response {
+    let began = state.app.clock.now().mono;
+    let id = request_id(state, request.headers());
+    let method = request.method().clone();
 
     let framing = check_transfer_encoding(request.headers());
     let is_framed = framing.is_ok();
-    let mut response = match framing.and_then(|()| authorize(&state, request, route)) {
+    let mut response = match framing.and_then(|()| authorize(state, request, route)) {
         Ok(request) => {
-            let run = AssertUnwindSafe(run_until_revoked(request, next));
+            let revoked = request.extensions().get::<Arc<Grant>>().map(|grant| grant.revoked.clone());
+            let response = pin!(handler(request));
+            let run = AssertUnwindSafe(run_until_revoked(response, revoked, method.is_safe()));
             run.catch_unwind().await.unwrap_or_else(|_| panicked().into_response())
         }
         Err(problem) => problem.into_response(),
     };
     problem::describe_rejection(&mut response);
     if response.status().is_server_error() {
-        log_failure(&state, &id, route, &response);
+        log_failure(state, &id, route, &response);
     }
 
     let mut response = problem::render(response, &id, method == Method::HEAD);
-    let value = HeaderValue::from_str(&id).expect("accepted and generated ids are plain ASCII");
+    let value = HeaderValue::try_from(id).expect("accepted and generated ids are plain ASCII");
     response.headers_mut().insert(REQUEST_ID, value);
     if !is_framed {
         // The end of the body is uncertain, so the following bytes must not be parsed as a request.
@@ -59,7 +73,7 @@ pub async fn handle(state: Arc<ApiState>, request: Request, next: Next) -> Respo
     response
 }
 
-/// Checks the request's token, host and origin, and adds the token's [`Grant`] to the request.
+/// Checks the request's token, host and origin. If the request has a token, adds its [`Grant`] to the request.
 fn authorize(state: &ApiState, request: Request, route: Route) -> Result<Request, Problem> {
     let (mut parts, body) = request.into_parts();
     let is_public = auth::required_scope(&parts.method, route.name()).is_none();
@@ -74,7 +88,9 @@ fn authorize(state: &ApiState, request: Request, route: Route) -> Result<Request
         check_host_name(host.as_ref(), &state.app.info.host_names)?;
     }
     auth::check_origin(&parts, route.name())?;
-    parts.extensions.insert(grant);
+    if grant.name().is_some() {
+        parts.extensions.insert(grant);
+    }
     Ok(Request::from_parts(parts, body))
 }
 
@@ -89,16 +105,14 @@ fn check_transfer_encoding(headers: &HeaderMap) -> Result<(), Problem> {
     }
 }
 
-/// The host of a request. There must be exactly one, because a proxy may route by it. The header may be missing in HTTP/1.0,
-/// and in tests that call the router without a connection.
+/// The host of a request. There must be exactly one, because a proxy may route by it. The header may be missing in HTTP/1.0.
 fn host(parts: &Parts) -> Result<Option<Authority>, Problem> {
     let invalid = || Problem::new(Code::BadHeader, "exactly one valid Host header is required");
     let mut hosts = parts.headers.get_all(HOST).iter();
-    let has_connection = parts.extensions.get::<ConnectInfo<SocketAddr>>().is_some();
     match (hosts.next(), hosts.next()) {
         (Some(host), None) if host.is_empty() => Ok(None),
         (Some(host), None) => Authority::try_from(host.as_bytes()).map(Some).map_err(|_| invalid()),
-        (None, None) if parts.version != Version::HTTP_11 || !has_connection => Ok(None),
+        (None, None) if parts.version != Version::HTTP_11 => Ok(None),
         _ => Err(invalid()),
     }
 }
@@ -111,8 +125,8 @@ fn host(parts: &Parts) -> Result<Option<Authority>, Problem> {
 fn check_host_name(host: Option<&Authority>, own: &[String]) -> Result<(), Problem> {
     let Some(host) = host else { return Ok(()) };
     let name = host.host().trim_end_matches('.');
-    let is_ip = name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
-    if is_ip || !name.contains('.') || own.iter().any(|own| own.eq_ignore_ascii_case(name)) {
+    let is_ip = || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+    if !name.contains('.') || is_ip() || own.iter().any(|own| own.eq_ignore_ascii_case(name)) {
         return Ok(());
     }
     let detail = format!(
@@ -123,13 +137,15 @@ fn check_host_name(host: Option<&Authority>, own: &[String]) -> Result<(), Probl
 
 /// Runs a request. If its token is revoked meanwhile, a read without a response yet fails, and a response that is
 /// being streamed is aborted.
-async fn run_until_revoked(request: Request, next: Next) -> Response {
-    let grant = request.extensions().get::<Arc<Grant>>().filter(|grant| grant.name().is_some());
-    let Some(revoked) = grant.map(|grant| grant.revoked.clone()) else { return next.run(request).await };
-    let is_safe = request.method().is_safe();
+async fn run_until_revoked(
+    response: impl Future<Output = Response>,
+    revoked: Option<CancellationToken>,
+    is_safe: bool,
+) -> Response {
+    let Some(revoked) = revoked else { return response.await };
     let response = tokio::select! {
         biased;
-        response = next.run(request) => response,
+        response = response => response,
         () = revoked.cancelled(), if is_safe => return token_revoked().into_response(),
     };
     if response.body().size_hint().exact().is_some() {
@@ -162,7 +178,7 @@ fn request_id(state: &ApiState, headers: &HeaderMap) -> String {
     let given = headers.get(REQUEST_ID).and_then(|id| id.to_str().ok()).filter(is_plain);
     given.map(str::to_owned).unwrap_or_else(|| {
         let number = state.unnamed_requests.fetch_add(1, Ordering::Relaxed);
-        format!("{}-{:x}-{number}", state.app.info.id, state.started.0)
+        [state.request_id_prefix.as_str(), &number.to_string()].concat()
     })
 }
 

@@ -62,10 +62,13 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::Request;
+use axum::http::Method;
+use axum::middleware::{from_fn, from_fn_with_state};
+use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 
 use crate::driver::tokio_world::{Peers, peers};
-use crate::http::server::{self, RequestLimiter, run_to_completion};
+use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
 pub use auth::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub use changes::KeyChanges;
 pub use problem::{Code, Problem};
@@ -80,21 +83,48 @@ const TRANSFERS_MAX: usize = 8;
 /// Maximum number of clients that follow changes or events at once.
 const WATCHES_MAX: usize = 256;
 
+/// The routes of a node.
+#[derive(Clone)]
+pub struct ApiRouter {
+    state: Arc<ApiState>,
+    routes: Router,
+}
+
+/// Most requests read or write one key. They pass the same checks and limits as all others, but not through axum's router,
+/// whose layers allocate memory for each request.
+impl RequestHandler for ApiRouter {
+    async fn handle(&self, request: Request, connection: &ConnectionInfo) -> Response {
+        let has_key = request.uri().path().strip_prefix("/kv/").is_some_and(|key| !key.is_empty());
+        if !has_key || !matches!(*request.method(), Method::GET | Method::PUT) {
+            return self.routes.handle(request, connection).await;
+        }
+        let state = &self.state;
+        let answer = |request: Request| async move {
+            match *request.method() {
+                Method::GET => kv::read_key(state, request).await.into_response(),
+                _ => kv::write_key(state, request).await.into_response(),
+            }
+        };
+        let limited =
+            |request| state.limiter.run(request, &connection.closing, state.app.value_bytes_max, answer);
+        middleware::handle(state, metrics::Route::KEY, request, limited).await
+    }
+}
+
 /// All routes for clients.
-pub fn router(app: App) -> Router {
-    let routes = routes(&app);
-    with_middleware(routes, ApiState::new(app, None))
+pub fn router(app: App) -> ApiRouter {
+    let state = ApiState::new(app, None);
+    with_middleware(routes(&state), state)
 }
 
 /// All routes for clients, and the route on which peers connect.
-pub fn router_with_peers(state: Arc<ApiState>, peers: Peers) -> Router {
+pub fn router_with_peers(state: Arc<ApiState>, peers: Peers) -> ApiRouter {
     let accept = get(move |request: Request| ready(peer::accept(&peers, request)));
-    let routes = routes(&state.app).route(peers::PATH, accept);
-    with_middleware(routes, state)
+    with_middleware(routes(&state).route(peers::PATH, accept), state)
 }
 
 /// The routes, grouped by their limits.
-fn routes(app: &App) -> Router<Arc<ApiState>> {
+fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
     let keys = Router::new()
         .route("/kv", get(list::list))
         .route("/kv/", get(list::list).put(kv::put).delete(kv::delete))
@@ -133,28 +163,21 @@ fn routes(app: &App) -> Router<Arc<ApiState>> {
         .route("/status", get(health::status))
         .route("/metrics", get(scrape::metrics));
 
-    let limiter = RequestLimiter::new(app.limits.clone());
     let batches = limiter.limit_requests(batches, batch::BODY_BYTES_MAX);
     limiter
         .limit_requests(keys, app.value_bytes_max)
         .merge(limiter.limit_requests(members, cluster::BODY_BYTES_MAX))
         .merge(limiter.limit_response_memory(limiter.limit_streams(watches, WATCHES_MAX)))
-        .merge(batches.route_layer(server::middleware(run_to_completion)))
-        .merge(
-            limiter
-                .limit_streams(transfers, TRANSFERS_MAX)
-                .route_layer(server::middleware(run_to_completion)),
-        )
+        .merge(batches.route_layer(from_fn(run_to_completion)))
+        .merge(limiter.limit_streams(transfers, TRANSFERS_MAX).route_layer(from_fn(run_to_completion)))
         .merge(unlimited)
         .fallback(no_route)
 }
 
 /// Adds the middleware that all routes share.
-fn with_middleware(routes: Router<Arc<ApiState>>, state: Arc<ApiState>) -> Router {
-    let shared = Arc::clone(&state);
-    let layer =
-        server::middleware(move |request, next| middleware::handle(Arc::clone(&shared), request, next));
-    routes.layer(layer).with_state(state)
+fn with_middleware(routes: Router<Arc<ApiState>>, state: Arc<ApiState>) -> ApiRouter {
+    let layer = from_fn_with_state(Arc::clone(&state), middleware::layer);
+    ApiRouter { routes: routes.layer(layer).with_state(Arc::clone(&state)), state }
 }
 
 async fn no_route(request: Request) -> Problem {

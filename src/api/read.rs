@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONTENT_LENGTH, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::Response;
 use uuid::Uuid;
+use uuid::fmt::Hyphenated;
 
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
@@ -73,7 +74,7 @@ impl ApiState {
                 // clients.
                 let found = if self.app.info.policies.of(key).is_history() {
                     let key = key.clone();
-                    self.scan(move |state| state.read_local(&key)).await
+                    Box::pin(self.scan(move |state| state.read_local(&key))).await
                 } else {
                     self.read_local(key)
                 };
@@ -90,7 +91,7 @@ impl ApiState {
                 (Request::Get { key: key.clone() }, READ_PATIENCE)
             }
         };
-        let reply = self.ask(request, timeout).await.map_err(|problem| match problem.code() {
+        let reply = Box::pin(self.ask(request, timeout)).await.map_err(|problem| match problem.code() {
             Code::CorruptRecord if is_elsewhere => self.corrupt_record(key),
             _ => problem,
         });
@@ -127,14 +128,15 @@ impl ApiState {
     }
 
     fn read_local(&self, key: &Key) -> Result<LiveValues, Problem> {
-        let wall = self.app.clock.now().wall;
         let policy = self.app.info.policies.of(key);
         let (record, millis, context) = self.app.reader.snapshot(|store| {
             let record = rows::record(store, key)?;
             // The causality context belongs to the same snapshot as the values.
             let has_token = policy.has_causality_tokens();
             let context = has_token.then(|| snapshots::context(store, record.versions())).transpose()?;
-            let millis = snapshots::read_millis_for(store, wall, record.versions())?;
+            // The time matters only for deadlines.
+            let may_expire = !matches!(record.versions(), [] | [Version { expires_at: None, .. }]);
+            let millis = if may_expire { snapshots::read_millis(store, self.now())? } else { 0 };
             Ok((record, millis, context))
         })?;
         let row = match record {
@@ -145,10 +147,9 @@ impl ApiState {
         if let Some(heads) = view::conflict(policy, &row.versions) {
             return Err(Refusal::Heads { heads }.into());
         }
-        let versions = view::values(policy, &row.versions, millis);
         let token = |context| Token { context, stamp: row.stamp() };
         let context = context.and_then(|context| self.context_key.header(key, &token(context)));
-        Ok(LiveValues { versions, context })
+        Ok(LiveValues { versions: view::into_values(policy, row.versions, millis), context })
     }
 
     /// Counts a corrupt record and describes it.
@@ -157,11 +158,12 @@ impl ApiState {
         Problem::new(Code::CorruptRecord, format!("the record of {key} fails its checksum"))
     }
 
-    /// A response with the value byte for byte, or 304 without it if the client `has_it` already.
-    pub(super) fn value_response(&self, version: Version, has_it: bool) -> Response {
-        // hyper adds two more headers, and the middleware one.
+    /// A response with the value byte for byte, or 304 without it if the client `has_it` already. `tag` is the
+    /// uuid of the version.
+    pub(super) fn value_response(&self, tag: Uuid, version: Version, has_it: bool) -> Response {
+        // The middleware adds one more header.
         let mut headers = HeaderMap::with_capacity(12);
-        headers.insert(ETAG, etag(version.uuid()));
+        headers.insert(ETAG, etag(tag));
         headers.insert(TIMESTAMP, HeaderValue::from(version.stamp.millis));
         headers.insert(NODE, header_value(self.app.info.id.as_str()));
         headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
@@ -172,6 +174,7 @@ impl ApiState {
             (StatusCode::NOT_MODIFIED, Body::empty())
         } else {
             headers.insert(CONTENT_TYPE, header_value(&version.content_type));
+            headers.insert(CONTENT_LENGTH, version.value.len().into());
             (StatusCode::OK, Body::from(version.value))
         };
         let mut response = Response::new(body);
@@ -183,7 +186,9 @@ impl ApiState {
 
 /// A version's uuid as an entity tag.
 pub fn etag(uuid: Uuid) -> HeaderValue {
-    header_value(&format!("\"{uuid}\""))
+    let mut quoted = [b'"'; Hyphenated::LENGTH + 2];
+    uuid.hyphenated().encode_lower(&mut quoted[1..]);
+    HeaderValue::from_bytes(&quoted).expect("a uuid is plain ASCII")
 }
 
 /// A text as a header. A media type that a peer accepted, but that this node does not permit, becomes

@@ -1,7 +1,9 @@
 //! Reads from durable snapshots, without a request to the node's loop. A read never returns data that a crash could
 //! undo.
 
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
+
+use arc_swap::ArcSwapOption;
 
 use super::problem::{Code, Problem};
 use crate::model::{DotSet, Version, WallTime};
@@ -12,17 +14,17 @@ use crate::storage::{Read, StorageError, Table, rows};
 
 /// A reader of the node's disk, replaced when the node reopens the disk. Clones share it.
 #[derive(Clone, Default)]
-pub struct SharedReader(Arc<RwLock<Option<Reader>>>);
+pub struct SharedReader(Arc<ArcSwapOption<Reader>>);
 
 impl SharedReader {
     /// Starts with `reader`.
     pub fn new(reader: Reader) -> SharedReader {
-        SharedReader(Arc::new(RwLock::new(Some(reader))))
+        SharedReader(Arc::new(ArcSwapOption::from_pointee(reader)))
     }
 
     /// Replaces the reader. Set `None` before the disk is reopened: a disk in use cannot be opened.
     pub fn set(&self, reader: Option<Reader>) {
-        *self.0.write().expect("nothing panics while holding it") = reader;
+        self.0.store(reader.map(Arc::new));
     }
 
     /// Runs `read` on a snapshot.
@@ -30,26 +32,14 @@ impl SharedReader {
     /// # Errors
     /// The disk failed, or is being reopened.
     pub fn snapshot<T>(&self, read: impl FnOnce(&dyn Read) -> Result<T, StorageError>) -> Result<T, Problem> {
-        let reader = self.0.read().expect("nothing panics while holding it").clone();
-        let Some(reader) = reader else {
+        let reader = self.0.load();
+        let Some(reader) = &*reader else {
             return Err(Problem::new(
                 Code::StorageFailed,
                 "the node is reopening its disk; retry in a moment",
             ));
         };
         Ok(reader.snapshot(read)?)
-    }
-}
-
-/// The time against which the deadlines of these versions are checked; see [`read_millis`]. If none of them has a
-/// deadline, returns the time of the wall clock and does not read the disk.
-///
-/// # Errors
-/// The disk failed.
-pub fn read_millis_for(store: &dyn Read, wall: WallTime, versions: &[Version]) -> Result<u64, StorageError> {
-    match versions.iter().any(|version| version.expires_at.is_some()) {
-        true => read_millis(store, wall),
-        false => Ok(wall.0),
     }
 }
 

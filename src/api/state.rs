@@ -18,7 +18,7 @@ use super::snapshots::SharedReader;
 use super::verdict::UnreachableSeed;
 use crate::driver::tokio_world::{ClusterIdentity, Peers};
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, PendingReply};
-use crate::http::server::{ConnectionMetrics, RequestLimits};
+use crate::http::server::{ConnectionMetrics, RequestLimiter, RequestLimits};
 use crate::model::{
     Address, Key, MemberView, NodeId, Placement, Policies, Policy, Reply, Request, Status, Version, WallTime,
 };
@@ -83,10 +83,13 @@ pub struct ApiState {
     /// Connections to peers, for `/metrics` and `/status`.
     pub(super) peers: Option<Peers>,
     pub(super) metrics: ApiMetrics,
+    pub(super) limiter: RequestLimiter,
     pub(super) batches: BatchAnswers,
     pub(super) context_key: ContextKey,
-    /// When the API started; part of generated request ids.
+    /// When the API started.
     pub(super) started: WallTime,
+    /// The beginning of generated request ids: the name of the node and the time of its start.
+    pub(super) request_id_prefix: String,
     /// Number of requests that came without an id.
     pub(super) unnamed_requests: AtomicU64,
     scans: Arc<Semaphore>,
@@ -100,9 +103,11 @@ impl ApiState {
         assert!(app.value_bytes_max <= Version::VALUE_BYTES_MAX, "accepted values must fit into storage");
         Arc::new(ApiState {
             metrics: ApiMetrics::new(app.info.version, &app.info.id, &app.connections),
+            limiter: RequestLimiter::new(app.limits.clone()),
             batches: BatchAnswers::default(),
             context_key: ContextKey::new(app.info.cluster.clone()),
             started: app.clock.now().wall,
+            request_id_prefix: format!("{}-{:x}-", app.info.id, app.clock.now().wall.0),
             unnamed_requests: AtomicU64::new(0),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             waiting_operations: Semaphore::new(WAITING_OPERATIONS_MAX),
@@ -131,11 +136,15 @@ impl ApiState {
     ///
     /// # Errors
     /// The node refused the request, stopped, or did not reply in time.
-    pub async fn finish(&self, reply: PendingReply, allowed: Duration) -> Result<Reply, Problem> {
+    pub async fn finish(&self, mut reply: PendingReply, allowed: Duration) -> Result<Reply, Problem> {
         let limit = allowed + REPLY_TIMEOUT;
-        let reply = timeout(limit, reply.wait()).await.map_err(|_| {
-            Problem::new(Code::NoAnswer, format!("the node did not reply within {} s", limit.as_secs()))
-        })??;
+        // The replies to a pipeline arrive together, so most of them need no timer.
+        let reply = match reply.try_take() {
+            Some(reply) => reply?,
+            None => timeout(limit, reply.wait()).await.map_err(|_| {
+                Problem::new(Code::NoAnswer, format!("the node did not reply within {} s", limit.as_secs()))
+            })??,
+        };
         match reply {
             Reply::Refused(refusal) => Err(refusal.into()),
             reply => Ok(reply),

@@ -34,6 +34,9 @@ impl Tags {
     /// # Errors
     /// The value is neither `*` nor a list of quoted tags, or the list is too long.
     pub fn read(headers: &HeaderMap, name: &HeaderName) -> Result<Option<Tags>, Problem> {
+        if !headers.contains_key(name) {
+            return Ok(None);
+        }
         let bad = |what: String| Problem::new(Code::BadHeader, format!("the header {name} {what}"));
         let mut text = String::new();
         for value in headers.get_all(name) {
@@ -43,9 +46,6 @@ impl Tags {
                 text.push(',');
             }
             text.push_str(value);
-        }
-        if !headers.contains_key(name) {
-            return Ok(None);
         }
         if text.trim() == "*" {
             return Ok(Some(Tags::Any));

@@ -8,22 +8,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use axum::Router;
 use axum::body::Body;
-use axum::extract::ConnectInfo;
 use axum::http::header::HOST;
 use axum::http::{HeaderMap, HeaderValue, Request as HttpRequest, StatusCode};
+use axum::response::Response;
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use serde_json::Value;
 use tokio::time::Instant as TokioInstant;
 use tokio_util::sync::CancellationToken;
-use tower::ServiceExt;
 
 use super::{ApiState, App, Info, SharedReader, Tokens};
 use crate::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
 use crate::driver::{self, Clock, DurableNotifier, Mailbox, Network, TurnObserver};
-use crate::http::server::{ConnectionMetrics, RequestLimits};
+use crate::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
 use crate::model::{
     Address, Dot, Entry, Instant, Key, Member, MemberState, Mode, NodeId, Now, Origin, Placement, Policies,
     Stamp, Version, WallTime,
@@ -266,7 +264,7 @@ pub fn app(mailbox: Mailbox, reader: SharedReader, clock: Arc<WallTestClock>) ->
 
 /// A router under test.
 pub struct Bed {
-    pub router: Router,
+    pub router: super::ApiRouter,
     pub state: Arc<ApiState>,
     pub clock: Arc<WallTestClock>,
     pub reader: SharedReader,
@@ -292,10 +290,20 @@ impl Bed {
 
     fn of(app: App, clock: Arc<WallTestClock>) -> Bed {
         let (mailbox, reader) = (app.mailbox.clone(), app.reader.clone());
-        let routes = super::routes(&app);
         let state = ApiState::new(app, None);
-        let router = super::with_middleware(routes, state.clone());
+        let router = super::with_middleware(super::routes(&state), state.clone());
         Bed { router, state, clock, reader, mailbox }
+    }
+
+    /// Sends a request from this host, and does not wait for the body of the response.
+    pub async fn respond(&self, request: HttpRequest<Body>) -> Response {
+        self.respond_to("127.0.0.1:4000", request).await
+    }
+
+    async fn respond_to(&self, from: &str, mut request: HttpRequest<Body>) -> Response {
+        request.headers_mut().entry(HOST).or_insert(HeaderValue::from_static("node1"));
+        let from: SocketAddr = from.parse().unwrap();
+        self.router.handle(request, &ConnectionInfo::new(from)).await
     }
 
     /// Sends `line`, such as `PUT /kv/a`, from this host.
@@ -315,11 +323,7 @@ impl Bed {
         for (name, value) in headers {
             request = request.header(*name, *value);
         }
-        let mut request = request.body(body.into()).unwrap();
-        request.headers_mut().entry(HOST).or_insert(HeaderValue::from_static("node1"));
-        let from: SocketAddr = from.parse().unwrap();
-        request.extensions_mut().insert(ConnectInfo(from));
-        let response = self.router.clone().oneshot(request).await.unwrap();
+        let response = self.respond_to(from, request.body(body.into()).unwrap()).await;
         let (parts, body) = response.into_parts();
         let body = body.collect().await.unwrap().to_bytes();
         TestResponse { status: parts.status, headers: parts.headers, body }

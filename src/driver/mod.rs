@@ -205,6 +205,14 @@ impl Mailbox {
 pub struct PendingReply(oneshot::Receiver<Reply>);
 
 impl PendingReply {
+    /// Returns the result of [`PendingReply::wait`] if it is known already. Do not wait after that.
+    pub fn try_take(&mut self) -> Option<Result<Reply, NoAnswer>> {
+        match self.0.try_recv() {
+            Err(oneshot::error::TryRecvError::Empty) => None,
+            reply => Some(reply.map_err(|_| NoAnswer::Stopped)),
+        }
+    }
+
     /// Waits for the reply.
     ///
     /// # Errors

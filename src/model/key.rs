@@ -1,5 +1,6 @@
 //! Keys: paths of bytes such as `home/room/closet/socks`.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use bytes::Bytes;
@@ -87,7 +88,7 @@ pub fn decode(text: &str) -> Result<Vec<u8>, KeyError> {
             return Err(KeyError::BadEscape);
         }
     }
-    Ok(percent_decode_str(text).collect())
+    Ok(Cow::from(percent_decode_str(text)).into_owned())
 }
 
 /// Percent-encodes a key or a part of one, except `/`. [`decode`] reverses this.

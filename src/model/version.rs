@@ -1,5 +1,8 @@
 //! Versions: immutable results of one write each, with a unique name and a timestamp.
 
+use std::sync::LazyLock;
+
+use blake3::hazmat::{ContextKey, HasherExt, hash_derive_key_context};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -75,14 +78,16 @@ impl Version {
     /// A UUIDv8: 48 bits of milliseconds, then a hash of the dot. A vote result has the UUID of the write
     /// that it confirms.
     pub fn uuid(&self) -> Uuid {
+        static CONTEXT: LazyLock<ContextKey> =
+            LazyLock::new(|| hash_derive_key_context("reknit 2026-11 uuid of a dot"));
         let dot = self.vote_winner.unwrap_or(self.dot);
         let mut name = [0; 16];
         name[..8].copy_from_slice(&dot.origin.0.to_be_bytes());
         name[8..].copy_from_slice(&dot.seq.to_be_bytes());
-        let hash = blake3::derive_key("reknit 2026-11 uuid of a dot", &name);
+        let hash = blake3::Hasher::new_from_context_key(&CONTEXT).update(&name).finalize();
         let mut bytes = [0; 16];
         bytes[..6].copy_from_slice(&self.stamp.millis.to_be_bytes()[2..]);
-        bytes[6..].copy_from_slice(&hash[..10]);
+        bytes[6..].copy_from_slice(&hash.as_bytes()[..10]);
         uuid::Builder::from_custom_bytes(bytes).into_uuid()
     }
 }

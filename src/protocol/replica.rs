@@ -291,9 +291,16 @@ impl Replica {
         before: &[Version],
     ) -> Result<(), StorageError> {
         self.put_row(store, key, row, before)?;
-        let changed = Changed { key: key.clone(), before: before.to_vec(), after: row.versions.clone() };
-        self.changed.push(changed);
-        self.settle_rows(store)
+        if self.is_gathering || !self.changed.is_empty() {
+            self.changed.push(Changed {
+                key: key.clone(),
+                before: before.to_vec(),
+                after: row.versions.clone(),
+            });
+            return self.settle_rows(store);
+        }
+        store.apply(std::mem::take(&mut self.gathered))?;
+        self.chunks.change(store, key, before, &row.versions)
     }
 
     fn put_row(

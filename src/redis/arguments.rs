@@ -20,8 +20,12 @@ pub struct CommandArguments {
 
 impl CommandArguments {
     /// The arguments after the name.
-    pub fn new(command: &'static str, grant: Arc<Grant>, rest: Vec<Bytes>) -> CommandArguments {
-        CommandArguments { command, grant, rest: rest.into_iter() }
+    pub fn new(
+        command: &'static str,
+        grant: Arc<Grant>,
+        rest: std::vec::IntoIter<Bytes>,
+    ) -> CommandArguments {
+        CommandArguments { command, grant, rest }
     }
 
     /// Number of arguments that are left.

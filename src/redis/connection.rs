@@ -107,7 +107,7 @@ async fn run_commands(
         // A write waits for the disk together with the writes before it. All other commands run after these writes,
         // because a client must read what it has written.
         let result = match session.plan(request) {
-            Ok((command, arguments, plan)) => match plan {
+            Ok((command, mut arguments, plan)) => match plan {
                 Plan::Writes(writes) if writes.is_short() && pending.len() < PIPELINED_MAX => {
                     match server.try_send(writes) {
                         Ok(sent) => {
@@ -125,12 +125,14 @@ async fn run_commands(
                     match plan {
                         Plan::Writes(writes) => server.write(writes).await,
                         Plan::Set(set) => server.set(set).await,
-                        Plan::Other => {
-                            let mut replies = session.run_all(command.name, arguments).await;
-                            let last = replies.pop().expect("every command has a reply");
-                            replies.into_iter().for_each(|reply| write_reply(reply, session, output));
-                            last
+                        Plan::Other if command.name.ends_with("subscribe") => {
+                            session.subscribe(command.name, &mut arguments).await.map(|mut replies| {
+                                let last = replies.pop().expect("every command has a reply");
+                                replies.into_iter().for_each(|reply| write_reply(Ok(reply), session, output));
+                                last
+                            })
                         }
+                        Plan::Other => session.run(command.name, arguments).await,
                     }
                 }
             },

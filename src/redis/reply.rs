@@ -77,11 +77,20 @@ impl From<&str> for ReplyError {
 
 /// Appends a reply to `out`.
 pub fn encode(reply: Reply, protocol: Protocol, out: &mut BytesMut) {
-    let bytes = match protocol {
-        Protocol::Resp2 => resp2::frame_to_bytes(&to_resp2(reply)),
-        Protocol::Resp3 => resp3::frame_to_bytes(&reply),
+    let bytes = match (reply, protocol) {
+        // The most frequent replies are the same in both protocols, and need no buffer of their own.
+        (Reply::SimpleString(text), _) => return append(out, &[b"+", &text, b"\r\n"]),
+        (Reply::BulkString(Some(value)), _) => {
+            return append(out, &[b"$", value.len().to_string().as_bytes(), b"\r\n", &value, b"\r\n"]);
+        }
+        (reply, Protocol::Resp2) => resp2::frame_to_bytes(&to_resp2(reply)),
+        (reply, Protocol::Resp3) => resp3::frame_to_bytes(&reply),
     };
     out.extend_from_slice(&bytes);
+}
+
+fn append(out: &mut BytesMut, parts: &[&[u8]]) {
+    parts.iter().for_each(|part| out.extend_from_slice(part));
 }
 
 fn to_resp2(reply: Reply) -> resp2::Frame {

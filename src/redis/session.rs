@@ -55,9 +55,8 @@ impl RedisSession {
         &self,
         request: Vec<Bytes>,
     ) -> Result<(&'static CommandSpec, CommandArguments, Plan), ReplyError> {
-        let mut request = request.into_iter();
-        let name = request.next().unwrap_or_default();
-        let arguments: Vec<Bytes> = request.collect();
+        let mut arguments = request.into_iter();
+        let name = arguments.next().unwrap_or_default();
         let Some(command) = catalogue::find(&name) else {
             let name: String = String::from_utf8_lossy(&name).chars().take(64).collect();
             return Err(ReplyError(format!(
@@ -70,7 +69,7 @@ impl RedisSession {
         let grant = match (command.scope, &self.grant) {
             (None, _) => Grant::everything(),
             (Some(_), None) => return Err("NOAUTH Authentication required.".into()),
-            (Some(_), Some(grant)) if grant.revoked.is_cancelled() => {
+            (Some(_), Some(grant)) if grant.name().is_some() && grant.revoked.is_cancelled() => {
                 return Err("NOAUTH the token was revoked".into());
             }
             (Some(scope), Some(grant)) => {
@@ -83,20 +82,8 @@ impl RedisSession {
         Ok((command, arguments, plan))
     }
 
-    /// Runs a command that is no blind write. Returns its replies: one, or one for each channel of a subscription.
-    pub async fn run_all(
-        &mut self,
-        name: &'static str,
-        mut arguments: CommandArguments,
-    ) -> Vec<Result<Reply, ReplyError>> {
-        if !name.ends_with("subscribe") {
-            return vec![self.run(name, arguments).await];
-        }
-        let replies = self.subscribe(name, &mut arguments).await;
-        replies.map_or_else(|error| vec![Err(error)], |replies| replies.into_iter().map(Ok).collect())
-    }
-
-    async fn subscribe(
+    /// Runs a command that begins or ends subscriptions. Returns one reply for each channel.
+    pub async fn subscribe(
         &mut self,
         name: &str,
         arguments: &mut CommandArguments,
@@ -126,8 +113,8 @@ impl RedisSession {
         }
     }
 
-    /// Runs a command that has one reply.
-    async fn run(
+    /// Runs a command that has one reply, and is no blind write.
+    pub async fn run(
         &mut self,
         name: &'static str,
         mut arguments: CommandArguments,

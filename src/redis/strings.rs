@@ -40,7 +40,7 @@ impl Server {
         let (commands, outcome) = match name {
             "set" => {
                 let mut command = SetCommand::new(arguments.key()?, arguments.bytes()?);
-                command.read_options(arguments, now())?;
+                command.read_options(arguments, now)?;
                 (vec![command], WriteOutcome::Ok)
             }
             "setnx" => {
@@ -80,10 +80,10 @@ impl Server {
         if commands.len() == 1 && commands.iter().any(needs_old) {
             return Ok(commands.into_iter().next().map_or(Plan::Other, Plan::Set));
         }
-        let now = now().0;
         let requests = commands.into_iter().map(|command| {
             let SetCommand { key, value, lifetime, condition, .. } = command;
-            put(key, value, ttl(lifetime, None, now), condition)
+            let ttl = if let Lifetime::For(time) = lifetime { Some(time) } else { None };
+            put(key, value, ttl, condition)
         });
         Ok(Plan::Writes(Writes { requests: requests.collect(), outcome }))
     }
@@ -197,7 +197,11 @@ impl SetCommand {
         SetCommand { key, value, lifetime, condition, returns_old: false }
     }
 
-    fn read_options(&mut self, arguments: &mut CommandArguments, now: WallTime) -> Result<(), ReplyError> {
+    fn read_options(
+        &mut self,
+        arguments: &mut CommandArguments,
+        now: impl Fn() -> WallTime,
+    ) -> Result<(), ReplyError> {
         while let Some(option) = arguments.option() {
             match (option.as_str(), self.lifetime, &self.condition) {
                 ("NX", _, Condition::None) => self.condition = Condition::Absent,
@@ -205,7 +209,7 @@ impl SetCommand {
                 ("GET", ..) => self.returns_old = true,
                 ("KEEPTTL", Lifetime::Forever, _) => self.lifetime = Lifetime::Keep,
                 (option @ ("EX" | "PX" | "EXAT" | "PXAT"), Lifetime::Forever, _) => {
-                    self.lifetime = arguments.lifetime(option, now)?;
+                    self.lifetime = arguments.lifetime(option, now())?;
                 }
                 _ => return Err("ERR syntax error".into()),
             }

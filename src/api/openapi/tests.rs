@@ -10,7 +10,6 @@ use http_body_util::BodyExt;
 use proptest::prelude::*;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use tower::ServiceExt;
 
 use super::operation::ApiOperation;
 use super::*;
@@ -131,7 +130,7 @@ proptest! {
                 let operation = draw.of(OPERATIONS);
                 let request = draw.request(operation, &document);
                 let told = format!("{request:?}");
-                let response = bed.router.clone().oneshot(request).await.unwrap();
+                let response = bed.respond(request).await;
                 let media_type = response.headers().get(CONTENT_TYPE).map_or("", |value| value.to_str().unwrap()).to_owned();
                 let status = response.status().as_u16();
                 if let Err(why) = check_headers(&document, operation, status, response.headers()) {

@@ -6,9 +6,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use axum::Router;
 use axum::body::{Body, HttpBody};
-use axum::extract::ConnectInfo;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -18,10 +16,10 @@ use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_io_timeout::TimeoutStream;
 use tokio_util::task::TaskTracker;
-use tower::ServiceExt;
 
 use super::body::{DrainOnDrop, PermitBody};
-use super::limits::{COUNTED_RESPONSE_BYTES_MIN, ConnectionClosing};
+use super::handler::{ConnectionInfo, RequestHandler};
+use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::reaper::Registration;
 use super::request_slots::{RetryPacing, Shed};
@@ -72,11 +70,11 @@ impl Default for ConnectionLimits {
 }
 
 /// A client connection that has been accepted.
-pub struct ClientConnection {
+pub struct ClientConnection<H> {
     /// The client's address.
     pub remote: SocketAddr,
     /// The routes.
-    pub router: Router,
+    pub router: H,
     /// Limits of time.
     pub limits: ConnectionLimits,
     /// Delays the connection after a shed request.
@@ -87,7 +85,7 @@ pub struct ClientConnection {
     pub metrics: ConnectionMetrics,
 }
 
-impl ClientConnection {
+impl<H: RequestHandler> ClientConnection<H> {
     /// Serves the connection until either side closes it.
     pub async fn serve(self, stream: TcpStream, tls: Option<Tls>) {
         // Responses are written whole, so Nagle's algorithm would only delay them. Errors are ignored, because
@@ -119,24 +117,18 @@ impl ClientConnection {
         let ClientConnection { remote, router, limits, pacing, registration, metrics } = self;
         let closing = registration.closing.clone();
         let in_progress = TaskTracker::new();
-        let last_shed = Arc::new(Mutex::new(None::<Shed>));
+        let last_shed = Mutex::new(None::<Shed>);
+        let info = ConnectionInfo { remote, certificate, closing: closing.clone() };
         let service = service_fn(|request: hyper::Request<Incoming>| {
-            let mut request = DrainOnDrop::wrap(request.map(Body::new));
-            request.extensions_mut().insert(ConnectInfo(remote));
-            if let Some(certificate) = &certificate {
-                request.extensions_mut().insert(certificate.clone());
-            }
-            if !request.body().is_end_stream() {
-                request.extensions_mut().insert(ConnectionClosing(closing.clone()));
-            }
+            let request = DrainOnDrop::wrap(request.map(Body::new));
             let token = in_progress.token();
-            let (router, pacing, last_shed) = (router.clone(), Arc::clone(&pacing), Arc::clone(&last_shed));
+            let (router, pacing, last_shed, info) = (&router, &pacing, &last_shed, &info);
             async move {
                 let shed = last_shed.lock().expect("nothing panics while holding it").take();
                 if let Some(shed) = shed {
                     pacing.wait(shed).await;
                 }
-                let response = router.oneshot(request).await?;
+                let response = router.handle(request, info).await;
                 if let Some(shed) = response.extensions().get::<Shed>() {
                     *last_shed.lock().expect("nothing panics while holding it") = Some(shed.clone());
                 }

@@ -7,13 +7,14 @@ use axum::Router;
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
 use axum::http::{Method, StatusCode};
+use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::body::{self, MemoryBudget, PermitBody};
-use super::middleware::{Next, middleware};
+use super::handler::ConnectionClosing;
 use super::rejection::Rejection;
 use super::request_slots::{RequestSlots, Shed};
 
@@ -50,10 +51,6 @@ impl Default for RequestLimits {
     }
 }
 
-/// Request extension: cancelled once the connection of the request has to close.
-#[derive(Clone, Debug)]
-pub(super) struct ConnectionClosing(pub CancellationToken);
-
 /// Applies [`RequestLimits`] to routes. Clones share their permits.
 #[derive(Clone, Debug)]
 pub struct RequestLimiter(Arc<Limiter>);
@@ -79,16 +76,51 @@ impl RequestLimiter {
 
     /// Bounds the requests in progress and sheds the others. The body of a PUT or POST, at most `body_bytes_max`
     /// bytes, is read before the request takes a slot. Slow senders therefore take no slot.
-    ///
-    /// This is one layer, because each layer of a router costs a read some microseconds.
     pub fn limit_requests<S>(&self, routes: Router<S>, body_bytes_max: usize) -> Router<S>
     where
         S: Clone + Send + Sync + 'static,
     {
-        let limiter = Arc::clone(&self.0);
-        routes.route_layer(middleware(move |request: Request, next: Next| {
-            Arc::clone(&limiter).run(request, next, body_bytes_max)
+        let limiter = self.clone();
+        routes.route_layer(from_fn(move |request: Request, next: Next| {
+            let limiter = limiter.clone();
+            let closing = request.extensions().get().map(|ConnectionClosing(closing)| closing.clone());
+            async move {
+                limiter
+                    .run(request, &closing.unwrap_or_default(), body_bytes_max, |request| next.run(request))
+                    .await
+            }
         }))
+    }
+
+    /// Calls `handler` with a request within the bounds of [`RequestLimiter::limit_requests`]. `closing` is cancelled
+    /// once the connection of the request has to close.
+    pub async fn run<F: Future<Output = Response>>(
+        &self,
+        mut request: Request,
+        closing: &CancellationToken,
+        body_bytes_max: usize,
+        handler: impl FnOnce(Request) -> F,
+    ) -> Response {
+        let limiter = &*self.0;
+        let is_safe = request.method().is_safe();
+        // The memory stays reserved until the handler is done.
+        let mut _memory = None;
+        if matches!(*request.method(), Method::PUT | Method::POST) && !request.body().is_end_stream() {
+            let is_large = request.body().size_hint().upper().is_none_or(|bytes| bytes > SHED_BODY_BYTES_MAX);
+            if is_large && limiter.slots.are_taken() {
+                return limiter.shed();
+            }
+            match limiter.buffer_body(request.body_mut(), closing, body_bytes_max).await {
+                Ok(memory) => _memory = Some(memory),
+                Err(rejection) => return rejection.into_response(),
+            }
+        }
+        let Some(slot) = limiter.slots.take() else { return limiter.shed() };
+        let response = handler(request).await;
+        drop(slot);
+        limiter.slots.released();
+        // The response to a write is always sent: its client would repeat the write otherwise.
+        if is_safe { limiter.count_response(response) } else { response }
     }
 
     /// Bounds the number of long-running requests, each counted until its response has been sent.
@@ -97,7 +129,7 @@ impl RequestLimiter {
         S: Clone + Send + Sync + 'static,
     {
         let slots = Arc::new(Semaphore::new(streams_max));
-        routes.route_layer(middleware(move |request: Request, next: Next| {
+        routes.route_layer(from_fn(move |request: Request, next: Next| {
             let slot = Arc::clone(&slots).try_acquire_owned();
             async move {
                 match slot {
@@ -114,7 +146,7 @@ impl RequestLimiter {
         S: Clone + Send + Sync + 'static,
     {
         let limiter = Arc::clone(&self.0);
-        routes.route_layer(middleware(move |request: Request, next: Next| {
+        routes.route_layer(from_fn(move |request: Request, next: Next| {
             let limiter = Arc::clone(&limiter);
             async move { limiter.count_response(next.run(request).await) }
         }))
@@ -122,61 +154,36 @@ impl RequestLimiter {
 }
 
 impl Limiter {
-    /// Reads the body of a request, and runs the request if a slot is free.
-    async fn run(self: Arc<Self>, request: Request, next: Next, body_bytes_max: usize) -> Response {
-        let is_safe = request.method().is_safe();
-        let has_body =
-            matches!(*request.method(), Method::PUT | Method::POST) && !request.body().is_end_stream();
-        // The memory stays reserved until the handler is done.
-        let (request, _memory) = if has_body {
-            let is_large = request.body().size_hint().upper().is_none_or(|bytes| bytes > SHED_BODY_BYTES_MAX);
-            if is_large && self.slots.are_taken() {
-                return self.shed();
-            }
-            match self.read_body(request, body_bytes_max).await {
-                Ok((request, memory)) => (request, Some(memory)),
-                Err(rejection) => return rejection.into_response(),
-            }
-        } else {
-            (request, None)
-        };
-        let Some(slot) = self.slots.take() else { return self.shed() };
-        let response = next.run(request).await;
-        drop(slot);
-        self.slots.released();
-        // The response to a write is always sent: its client would repeat the write otherwise.
-        if is_safe { self.count_response(response) } else { response }
-    }
-
     fn shed(&self) -> Response {
         let overloaded = Rejection::Overloaded { requests_max: self.limits.requests_max };
         (axum::Extension(Shed(Arc::clone(&self.slots))), overloaded).into_response()
     }
 
-    async fn read_body(
+    /// Replaces a body by its bytes in memory. Returns the permit for this memory.
+    async fn buffer_body(
         &self,
-        request: Request,
+        body: &mut Body,
+        closing: &CancellationToken,
         bytes_max: usize,
-    ) -> Result<(Request, OwnedSemaphorePermit), Rejection> {
-        let closing = request.extensions().get::<ConnectionClosing>().cloned();
-        let must_hurry = async {
-            match closing {
-                Some(ConnectionClosing(closing)) => {
-                    tokio::join!(closing.cancelled(), sleep(CLOSING_BODY_TIMEOUT));
-                }
-                None => std::future::pending().await,
-            }
-        };
-        let (parts, body) = request.into_parts();
+    ) -> Result<OwnedSemaphorePermit, Rejection> {
         let (bytes, memory) = tokio::select! {
             biased;
-            read = body::read_whole(body, bytes_max, &self.request_memory) => read?,
-            () = sleep(self.limits.body_timeout) => {
-                return Err(Rejection::BodyTimeout { seconds: self.limits.body_timeout.as_secs() });
-            }
-            () = must_hurry => return Err(Rejection::BodyTooSlow),
+            read = body::read_whole(std::mem::take(body), bytes_max, &self.request_memory) => read?,
+            rejection = self.body_is_late(closing) => return Err(rejection),
         };
-        Ok((Request::from_parts(parts, Body::from(bytes)), memory))
+        *body = Body::from(bytes);
+        Ok(memory)
+    }
+
+    /// Waits until the time for a request's body is over.
+    async fn body_is_late(&self, closing: &CancellationToken) -> Rejection {
+        let timeout = self.limits.body_timeout;
+        sleep(timeout.min(CLOSING_BODY_TIMEOUT)).await;
+        tokio::select! {
+            biased;
+            () = sleep(timeout.saturating_sub(CLOSING_BODY_TIMEOUT)) => Rejection::BodyTimeout { seconds: timeout.as_secs() },
+            () = closing.cancelled() => Rejection::BodyTooSlow,
+        }
     }
 
     /// Counts a large or streamed response until the client has read it.

@@ -6,9 +6,9 @@
 
 mod body;
 mod connection;
+mod handler;
 mod limits;
 mod metrics;
-mod middleware;
 mod reaper;
 mod rejection;
 mod request_slots;
@@ -20,7 +20,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::task::JoinSet;
@@ -30,10 +29,10 @@ use tokio_util::sync::CancellationToken;
 use crate::driver::tokio_world::Tls;
 use connection::ClientConnection;
 pub use connection::ConnectionLimits;
+pub use handler::{ConnectionInfo, RequestHandler};
 pub use limits::{RequestLimiter, RequestLimits, run_to_completion};
 pub use metrics::ConnectionMetrics;
 use metrics::OpenConnection;
-pub use middleware::{Next, middleware};
 use reaper::ConnectionReaper;
 pub use rejection::Rejection;
 use request_slots::RetryPacing;
@@ -70,7 +69,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 
 /// Serves `router` until `options.shutdown` is cancelled and the requests in progress have finished, or until
 /// [`ConnectionLimits::drain_timeout`] has passed.
-pub async fn serve(listener: TcpListener, router: Router, options: ServeOptions) {
+pub async fn serve(listener: TcpListener, router: impl RequestHandler, options: ServeOptions) {
     let ServeOptions { limits, tls, metrics, shutdown } = options;
     let pacing = Arc::new(RetryPacing::new(limits.retry_interval, limits.retry_delay_max));
     let mut reaper = ConnectionReaper::new(limits.connections_max, metrics.reaped.clone());

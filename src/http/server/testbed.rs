@@ -3,13 +3,12 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use axum::Router;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use super::{ConnectionLimits, ConnectionMetrics, ServeOptions, serve};
+use super::{ConnectionLimits, ConnectionMetrics, RequestHandler, ServeOptions, serve};
 
 /// Longer than anything in these tests should take.
 pub const SOON: Duration = Duration::from_secs(10);
@@ -25,7 +24,7 @@ pub struct TestServer {
 }
 
 impl TestServer {
-    pub async fn start(router: Router, limits: ConnectionLimits) -> TestServer {
+    pub async fn start(router: impl RequestHandler, limits: ConnectionLimits) -> TestServer {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let options = ServeOptions { limits, ..ServeOptions::default() };

@@ -1,5 +1,6 @@
 use std::convert::Infallible;
 
+use axum::Router;
 use axum::body::Body;
 use axum::extract::ConnectInfo;
 use axum::routing::get;

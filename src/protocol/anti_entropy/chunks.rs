@@ -105,9 +105,11 @@ impl Chunks {
         before: &[Version],
         after: &[Version],
     ) -> Result<(), StorageError> {
-        let start = self.start_of(key.as_bytes()).to_vec();
         let (old, new) = (self.key.digest(key, before), self.key.digest(key, after));
-        let digest = self.by_start.get_mut(&start).expect("just found");
+        let mut up_to_key =
+            self.by_start.range_mut::<[u8], _>((Bound::Unbounded, Bound::Included(key.as_bytes())));
+        let (start, digest) = up_to_key.next_back().expect("the first chunk begins before every key");
+        let start = start.clone();
         digest.part(&old);
         digest.join(&new);
         self.total.part(&old);

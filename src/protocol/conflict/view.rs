@@ -52,6 +52,14 @@ pub fn values(policy: Policy, versions: &[Version], millis: u64) -> Vec<Version>
     }
 }
 
+/// Like [`values`], but copies nothing in the most frequent case.
+pub fn into_values(policy: Policy, versions: Vec<Version>, millis: u64) -> Vec<Version> {
+    match (policy, versions.as_slice()) {
+        (Policy::Lww, [version]) if version.is_live_at(millis) => versions,
+        _ => values(policy, &versions, millis),
+    }
+}
+
 /// The entity tag of the values that a read shows; `None` if it shows none.
 pub fn tag(policy: Policy, versions: &[Version], millis: u64) -> Option<Uuid> {
     match policy {

@@ -1,0 +1,51 @@
+//! The interface between the server and the code that answers requests.
+
+use std::net::SocketAddr;
+
+use axum::Router;
+use axum::extract::{ConnectInfo, Request};
+use axum::response::Response;
+use tokio_util::sync::CancellationToken;
+use tower::ServiceExt;
+
+use crate::driver::tokio_world::tls::PeerCertificate;
+
+/// Answers requests. Each connection has its own clone.
+pub trait RequestHandler: Clone + Send + Sync + 'static {
+    /// Answers one request of a connection.
+    fn handle(&self, request: Request, connection: &ConnectionInfo) -> impl Future<Output = Response> + Send;
+}
+
+/// The facts about a connection that its requests need.
+#[derive(Debug)]
+pub struct ConnectionInfo {
+    pub(super) remote: SocketAddr,
+    pub(super) certificate: Option<PeerCertificate>,
+    /// Cancelled once the connection has to close.
+    pub closing: CancellationToken,
+}
+
+impl ConnectionInfo {
+    /// A connection without TLS from this address.
+    pub fn new(remote: SocketAddr) -> ConnectionInfo {
+        ConnectionInfo { remote, certificate: None, closing: CancellationToken::new() }
+    }
+}
+
+/// Request extension: cancelled once the connection of the request has to close.
+#[derive(Clone, Debug)]
+pub(super) struct ConnectionClosing(pub CancellationToken);
+
+/// Routes find the facts about the connection in the extensions of their request.
+impl RequestHandler for Router {
+    async fn handle(&self, mut request: Request, connection: &ConnectionInfo) -> Response {
+        let extensions = request.extensions_mut();
+        extensions.insert(ConnectInfo(connection.remote));
+        extensions.insert(ConnectionClosing(connection.closing.clone()));
+        if let Some(certificate) = &connection.certificate {
+            extensions.insert(certificate.clone());
+        }
+        let Ok(response) = self.clone().oneshot(request).await;
+        response
+    }
+}
