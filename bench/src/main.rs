@@ -5,6 +5,7 @@
 #![allow(clippy::disallowed_methods, reason = "a benchmark needs clocks and threads")]
 
 mod bare;
+mod bulk;
 mod counts;
 mod lag;
 mod load;
@@ -49,7 +50,7 @@ fn main() -> Result<()> {
 }
 
 /// All parts in their order. `overload` must be the last one, because it pins this process to one processor.
-const PARTS: [&str; 7] = ["speed", "lag", "rejoin", "scale", "sync", "simulator", "overload"];
+const PARTS: [&str; 8] = ["speed", "bulk", "lag", "rejoin", "scale", "sync", "simulator", "overload"];
 
 fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
     let mut tables: Vec<ResultTable> = Vec::new();
@@ -75,6 +76,7 @@ fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
 fn measure(size: &BenchSize, part: &str) -> Result<Vec<ResultTable>> {
     Ok(match part {
         "speed" => speed::run(size)?,
+        "bulk" => vec![bulk::table(size.keys.last().copied().unwrap_or_default())?],
         "lag" => vec![lag::run(size)?],
         "rejoin" => vec![rejoin::table(&size.missed)?],
         "scale" => scale::run(size)?,

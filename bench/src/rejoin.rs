@@ -16,16 +16,18 @@ pub fn table(missed: &[usize]) -> Result<ResultTable> {
     let mut table = ResultTable::new(
         "Rejoin",
         format!("A node was down while other nodes took writes with values of {} bytes.", VALUE.len()),
-        &["missed", "s from start", "s from ready", "entries/s", "bytes received"],
+        &["its disk", "missed", "s from start", "s from ready", "entries/s", "bytes received"],
     );
     for missed in missed {
         eprintln!("a node that missed {missed} writes");
-        table.row(one(*missed)?);
+        table.row(one(*missed, true)?);
+        table.row(one(*missed, false)?);
     }
     Ok(table)
 }
 
-fn one(missed: usize) -> Result<Vec<Cell>> {
+/// A node without data bootstraps, and pauses for `throttle_delay_ms` after each step of its stream.
+fn one(missed: usize, has_data: bool) -> Result<Vec<Cell>> {
     let folder = tempfile::tempdir_in(".")?;
     let ports = [free_port()?, free_port()?];
     let stays = Server::node(folder.path(), "stays", ports[0], &ports[1..])?;
@@ -33,10 +35,18 @@ fn one(missed: usize) -> Result<Vec<Cell>> {
     wait("both are members", || {
         Ok(stays.get("/members/")?.as_array().is_some_and(|members| members.len() == 2))
     })?;
+    if has_data {
+        wait("both have a key", || {
+            Ok(HttpConnection::open(ports[1])?.request("PUT", "/kv/first?ack=2", &VALUE)?.0 == 200)
+        })?;
+        wait("the other node takes writes", || {
+            Ok(HttpConnection::open(ports[0])?.request("PUT", "/kv/first", &VALUE)?.0 == 200)
+        })?;
+    }
     drop(away);
     fill(ports[0], missed)?;
     let wanted = stays.get("/merkle_tree/root")?;
-    ensure!(wanted["count"] == missed, "{wanted} is not {missed} keys");
+    ensure!(wanted["count"] == missed + usize::from(has_data), "{wanted} is not {missed} keys");
 
     let began = Instant::now();
     let away = Server::node(folder.path(), "away", ports[1], &ports[..1])?;
@@ -45,6 +55,7 @@ fn one(missed: usize) -> Result<Vec<Cell>> {
     let took = began.elapsed();
     let bytes = away.get("/status")?["counters"]["peer_bytes_in"].as_f64();
     Ok(vec![
+        Cell::text(if has_data { "has data" } else { "empty, throttled" }),
         Cell::Figure(missed as f64, 0),
         Cell::Figure(took.as_secs_f64(), 2),
         Cell::Figure((took - ready).as_secs_f64(), 2),

@@ -41,6 +41,7 @@ struct RoundFigures {
     rate: f64,
     p50: f64,
     p99: f64,
+    p999: f64,
     /// CPU time of all its processes per operation, in microseconds.
     cpu: f64,
 }
@@ -205,6 +206,7 @@ impl RoundFigures {
             rate: outcome.rate(),
             p50: outcome.times.value_at_quantile(0.5) as f64,
             p99: outcome.times.value_at_quantile(0.99) as f64,
+            p999: outcome.times.value_at_quantile(0.999) as f64,
             cpu: cpu.as_secs_f64() * 1e6 / outcome.operations.max(1) as f64,
         }
     }
@@ -288,7 +290,8 @@ fn figures(all: &[Measured], size: &BenchSize) -> ResultTable {
         size.rounds,
         size.time
     );
-    let columns = ["server", "operation", "connections", "per second", "p50 µs", "p99 µs", "CPU µs"];
+    let columns =
+        ["server", "operation", "connections", "per second", "p50 µs", "p99 µs", "p99.9 µs", "CPU µs"];
     let mut table = ResultTable::new("Throughput and response times", about, &columns);
     let mut sorted: Vec<&Measured> = all.iter().collect();
     sorted.sort_by_key(|one| (one.operation == LoadOperation::Get, one.connections));
@@ -300,6 +303,7 @@ fn figures(all: &[Measured], size: &BenchSize) -> ResultTable {
             Cell::Figure(one.median(|round| round.rate), 0),
             Cell::Figure(one.median(|round| round.p50), 0),
             Cell::Figure(one.median(|round| round.p99), 0),
+            Cell::Figure(one.median(|round| round.p999), 0),
             if one.name == RAW { Cell::None("-") } else { Cell::Figure(one.median(|round| round.cpu), 1) },
         ]);
     }
