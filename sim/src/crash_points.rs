@@ -8,7 +8,7 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use reknit::storage::memory::Memory;
-use reknit::storage::{Batch, RawRow, Read, Storage, Table};
+use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 
 use crate::disks::{DiskFault, SimDisk, SimEngine, SyncCrash};
 use crate::scenario::OnCrash;
@@ -92,16 +92,24 @@ pub fn write_turns(disk: &SimDisk, from: u64, to: u64) -> Written {
     let reader = engine.engine().reader();
     let turns = (from..to).take_while(|turn| {
         // Turns without changes let the log shrink.
-        if *turn == 2 && (0..6).any(|_| engine.persist().is_err()) {
+        if *turn == 2 && (0..8).any(|_| persist(&mut engine).is_err()) {
             return false;
         }
         let halves = [batch_of(*turn, "a"), batch_of(*turn, "b")];
-        halves.into_iter().all(|batch| engine.apply(batch).is_ok()) && engine.persist().is_ok()
+        halves.into_iter().all(|batch| engine.apply(batch).is_ok()) && persist(&mut engine).is_ok()
     });
     let acknowledged = from + turns.count() as u64;
     // After a power failure, the engine may still serve reads from memory.
     let visible = reader.snapshot(|rows| Ok(last_turn(rows))).ok().flatten();
     Written { acknowledged, visible: visible.map_or(from, |last| last + 1) }
+}
+
+/// Ends a turn as a node does.
+fn persist(engine: &mut SimEngine) -> Result<Duration, StorageError> {
+    if !engine.has_space() {
+        engine.regain_space()?;
+    }
+    engine.persist()
 }
 
 /// The first or second half of a turn. It writes new rows, overwrites a common one, and removes those of an

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -513,6 +514,11 @@ impl SimEngine {
         persist_duration: impl FnMut(bool) -> Duration + Send + 'static,
     ) -> Result<SimEngine, StorageError> {
         let mut engine = Engine::open_in(disk)?;
+        // The first flush stops for lack of space after one transaction, and has to run again.
+        let questions = AtomicU64::new(0);
+        engine.set_free_space(Arc::new(move || {
+            if questions.fetch_add(1, Ordering::Relaxed) == 1 { 0 } else { u64::MAX }
+        }));
         // Layers age by turns of uneven length, so that some are flushed for their size and some for their age.
         let (mut turns, mut now) = (0, Duration::ZERO);
         engine.set_flush_clock(Box::new(move || {

@@ -31,7 +31,7 @@ use crate::api::{self, ApiState, App, Info, SharedReader, Tokens};
 use crate::config::{Config, ConfigError, ConfigKey, KEYS, LogFormat, LogLevel};
 use crate::driver::tokio_world::{
     ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, SystemClock,
-    TcpNetwork, Tls, flush_runner, spawn_loop,
+    TcpNetwork, Tls, flush_runner, free_space, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, Mailbox, RequestEnvelope, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
@@ -478,6 +478,7 @@ impl LoopParts {
             reader.set(None);
             let mut engine = open_engine(&config.data_dir, retries)?;
             engine.set_flush_runner(flush_runner());
+            engine.set_free_space(free_space(config.data_dir.clone()));
             engine.set_flush_clock(Box::new(move || clock.now().mono.0));
             let disk = engine.reader();
             let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };

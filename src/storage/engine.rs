@@ -48,7 +48,7 @@ use snapshot::{Snapshot, Store};
 use thin_file::{ThinFile, is_thin};
 use turn::Turn;
 use write_ahead::WriteAhead;
-pub use write_ahead::{Flush, FlushClock, FlushRunner, LAYER_AGE_MAX};
+pub use write_ahead::{Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX};
 
 /// Maximum memory for cached pages. The default of redb is 1 GiB.
 const CACHE_BYTES_MAX: usize = 128 << 20;
@@ -172,6 +172,13 @@ impl Engine {
     pub fn set_flush_runner(&mut self, runner: FlushRunner) {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_runner(runner);
+        }
+    }
+
+    /// Lets flushes stop before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
+    pub fn set_free_space(&mut self, free_space: FreeSpace) {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.set_free_space(free_space);
         }
     }
 

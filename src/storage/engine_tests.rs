@@ -367,6 +367,32 @@ fn on_a_full_disk_a_store_opens_takes_small_turns_and_recovers() {
 }
 
 #[test]
+fn a_flush_without_space_stops_writes_but_not_reads() {
+    let disk = SharedDisk::default();
+    drop(Engine::open_in(&disk).unwrap());
+    let mut written = 0;
+    for has_space_later in [false, true] {
+        let mut engine = Engine::open_in(&disk).unwrap();
+        engine.set_free_space(Arc::new(|| 0));
+        disk.store.fill_disk(true);
+        while engine.has_space() {
+            engine.apply(batch(&format!("row/{written}"), &"x".repeat(200_000))).unwrap();
+            engine.persist().unwrap();
+            written += 1;
+        }
+        assert!(!engine.regain_space().unwrap());
+        assert!((0..written).all(|row| value(&engine, &format!("row/{row}")).is_some()));
+
+        disk.store.fill_disk(false);
+        if has_space_later {
+            engine.set_free_space(Arc::new(|| u64::MAX));
+            assert!(engine.regain_space().unwrap());
+            assert!(engine.store.flushed().unwrap() > Some(0));
+        }
+    }
+}
+
+#[test]
 fn a_failed_flush_ends_the_run_and_loses_nothing() {
     let disk = SharedDisk::default();
     let mut engine = Engine::open_in(&disk).unwrap();

@@ -26,5 +26,5 @@ pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
-pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, flush_runner, spawn_loop};
+pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, flush_runner, free_space, spawn_loop};
 pub use tls::Tls;

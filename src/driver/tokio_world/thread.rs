@@ -1,5 +1,6 @@
 //! Starts the thread of the loop, and a thread for each storage flush. A slow disk therefore never blocks a socket.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -15,7 +16,7 @@ use crate::model::{NodeId, Now};
 use crate::node::{Output, StateMachine};
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
-use crate::storage::engine::FlushRunner;
+use crate::storage::engine::{FlushRunner, FreeSpace};
 
 /// Minimum time between two attempts to reopen a node after a disk failure. A second failure within this time
 /// ends the loop.
@@ -92,6 +93,14 @@ pub fn flush_runner() -> FlushRunner {
             // The engine notices that the flush was dropped.
             tracing::error!(event = "flush-not-started", "cannot start a thread: {error}");
         }
+    })
+}
+
+/// Tells flushes the free space in a directory. It counts as unlimited if the file system reports no size.
+pub fn free_space(directory: PathBuf) -> FreeSpace {
+    Arc::new(move || {
+        let disk = rustix::fs::statvfs(&directory).ok().filter(|disk| disk.f_blocks > 0);
+        disk.map_or(u64::MAX, |disk| disk.f_bavail.saturating_mul(disk.f_frsize))
     })
 }
 

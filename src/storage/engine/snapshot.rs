@@ -71,15 +71,18 @@ impl Store {
         frozen
     }
 
-    /// Writes the oldest layer to redb. `last_turn` is its last turn. Each transaction writes about
-    /// `bytes_max` bytes.
+    /// Writes the oldest layer to redb. `last_turn` is its last turn. Before each transaction, `budget` returns
+    /// the number of bytes that it may write. If that is zero, the flush stops and returns `false`.
     ///
     /// A transaction replaces pages, and the next ones reuse them. Several small transactions therefore need less space than a large
     /// one. Until the last of them, the layer still overrides what redb holds, also after a crash.
-    pub fn flush(&self, last_turn: u64, bytes_max: usize) -> Result<(), StorageError> {
+    pub fn flush(&self, last_turn: u64, budget: impl Fn() -> usize) -> Result<bool, StorageError> {
         let layers = self.contents.load().layers.clone();
-        self.write(&layers[0], bytes_max, Some(last_turn))?;
-        self.show_committed(layers[1..].to_vec(), Some(layers[0].clone()))
+        let is_complete = self.write(&layers[0], budget, Some(last_turn))?;
+        if is_complete {
+            self.show_committed(layers[1..].to_vec(), Some(layers[0].clone()))?;
+        }
+        Ok(is_complete)
     }
 
     /// Writes changes directly to redb. The store must not have a log. `flushed` is the number of the last turn
@@ -87,17 +90,25 @@ impl Store {
     pub fn commit(&self, changes: ChangeList, flushed: Option<u64>) -> Result<(), StorageError> {
         let layer = Layer::default();
         layer.add(0, changes);
-        self.write(&layer, usize::MAX, flushed)?;
+        self.write(&layer, || usize::MAX, flushed)?;
         self.show_committed(Vec::new(), None)
     }
 
-    fn write(&self, layer: &Layer, bytes_max: usize, flushed: Option<u64>) -> Result<(), StorageError> {
+    fn write(
+        &self,
+        layer: &Layer,
+        budget: impl Fn() -> usize,
+        flushed: Option<u64>,
+    ) -> Result<bool, StorageError> {
         let mut changes = Table::ALL.map(|table| layer.last_changes(table).peekable());
-        while !self.database.commit(&mut changes, bytes_max, flushed)? {
+        while let bytes_max @ 1.. = budget() {
+            if self.database.commit(&mut changes, bytes_max, flushed)? {
+                return Ok(true);
+            }
             // The view before keeps the replaced pages in use.
             self.show_committed(self.contents.load().layers.clone(), None)?;
         }
-        Ok(())
+        Ok(false)
     }
 
     fn show_committed(

@@ -30,6 +30,14 @@ pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
 /// If such a layer has filled less than this percentage of its file, both log files shrink to their first size.
 const QUIET_PERCENT: usize = 5;
 
+/// A flush stops if the disk has less free space. After a write that fails, redb would serve no more reads.
+const FREE_BYTES_MIN: u64 = 4 << 20;
+/// One transaction writes at most the remaining free space, divided by this number. redb changes further pages for it.
+const FREE_SPACE_SHARE: u64 = 8;
+
+/// Returns the number of free bytes on the disk.
+pub type FreeSpace = Arc<dyn Fn() -> u64 + Send + Sync>;
+
 /// Returns a monotonic time.
 pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
 
@@ -37,21 +45,28 @@ pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
 pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 
 /// Writes the oldest layer to redb.
-#[derive(Debug)]
 pub struct Flush {
     store: Arc<Store>,
     last_turn: u64,
     bytes_max: usize,
-    done: Sender<Result<(), StorageError>>,
+    free_space: FreeSpace,
+    done: Sender<FlushResult>,
 }
+
+/// Contains the flush itself if it stopped for lack of space. It has to run again then.
+type FlushResult = Result<Option<Flush>, StorageError>;
 
 impl Flush {
     /// Writes the layer. The engine learns the result with its next turn.
     pub fn run(self) {
-        let Flush { store, last_turn, bytes_max, done } = self;
-        let result = caught(|| store.flush(last_turn, bytes_max));
+        let budget = || {
+            let share = (self.free_space)().saturating_sub(FREE_BYTES_MIN) / FREE_SPACE_SHARE;
+            share.min(self.bytes_max as u64) as usize
+        };
+        let done = self.done.clone();
+        let result = caught(|| self.store.flush(self.last_turn, budget));
         // Drop the store before the result is sent, because the engine may wait for the result to close the store.
-        drop(store);
+        let result = result.map(move |is_complete| (!is_complete).then_some(self));
         let _ = done.send(result);
     }
 }
@@ -60,7 +75,7 @@ impl Flush {
 pub struct WriteAhead {
     log: Log,
     /// Receives the result of the last flush; `None` once that flush has ended.
-    flushing: Option<Receiver<Result<(), StorageError>>>,
+    flushing: Option<Receiver<FlushResult>>,
     /// The most recently queued flush, if it has not started yet.
     waiting: Option<Flush>,
     runner: Option<FlushRunner>,
@@ -68,6 +83,9 @@ pub struct WriteAhead {
     file_bytes_max: usize,
     /// Whether the active file became full before the last flush had ended.
     is_late: bool,
+    free_space: FreeSpace,
+    /// Whether the waiting flush stopped for lack of space.
+    lacks_space: bool,
     clock: FlushClock,
     /// The time from which the age of the active layer counts. `None` until its first turn.
     layer_began: Option<Duration>,
@@ -118,6 +136,8 @@ impl WriteAhead {
             runner: None,
             file_bytes_max,
             is_late: false,
+            free_space: Arc::new(|| u64::MAX),
+            lacks_space: false,
             clock: Box::new(|| Duration::ZERO),
             layer_began: None,
             is_quiet: false,
@@ -134,6 +154,14 @@ impl WriteAhead {
     /// Hands all later flushes to `runner`. Without a runner, turns wait for them.
     pub fn set_runner(&mut self, runner: FlushRunner) {
         self.runner = Some(runner);
+    }
+
+    /// Lets flushes stop before the disk is full.
+    pub fn set_free_space(&mut self, free_space: FreeSpace) {
+        if let Some(flush) = &mut self.waiting {
+            flush.free_space = free_space.clone();
+        }
+        self.free_space = free_space;
     }
 
     /// Sets the clock for [`LAYER_AGE_MAX`]. Without one, layers do not age.
@@ -188,6 +216,9 @@ impl WriteAhead {
             return Ok(PAUSE_MAX * (percent as u32 - 100) / 100);
         }
         self.wait_for_flush()?;
+        if self.lacks_space {
+            return Ok(Duration::ZERO);
+        }
         let is_late = self.is_late;
         self.begin_layer(store, |now, least| match is_late {
             true => (now * 2).min(least * GROWTH_MAX),
@@ -212,11 +243,13 @@ impl WriteAhead {
         self.log.switch(|now| resize(now, self.file_bytes_max))
     }
 
-    /// Whether the log is full and its flush has not started. The last run may have ended because redb had no space
+    /// Whether a flush lacks space, or the log is full and its flush has not started.
+    ///
+    /// The last run may have ended because redb had no space
     /// for the flush. In that case, only [`WriteAhead::regain_space`] starts the flush, so that the node can open and
     /// serve reads.
     fn is_blocked(&self) -> bool {
-        self.waiting.is_some() && self.log.percent_full() >= 100
+        self.lacks_space || self.waiting.is_some() && self.log.percent_full() >= 100
     }
 
     /// Whether the disk has space for ordinary turns.
@@ -234,14 +267,20 @@ impl WriteAhead {
             self.start_flush();
             self.wait_for_flush()?;
         }
-        Ok(self.log.has_space())
+        Ok(self.has_space())
     }
 
     fn prepare_flush(&mut self, store: &Arc<Store>, last_turn: u64) {
         let (done, flushing) = channel();
         self.flushing = Some(flushing);
         let bytes_max = self.file_bytes_max / TRANSACTIONS_PER_FILE;
-        self.waiting = Some(Flush { store: store.clone(), last_turn, bytes_max, done });
+        self.waiting = Some(Flush {
+            store: store.clone(),
+            last_turn,
+            bytes_max,
+            free_space: self.free_space.clone(),
+            done,
+        });
     }
 
     fn start_flush(&mut self) {
@@ -268,7 +307,12 @@ impl WriteAhead {
         }
     }
 
-    fn flush_ended(&mut self, result: Result<(), StorageError>) -> Result<(), StorageError> {
+    fn flush_ended(&mut self, result: FlushResult) -> Result<(), StorageError> {
+        self.lacks_space = matches!(result, Ok(Some(_)));
+        if self.lacks_space {
+            self.waiting = result?;
+            return Ok(());
+        }
         self.flushing = None;
         result?;
         if self.is_quiet { self.log.shrink_inactive(self.file_bytes_max) } else { Ok(()) }
