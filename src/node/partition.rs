@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use rand::Rng;
 
 use super::{BootstrapStreams, Level, Node};
-use crate::model::{Address, Member, MemberPlacement, Mode, NodeId, Now, QuorumState, ReplicaState, Stamp};
+use crate::model::{
+    Address, Member, MemberPlacement, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState, Stamp,
+};
 use crate::protocol::membership::Membership;
 use crate::storage::Storage;
 
@@ -69,6 +71,11 @@ impl<S: Storage> Node<S> {
             (peer, lag, behind, in_step)
         };
         self.cx.membership.counted().into_iter().map(distance).collect()
+    }
+
+    /// Whether this node is about to leave its cluster, or has left it.
+    pub fn is_leaving(&self) -> bool {
+        self.leaving.is_some() || self.cx.membership.me().state == MemberState::Left
     }
 
     /// Whether this node has ever had data.

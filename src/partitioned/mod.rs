@@ -17,7 +17,8 @@ mod spreading;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState, ReplicaState, Stamp,
+    Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState, ReplicaState, Reply,
+    Stamp,
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
 use crate::protocol::Message;
@@ -291,6 +292,10 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
                 Output::Reply { id, reply } => {
                     let reply = self.with_partitions(reply)?;
                     self.on_reply(now, id, reply)?;
+                }
+                Output::Stop => {
+                    self.answer_leaving(now, &Reply::Done)?;
+                    self.outputs.push(Output::Stop);
                 }
                 output => self.outputs.push(output),
             }

@@ -334,22 +334,36 @@ impl<S: Storage> PartitionedNode<S> {
 
     fn leave_if_done(&mut self, now: Now) -> Result<(), StorageError> {
         let Some(leaving) = &mut self.leaving else { return Ok(()) };
-        if self.held.is_empty() {
-            for recipient in std::mem::take(&mut leaving.asked_by) {
-                self.deliver_here(now, PartitionId::UNPLACED, Request::Leave { force: false }, recipient)?;
-            }
-        } else if leaving.answer_at <= now.mono {
-            let text = format!(
-                "still handing off {} partitions; `reknit partitions` shows what they wait for, and the node leaves after the \
-                 last one",
-                self.held.len()
-            );
+        if leaving.answer_at <= now.mono {
             leaving.answer_at = now.mono + LEAVE_PATIENCE;
-            for recipient in std::mem::take(&mut leaving.asked_by) {
-                self.answer(now, recipient, Reply::Refused(Refusal::Member(text.clone())))?;
-            }
+            let refusal = Refusal::Member(self.why_not_left());
+            self.answer_leaving(now, &Reply::Refused(refusal))?;
+        }
+        if self.held.is_empty() && !self.main.is_leaving() {
+            self.deliver_here(
+                now,
+                PartitionId::UNPLACED,
+                Request::Leave { force: false },
+                Recipient::Nobody,
+            )?;
         }
         Ok(())
+    }
+
+    fn why_not_left(&self) -> String {
+        match self.held.len() {
+            0 => "no other member has confirmed all of this node's data; the node leaves once one has".into(),
+            count => format!(
+                "still handing off {count} partitions; `reknit partitions` shows what they wait for, and the node leaves \
+                 after the last one"
+            ),
+        }
+    }
+
+    /// Answers all requests to leave that still wait.
+    pub(super) fn answer_leaving(&mut self, now: Now, reply: &Reply) -> Result<(), StorageError> {
+        let asked_by = self.leaving.as_mut().map(|leaving| std::mem::take(&mut leaving.asked_by));
+        asked_by.into_iter().flatten().try_for_each(|recipient| self.answer(now, recipient, reply.clone()))
     }
 
     /// Reachable members that serve a partition. Nodes of the same zone come first, then owners by their score.

@@ -126,6 +126,17 @@ fn a_leaving_node_hands_everything_over_first() {
 }
 
 #[test]
+fn a_node_leaves_although_the_request_has_stopped_waiting() {
+    let mut cluster = PartitionedCluster::with_rules("a b c", 3, vec![rule("", 2, 2, None)]);
+    cluster.crash('c');
+    let reply = cluster.ask('a', Request::Leave { force: false });
+    assert!(matches!(&reply, Reply::Refused(Refusal::Member(text)) if text.starts_with("still handing off")));
+    cluster.start('c');
+    cluster.run(secs(20));
+    assert_eq!(cluster.names(), ['b', 'c']);
+}
+
+#[test]
 fn replicas_of_a_removed_node_are_replaced() {
     let mut cluster = PartitionedCluster::with_rules("a b c d", 4, vec![rule("", 8, 3, None)]);
     for number in 0..50 {
