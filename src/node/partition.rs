@@ -73,6 +73,12 @@ impl<S: Storage> Node<S> {
         self.cx.membership.counted().into_iter().map(distance).collect()
     }
 
+    /// The other members whose copies count for majorities.
+    pub fn counted_peers(&self) -> Vec<NodeId> {
+        let quorum = self.cx.membership.quorum();
+        quorum.others().filter(|(_, is_counted)| *is_counted).map(|(peer, _)| peer.clone()).collect()
+    }
+
     /// Whether this node is about to leave its cluster, or has left it.
     pub fn is_leaving(&self) -> bool {
         self.leaving.is_some() || self.cx.membership.me().state == MemberState::Left

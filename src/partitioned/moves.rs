@@ -147,12 +147,9 @@ impl<S: Storage> PartitionedNode<S> {
             let others = self.others_with(number);
             let seeds = others.iter().map(|(_, address, _)| address.clone()).collect();
             self.open_replica(now, partition, seeds)?;
-            let sources = others.iter().filter(|(.., state)| *state == ReplicaState::Serving);
-            let sources: Vec<&str> = sources.map(|(id, ..)| id.as_str()).collect();
-            let text = match sources.is_empty() {
-                true => format!("{partition}: no node has data of it yet"),
-                false => format!("{partition}: copying it from {}", sources.join(", ")),
-            };
+            let sources = others.into_iter().filter(|(.., state)| *state == ReplicaState::Serving);
+            let sources: Vec<NodeId> = sources.map(|(id, ..)| id).collect();
+            let text = format!("{partition}: this node owns it now; sources: [{}]", names(&sources));
             self.report(Level::Info, "partition-gaining", text);
         }
         Ok(())
@@ -220,8 +217,7 @@ impl<S: Storage> PartitionedNode<S> {
             }
             let held = self.held.get_mut(&partition).expect("just looked");
             if std::mem::replace(&mut held.is_losing, is_losing) != is_losing && is_losing {
-                let text = format!("{partition}: this node no longer owns it, and hands it off");
-                self.report(Level::Info, "partition-losing", text);
+                self.report_handoff("partition-losing", partition, "this node hands it off");
             }
         }
         Ok(())
@@ -276,11 +272,9 @@ impl<S: Storage> PartitionedNode<S> {
             self.has_changed = true;
         }
         for partition in gained {
-            self.report(
-                Level::Info,
-                "partition-gained",
-                format!("{partition}: this node has all data of it"),
-            );
+            let sources = names(&self.held[&partition].node.counted_peers());
+            let text = format!("{partition}: this node has all data of it; sources: [{sources}]");
+            self.report(Level::Info, "partition-gained", text);
         }
     }
 
@@ -297,12 +291,15 @@ impl<S: Storage> PartitionedNode<S> {
         let mut batch = Batch::default();
         partition::put_dropped(&mut batch, partition, true);
         self.main.store_mut().whole_mut().apply(batch)?;
-        self.report(
-            Level::Info,
-            "partition-lost",
-            format!("{partition}: dropped, its owners have everything"),
-        );
+        self.report_handoff("partition-lost", partition, "this node has dropped it");
         Ok(())
+    }
+
+    /// Reports a step of a handoff, with the nodes that take over.
+    fn report_handoff(&mut self, event: &'static str, partition: PartitionId, step: &str) {
+        let owners = self.own.placement.number(partition).and_then(|number| self.owners.get(number));
+        let owners = owners.map(|owners| names(owners)).unwrap_or_default();
+        self.report(Level::Info, event, format!("{partition}: {step}; owners: [{owners}]"));
     }
 
     fn delete_dropped(&mut self) -> Result<(), StorageError> {
@@ -470,4 +467,8 @@ impl<S: Storage> PartitionedNode<S> {
         status.unserved = reasons.into_iter().take(UNSERVED_REASONS_MAX).collect();
         Ok(Reply::Status(status))
     }
+}
+
+fn names(nodes: &[NodeId]) -> String {
+    nodes.iter().map(NodeId::as_str).collect::<Vec<_>>().join(", ")
 }

@@ -266,3 +266,31 @@ fn a_preview_shows_the_owners_without_a_node() {
     assert!(views.iter().all(|view| view.owners.len() == 2 && !view.owners.contains(&id('a'))));
     assert!(views.iter().any(|view| view.replicas.iter().any(|(name, _)| *name == id('a'))));
 }
+
+/// Node a has the only partition, and b has just joined to take it over.
+fn before_a_move() -> PartitionedCluster {
+    let mut cluster = PartitionedCluster::with_rules("a", 13, vec![rule("", 1, 1, None)]);
+    cluster.put('a', "k", "v");
+    cluster.events.clear();
+    let own = PlacementSettings { capacity: 64, ..cluster.own_mut('a').clone() };
+    cluster.add('b', own);
+    cluster
+}
+
+#[test]
+fn the_events_of_a_move_name_sources_and_owners() {
+    let mut cluster = before_a_move();
+    cluster.run(secs(10));
+    let partition = placement(&mut cluster).partitions()[0];
+    let events = cluster.events.iter().filter(|(.., event)| event.name.starts_with("partition-"));
+    let mut lines: Vec<_> =
+        events.map(|(_, at, event)| format!("{at} {} {}", event.name, event.text)).collect();
+    lines.sort_by_key(|line| line.starts_with('a'));
+    let expected = [
+        format!("b partition-gaining {partition}: this node owns it now; sources: [a]"),
+        format!("b partition-gained {partition}: this node has all data of it; sources: [a]"),
+        format!("a partition-losing {partition}: this node hands it off; owners: [b]"),
+        format!("a partition-lost {partition}: this node has dropped it; owners: [b]"),
+    ];
+    assert_eq!(lines, expected);
+}
