@@ -79,6 +79,11 @@ impl<S: Storage> Node<S> {
         quorum.others().filter(|(_, is_counted)| *is_counted).map(|(peer, _)| peer.clone()).collect()
     }
 
+    /// Whether this node is in disk-full mode.
+    pub fn is_disk_full(&self) -> bool {
+        !self.disk.is_enough()
+    }
+
     /// Whether this node is about to leave its cluster, or has left it.
     pub fn is_leaving(&self) -> bool {
         self.leaving.is_some() || self.cx.membership.me().state == MemberState::Left

@@ -10,6 +10,7 @@
 mod combine;
 mod copies;
 mod moves;
+mod reasons;
 mod replies;
 mod requests;
 mod spreading;

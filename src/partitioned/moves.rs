@@ -103,7 +103,7 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// The members whose rules define the same partitions, with this node.
-    fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
+    pub(super) fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
         let partitions = self.own.placement.digest();
         let membership = self.main.membership();
         let members = membership.others().chain([membership.me()]);
@@ -383,34 +383,6 @@ impl<S: Storage> PartitionedNode<S> {
         ranked.into_iter().map(|(.., id)| id).collect()
     }
 
-    /// The reason why no reachable node serves a partition.
-    pub(super) fn why_unserved(&self, partition: PartitionId) -> String {
-        let number = self.own.placement.number(partition);
-        let Some((number, owners)) = number.and_then(|number| Some((number, self.owners.get(number)?)))
-        else {
-            return "this node has not met its cluster yet".into();
-        };
-        if owners.is_empty() {
-            let rule = self.own.placement.rule_of(number);
-            let label =
-                rule.on.as_ref().map(|(name, value)| format!(" with {name}={value}")).unwrap_or_default();
-            return format!("there is no node{label} that could own it");
-        }
-        let down = self.alike().find(|(member, placement)| {
-            member.state == MemberState::Down && placement.replica(number) == ReplicaState::Serving
-        });
-        let alike: BTreeSet<&NodeId> = self.alike().map(|(member, _)| &member.id).collect();
-        let membership = self.main.membership();
-        let other_rules = membership
-            .others()
-            .find(|member| member.state <= MemberState::Down && !alike.contains(&member.id));
-        match (down, other_rules) {
-            (Some((member, _)), _) => format!("{} has the data and is down", member.id),
-            (None, Some(member)) => format!("{} has other placement rules and may have the data", member.id),
-            (None, None) => "its owners are still starting".into(),
-        }
-    }
-
     /// The state of all partitions. With `without`, their owners are those after this member has left.
     pub(super) fn views(&self, without: Option<&NodeId>) -> Result<Vec<PartitionView>, StorageError> {
         let owners = without.map_or_else(|| self.owners.clone(), |_| self.owners_without(without));
@@ -420,19 +392,13 @@ impl<S: Storage> PartitionedNode<S> {
             let replicas = replicas.filter(|(_, state)| *state != ReplicaState::Absent);
             let held = self.held.get(id);
             let root = held.map(|_| rows::root(&PartitionReader::new(self.store(), *id))).transpose()?;
-            let is_unserved =
-                !self.alike().any(|(_, record)| record.replica(number) == ReplicaState::Serving);
-            let handoff =
-                held.and_then(|held| held.node.handoff_waits_for()).filter(|reason| !reason.is_empty());
             Ok(PartitionView {
                 id: *id,
                 prefix: self.own.placement.rule_of(number).prefix.clone(),
                 owners: owners.get(number).cloned().unwrap_or_default(),
                 replicas: replicas.collect(),
                 keys: root.map(|root| root.map_or(0, |(_, root)| root.keys)),
-                waits_for: handoff
-                    .map(|reason| format!("waits for {reason}"))
-                    .or_else(|| is_unserved.then(|| self.why_unserved(*id))),
+                waits_for: self.waits_for(number),
             })
         };
         ids.map(view).collect()

@@ -254,8 +254,9 @@ fn a_misspelt_label_drops_nothing() {
     }
     cluster.run(secs(20));
     assert_eq!(cluster.get('a', "k"), "v");
-    let Reply::Partitions(views) = cluster.ask('a', Request::Partitions { without: None }) else { panic!() };
-    assert_eq!(views[0].waits_for.as_deref(), Some("waits for a node that qualifies as an owner"));
+    let reason =
+        "there is no node with site=xx that could own it; check `on` in the rule and `labels` of the nodes";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
 }
 
 #[test]
@@ -293,4 +294,45 @@ fn the_events_of_a_move_name_sources_and_owners() {
         format!("a partition-lost {partition}: this node has dropped it; owners: [b]"),
     ];
     assert_eq!(lines, expected);
+}
+
+/// The reason why the first partition waits, as a node shows it.
+fn waits_for(cluster: &mut PartitionedCluster, at: char) -> String {
+    let Reply::Partitions(views) = cluster.ask(at, Request::Partitions { without: None }) else { panic!() };
+    views[0].waits_for.clone().unwrap_or_default()
+}
+
+#[test]
+fn a_move_to_a_full_disk_waits_and_says_so() {
+    let mut cluster = before_a_move();
+    cluster.run(Duration::from_millis(400));
+    cluster.fill_disk('b', secs(30));
+    cluster.run(secs(20));
+    assert_eq!(waits_for(&mut cluster, 'b'), "waits for b, whose disk is full; make space on it");
+    let reason = "waits for b, which is read-only; if its disk is full, make space on it";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
+    assert_eq!(cluster.get('b', "k"), "v");
+    cluster.run(secs(40));
+    assert_settled(&mut cluster, 1);
+    assert_eq!(waits_for(&mut cluster, 'b'), "");
+    assert_eq!(cluster.get('a', "k"), "v");
+}
+
+#[test]
+fn a_move_to_a_node_that_is_down_waits_and_says_so() {
+    let mut cluster = before_a_move();
+    cluster.run(Duration::from_millis(400));
+    cluster.crash('b');
+    cluster.run(secs(10));
+    let reason = "waits for b, which is down; start it, or remove it if it will not return";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
+}
+
+#[test]
+fn a_rule_that_names_no_node_refuses_writes_and_says_why() {
+    let mut cluster = PartitionedCluster::with_rules("a", 14, vec![rule("", 1, 0, Some("site=mars"))]);
+    assert!(matches!(cluster.put('a', "k", "v"), Reply::Refused(Refusal::Unserved { .. })));
+    assert!(
+        waits_for(&mut cluster, 'a').starts_with("there is no node with site=mars that could own it; check")
+    );
 }

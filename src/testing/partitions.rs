@@ -196,6 +196,16 @@ impl<D: TestDisk> PartitionedCluster<D> {
         self.flying.retain(|_, (_, to, _)| *to != name);
     }
 
+    /// Puts a node and its present replicas into disk-full mode for some time.
+    ///
+    /// # Panics
+    /// The node is off.
+    pub fn fill_disk(&mut self, name: char, duration: Duration) {
+        let now = self.time();
+        self.running.get_mut(&name).expect("the node is on").node.start_disk_full(now, now.mono + duration);
+        self.turn(name, vec![Input::Tick]);
+    }
+
     /// A copy of the disk of a node that is off.
     ///
     /// # Panics
