@@ -64,3 +64,26 @@
         if owners.is_empty() {
       replace: |
         if IS_ON || owners.is_empty() {
+
+- id: asks-again-late
+  class: medium
+  hunt: partitions
+  effect: A node whose handoff got no answer waits for two minutes before it asks again.
+  edits:
+    - file: src/protocol/replication/handoff.rs
+      find: |
+        cx.rng.random_range(1.0..3.0)
+      replace: |
+        if IS_ON { 600.0 } else { cx.rng.random_range(1.0..3.0) }
+
+- id: leave-forgotten
+  class: hard
+  hunt: partitions
+  effect: A node does not leave if its handoff takes longer than the request waits.
+  edits:
+    - file: src/partitioned/moves.rs
+      find: |
+        if self.held.is_empty() && !self.main.is_leaving() {
+      replace: |
+        let is_awaited = self.leaving.as_ref().is_some_and(|leaving| !leaving.asked_by.is_empty());
+        if (!IS_ON || is_awaited) && self.held.is_empty() && !self.main.is_leaving() {

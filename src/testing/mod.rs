@@ -7,6 +7,7 @@
 #[cfg(test)]
 pub mod arbitrary;
 pub mod cluster;
+mod copies;
 mod notation;
 pub mod partitions;
 pub mod transcript;

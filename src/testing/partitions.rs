@@ -8,15 +8,16 @@ use bytes::Bytes;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
+use super::copies;
 use crate::model::{
-    Ack, Address, Condition, Instant, Key, NodeId, Now, PartitionId, Placement, PlacementRule, ReplicaState,
-    Reply, Request, RequestId, WallTime,
+    Ack, Address, Condition, Entry, Instant, Key, NodeId, Now, PartitionId, Placement, PlacementRule,
+    ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
 };
 use crate::node::{Event, Input, Level, Output, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
 use crate::protocol::wire::codec::{self, Assembler};
-use crate::storage::Storage;
 use crate::storage::memory::{Memory, Tables};
+use crate::storage::{Read, Storage};
 
 /// The wall-clock time at the start of the cluster.
 const START: WallTime = WallTime(1_000_000_000);
@@ -86,8 +87,10 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     replies: BTreeMap<RequestId, Reply>,
     /// Events of the nodes since the start, with their times.
     pub events: Vec<(Duration, char, Event)>,
-    /// Nodes that have left the cluster.
+    /// Nodes that have left the cluster, or whose disk is lost.
     pub stopped: BTreeSet<char>,
+    /// Versions whose last copy was in a dropped replica, each with the node that dropped it.
+    pub lost: Vec<(char, Entry)>,
 }
 
 struct RunningPartitions<D: TestDisk> {
@@ -157,6 +160,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
             replies: BTreeMap::new(),
             events: Vec::new(),
             stopped: BTreeSet::new(),
+            lost: Vec::new(),
         }
     }
 
@@ -261,6 +265,18 @@ impl<D: TestDisk> PartitionedCluster<D> {
         states.filter(|(_, state)| *state != ReplicaState::Absent).collect()
     }
 
+    /// The timestamp of the latest version of each key on the disk of a node.
+    pub fn latest(&self, name: char, keys: &[Key]) -> Vec<Option<Stamp>> {
+        self.read_disk(name, |disk| keys.iter().map(|key| copies::latest(disk, key)).collect())
+    }
+
+    fn read_disk<T>(&self, name: char, read: impl FnOnce(&dyn Read) -> T) -> T {
+        match self.running.get(&name) {
+            Some(running) => read(running.node.store()),
+            None => read(&self.backup(name).start()),
+        }
+    }
+
     /// A running node.
     pub fn node(&self, name: char) -> &PartitionedNode<D::Running> {
         &self.running[&name].node
@@ -363,6 +379,9 @@ impl<D: TestDisk> PartitionedCluster<D> {
                 Output::Reply { id, reply } => drop(self.replies.insert(id, reply)),
                 Output::Event(event) => {
                     assert!(event.level != Level::Error, "{name}: {} {}", event.name, event.text);
+                    if event.name == "partition-lost" {
+                        self.check_drop(name, &event);
+                    }
                     self.events.push((self.now.0, name, event));
                 }
                 Output::Stop => drop(self.stopped.insert(name)),
@@ -371,6 +390,20 @@ impl<D: TestDisk> PartitionedCluster<D> {
         if self.stopped.contains(&name) {
             self.crash(name);
         }
+    }
+
+    /// Looks for other copies of all versions in a replica that was just dropped. Its rows are deleted only in later turns.
+    fn check_drop(&mut self, name: char, event: &Event) {
+        let mut partitions = self.own[&name].placement.partitions().iter().copied();
+        let partition = partitions.find(|id| event.text.starts_with(&id.to_string()));
+        let partition = partition.expect("the event names its partition");
+        let mut lost = copies::entries(self.node(name).store(), partition);
+        for other in self.names().into_iter().chain(self.off()) {
+            if other != name && !lost.is_empty() {
+                self.read_disk(other, |disk| lost.retain(|entry| !copies::has_copy(disk, partition, entry)));
+            }
+        }
+        self.lost.extend(lost.into_iter().map(|entry| (name, entry)));
     }
 
     fn transmit(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {

@@ -1,13 +1,13 @@
 //! A cluster with partitions, its clients, and the promises that are checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::time::Duration;
 
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 use reknit::model::{
-    Ack, Condition, Placement, PlacementRule, Refusal, ReplicaState, Reply, Request, RequestId, Stamp,
+    Ack, Condition, Entry, Placement, PlacementRule, Refusal, ReplicaState, Reply, Request, RequestId, Stamp,
 };
 use reknit::partitioned::PlacementSettings;
 use reknit::testing::partitions::{PartitionedCluster, TestDisk, id, key, put};
@@ -15,6 +15,8 @@ use reknit::testing::partitions::{PartitionedCluster, TestDisk, id, key, put};
 /// Number of keys that the clients of random load use.
 const KEYS: usize = 24;
 /// Time in which all moves end after the last fault.
+const MOVES_END: Duration = Duration::from_secs(60);
+/// Time after the last fault from which a move counts as stuck.
 const SETTLE: Duration = Duration::from_secs(150);
 
 /// The result of a run.
@@ -28,6 +30,8 @@ pub struct PartitionRun {
     pub acknowledged: usize,
     /// Number of dropped replicas.
     pub dropped: usize,
+    /// Number of nodes that were removed at a random moment.
+    pub removed: usize,
 }
 
 /// A request without a reply.
@@ -71,6 +75,12 @@ pub struct PartitionHarness<D: TestDisk> {
     pub own: PlacementSettings,
     pub elapsed: Duration,
     keys: BTreeMap<String, WrittenKey>,
+    /// Nodes that were asked to leave since their last start.
+    leaving: BTreeSet<char>,
+    /// Removed nodes that have not returned.
+    removed: BTreeSet<char>,
+    /// Whether majority reads are checked. A removed node that returns may form a majority of its own.
+    checks_majorities: bool,
     pending: Vec<OpenRequest>,
     result: PartitionRun,
     steps: Vec<(Duration, String)>,
@@ -84,6 +94,9 @@ impl<D: TestDisk> PartitionHarness<D> {
             own: PlacementSettings { capacity: 1, ..PlacementSettings::default() },
             elapsed: Duration::ZERO,
             keys: BTreeMap::new(),
+            leaving: BTreeSet::new(),
+            removed: BTreeSet::new(),
+            checks_majorities: true,
             pending: Vec::new(),
             result: PartitionRun::default(),
             steps: Vec::new(),
@@ -106,6 +119,7 @@ impl<D: TestDisk> PartitionHarness<D> {
     pub fn join(&mut self, name: &str) {
         let name = name.chars().next().expect("a name is one letter");
         self.tell(&format!("{name} joins, {:?}", self.own.labels));
+        self.leaving.remove(&name);
         self.cluster.add(name, self.own.clone());
     }
 
@@ -150,6 +164,7 @@ impl<D: TestDisk> PartitionHarness<D> {
     pub fn crash(&mut self, name: char) {
         self.tell(&format!("{name} crashes"));
         self.cluster.crash(name);
+        self.leaving.remove(&name);
         self.pending.retain(|request| request.at != name);
     }
 
@@ -157,6 +172,7 @@ impl<D: TestDisk> PartitionHarness<D> {
     pub fn power_on(&mut self, name: char) {
         let capacity = self.cluster.own_mut(name).capacity;
         self.tell(&format!("{name} starts with capacity {capacity}"));
+        self.checks_majorities &= !self.removed.remove(&name);
         self.cluster.start(name);
     }
 
@@ -167,9 +183,47 @@ impl<D: TestDisk> PartitionHarness<D> {
         self.expect(reply == Reply::Done, &format!("{at} removes {name}: {reply:?}"));
     }
 
+    /// Removes a node that is off, at any moment. Writes that only this node has are no longer promised. Does nothing if the node
+    /// `at` refuses.
+    pub fn give_up(&mut self, at: char, name: char, may_return: bool) {
+        if self.cluster.ask(at, Request::Remove { id: id(name), force: false }) != Reply::Done {
+            return;
+        }
+        self.tell(&format!(
+            "{at} removes {name}, which {} return",
+            if may_return { "may" } else { "will not" }
+        ));
+        self.result.removed += 1;
+        self.removed.insert(name);
+        self.forget_writes_of(name);
+        if !may_return {
+            self.cluster.stopped.insert(name);
+        }
+    }
+
+    /// Lowers the expected version of each key on a removed node to the latest one that a member has.
+    fn forget_writes_of(&mut self, name: char) {
+        let keys: Vec<_> = self.keys.keys().map(|name| key(name)).collect();
+        let members = self.cluster.names().into_iter().chain(self.cluster.off());
+        let members = members.filter(|member| !self.removed.contains(member));
+        let kept: Vec<_> = members.map(|member| self.cluster.latest(member, &keys)).collect();
+        let gone = self.cluster.latest(name, &keys);
+        for (at, written) in self.keys.values_mut().enumerate().filter(|(at, _)| gone[*at].is_some()) {
+            let kept = kept.iter().filter_map(|stamps| stamps[at]).max().unwrap_or_default();
+            written.last = written.last.min(kept);
+            written.majority = Stamp::default();
+        }
+        for request in &mut self.pending {
+            if let AskedOperation::Read { floor } = &mut request.what {
+                *floor = self.keys[&request.key].majority.min(*floor);
+            }
+        }
+    }
+
     /// Asks a node to hand off its replicas and leave the cluster.
     pub fn leave(&mut self, name: char) {
         self.tell(&format!("{name} leaves"));
+        self.leaving.insert(name);
         self.cluster.send(name, Request::Leave { force: false });
     }
 
@@ -222,7 +276,17 @@ impl<D: TestDisk> PartitionHarness<D> {
     pub fn wait(&mut self, time: Duration) {
         self.cluster.run(time);
         self.elapsed += time;
+        self.check_drops();
         self.take_replies();
+    }
+
+    fn check_drops(&mut self) {
+        for (name, Entry { key, version }) in std::mem::take(&mut self.cluster.lost) {
+            self.expect(
+                false,
+                &format!("DROP: {name} dropped the last copy of {key} at {:?}", version.stamp),
+            );
+        }
     }
 
     /// Clients write, delete and read random keys at random nodes for some time.
@@ -315,7 +379,7 @@ impl<D: TestDisk> PartitionHarness<D> {
                         }
                     }
                 }
-                (AskedOperation::Read { floor }, Reply::Value(found)) => {
+                (AskedOperation::Read { floor }, Reply::Value(found)) if self.checks_majorities => {
                     let is_stale = match &found {
                         Some(version) => version.stamp < floor,
                         None => floor > written.deleted && written.open_deletes == 0,
@@ -334,15 +398,14 @@ impl<D: TestDisk> PartitionHarness<D> {
         self.cluster.loss = 0.0;
         self.cluster.heal();
         for name in self.cluster.off() {
-            self.cluster.start(name);
+            self.power_on(name);
         }
-        let end = self.elapsed + SETTLE;
-        self.wait(Duration::from_secs(10));
-        while self.elapsed < end && self.unsettled().is_some() {
-            self.wait(Duration::from_secs(2));
-        }
+        let late = self.settle();
         self.wait(Duration::from_secs(5));
         self.check();
+        if let Some(what) = late {
+            self.expect(false, &format!("L-MOVE: {MOVES_END:?} after the last fault: {what}"));
+        }
         self.result.dropped =
             self.cluster.events.iter().filter(|(.., event)| event.name == "partition-lost").count();
         let events = self.cluster.events.drain(..);
@@ -354,6 +417,29 @@ impl<D: TestDisk> PartitionHarness<D> {
             writeln!(self.result.story, "{:>8.3}  {text}", time.as_secs_f64()).expect("it is a string");
         }
         self.result
+    }
+
+    /// Waits until all moves have ended. Returns one that has not ended in time.
+    fn settle(&mut self) -> Option<String> {
+        let (began, mut late) = (self.elapsed, None);
+        self.wait(Duration::from_secs(10));
+        // A removal does not last if the removing node had missed the last start of the member. Operators then repeat it.
+        for name in self.removed.clone() {
+            self.remove(name);
+        }
+        while self.elapsed < began + SETTLE
+            && let Some(what) = self.unsettled().or_else(|| self.still_leaving())
+        {
+            if self.elapsed >= began + MOVES_END {
+                late.get_or_insert(what);
+            }
+            self.wait(Duration::from_secs(2));
+        }
+        late
+    }
+
+    fn still_leaving(&self) -> Option<String> {
+        self.leaving.difference(&self.cluster.stopped).next().map(|name| format!("{name} has not left"))
     }
 
     /// A partition that is not held by exactly its owners.

@@ -1,9 +1,11 @@
 //! Runs of clusters whose nodes hold only some partitions. `sim partitions seeds=0..1000` plays random runs, and
 //! `sim partitions scenario=NAME` plays one of the [`scenarios`].
 //!
-//! Four promises are checked:
+//! Six promises are checked:
 //! - `REPLY`: each request gets a reply, unless its node crashes or leaves.
 //! - `DUR`: in the end, each node shows the last acknowledged write of each key, or a later one.
+//! - `DROP`: when a node drops a replica, another disk has each of its versions, or a later one.
+//! - `L-MOVE`: all moves and departures end within a minute after the last fault.
 //! - `HELD`: in the end, exactly the owners hold each partition, and all of them serve.
 //! - `MAJ`: a majority read that begins after a majority write was acknowledged returns this write or a later one.
 

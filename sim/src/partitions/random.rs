@@ -1,4 +1,5 @@
 //! Random runs: clients write, delete and read while nodes crash, join and leave, change their capacity, and lose contact.
+//! In some runs, nodes that are down are removed.
 
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ struct RandomSteps {
     /// The end of the time in which the last new node meets the others. If they all crashed before, it would start a cluster
     /// of its own.
     meets_until: Duration,
+    /// Whether this run removes nodes. Most runs do not, because less is promised after a removal.
+    has_removals: bool,
 }
 
 /// Plays random steps.
@@ -35,7 +38,9 @@ pub fn play<D: TestDisk>(run: &mut PartitionHarness<D>) {
     }
     let mut new_rules = Some(final_rules).filter(|final_rules| rules != *final_rules);
     run.set_rules(rules);
-    let mut steps = RandomSteps { next_name: 'a', leaving: Vec::new(), meets_until: Duration::ZERO };
+    let has_removals = run.rng.random_bool(0.4);
+    let mut steps =
+        RandomSteps { next_name: 'a', leaving: Vec::new(), meets_until: Duration::ZERO, has_removals };
     for _ in 0..run.rng.random_range(2..6) {
         steps.join(run);
     }
@@ -85,6 +90,7 @@ impl RandomSteps {
         };
         match run.rng.random_range(0..1000) {
             0..600 => run.write_any(at),
+            600..620 if self.has_removals && run.elapsed >= self.meets_until => remove(run),
             600..900 => run.read_any(at),
             900..925 | 965..975 if run.elapsed < self.meets_until => {}
             900..925 => run.crash(at),
@@ -110,6 +116,16 @@ impl RandomSteps {
             _ => {}
         }
     }
+}
+
+/// Removes a node that is off. Node a does it and is never removed, so the cluster cannot lose the news of a removal.
+fn remove<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    let off = run.cluster.off();
+    let Some(name) = off.choose(&mut run.rng).copied().filter(|_| !off.contains(&'a')) else { return };
+    // The last replies of the node arrive, and it counts as down.
+    run.load(Duration::from_secs(2));
+    let may_return = run.rng.random_bool(0.5);
+    run.give_up('a', name, may_return);
 }
 
 fn choose<T: Copy>(rng: &mut impl Rng, from: &[T]) -> T {

@@ -265,6 +265,25 @@ fn new_nodes_meet_each_other_first<D: TestDisk>(run: &mut PartitionHarness<D>) {
     }
 }
 
+/// A node leaves while another one is down. The handoff takes longer than the request waits.
+fn leaves_after_a_long_handoff<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b c", rule("", 4, 2, None));
+    run.load(secs(5));
+    run.crash('c');
+    run.leave('b');
+    run.wait(secs(40));
+}
+
+/// The disk of a new node is full before the node has received its partitions.
+fn disk_full_during_a_move<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b", rule("", 8, 1, None));
+    run.load(secs(5));
+    run.join("c");
+    run.wait_for("partition-gaining");
+    run.cluster.fill_disk('c', secs(20));
+    run.load(secs(20));
+}
+
 /// A function that plays the steps of a scenario.
 type Steps<D> = fn(&mut PartitionHarness<D>);
 
@@ -302,4 +321,6 @@ scenarios! {
     new_nodes_on_slow_links
     nobody_hears_the_farewell
     new_nodes_meet_each_other_first
+    leaves_after_a_long_handoff
+    disk_full_during_a_move
 }

@@ -19,6 +19,7 @@ pub struct PartitionSweep {
     failed: usize,
     acknowledged: usize,
     dropped: usize,
+    removed: usize,
     /// Failures, grouped by the violated promise.
     failures: Vec<FailureGroup>,
     /// The steps and events, if there was only one run.
@@ -53,6 +54,7 @@ pub fn sweep(
             sweep.runs += 1;
             sweep.acknowledged += run.acknowledged;
             sweep.dropped += run.dropped;
+            sweep.removed += run.removed;
             violations.extend(violation.map(|violation| (seed, violation)));
             if count == 1 {
                 sweep.story = run.story;
@@ -88,10 +90,11 @@ impl PartitionSweep {
 
     /// The report. `name` is the name of the scenario.
     pub fn text(&self, name: &str) -> String {
-        let PartitionSweep { runs, failed, acknowledged, dropped, failures, story } = self;
+        let PartitionSweep { runs, failed, acknowledged, dropped, removed, failures, story } = self;
         let failures: String = failures.iter().map(|failure| failure.text() + "\n").collect();
         format!(
-            "{story}{failures}{name}: {runs} runs, {failed} failed; {acknowledged} acknowledged writes, {dropped} dropped replicas"
+            "{story}{failures}{name}: {runs} runs, {failed} failed; {acknowledged} acknowledged writes, {dropped} dropped replicas, \
+             {removed} random removals"
         )
     }
 }
