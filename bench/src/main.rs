@@ -10,6 +10,7 @@ mod lag;
 mod load;
 mod other_schemes;
 mod overload;
+mod partitions;
 mod paths;
 mod process;
 mod redis;
@@ -49,7 +50,7 @@ fn main() -> Result<()> {
 }
 
 /// All parts in their order. `overload` must be the last one, because it pins this process to one processor.
-const PARTS: [&str; 7] = ["speed", "lag", "rejoin", "scale", "sync", "simulator", "overload"];
+const PARTS: [&str; 8] = ["speed", "lag", "rejoin", "scale", "partitions", "sync", "simulator", "overload"];
 
 fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
     let mut tables: Vec<ResultTable> = Vec::new();
@@ -78,6 +79,7 @@ fn measure(size: &BenchSize, part: &str) -> Result<Vec<ResultTable>> {
         "lag" => vec![lag::run(size)?],
         "rejoin" => vec![rejoin::table(&size.missed)?],
         "scale" => scale::run(size)?,
+        "partitions" => partitions::run(size)?,
         "sync" => sync::tables(&size.entries)?,
         "simulator" => vec![simulator::run(size)?],
         _ => vec![overload::run(size)?],

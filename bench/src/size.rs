@@ -17,6 +17,8 @@ pub struct BenchSize {
     pub keys: Vec<u64>,
     /// Cluster sizes, one per row.
     pub nodes: Vec<usize>,
+    /// Number of keys in the cluster whose partitions move.
+    pub placed_keys: u64,
     /// Numbers of entries in the stores to sync, one table each.
     pub entries: Vec<usize>,
     /// Number of random runs in the fast world.
@@ -35,6 +37,7 @@ impl BenchSize {
             missed: vec![10_000, 100_000],
             keys: vec![10_000, 100_000, 1_000_000],
             nodes: vec![1, 2, 3, 5, 7],
+            placed_keys: 1_000_000,
             entries: vec![10_000, 1_000_000],
             fast_runs: 400,
             full_runs: 20,
@@ -50,6 +53,7 @@ impl BenchSize {
             missed: vec![10_000],
             keys: vec![10_000],
             nodes: vec![1, 3],
+            placed_keys: 20_000,
             entries: vec![10_000],
             fast_runs: 50,
             full_runs: 5,
