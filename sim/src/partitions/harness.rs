@@ -223,8 +223,12 @@ impl<D: TestDisk> PartitionHarness<D> {
     /// Asks a node to hand off its replicas and leave the cluster.
     pub fn leave(&mut self, name: char) {
         self.tell(&format!("{name} leaves"));
-        self.leaving.insert(name);
-        self.cluster.send(name, Request::Leave { force: false });
+        let request = self.cluster.send(name, Request::Leave { force: false });
+        // A node that knows no other member with its rules refuses at once.
+        match request.and_then(|id| self.cluster.reply(id)) {
+            Some(Reply::Refused(refusal)) => self.tell(&format!("{name} stays: {refusal:?}")),
+            _ => drop(self.leaving.insert(name)),
+        }
     }
 
     /// Cuts all connections between the nodes of two groups (`"a b"`).
@@ -455,7 +459,10 @@ impl<D: TestDisk> PartitionHarness<D> {
             owners.sort();
             let replicas = self.cluster.replicas(view.id);
             let held: Vec<String> = replicas.iter().map(|(name, _)| name.to_string()).collect();
-            if held != owners || replicas.iter().any(|(_, state)| *state != ReplicaState::Serving) {
+            if held.is_empty()
+                || held != owners
+                || replicas.iter().any(|(_, state)| *state != ReplicaState::Serving)
+            {
                 let reasons = names.iter().filter_map(|name| {
                     let Reply::Partitions(views) =
                         self.cluster.ask(*name, Request::Partitions { without: None })
