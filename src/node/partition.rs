@@ -73,6 +73,11 @@ impl<S: Storage> Node<S> {
         self.cx.membership.counted().into_iter().map(distance).collect()
     }
 
+    /// Whether this node's copies count for majorities, or it has announced that they will.
+    pub fn is_in_quorum(&self) -> bool {
+        self.cx.membership.me().quorum != QuorumState::Outside
+    }
+
     /// The other members whose copies count for majorities.
     pub fn counted_peers(&self) -> Vec<NodeId> {
         let quorum = self.cx.membership.quorum();

@@ -269,8 +269,8 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             let Some(flushed) = self.run(partition, |node| finish_turn(node, now))? else { continue };
             self.touched.remove(&partition);
             self.on_outputs(now, partition, flushed.outputs)?;
-            // A replica that this node will drop needs no more data.
-            let kept = self.held.get(&partition).filter(|held| !held.is_losing);
+            // A replica that this node will drop needs no more data, unless it is in the quorum. Others wait for it then.
+            let kept = self.held.get(&partition).filter(|held| !held.is_losing || held.node.is_in_quorum());
             let progress = kept.and_then(|held| held.node.bootstrap_progress());
             self.copies.update(now.mono, partition, progress);
             if let Some(held) = self.held.get_mut(&partition) {

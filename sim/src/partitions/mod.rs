@@ -83,6 +83,11 @@ mod tests {
     }
 
     #[test]
+    fn a_replica_that_joins_the_quorum_during_its_handoff_gets_the_data() {
+        assert_eq!(super::run(None, 1791, WorldKind::Fast).violations, Vec::<String>::new());
+    }
+
+    #[test]
     fn a_seed_always_gives_the_same_run() {
         let story = || super::run(None, 7, WorldKind::Fast).story;
         assert_eq!(story(), story());
