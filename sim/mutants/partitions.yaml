@@ -87,3 +87,14 @@
       replace: |
         let is_awaited = self.leaving.as_ref().is_some_and(|leaving| !leaving.asked_by.is_empty());
         if (!IS_ON || is_awaited) && self.held.is_empty() && !self.main.is_leaving() {
+
+- id: import-keeps-gaps
+  class: hard
+  hunt: partitions
+  effect: An import into a partition keeps all dots, although `seen` has no room for their gaps.
+  edits:
+    - file: src/protocol/replica/retired.rs
+      find: |
+        if is_full && !self.seen.contains(dot)
+      replace: |
+        if !IS_ON && is_full && !self.seen.contains(dot)

@@ -13,7 +13,7 @@ use crate::protocol::changes::StepBounds;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::membership::Copies;
-use crate::protocol::replica::{Change, ClientWrite, Merged};
+use crate::protocol::replica::{Change, ClientWrite, Merged, Replica};
 use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -165,6 +165,7 @@ impl<S: Storage> Node<S> {
         }
         let mut open = self.cx.membership.open_origins();
         open.extend(self.cx.replica.origin());
+        let import = if self.settings.is_partition { Replica::import_to_partition } else { Replica::import };
         let mut imported = Imported::default();
         for entry in entries {
             let dot = entry.version.dot;
@@ -175,7 +176,8 @@ impl<S: Storage> Node<S> {
                 continue;
             }
             let count =
-                match self.cx.replica.import(self.cx.now, &mut self.cx.store, &mut self.cx.rng, entry)? {
+                match import(&mut self.cx.replica, self.cx.now, &mut self.cx.store, &mut self.cx.rng, entry)?
+                {
                     Merged::Won => &mut imported.taken,
                     Merged::Lost => &mut imported.beaten,
                     Merged::Known => &mut imported.known,

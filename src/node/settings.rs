@@ -24,6 +24,8 @@ pub struct Settings {
     pub policies: Policies,
     /// Digest of the placement rules; 0 if every node holds every key. Nodes with different rules exchange no data.
     pub placement: u64,
+    /// Whether the node is the replica of one partition, within the node that holds it.
+    pub is_partition: bool,
     /// The timers.
     pub timing: Timing,
     /// Maximum accepted lead of a received timestamp over the wall clock.
@@ -56,6 +58,7 @@ impl Settings {
             cluster_secret: Vec::new(),
             policies: Policies::default(),
             placement: 0,
+            is_partition: false,
             timing: Timing::default(),
             clock_drift_max: Duration::from_secs(60),
             collision: CollisionRule::Majority,

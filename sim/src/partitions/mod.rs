@@ -75,6 +75,7 @@ mod tests {
             ("nobody_hears_the_farewell", 60),
             ("new_nodes_meet_each_other_first", 20),
             ("new_nodes_on_slow_links", 1),
+            ("import_with_gaps", 1),
         ];
         for (name, seeds) in runs {
             let sweep = super::sweep(Some(name), 0..seeds, WorldKind::Fast, false);

@@ -7,8 +7,8 @@
 use std::time::Duration;
 
 use reknit::model::Ack::{Local, Majority};
-use reknit::model::{Reply, Request};
-use reknit::testing::partitions::{TestDisk, rule};
+use reknit::model::{Dot, Entry, Origin, Reply, Request, Version};
+use reknit::testing::partitions::{TestDisk, key, rule};
 
 use super::harness::{PartitionHarness, name_of};
 
@@ -284,6 +284,28 @@ fn disk_full_during_a_move<D: TestDisk>(run: &mut PartitionHarness<D>) {
     run.load(secs(20));
 }
 
+/// An import has more gaps between its dots than `seen` has room for. The partitions move nevertheless.
+fn import_with_gaps<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b", rule("", 2, 2, None));
+    run.cluster.put('a', "model", "v");
+    let Reply::Value(Some(model)) = run.cluster.ask('a', Request::Get { key: key("model") }) else {
+        return run.expect(false, "DUR: a write is missing");
+    };
+    let entry = |number: u64| Entry {
+        key: key(&format!("row/{number}")),
+        version: Version { dot: Dot { origin: Origin::new(1, 7), seq: 2 * number }, ..model.clone() },
+    };
+    // The second import changes nothing.
+    for taken in [1000, 0] {
+        let reply = run.cluster.ask('a', Request::Import { entries: (1..=1000).map(entry).collect() });
+        let is_right = matches!(&reply, Reply::Imported(counts) if counts.taken == taken);
+        run.expect(is_right, &format!("an import should take {taken} versions: {reply:?}"));
+    }
+    run.own.capacity = 64;
+    ["c", "d"].into_iter().for_each(|name| run.join(name));
+    run.load(secs(10));
+}
+
 /// A function that plays the steps of a scenario.
 type Steps<D> = fn(&mut PartitionHarness<D>);
 
@@ -323,4 +345,5 @@ scenarios! {
     new_nodes_meet_each_other_first
     leaves_after_a_long_handoff
     disk_full_during_a_move
+    import_with_gaps
 }

@@ -5,8 +5,8 @@
 
 use rand::Rng;
 
-use super::{Merged, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Now, Retired, Row, Version};
+use super::{Merged, PUSHED_RANGES, Replica};
+use crate::model::{Dot, DotSet, Entry, Key, Now, Policy, Retired, Row, Version};
 use crate::protocol::conflict::siblings;
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError, Table};
@@ -131,6 +131,39 @@ impl Replica {
         if self.policy(&entry.key).is_history() {
             return self.repair(now, store, entry);
         }
+        self.import_renamed(now, store, rng, entry)
+    }
+
+    /// Like [`Replica::import`], for the replica of a partition. The dots of other partitions leave gaps that never close, and a
+    /// replica with versions outside `seen` cannot be handed off. Once `seen` is full, versions therefore get new dots. Only the
+    /// policy `lww` allows this, because versions under the others refer to each other by their dots.
+    ///
+    /// # Errors
+    /// The disk is broken.
+    pub fn import_to_partition(
+        &mut self,
+        now: Now,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        entry: &Entry,
+    ) -> Result<Merged, StorageError> {
+        let dot = entry.version.dot;
+        let is_full = self.seen.runs(dot.origin).len() >= self.bounds.ranges_per_origin * PUSHED_RANGES;
+        if is_full && !self.seen.contains(dot) && self.policy(&entry.key) == Policy::Lww {
+            return self.import_renamed(now, store, rng, entry);
+        }
+        self.import(now, store, rng, entry)
+    }
+
+    /// Merges an entry under a new dot of this node, unless this node already holds its content.
+    fn import_renamed(
+        &mut self,
+        now: Now,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        entry: &Entry,
+    ) -> Result<Merged, StorageError> {
+        let dot = entry.version.dot;
         let is_same = |held: &Version| held.stamp == entry.version.stamp && held.value == entry.version.value;
         let is_known = |held: &Version| is_same(held) || siblings::replaces(held).contains(dot);
         if rows::record(store, &entry.key)?.versions().iter().any(is_known) {
