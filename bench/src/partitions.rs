@@ -5,7 +5,7 @@ mod cluster;
 
 use std::time::Instant;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 
 use crate::load::{self, Load, LoadOperation, Protocol, Until, VALUE_BYTES};
 use crate::process::HttpConnection;
@@ -15,6 +15,8 @@ use client::CheckingClient;
 use cluster::{Holdings, PARTITIONS, PlacedCluster, REPLICAS};
 
 const CONNECTIONS: usize = 48;
+/// Number of connections that write or read all keys.
+const BULK_CONNECTIONS: usize = 384;
 /// Number of keys in the measurements of throughput.
 const THROUGHPUT_KEYS: u64 = 10_000;
 
@@ -56,20 +58,25 @@ fn moves(keys: u64) -> Result<ResultTable> {
         // Writes that are on their way to a node fail when it dies.
         ("5 → 4: one is killed and removed", |cluster| cluster.kill_and_remove("n2"), false),
     ];
+    let mut failed = 0;
     for (name, change, is_planned) in changes {
         eprintln!("{name}");
         let (cells, noticed) = client.during(|| measure_move(&mut cluster, keys, change))?;
-        ensure!(noticed.failed == 0 || !is_planned, "{name}: {noticed:?}");
+        failed += if is_planned { noticed.failed } else { 0 };
         table.row([vec![Cell::text(name)], cells, noticed.cells()].concat());
     }
     eprintln!("reading all keys");
     client.check_writes()?;
     load::run(Protocol::Rest, &cluster.ports(), &each_key(LoadOperation::Get, keys))?;
+    if failed > 0 {
+        table.print();
+        bail!("no key is lost, but {failed} requests failed while nodes joined or left");
+    }
     Ok(table)
 }
 
 fn each_key(operation: LoadOperation, keys: u64) -> Load {
-    Load { operation, connections: CONNECTIONS, keys, until: Until::AllKeys, seed: 1 }
+    Load { operation, connections: BULK_CONNECTIONS, keys, until: Until::AllKeys, seed: 1 }
 }
 
 fn measure_move(cluster: &mut PlacedCluster, keys: u64, change: MemberChange) -> Result<Vec<Cell>> {
@@ -122,7 +129,7 @@ fn throughput(size: &BenchSize) -> Result<ResultTable> {
         for operation in [LoadOperation::Put, LoadOperation::Get] {
             cluster.wait_until_in_sync()?;
             let until = Until::After(size.time * size.rounds as u32);
-            let load = Load { until, ..each_key(operation, THROUGHPUT_KEYS) };
+            let load = Load { until, connections: CONNECTIONS, ..each_key(operation, THROUGHPUT_KEYS) };
             let result = load::run(Protocol::Rest, &cluster.ports(), &load)?;
             cells.extend(
                 [result.rate(), result.times.value_at_quantile(0.99) as f64].map(|it| Cell::Figure(it, 0)),
