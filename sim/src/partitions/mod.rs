@@ -76,16 +76,12 @@ mod tests {
             ("new_nodes_meet_each_other_first", 20),
             ("new_nodes_on_slow_links", 1),
             ("import_with_gaps", 1),
+            ("empty_replica_joins_and_hands_off", 1),
         ];
         for (name, seeds) in runs {
             let sweep = super::sweep(Some(name), 0..seeds, WorldKind::Fast, false);
             assert!(sweep.has_passed(), "{}", sweep.text(name));
         }
-    }
-
-    #[test]
-    fn a_replica_that_joins_the_quorum_during_its_handoff_gets_the_data() {
-        assert_eq!(super::run(None, 1791, WorldKind::Fast).violations, Vec::<String>::new());
     }
 
     #[test]

@@ -306,6 +306,25 @@ fn import_with_gaps<D: TestDisk>(run: &mut PartitionHarness<D>) {
     run.load(secs(10));
 }
 
+/// Node c begins to join the quorum of an empty partition. It misses the first write, and stops being an owner. The new owner
+/// can join only after c, so c still needs the data.
+fn empty_replica_joins_and_hands_off<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.own.capacity = 64;
+    run.start("a b", rule("", 1, 3, None));
+    run.crash('b');
+    run.own.capacity = 1;
+    run.join("c");
+    run.wait(secs(5));
+    run.own.capacity = 64;
+    run.join("d");
+    run.wait(secs(2));
+    run.separate("c", "a d");
+    run.put('a', "first", Local);
+    run.wait(ms(100));
+    run.heal();
+    run.wait(secs(2));
+}
+
 /// A function that plays the steps of a scenario.
 type Steps<D> = fn(&mut PartitionHarness<D>);
 
@@ -346,4 +365,5 @@ scenarios! {
     leaves_after_a_long_handoff
     disk_full_during_a_move
     import_with_gaps
+    empty_replica_joins_and_hands_off
 }
