@@ -162,8 +162,14 @@ impl<S: Storage> PartitionedNode<S> {
         partition: PartitionId,
         seeds: Vec<Address>,
     ) -> Result<(), StorageError> {
-        let settings =
-            Settings { seeds, stream_credit: STREAM_CREDIT, is_partition: true, ..self.settings.clone() };
+        let settings = Settings {
+            seeds,
+            stream_credit: STREAM_CREDIT,
+            is_partition: true,
+            // A replica serves only with all data. A first pass over recent versions would make its source read everything twice.
+            bootstrap_window: Duration::ZERO,
+            ..self.settings.clone()
+        };
         let mut rng = [0; 32];
         rng.chunks_mut(8).for_each(|part| part.copy_from_slice(&self.main.draw().to_le_bytes()));
         let mut store = PartitionStore::new(self.main.store_mut().take(), partition);
