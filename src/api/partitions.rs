@@ -29,7 +29,7 @@ pub struct PartitionDocument {
     /// Number of keys, if this node holds the partition.
     #[serde(skip_serializing_if = "Option::is_none")]
     keys: Option<u64>,
-    /// The reason why the partition is not served yet, or why this node still keeps its replica.
+    /// The reason why the partition is not served yet, or why its move has not ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     waits_for: Option<String>,
 }
