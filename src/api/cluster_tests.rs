@@ -1,4 +1,4 @@
-use crate::api::testbed::{Bed, BedSetup, problem};
+use crate::api::testbed::{Bed, BedSetup, placed, problem};
 use crate::model::MemberState;
 use serde_json::json;
 
@@ -6,17 +6,19 @@ const ELSEWHERE: &str = "192.0.2.7:4000";
 
 #[tokio::test]
 async fn the_member_list_includes_this_node() {
-    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
+    let bed = BedSetup::new().with_peer().start();
     for path in ["/members", "/members/"] {
         let members = bed.ask(&format!("GET {path}")).await.json();
         let ids: Vec<_> = members.as_array().unwrap().iter().map(|member| &member["id"]).collect();
-        assert_eq!(ids, ["node1", "node2"]);
+        assert_eq!(ids, ["node1", placed::peer()]);
         let me = &members[0];
         assert_eq!(me["address"], "127.0.0.1:9");
         assert_eq!((&me["state"], &me["mode"]), (&json!("alive"), &json!("normal")));
-        assert_eq!((&me["boot_count"], &me["incarnation"]), (&json!(1), &json!(0)));
+        assert_eq!(me["boot_count"], 1);
         assert!(me["last_seen"].as_u64() >= me["joined_timestamp"].as_u64());
-        assert_eq!(members[1]["joined_timestamp"], 7);
+        if placed::holds_data().is_none() {
+            assert_eq!((&me["incarnation"], &members[1]["joined_timestamp"]), (&json!(0), &json!(7)));
+        }
     }
 }
 
@@ -34,7 +36,8 @@ async fn an_operator_on_this_host_changes_the_members() {
     let from = "[::ffff:127.0.0.1]:4000";
     let remove = bed.send_from(from, "POST /members/remove", &[], "{\"id\":\"node2\"}").await;
     assert_eq!((remove.status.as_u16(), remove.json()), (200, json!({"status": "removed"})));
-    assert_eq!(bed.ask("GET /health").await.json()["member_count"], 1);
+    let members = if placed::holds_data().is_some() { 2 } else { 1 };
+    assert_eq!(bed.ask("GET /health").await.json()["member_count"], members);
 
     let leave = bed.ask("POST /members/leave").await;
     assert_eq!((leave.status.as_u16(), leave.json()), (200, json!({"status": "left"})));

@@ -321,7 +321,7 @@ async fn invalid_parameters_are_refused() {
 
 #[tokio::test(start_paused = true)]
 async fn a_write_reports_its_confirmations() {
-    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
+    let bed = BedSetup::new().with_peer().start();
     for (ack, told) in [("local", json!(null)), ("1", json!(1))] {
         let put = bed.send(&format!("PUT /kv/a?ack={ack}"), &[], "1").await;
         assert_eq!((put.status.as_u16(), put.header("x-reknit-acked")), (200, "1"));
@@ -329,7 +329,11 @@ async fn a_write_reports_its_confirmations() {
         let delete = bed.ask(&format!("DELETE /kv/a?ack={ack}")).await;
         assert_eq!((delete.status.as_u16(), delete.header("x-reknit-acked")), (204, "1"));
     }
+}
 
+#[tokio::test]
+async fn a_write_fails_without_enough_confirmations() {
+    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
     let above = bed.send("PUT /kv/b?ack=3", &[], "1").await;
     assert_eq!(above.problem(), problem(400, "ack-above-members"));
     assert_eq!(above.json()["limit"], 2);

@@ -4,24 +4,23 @@ use std::process::Command;
 
 use super::testbed::placed::{DATA_IS, holds_data};
 
-/// Tests of what `docs/placement.md` lists as different, or of the number of members.
+/// Tests that cannot run with placement rules.
 const DIFFERENT: &[&str] = &[
-    "a_write_reports_its_confirmations",
-    "a_backup_is_complete",
+    // It needs a second replica that does not answer.
+    "a_write_fails_without_enough_confirmations",
+    // Reads of partitions do not use the reader that this test takes away.
     "reads_fail_while_the_disk_is_being_reopened",
-    "an_operator_on_this_host_changes_the_members",
-    "the_member_list_includes_this_node",
-    "health_and_version_describe_the_node",
-    "status_describes_the_replication_state",
-    "metrics_count_responses_by_route_and_include_the_node",
+    // `docs/redis.md` names this difference.
     "expired_keys_do_not_count",
 ];
-/// Tests of the data on one node's disk. The random requests let a node without data leave its cluster.
-const OWN_DISK: &[&str] = &["orphaned_versions", "the_digest_", "random_requests"];
+/// Tests of the data on one node's disk.
+const OWN_DISK: &[&str] = &["orphaned_versions", "the_digest_", "a_backup_is_complete"];
+/// Tests in which the node leaves. The only node with the data cannot.
+const LEAVES: &[&str] = &["an_operator_on_this_host_changes_the_members"];
 
 #[test]
 fn a_node_that_holds_partitions_passes_the_same_tests() {
-    repeat("here", DIFFERENT);
+    repeat("here", &[DIFFERENT, LEAVES].concat());
 }
 
 #[test]

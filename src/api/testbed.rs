@@ -162,6 +162,11 @@ impl BedSetup {
         self
     }
 
+    /// A cluster of two live members. The other one is [`placed::peer`].
+    pub fn with_peer(self) -> BedSetup {
+        if self.placement.is_empty() { self.with_member(placed::peer(), MemberState::Alive) } else { self }
+    }
+
     /// A record that fails its checksum.
     pub fn with_corrupt(self, path: &str) -> BedSetup {
         let mut batch = Batch::default();

@@ -3,9 +3,9 @@ use std::time::Duration;
 use axum::body::Body;
 use bytes::Bytes;
 
-use super::testbed::{Bed, BedSetup, problem};
+use super::testbed::{Bed, BedSetup, placed, problem};
 use super::*;
-use crate::model::{self, MemberState};
+use crate::model;
 use futures_util::FutureExt;
 use serde_json::json;
 
@@ -64,11 +64,13 @@ async fn the_root_redirects_to_the_page() {
 
 #[tokio::test]
 async fn health_and_version_describe_the_node() {
-    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
+    let bed = BedSetup::new().with_peer().start();
     let health = bed.ask("GET /health").await.json();
+    // Only with placement rules does the peer answer.
+    let state = if placed::holds_data().is_some() { "in sync" } else { "exchanging data" };
     let expected = json!({
         "status": "ok", "mode": "normal", "member_count": 2, "node_id": "node1",
-        "level": "healthy", "verdict": "healthy: 2 of 2 members, exchanging data", "unreachable_seeds": 0
+        "level": "healthy", "verdict": format!("healthy: 2 of 2 members, {state}"), "unreachable_seeds": 0
     });
     assert_eq!(health, expected);
     let version = bed.ask("GET /version").await.json();
@@ -214,9 +216,14 @@ async fn a_request_to_a_stuck_node_times_out() {
     assert!(bed.ask("GET /metrics").await.text().contains("reknit_node_answers 0\n"));
 }
 
+/// The status counts only the dots of keys without a placement rule.
+fn dots_of_one_write() -> u64 {
+    placed::holds_data().is_none().into()
+}
+
 #[tokio::test]
 async fn status_describes_the_replication_state() {
-    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
+    let bed = BedSetup::new().with_peer().start();
     bed.put("a", "1").await;
 
     let status = bed.ask("GET /status").await.json();
@@ -224,18 +231,19 @@ async fn status_describes_the_replication_state() {
     assert_eq!(status["node"]["id"], "node1");
     assert_eq!(
         (&status["member_count"], &status["origins"], &status["dots_seen"]),
-        (&json!(2), &json!(1), &json!(1))
+        (&json!(2), &json!(dots_of_one_write()), &json!(dots_of_one_write()))
     );
-    assert_eq!(status["peers"][0]["id"], "node2");
+    assert_eq!(status["peers"][0]["id"], placed::peer());
     assert!(status["peers"][0]["stream"].is_string() && status["peers"][0]["in_sync"].is_boolean());
-    assert!(status["high_water"]["millis"].as_u64().unwrap() >= 1_800_000_000_000);
+    let has_written = status["high_water"]["millis"].as_u64().unwrap() >= 1_800_000_000_000;
+    assert_eq!(has_written, dots_of_one_write() > 0);
     assert_eq!(status["seen_hash"].as_str().unwrap().len(), 16);
     assert!(status["counters"].is_object());
 }
 
 #[tokio::test]
 async fn metrics_count_responses_by_route_and_include_the_node() {
-    let bed = BedSetup::new().with_member("node2", MemberState::Alive).start();
+    let bed = BedSetup::new().with_peer().start();
     bed.put("a/b", "1").await;
     bed.ask("GET /kv/a/b").await;
     bed.ask("GET /kv/x").await;
@@ -254,7 +262,7 @@ async fn metrics_count_responses_by_route_and_include_the_node() {
         "reknit_http_request_duration_seconds_count{route=\"/kv/{*key}\"} 4",
         "reknit_build_info{version=\"1.2.3\",node=\"node1\"} 1",
         "reknit_node_answers 1",
-        "reknit_dots_seen 1",
+        &format!("reknit_dots_seen {}", dots_of_one_write()),
         "reknit_members{state=\"alive\"} 2",
         "reknit_members{state=\"down\"} 0",
     ] {

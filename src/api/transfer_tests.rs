@@ -83,6 +83,8 @@ async fn a_backup_is_complete() {
     let mut store = crate::storage::memory::Memory::default();
     crate::storage::backup::restore(&mut &answer.body[..], &mut store).unwrap();
     let key = crate::model::Key::from_path("a").unwrap();
+    let partition = crate::api::testbed::placed::placement().partition_of(key.as_bytes());
+    let store = crate::storage::partition::PartitionReader::new(&store, partition);
     let record = crate::storage::rows::record(&store, &key).unwrap();
     assert_eq!(record.versions()[0].value, "{ \"x\":\n 1.50 }");
 }

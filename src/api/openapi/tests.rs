@@ -17,7 +17,7 @@ use super::*;
 use crate::api::lines::{EVENT_STREAM, NDJSON};
 use crate::api::metrics;
 use crate::api::problem::Code;
-use crate::api::testbed::{Bed, BedSetup};
+use crate::api::testbed::{Bed, BedSetup, placed};
 use crate::model::{Key, MemberState, Policies, Policy, Strategy};
 
 /// Routes that the document leaves out: aliases, and the route for peers.
@@ -130,6 +130,10 @@ proptest! {
                 let mut draw = RandomRequests { rng: ChaCha8Rng::seed_from_u64(seed), exported: exported.clone() };
                 let operation = draw.of(OPERATIONS);
                 let request = draw.request(operation, &document);
+                if request.uri().path() == "/members/leave" && placed::holds_data() == Some(false) {
+                    // A node without data would leave at once, and stop.
+                    continue;
+                }
                 let told = format!("{request:?}");
                 let response = bed.router.clone().oneshot(request).await.unwrap();
                 let media_type = response.headers().get(CONTENT_TYPE).map_or("", |value| value.to_str().unwrap()).to_owned();

@@ -32,6 +32,11 @@ pub fn holds_data() -> Option<bool> {
     Some(place == "here")
 }
 
+/// The name of the second member of a cluster.
+pub fn peer() -> &'static str {
+    if holds_data().is_some() { "other" } else { "node2" }
+}
+
 /// The rules for all tests: none, or one by which a node without labels holds nothing.
 pub fn placement() -> Placement {
     let rules = holds_data().map(|_| rule("", 4, 0, Some("data=yes")));
