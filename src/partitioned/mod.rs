@@ -54,6 +54,10 @@ pub struct PartitionedNode<S> {
     held: BTreeMap<PartitionId, HeldPartition<S>>,
     /// Partitions that were dropped and still have rows on the disk.
     dropped: BTreeSet<PartitionId>,
+    /// The time of the last turn that deleted such rows.
+    deleted_at: Option<Instant>,
+    /// The last row that this turn deleted.
+    delete_cursor: Vec<u8>,
     /// Partitions that took part in the current turn.
     touched: BTreeSet<PartitionId>,
     /// The owners of each partition, in the order of the rules.
@@ -113,6 +117,8 @@ impl<S: Storage> PartitionedNode<S> {
             own,
             held: BTreeMap::new(),
             dropped: dropped.into_iter().collect(),
+            deleted_at: None,
+            delete_cursor: Vec::new(),
             touched: BTreeSet::new(),
             owners: Vec::new(),
             computed_from: 0,

@@ -53,7 +53,7 @@ impl<S: Storage> PartitionedNode<S> {
                 Ok(())
             })?;
         }
-        self.delete_dropped()?;
+        self.delete_dropped(now)?;
         self.leave_if_done(now)
     }
 
@@ -309,10 +309,14 @@ impl<S: Storage> PartitionedNode<S> {
         self.report(Level::Info, event, format!("{partition}: {step}; owners: [{owners}]"));
     }
 
-    fn delete_dropped(&mut self) -> Result<(), StorageError> {
+    /// Deletes some rows of a dropped partition, at most once in a turn.
+    fn delete_dropped(&mut self, now: Now) -> Result<(), StorageError> {
         let Some(partition) = self.dropped.first().copied() else { return Ok(()) };
+        if self.deleted_at.replace(now.mono) == Some(now.mono) {
+            return Ok(());
+        }
         let store = self.main.store_mut().whole_mut();
-        if partition::delete_rows(store, partition, DELETED_ROWS_MAX)? {
+        if partition::delete_rows_from(store, partition, &mut self.delete_cursor, DELETED_ROWS_MAX)? {
             let mut batch = Batch::default();
             partition::put_dropped(&mut batch, partition, false);
             store.apply(batch)?;

@@ -164,11 +164,27 @@ pub fn delete_rows(
     partition: PartitionId,
     limit: usize,
 ) -> Result<bool, StorageError> {
+    delete_rows_from(store, partition, &mut Vec::new(), limit)
+}
+
+/// Like [`delete_rows`], but continues at `cursor` if the last call was for the same partition. A scan from the start would have to
+/// skip all rows that were deleted recently.
+///
+/// # Errors
+/// The disk is broken.
+pub fn delete_rows_from(
+    store: &mut impl Storage,
+    partition: PartitionId,
+    cursor: &mut Vec<u8>,
+    limit: usize,
+) -> Result<bool, StorageError> {
     let id = partition.0.to_be_bytes();
+    let start = if cursor.starts_with(&id) { cursor.as_slice() } else { &id };
     let end = [&id[..], &[u8::MAX]].concat();
-    let range = (Bound::Included(id.as_slice()), Bound::Included(end.as_slice()));
+    let range = (Bound::Included(start), Bound::Included(end.as_slice()));
     let rows = store.scan(Table::Partitions, range, limit, false)?;
     let is_done = rows.len() < limit;
+    *cursor = rows.last().filter(|_| !is_done).map(|(key, _)| key.clone()).unwrap_or_default();
     let mut batch = Batch::default();
     rows.into_iter().for_each(|(key, _)| batch.remove(Table::Partitions, key));
     store.apply(batch)?;
