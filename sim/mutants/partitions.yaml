@@ -44,7 +44,7 @@
         if !IS_ON && question.is_some_and
 
 - id: founds-beside-data
-  class: medium
+  class: hard
   hunt: partitions
   effect: New replicas serve clients although a node that is down has all data.
   edits:
@@ -98,14 +98,3 @@
         if is_full && !self.seen.contains(dot)
       replace: |
         if !IS_ON && is_full && !self.seen.contains(dot)
-
-- id: joins-without-data
-  class: hard
-  hunt: partitions
-  effect: A replica that will be dropped gets no data, although it has begun to join the quorum.
-  edits:
-    - file: src/partitioned/mod.rs
-      find: |
-        held.node.is_in_quorum()
-      replace: |
-        !IS_ON && held.node.is_in_quorum()

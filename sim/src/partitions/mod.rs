@@ -76,7 +76,7 @@ mod tests {
             ("new_nodes_meet_each_other_first", 20),
             ("new_nodes_on_slow_links", 1),
             ("import_with_gaps", 1),
-            ("empty_replica_joins_and_hands_off", 1),
+            ("empty_replica_joins_and_hands_off", 20),
         ];
         for (name, seeds) in runs {
             let sweep = super::sweep(Some(name), 0..seeds, WorldKind::Fast, false);
