@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use rand::Rng;
 
 use super::{BootstrapStreams, Level, Node};
-use crate::model::{Address, Member, MemberPlacement, Mode, NodeId, Now, QuorumState, ReplicaState, Stamp};
+use crate::model::{
+    Address, Member, MemberPlacement, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState, Stamp,
+};
 use crate::protocol::membership::Membership;
 use crate::storage::Storage;
 
@@ -69,6 +71,27 @@ impl<S: Storage> Node<S> {
             (peer, lag, behind, in_step)
         };
         self.cx.membership.counted().into_iter().map(distance).collect()
+    }
+
+    /// Whether this node's copies count for majorities, or it has announced that they will.
+    pub fn is_in_quorum(&self) -> bool {
+        self.cx.membership.me().quorum != QuorumState::Outside
+    }
+
+    /// The other members whose copies count for majorities.
+    pub fn counted_peers(&self) -> Vec<NodeId> {
+        let quorum = self.cx.membership.quorum();
+        quorum.others().filter(|(_, is_counted)| *is_counted).map(|(peer, _)| peer.clone()).collect()
+    }
+
+    /// Whether this node is in disk-full mode.
+    pub fn is_disk_full(&self) -> bool {
+        !self.disk.is_enough()
+    }
+
+    /// Whether this node is about to leave its cluster, or has left it.
+    pub fn is_leaving(&self) -> bool {
+        self.leaving.is_some() || self.cx.membership.me().state == MemberState::Left
     }
 
     /// Whether this node has ever had data.

@@ -10,6 +10,7 @@
 mod combine;
 mod copies;
 mod moves;
+mod reasons;
 mod replies;
 mod requests;
 mod spreading;
@@ -17,7 +18,8 @@ mod spreading;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState, ReplicaState, Stamp,
+    Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState, ReplicaState, Reply,
+    Stamp,
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
 use crate::protocol::Message;
@@ -52,6 +54,10 @@ pub struct PartitionedNode<S> {
     held: BTreeMap<PartitionId, HeldPartition<S>>,
     /// Partitions that were dropped and still have rows on the disk.
     dropped: BTreeSet<PartitionId>,
+    /// The time of the last turn that deleted such rows.
+    deleted_at: Option<Instant>,
+    /// The last row that this turn deleted.
+    delete_cursor: Vec<u8>,
     /// Partitions that took part in the current turn.
     touched: BTreeSet<PartitionId>,
     /// The owners of each partition, in the order of the rules.
@@ -111,6 +117,8 @@ impl<S: Storage> PartitionedNode<S> {
             own,
             held: BTreeMap::new(),
             dropped: dropped.into_iter().collect(),
+            deleted_at: None,
+            delete_cursor: Vec::new(),
             touched: BTreeSet::new(),
             owners: Vec::new(),
             computed_from: 0,
@@ -267,8 +275,8 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             let Some(flushed) = self.run(partition, |node| finish_turn(node, now))? else { continue };
             self.touched.remove(&partition);
             self.on_outputs(now, partition, flushed.outputs)?;
-            // A replica that this node will drop needs no more data.
-            let kept = self.held.get(&partition).filter(|held| !held.is_losing);
+            // A replica that this node will drop needs no more data, unless it is in the quorum. Others wait for it then.
+            let kept = self.held.get(&partition).filter(|held| !held.is_losing || held.node.is_in_quorum());
             let progress = kept.and_then(|held| held.node.bootstrap_progress());
             self.copies.update(now.mono, partition, progress);
             if let Some(held) = self.held.get_mut(&partition) {
@@ -291,6 +299,10 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
                 Output::Reply { id, reply } => {
                     let reply = self.with_partitions(reply)?;
                     self.on_reply(now, id, reply)?;
+                }
+                Output::Stop => {
+                    self.answer_leaving(now, &Reply::Done)?;
+                    self.outputs.push(Output::Stop);
                 }
                 output => self.outputs.push(output),
             }

@@ -53,7 +53,7 @@ impl<S: Storage> PartitionedNode<S> {
                 Ok(())
             })?;
         }
-        self.delete_dropped()?;
+        self.delete_dropped(now)?;
         self.leave_if_done(now)
     }
 
@@ -103,7 +103,7 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// The members whose rules define the same partitions, with this node.
-    fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
+    pub(super) fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
         let partitions = self.own.placement.digest();
         let membership = self.main.membership();
         let members = membership.others().chain([membership.me()]);
@@ -147,12 +147,9 @@ impl<S: Storage> PartitionedNode<S> {
             let others = self.others_with(number);
             let seeds = others.iter().map(|(_, address, _)| address.clone()).collect();
             self.open_replica(now, partition, seeds)?;
-            let sources = others.iter().filter(|(.., state)| *state == ReplicaState::Serving);
-            let sources: Vec<&str> = sources.map(|(id, ..)| id.as_str()).collect();
-            let text = match sources.is_empty() {
-                true => format!("{partition}: no node has data of it yet"),
-                false => format!("{partition}: copying it from {}", sources.join(", ")),
-            };
+            let sources = others.into_iter().filter(|(.., state)| *state == ReplicaState::Serving);
+            let sources: Vec<NodeId> = sources.map(|(id, ..)| id).collect();
+            let text = format!("{partition}: this node owns it now; sources: [{}]", names(&sources));
             self.report(Level::Info, "partition-gaining", text);
         }
         Ok(())
@@ -165,7 +162,14 @@ impl<S: Storage> PartitionedNode<S> {
         partition: PartitionId,
         seeds: Vec<Address>,
     ) -> Result<(), StorageError> {
-        let settings = Settings { seeds, stream_credit: STREAM_CREDIT, ..self.settings.clone() };
+        let settings = Settings {
+            seeds,
+            stream_credit: STREAM_CREDIT,
+            is_partition: true,
+            // A replica serves only with all data. A first pass over recent versions would make its source read everything twice.
+            bootstrap_window: Duration::ZERO,
+            ..self.settings.clone()
+        };
         let mut rng = [0; 32];
         rng.chunks_mut(8).for_each(|part| part.copy_from_slice(&self.main.draw().to_le_bytes()));
         let mut store = PartitionStore::new(self.main.store_mut().take(), partition);
@@ -220,8 +224,7 @@ impl<S: Storage> PartitionedNode<S> {
             }
             let held = self.held.get_mut(&partition).expect("just looked");
             if std::mem::replace(&mut held.is_losing, is_losing) != is_losing && is_losing {
-                let text = format!("{partition}: this node no longer owns it, and hands it off");
-                self.report(Level::Info, "partition-losing", text);
+                self.report_handoff("partition-losing", partition, "this node hands it off");
             }
         }
         Ok(())
@@ -276,11 +279,9 @@ impl<S: Storage> PartitionedNode<S> {
             self.has_changed = true;
         }
         for partition in gained {
-            self.report(
-                Level::Info,
-                "partition-gained",
-                format!("{partition}: this node has all data of it"),
-            );
+            let sources = names(&self.held[&partition].node.counted_peers());
+            let text = format!("{partition}: this node has all data of it; sources: [{sources}]");
+            self.report(Level::Info, "partition-gained", text);
         }
     }
 
@@ -297,18 +298,25 @@ impl<S: Storage> PartitionedNode<S> {
         let mut batch = Batch::default();
         partition::put_dropped(&mut batch, partition, true);
         self.main.store_mut().whole_mut().apply(batch)?;
-        self.report(
-            Level::Info,
-            "partition-lost",
-            format!("{partition}: dropped, its owners have everything"),
-        );
+        self.report_handoff("partition-lost", partition, "this node has dropped it");
         Ok(())
     }
 
-    fn delete_dropped(&mut self) -> Result<(), StorageError> {
+    /// Reports a step of a handoff, with the nodes that take over.
+    fn report_handoff(&mut self, event: &'static str, partition: PartitionId, step: &str) {
+        let owners = self.own.placement.number(partition).and_then(|number| self.owners.get(number));
+        let owners = owners.map(|owners| names(owners)).unwrap_or_default();
+        self.report(Level::Info, event, format!("{partition}: {step}; owners: [{owners}]"));
+    }
+
+    /// Deletes some rows of a dropped partition, at most once in a turn.
+    fn delete_dropped(&mut self, now: Now) -> Result<(), StorageError> {
         let Some(partition) = self.dropped.first().copied() else { return Ok(()) };
+        if self.deleted_at.replace(now.mono) == Some(now.mono) {
+            return Ok(());
+        }
         let store = self.main.store_mut().whole_mut();
-        if partition::delete_rows(store, partition, DELETED_ROWS_MAX)? {
+        if partition::delete_rows_from(store, partition, &mut self.delete_cursor, DELETED_ROWS_MAX)? {
             let mut batch = Batch::default();
             partition::put_dropped(&mut batch, partition, false);
             store.apply(batch)?;
@@ -334,22 +342,36 @@ impl<S: Storage> PartitionedNode<S> {
 
     fn leave_if_done(&mut self, now: Now) -> Result<(), StorageError> {
         let Some(leaving) = &mut self.leaving else { return Ok(()) };
-        if self.held.is_empty() {
-            for recipient in std::mem::take(&mut leaving.asked_by) {
-                self.deliver_here(now, PartitionId::UNPLACED, Request::Leave { force: false }, recipient)?;
-            }
-        } else if leaving.answer_at <= now.mono {
-            let text = format!(
-                "still handing off {} partitions; `reknit partitions` shows what they wait for, and the node leaves after the \
-                 last one",
-                self.held.len()
-            );
+        if leaving.answer_at <= now.mono {
             leaving.answer_at = now.mono + LEAVE_PATIENCE;
-            for recipient in std::mem::take(&mut leaving.asked_by) {
-                self.answer(now, recipient, Reply::Refused(Refusal::Member(text.clone())))?;
-            }
+            let refusal = Refusal::Member(self.why_not_left());
+            self.answer_leaving(now, &Reply::Refused(refusal))?;
+        }
+        if self.held.is_empty() && !self.main.is_leaving() {
+            self.deliver_here(
+                now,
+                PartitionId::UNPLACED,
+                Request::Leave { force: false },
+                Recipient::Nobody,
+            )?;
         }
         Ok(())
+    }
+
+    fn why_not_left(&self) -> String {
+        match self.held.len() {
+            0 => "no other member has confirmed all of this node's data; the node leaves once one has".into(),
+            count => format!(
+                "still handing off {count} partitions; `reknit partitions` shows what they wait for, and the node leaves \
+                 after the last one"
+            ),
+        }
+    }
+
+    /// Answers all requests to leave that still wait.
+    pub(super) fn answer_leaving(&mut self, now: Now, reply: &Reply) -> Result<(), StorageError> {
+        let asked_by = self.leaving.as_mut().map(|leaving| std::mem::take(&mut leaving.asked_by));
+        asked_by.into_iter().flatten().try_for_each(|recipient| self.answer(now, recipient, reply.clone()))
     }
 
     /// Reachable members that serve a partition. Nodes of the same zone come first, then owners by their score.
@@ -372,34 +394,6 @@ impl<S: Storage> PartitionedNode<S> {
         ranked.into_iter().map(|(.., id)| id).collect()
     }
 
-    /// The reason why no reachable node serves a partition.
-    pub(super) fn why_unserved(&self, partition: PartitionId) -> String {
-        let number = self.own.placement.number(partition);
-        let Some((number, owners)) = number.and_then(|number| Some((number, self.owners.get(number)?)))
-        else {
-            return "this node has not met its cluster yet".into();
-        };
-        if owners.is_empty() {
-            let rule = self.own.placement.rule_of(number);
-            let label =
-                rule.on.as_ref().map(|(name, value)| format!(" with {name}={value}")).unwrap_or_default();
-            return format!("there is no node{label} that could own it");
-        }
-        let down = self.alike().find(|(member, placement)| {
-            member.state == MemberState::Down && placement.replica(number) == ReplicaState::Serving
-        });
-        let alike: BTreeSet<&NodeId> = self.alike().map(|(member, _)| &member.id).collect();
-        let membership = self.main.membership();
-        let other_rules = membership
-            .others()
-            .find(|member| member.state <= MemberState::Down && !alike.contains(&member.id));
-        match (down, other_rules) {
-            (Some((member, _)), _) => format!("{} has the data and is down", member.id),
-            (None, Some(member)) => format!("{} has other placement rules and may have the data", member.id),
-            (None, None) => "its owners are still starting".into(),
-        }
-    }
-
     /// The state of all partitions. With `without`, their owners are those after this member has left.
     pub(super) fn views(&self, without: Option<&NodeId>) -> Result<Vec<PartitionView>, StorageError> {
         let owners = without.map_or_else(|| self.owners.clone(), |_| self.owners_without(without));
@@ -409,19 +403,13 @@ impl<S: Storage> PartitionedNode<S> {
             let replicas = replicas.filter(|(_, state)| *state != ReplicaState::Absent);
             let held = self.held.get(id);
             let root = held.map(|_| rows::root(&PartitionReader::new(self.store(), *id))).transpose()?;
-            let is_unserved =
-                !self.alike().any(|(_, record)| record.replica(number) == ReplicaState::Serving);
-            let handoff =
-                held.and_then(|held| held.node.handoff_waits_for()).filter(|reason| !reason.is_empty());
             Ok(PartitionView {
                 id: *id,
                 prefix: self.own.placement.rule_of(number).prefix.clone(),
                 owners: owners.get(number).cloned().unwrap_or_default(),
                 replicas: replicas.collect(),
                 keys: root.map(|root| root.map_or(0, |(_, root)| root.keys)),
-                waits_for: handoff
-                    .map(|reason| format!("waits for {reason}"))
-                    .or_else(|| is_unserved.then(|| self.why_unserved(*id))),
+                waits_for: self.waits_for(number),
             })
         };
         ids.map(view).collect()
@@ -456,4 +444,8 @@ impl<S: Storage> PartitionedNode<S> {
         status.unserved = reasons.into_iter().take(UNSERVED_REASONS_MAX).collect();
         Ok(Reply::Status(status))
     }
+}
+
+fn names(nodes: &[NodeId]) -> String {
+    nodes.iter().map(NodeId::as_str).collect::<Vec<_>>().join(", ")
 }

@@ -126,6 +126,17 @@ fn a_leaving_node_hands_everything_over_first() {
 }
 
 #[test]
+fn a_node_leaves_although_the_request_has_stopped_waiting() {
+    let mut cluster = PartitionedCluster::with_rules("a b c", 3, vec![rule("", 2, 2, None)]);
+    cluster.crash('c');
+    let reply = cluster.ask('a', Request::Leave { force: false });
+    assert!(matches!(&reply, Reply::Refused(Refusal::Member(text)) if text.starts_with("still handing off")));
+    cluster.start('c');
+    cluster.run(secs(20));
+    assert_eq!(cluster.names(), ['b', 'c']);
+}
+
+#[test]
 fn replicas_of_a_removed_node_are_replaced() {
     let mut cluster = PartitionedCluster::with_rules("a b c d", 4, vec![rule("", 8, 3, None)]);
     for number in 0..50 {
@@ -243,8 +254,9 @@ fn a_misspelt_label_drops_nothing() {
     }
     cluster.run(secs(20));
     assert_eq!(cluster.get('a', "k"), "v");
-    let Reply::Partitions(views) = cluster.ask('a', Request::Partitions { without: None }) else { panic!() };
-    assert_eq!(views[0].waits_for.as_deref(), Some("waits for a node that qualifies as an owner"));
+    let reason =
+        "there is no node with site=xx that could own it; check `on` in the rule and `labels` of the nodes";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
 }
 
 #[test]
@@ -254,4 +266,73 @@ fn a_preview_shows_the_owners_without_a_node() {
     let Reply::Partitions(views) = cluster.ask('b', preview) else { panic!() };
     assert!(views.iter().all(|view| view.owners.len() == 2 && !view.owners.contains(&id('a'))));
     assert!(views.iter().any(|view| view.replicas.iter().any(|(name, _)| *name == id('a'))));
+}
+
+/// Node a has the only partition, and b has just joined to take it over.
+fn before_a_move() -> PartitionedCluster {
+    let mut cluster = PartitionedCluster::with_rules("a", 13, vec![rule("", 1, 1, None)]);
+    cluster.put('a', "k", "v");
+    cluster.events.clear();
+    let own = PlacementSettings { capacity: 64, ..cluster.own_mut('a').clone() };
+    cluster.add('b', own);
+    cluster
+}
+
+#[test]
+fn the_events_of_a_move_name_sources_and_owners() {
+    let mut cluster = before_a_move();
+    cluster.run(secs(10));
+    let partition = placement(&mut cluster).partitions()[0];
+    let events = cluster.events.iter().filter(|(.., event)| event.name.starts_with("partition-"));
+    let mut lines: Vec<_> =
+        events.map(|(_, at, event)| format!("{at} {} {}", event.name, event.text)).collect();
+    lines.sort_by_key(|line| line.starts_with('a'));
+    let expected = [
+        format!("b partition-gaining {partition}: this node owns it now; sources: [a]"),
+        format!("b partition-gained {partition}: this node has all data of it; sources: [a]"),
+        format!("a partition-losing {partition}: this node hands it off; owners: [b]"),
+        format!("a partition-lost {partition}: this node has dropped it; owners: [b]"),
+    ];
+    assert_eq!(lines, expected);
+}
+
+/// The reason why the first partition waits, as a node shows it.
+fn waits_for(cluster: &mut PartitionedCluster, at: char) -> String {
+    let Reply::Partitions(views) = cluster.ask(at, Request::Partitions { without: None }) else { panic!() };
+    views[0].waits_for.clone().unwrap_or_default()
+}
+
+#[test]
+fn a_move_to_a_full_disk_waits_and_says_so() {
+    let mut cluster = before_a_move();
+    cluster.run(Duration::from_millis(400));
+    cluster.fill_disk('b', secs(30));
+    cluster.run(secs(20));
+    assert_eq!(waits_for(&mut cluster, 'b'), "waits for b, whose disk is full; make space on it");
+    let reason = "waits for b, which is read-only; if its disk is full, make space on it";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
+    assert_eq!(cluster.get('b', "k"), "v");
+    cluster.run(secs(40));
+    assert_settled(&mut cluster, 1);
+    assert_eq!(waits_for(&mut cluster, 'b'), "");
+    assert_eq!(cluster.get('a', "k"), "v");
+}
+
+#[test]
+fn a_move_to_a_node_that_is_down_waits_and_says_so() {
+    let mut cluster = before_a_move();
+    cluster.run(Duration::from_millis(400));
+    cluster.crash('b');
+    cluster.run(secs(10));
+    let reason = "waits for b, which is down; start it, or remove it if it will not return";
+    assert_eq!(waits_for(&mut cluster, 'a'), reason);
+}
+
+#[test]
+fn a_rule_that_names_no_node_refuses_writes_and_says_why() {
+    let mut cluster = PartitionedCluster::with_rules("a", 14, vec![rule("", 1, 0, Some("site=mars"))]);
+    assert!(matches!(cluster.put('a', "k", "v"), Reply::Refused(Refusal::Unserved { .. })));
+    assert!(
+        waits_for(&mut cluster, 'a').starts_with("there is no node with site=mars that could own it; check")
+    );
 }

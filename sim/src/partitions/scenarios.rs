@@ -7,8 +7,8 @@
 use std::time::Duration;
 
 use reknit::model::Ack::{Local, Majority};
-use reknit::model::{Reply, Request};
-use reknit::testing::partitions::{TestDisk, rule};
+use reknit::model::{Dot, Entry, Origin, Reply, Request, Version};
+use reknit::testing::partitions::{TestDisk, key, rule};
 
 use super::harness::{PartitionHarness, name_of};
 
@@ -265,6 +265,66 @@ fn new_nodes_meet_each_other_first<D: TestDisk>(run: &mut PartitionHarness<D>) {
     }
 }
 
+/// A node leaves while another one is down. The handoff takes longer than the request waits.
+fn leaves_after_a_long_handoff<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b c", rule("", 4, 2, None));
+    run.load(secs(5));
+    run.crash('c');
+    run.leave('b');
+    run.wait(secs(40));
+}
+
+/// The disk of a new node is full before the node has received its partitions.
+fn disk_full_during_a_move<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b", rule("", 8, 1, None));
+    run.load(secs(5));
+    run.join("c");
+    run.wait_for("partition-gaining");
+    run.cluster.fill_disk('c', secs(20));
+    run.load(secs(20));
+}
+
+/// An import has more gaps between its dots than `seen` has room for. The partitions move nevertheless.
+fn import_with_gaps<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.start("a b", rule("", 2, 2, None));
+    run.cluster.put('a', "model", "v");
+    let Reply::Value(Some(model)) = run.cluster.ask('a', Request::Get { key: key("model") }) else {
+        return run.expect(false, "DUR: a write is missing");
+    };
+    let entry = |number: u64| Entry {
+        key: key(&format!("row/{number}")),
+        version: Version { dot: Dot { origin: Origin::new(1, 7), seq: 2 * number }, ..model.clone() },
+    };
+    // The second import changes nothing.
+    for taken in [1000, 0] {
+        let reply = run.cluster.ask('a', Request::Import { entries: (1..=1000).map(entry).collect() });
+        let is_right = matches!(&reply, Reply::Imported(counts) if counts.taken == taken);
+        run.expect(is_right, &format!("an import should take {taken} versions: {reply:?}"));
+    }
+    run.own.capacity = 64;
+    ["c", "d"].into_iter().for_each(|name| run.join(name));
+    run.load(secs(10));
+}
+
+/// Node c begins to join the quorum of an empty partition. It misses the first write, and stops being an owner. The new owner
+/// can join only after c, so c still needs the data.
+fn empty_replica_joins_and_hands_off<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.own.capacity = 64;
+    run.start("a b", rule("", 1, 3, None));
+    run.crash('b');
+    run.own.capacity = 1;
+    run.join("c");
+    run.wait(secs(5));
+    run.own.capacity = 64;
+    run.join("d");
+    run.wait(secs(2));
+    run.separate("c", "a d");
+    run.put('a', "first", Local);
+    run.wait(ms(100));
+    run.heal();
+    run.wait(secs(2));
+}
+
 /// A function that plays the steps of a scenario.
 type Steps<D> = fn(&mut PartitionHarness<D>);
 
@@ -302,4 +362,8 @@ scenarios! {
     new_nodes_on_slow_links
     nobody_hears_the_farewell
     new_nodes_meet_each_other_first
+    leaves_after_a_long_handoff
+    disk_full_during_a_move
+    import_with_gaps
+    empty_replica_joins_and_hands_off
 }
