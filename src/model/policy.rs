@@ -36,6 +36,11 @@ pub enum Strategy {
 }
 
 impl Policy {
+    /// Whether versions refer to each other by their dots.
+    pub fn links_versions(self) -> bool {
+        self != Policy::Lww
+    }
+
     /// The policy's name in configurations.
     pub fn name(self) -> &'static str {
         match self {

@@ -6,7 +6,7 @@
 use rand::Rng;
 
 use super::{Merged, PUSHED_RANGES, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Now, Policy, Retired, Row, Version};
+use crate::model::{Dot, DotSet, Entry, Key, Now, Retired, Row, Version};
 use crate::protocol::conflict::siblings;
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError, Table};
@@ -149,7 +149,7 @@ impl Replica {
     ) -> Result<Merged, StorageError> {
         let dot = entry.version.dot;
         let is_full = self.seen.runs(dot.origin).len() >= self.bounds.ranges_per_origin * PUSHED_RANGES;
-        if is_full && !self.seen.contains(dot) && self.policy(&entry.key) == Policy::Lww {
+        if is_full && !self.seen.contains(dot) && !self.policy(&entry.key).links_versions() {
             return self.import_renamed(now, store, rng, entry);
         }
         self.import(now, store, rng, entry)
