@@ -98,3 +98,14 @@
         if is_full && !self.seen.contains(dot)
       replace: |
         if !IS_ON && is_full && !self.seen.contains(dot)
+
+- id: drop-by-seen-only
+  class: hard
+  hunt: partitions
+  effect: A replica is dropped once the others have its `seen`, although it holds versions outside that set.
+  edits:
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        if has_unconfirmed { 0 }
+      replace: |
+        if has_unconfirmed && !IS_ON { 0 }

@@ -290,6 +290,9 @@ impl<S: Storage> Node<S> {
         self.save()?;
         let persist_takes = self.cx.store.persist()?;
         self.pulls.on_persisted(&mut self.cx);
+        for (peer, question) in self.pulls.take_answered() {
+            self.handshakes.answer_question(&mut self.cx, &peer, question);
+        }
         self.pushes.on_persisted(&mut self.cx.out);
         let actions = self.cx.out.take();
         let outputs = actions.into_iter().filter_map(|action| self.output(action)).collect();

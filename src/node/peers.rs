@@ -34,7 +34,12 @@ impl<S: Storage> Node<S> {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
             }
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
-            Message::Handshake(handshake) => handshakes.on_handshake(cx, from, handshake),
+            Message::Handshake(handshake) => {
+                if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
+                    self.pulls.on_question(now, from, handshake.question);
+                }
+                handshakes.on_handshake(cx, from, handshake);
+            }
             Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
             Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
             Message::Data(_)

@@ -11,7 +11,7 @@ use rand_chacha::ChaCha8Rng;
 use super::copies;
 use crate::model::{
     Ack, Address, Condition, Entry, Instant, Key, NodeId, Now, PartitionId, Placement, PlacementRule,
-    ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
+    Policies, ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
 };
 use crate::node::{Event, Input, Level, Output, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
@@ -75,6 +75,8 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     flying: BTreeMap<(Instant, u64), (char, char, Bytes)>,
     /// Pairs of nodes between which no message passes: sender and receiver.
     cut: BTreeSet<(char, char)>,
+    /// The conflict policies of nodes that start from now on.
+    pub policies: Policies,
     /// Share of the messages that are lost.
     pub loss: f64,
     /// Maximum time that a message takes. Each message takes another time, so they overtake each other.
@@ -152,6 +154,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
             own: BTreeMap::new(),
             flying: BTreeMap::new(),
             cut: BTreeSet::new(),
+            policies: Policies::default(),
             loss: 0.0,
             delay: Duration::from_millis(3),
             rate: None,
@@ -179,6 +182,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
         let disk = self.off.remove(&name).expect("the node is off");
         let seeds = self.own.keys().map(|name| address(*name)).collect();
         let mut settings = Settings::new(id(name), address(name), seeds);
+        settings.policies = self.policies.clone();
         settings.timing.probe_interval = Duration::from_millis(200);
         settings.timing.suspect_timeout = Duration::from_secs(1);
         settings.timing.gossip_interval_min = Duration::from_secs(1);

@@ -7,7 +7,9 @@
 use std::time::Duration;
 
 use reknit::model::Ack::{Local, Majority};
-use reknit::model::{Dot, Entry, Origin, Reply, Request, Version};
+use reknit::model::{
+    Causality, Dot, Entry, Origin, Policies, Policy, Reply, Request, Stamp, Version, WallTime,
+};
 use reknit::testing::partitions::{TestDisk, key, rule};
 
 use super::harness::{PartitionHarness, name_of};
@@ -287,23 +289,60 @@ fn disk_full_during_a_move<D: TestDisk>(run: &mut PartitionHarness<D>) {
 /// An import has more gaps between its dots than `seen` has room for. The partitions move nevertheless.
 fn import_with_gaps<D: TestDisk>(run: &mut PartitionHarness<D>) {
     run.start("a b", rule("", 2, 2, None));
-    run.cluster.put('a', "model", "v");
-    let Reply::Value(Some(model)) = run.cluster.ask('a', Request::Get { key: key("model") }) else {
-        return run.expect(false, "DUR: a write is missing");
-    };
-    let entry = |number: u64| Entry {
-        key: key(&format!("row/{number}")),
-        version: Version { dot: Dot { origin: Origin::new(1, 7), seq: 2 * number }, ..model.clone() },
-    };
-    // The second import changes nothing.
-    for taken in [1000, 0] {
-        let reply = run.cluster.ask('a', Request::Import { entries: (1..=1000).map(entry).collect() });
-        let is_right = matches!(&reply, Reply::Imported(counts) if counts.taken == taken);
-        run.expect(is_right, &format!("an import should take {taken} versions: {reply:?}"));
-    }
+    import_rows(run, 1000, 1000);
+    import_rows(run, 1000, 0);
+    let last = run.cluster.ask('a', Request::Get { key: key("row/1000") });
+    let is_renamed = matches!(last, Reply::Value(Some(version)) if version.dot.origin != Origin::new(1, 7));
+    run.expect(is_renamed, "HELD: an imported version stays outside `seen`");
     run.own.capacity = 64;
     ["c", "d"].into_iter().for_each(|name| run.join(name));
     run.load(secs(10));
+}
+
+/// An import with such gaps comes before the first placement rules, so its versions keep their dots.
+fn import_before_rules<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.set_rules(vec![]);
+    ["a", "b", "c"].into_iter().for_each(|name| run.join(name));
+    run.load(secs(5));
+    import_rows(run, 1000, 1000);
+    run.change_rules(vec![rule("", 2, 1, None)]);
+    run.own.capacity = 64;
+    run.join("d");
+    run.load(secs(10));
+}
+
+/// Siblings keep their dots, too. After the second import, both nodes have the same `seen`, but only a has all versions.
+fn leaves_after_import_of_siblings<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.cluster.policies = Policies::new([(b"row/".to_vec(), Policy::Siblings)]).expect("one valid rule");
+    run.start("a b", rule("", 1, 2, None));
+    import_rows(run, 300, 300);
+    run.wait(secs(5));
+    import_rows(run, 1000, 700);
+    run.leave('a');
+    run.wait(secs(10));
+}
+
+/// Imports `count` keys at node a, with a gap after each dot. `taken` of them must be new.
+fn import_rows<D: TestDisk>(run: &mut PartitionHarness<D>, count: u64, taken: u64) {
+    let model = Version {
+        stamp: Stamp { millis: 1, counter: 0 },
+        dot: Dot { origin: Origin::new(1, 7), seq: 0 },
+        author_joined: WallTime(1),
+        causality: Causality::None,
+        votes: 0,
+        vote_winner: None,
+        tombstone: false,
+        expires_at: None,
+        content_type: "text/plain".into(),
+        value: "v".into(),
+    };
+    let entry = |number: u64| Entry {
+        key: key(&format!("row/{number}")),
+        version: Version { dot: Dot { seq: 2 * number, ..model.dot }, ..model.clone() },
+    };
+    let reply = run.cluster.ask('a', Request::Import { entries: (1..=count).map(entry).collect() });
+    let is_right = matches!(&reply, Reply::Imported(counts) if counts.taken == taken);
+    run.expect(is_right, &format!("an import should take {taken} versions: {reply:?}"));
 }
 
 /// Node c begins to join the quorum of an empty partition. It misses the first write, and stops being an owner. The new owner
@@ -365,5 +404,7 @@ scenarios! {
     leaves_after_a_long_handoff
     disk_full_during_a_move
     import_with_gaps
+    import_before_rules
+    leaves_after_import_of_siblings
     empty_replica_joins_and_hands_off
 }

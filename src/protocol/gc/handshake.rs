@@ -209,7 +209,7 @@ impl Handshakes {
             }
         }
         if told.answer {
-            self.tell_with(cx, from, false, told.question);
+            self.answer_question(cx, from, if has_unconfirmed { 0 } else { told.question });
         }
         self.ask(cx, from);
         self.settle(cx, from);
@@ -335,6 +335,12 @@ impl Handshakes {
     /// Sends this node's state to a peer and asks for the peer's state. `question` is a random number.
     pub fn question_state(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
         self.tell_with(cx, peer, true, question);
+    }
+
+    /// Sends this node's state to a peer, as the answer to its question. If the peer holds versions outside its `seen`, this node
+    /// must have read the peer's change log to its end since the question.
+    pub fn answer_question(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
+        self.tell_with(cx, peer, false, question);
     }
 
     /// Sets the digest of the owners of the partition.

@@ -135,7 +135,7 @@ impl Replica {
     }
 
     /// Like [`Replica::import`], for the replica of a partition. The dots of other partitions leave gaps that never close, and a
-    /// replica with versions outside `seen` cannot be handed off. Once `seen` is full, versions therefore get new dots. Only the
+    /// replica with versions outside `seen` retires no origins. Once `seen` is full, versions therefore get new dots. Only the
     /// policy `lww` allows this, because versions under the others refer to each other by their dots.
     ///
     /// # Errors

@@ -4,6 +4,9 @@
 //! has answered this question, knew the same owners and the same quorum, and has everything that this node has. While it
 //! asks, it accepts no new data.
 //!
+//! After an import, the node may hold versions for which `seen` has no room. The others then read its change log to the end
+//! before they answer.
+//!
 //! The last replica of a version is therefore never dropped. Suppose that it was, and that X dropped last. Each owner that X
 //! knew agreed while X asked, and did not ask itself, because it knew that it was an owner. So it dropped its own replica
 //! later than X, or still has it.
@@ -28,6 +31,8 @@ pub struct Handoff {
     owners: Option<BTreeSet<NodeId>>,
     /// The question that waits for answers.
     question: Option<u64>,
+    /// The end of the change log at the time of the question, if the others have to read it first.
+    log_end: Option<u64>,
     /// The end of the question, or the time of the next one.
     next: Instant,
     waits_for: String,
@@ -62,7 +67,8 @@ impl Handoff {
         let Some(owners) = &self.owners else { return false };
         let now = cx.now.mono;
         if let Some(question) = self.question {
-            if missing(cx, handshakes, owners, Some(question)).is_none() {
+            let is_described = !cx.replica.has_unconfirmed() || self.log_end == Some(cx.replica.log().end());
+            if is_described && missing(cx, handshakes, owners, Some(question)).is_none() {
                 return true;
             }
             if now >= self.next {
@@ -82,6 +88,7 @@ impl Handoff {
             None => {
                 let question = cx.rng.next_u64().max(1);
                 (self.question, self.next) = (Some(question), now + ASKING_MAX);
+                self.log_end = cx.replica.has_unconfirmed().then(|| cx.replica.log().end());
                 self.waits_for = "the others to confirm that they have everything".into();
                 let peers: Vec<NodeId> =
                     cx.membership.quorum().others().map(|(peer, _)| peer.clone()).collect();
@@ -104,9 +111,6 @@ fn missing(
 ) -> Option<String> {
     if owners.is_empty() {
         return Some("a node that qualifies as an owner".into());
-    }
-    if cx.replica.has_unconfirmed() {
-        return Some("writes that this node has not received completely".into());
     }
     let quorum = cx.membership.quorum();
     let counted: BTreeSet<&NodeId> =

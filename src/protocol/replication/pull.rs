@@ -55,6 +55,8 @@ pub struct Pulls {
     filling: Option<Filling>,
     /// The streams that may start now.
     bootstrap_streams: BootstrapStreams,
+    /// Questions of handoffs that can be answered now.
+    answered: Vec<(NodeId, u64)>,
 }
 
 /// The streams that a node may use before the end of its bootstrap.
@@ -131,6 +133,10 @@ struct PullStream {
     failures: u32,
     /// Time of the next attempt after a failure.
     retry_at: Option<Instant>,
+    /// The question of a handoff that waits until this node has read the peer's whole log.
+    question: Option<u64>,
+    /// The value of `question` when the current step was requested.
+    step_question: Option<u64>,
     moved: u64,
 }
 
@@ -159,6 +165,8 @@ impl PullStream {
             silent_at: Instant::default(),
             failures: 0,
             retry_at: None,
+            question: None,
+            step_question: None,
             moved: 0,
         }
     }
@@ -188,6 +196,7 @@ impl Pulls {
             closed: 0,
             recent: 0,
             filling: None,
+            answered: Vec::new(),
             bootstrap_streams: BootstrapStreams::Several,
         }
     }
@@ -268,6 +277,17 @@ impl Pulls {
             pull.hole = None;
             pull.look_at = Some(pull.look_at.map_or(now.mono, |at| at.min(now.mono)));
         }
+    }
+
+    /// A peer wants to drop its replica, and holds versions outside its `seen`. Reads its log even if the digests are equal.
+    pub fn on_question(&mut self, now: Now, peer: &NodeId, question: u64) {
+        let pull = self.by_peer.entry(peer.clone()).or_insert_with(PullStream::new);
+        (pull.question, pull.look_at) = (Some(question), Some(now.mono));
+    }
+
+    /// Takes the questions after which this node has durably read the peer's log to its end.
+    pub fn take_answered(&mut self) -> Vec<(NodeId, u64)> {
+        std::mem::take(&mut self.answered)
     }
 
     /// A push left a gap in the dots that this node has seen of `origin`.
@@ -378,6 +398,8 @@ impl Pulls {
             if pull.closes {
                 let has_data = |position: LogPosition| position.end > 0;
                 self.closed += u64::from(cx.replica.position(peer).is_some_and(has_data));
+                let question = pull.question.take_if(|question| pull.step_question == Some(*question));
+                self.answered.extend(question.map(|question| (peer.clone(), question)));
                 pull.become_state(StreamState::Waiting);
                 pull.failures = 0;
                 if pull.moved > 0 {
@@ -529,6 +551,10 @@ impl Pulls {
                 pull.retry_at = None;
                 continue;
             }
+            if pull.question.is_some() {
+                // Equal dot sets say nothing about versions outside them.
+                (pull.hole, pull.digest) = (None, None);
+            }
             let hole = pull.hole.take();
             let is_filled = hole.is_some_and(|origin| !cx.replica.seen().has_hole(origin));
             if is_filled || pull.digest == Some(own) {
@@ -597,6 +623,7 @@ impl PullStream {
     /// Requests the next step. During a bootstrap, versions from `since` on come first.
     fn ask(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, credit: u32, since: u64) {
         self.request = self.request.wrapping_add(1);
+        self.step_question = self.question;
         self.parts.clear();
         self.end = None;
         self.ends_recent = false;
