@@ -230,6 +230,8 @@ struct ChangeWatch {
     is_live: bool,
     /// Time for which this node has been behind the client's cursor.
     behind: Duration,
+    /// Time to wait before the next events.
+    pause: Duration,
 }
 
 impl ChangeWatch {
@@ -245,6 +247,7 @@ impl ChangeWatch {
             is_reset: false,
             is_live: false,
             behind: Duration::ZERO,
+            pause: Duration::ZERO,
         }
     }
 
@@ -353,6 +356,8 @@ impl ChangeWatch {
 
     /// The next events, or `None` if the node stops.
     async fn events(&mut self) -> Result<Option<Vec<Event>>, Problem> {
+        // Events count against the memory for responses only once they are returned, so none may exist during the pause.
+        tokio::time::sleep(self.pause).await;
         loop {
             let before = self.cursor.clone();
             let Some(step) = self.look().await? else {
@@ -383,7 +388,7 @@ impl ChangeWatch {
                 events.push(Event::default().event("live").data("{}").id(self.cursor.encode()));
             }
             if !events.is_empty() {
-                tokio::time::sleep(if is_whole { PAUSE } else { Duration::ZERO }).await;
+                self.pause = if is_whole { PAUSE } else { Duration::ZERO };
                 return Ok(Some(events));
             }
             if !self.wait(LOOK_INTERVAL_MAX).await {

@@ -251,13 +251,10 @@ impl ApiState {
         scan: impl FnOnce(&ApiState) -> Result<T, Problem> + Send + 'static,
     ) -> Result<T, Problem> {
         let permit = Arc::clone(&self.scans).acquire_owned().await.expect("it is never closed");
-        self.blocking(move |state| {
-            let result = scan(state);
-            // The thread keeps the permit until the scan ends, because the client may disconnect earlier.
-            drop(permit);
-            result
-        })
-        .await
+        // The permit stays with the thread, because the client may disconnect earlier. It then stays with the result, so
+        // that results cannot pile up.
+        let (result, _permit) = self.blocking(move |state| Ok((scan(state)?, permit))).await?;
+        Ok(result)
     }
 
     /// Runs `work` on a blocking thread.

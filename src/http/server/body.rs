@@ -196,6 +196,8 @@ pub fn budgeted_stream(body: Body, budget: MemoryBudget) -> Body {
         let reserved = budget.reserve(bytes.len());
         let _permit = reserved
             .ok_or_else(|| axum::Error::new(Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max }))?;
+        // The buffer of the part may be twice as large as the bytes that were counted.
+        let bytes = Bytes::copy_from_slice(&bytes);
         Ok::<_, axum::Error>(Bytes::from_owner(PermitBytes { bytes, _permit }))
     }))
 }
