@@ -55,7 +55,7 @@ soak minutes="30":
     @cargo build --quiet --release --bin reknit
     @.ci/soak.py {{ quote(trim_start_match(minutes, "minutes=")) }} target/release/reknit serve
 
-# Measure Reknit beside other stores, about ten minutes: just bench | just bench quick | just bench speed | just bench counts
+# Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts
 bench *args:
     @cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
     @target/production/bench "$@"

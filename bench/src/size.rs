@@ -1,4 +1,4 @@
-//! Size of the measurements. A full run takes about ten minutes on two cores, a quick one about two.
+//! Size of the measurements. A full run takes about twenty minutes on two cores, a quick one about six.
 
 use std::time::Duration;
 
