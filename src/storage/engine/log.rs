@@ -22,7 +22,7 @@ const CONTINUES: u8 = 2;
 /// Checksum, length and number of the turn.
 const HEADER_BYTES: usize = 24;
 /// A file grows in steps. This many steps make up its maximum size.
-const GROWTH_STEPS: usize = 128;
+const GROWTH_STEPS: usize = 64;
 /// Number of growth steps that are reserved after the last record. On a full disk, this reserve has space for small
 /// turns, such as a restart or a membership change.
 const RESERVE_STEPS: usize = 2;

@@ -3,8 +3,8 @@
 use redb::StorageBackend;
 
 /// Intended maximum size of each of the two files of the write-ahead log. The last turn may exceed it. While flushes
-/// are late, the files may grow to four times this size.
-const LOG_FILE_BYTES_MAX: usize = 32 << 20;
+/// are late, the files may grow to eight times this size.
+const LOG_FILE_BYTES_MAX: usize = 16 << 20;
 
 /// The location of a store's files.
 ///

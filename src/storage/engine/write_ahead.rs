@@ -19,10 +19,10 @@ const LATE_START_PERCENT: usize = 50;
 
 /// If flushes are late, the files of the log grow up to this many times their intended size. A flush of more turns writes
 /// fewer pages for each of them.
-const GROWTH_MAX: usize = 2;
+const GROWTH_MAX: usize = 4;
 
 /// One transaction of a flush writes the intended size of a log file, divided by this number.
-const TRANSACTIONS_PER_FILE: usize = 8;
+const TRANSACTIONS_PER_FILE: usize = 4;
 
 /// A layer is flushed at this age, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
