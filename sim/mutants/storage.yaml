@@ -16,11 +16,10 @@
   edits:
     - file: src/protocol/replica.rs
       find: |
-        self.set_row(store, &entry.key, &Row::one(entry.version.clone()), replaced)?;
+        self.set_row(store, &key, &row, replaced)?;
       replace: |
-        let removes = IS_ON && entry.version.tombstone;
-        let row = if removes { Row::default() } else { Row::one(entry.version.clone()) };
-        self.set_row(store, &entry.key, &row, replaced)?;
+        let stored = if IS_ON && row.versions[0].tombstone { Row::default() } else { row.clone() };
+        self.set_row(store, &key, &stored, replaced)?;
 
 - id: tombstone-unlogged
   class: medium
@@ -176,3 +175,23 @@
         if IS_ON {
             self.log.shrink_inactive(self.file_bytes_max)?;
         }
+
+- id: filter-outdated
+  class: easy
+  effect: The Bloom filter of stored keys does not get the keys of later flushes.
+  edits:
+    - file: src/storage/engine/key_filter.rs
+      find: |
+        if !self.words.is_empty() {
+      replace: |
+        if !self.words.is_empty() && !IS_ON {
+
+- id: place-guessed
+  class: easy
+  effect: A node assumes that consecutive dots of an origin have consecutive places in its change log.
+  edits:
+    - file: src/storage/rows/recent_places.rs
+      find: |
+        place == run.place + (dot.seq - run.first)
+      replace: |
+        (IS_ON || place == run.place + (dot.seq - run.first))

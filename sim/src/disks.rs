@@ -523,8 +523,12 @@ impl SimEngine {
         let (mut turns, mut now) = (0, Duration::ZERO);
         engine.set_flush_clock(Box::new(move || {
             turns += 1;
-            now +=
-                if (4..8).contains(&(turns % LONG_TURN_INTERVAL)) { LAYER_AGE_MAX } else { Duration::ZERO };
+            now += match turns % LONG_TURN_INTERVAL {
+                4..8 => LAYER_AGE_MAX,
+                // A log file that fills up in no time grows.
+                8..20 => Duration::ZERO,
+                _ => LAYER_AGE_MAX / 30,
+            };
             now
         }));
         Ok(SimEngine { engine, persist_duration: Box::new(persist_duration), is_dirty: false })
@@ -560,13 +564,17 @@ impl Read for SimEngine {
 
 impl Storage for SimEngine {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
-        self.is_dirty |= !batch.changes.is_empty();
+        self.is_dirty |= !batch.is_empty();
         self.engine.apply(batch)
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
         let pause = self.engine.persist()?;
         Ok(pause + (self.persist_duration)(std::mem::take(&mut self.is_dirty)))
+    }
+
+    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
+        self.engine.prefetch(table, keys);
     }
 
     fn has_space(&self) -> bool {

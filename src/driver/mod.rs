@@ -47,7 +47,7 @@ pub trait Clock: Send + Sync {
     async fn sleep_until(&self, deadline: Option<Instant>);
 
     /// Waits for `duration`, the time that a simulated disk needs to persist a turn. A real disk has already blocked
-    /// until the data was durable, so its `duration` is zero.
+    /// until the data was durable, so its `duration` is zero unless a flush is late.
     async fn wait(&self, duration: Duration);
 }
 

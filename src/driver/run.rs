@@ -20,11 +20,18 @@ use crate::storage::StorageError;
 pub const TURN_FRAMES_MAX: usize = 256;
 /// Maximum number of requests per turn.
 pub const TURN_REQUESTS_MAX: usize = 1024;
+/// Each time that this fits into the pause after a turn, the next turn takes half as many requests. Short pauses can then slow
+/// writes down enough for a late flush.
+const HALVING_PAUSE: Duration = Duration::from_millis(5);
+/// Maximum number of such halvings.
+const HALVINGS_MAX: u128 = 3;
 /// A turn accepts no more frames once it has this many bytes of them. The same applies to requests.
 pub const TURN_BYTES_MAX: usize = 8 << 20;
 /// Maximum number of peers with incomplete messages. Beyond it, the loop drops the incomplete messages of the peer
 /// that has been silent for the longest time.
 pub const ASSEMBLERS_MAX: usize = 256;
+/// Number of inputs whose data is loaded into the processor's cache together.
+const PREFETCHED_INPUTS: usize = 64;
 /// Minimum wait of the loop. It keeps the loop from spinning if a timer is due but does not fire.
 const SLEEP_MIN: Duration = Duration::from_millis(1);
 
@@ -89,14 +96,16 @@ pub async fn run_observed(
     let mut pending = PendingRequests::new(node);
     // The first turn does not wait, because opening the node may have produced outputs.
     let mut ready = TurnInputs::default();
+    let mut pause = Duration::ZERO;
     loop {
-        ready.fill(network, mailbox);
+        ready.fill(network, mailbox, requests_after(pause));
         let closed = ready.closed;
         let now = clock.now();
         let inputs = pending.inputs(ready, observer);
         observer.turn(now, &inputs);
         let flushed = turn(node, now, inputs)?;
-        clock.wait(flushed.persist_takes).await;
+        pause = flushed.persist_takes;
+        clock.wait(pause).await;
 
         let fails_after = observer.before_outputs(now, &flushed.outputs);
         let count = fails_after.unwrap_or(flushed.outputs.len());
@@ -118,14 +127,21 @@ pub async fn run_observed(
     }
 }
 
+/// The maximum number of requests in the turn after a pause.
+fn requests_after(pause: Duration) -> usize {
+    TURN_REQUESTS_MAX >> (pause.as_millis() / HALVING_PAUSE.as_millis()).min(HALVINGS_MAX)
+}
+
 /// Runs one turn of the node.
 fn turn(
     node: &mut impl StateMachine,
     now: Now,
     inputs: Vec<Input>,
 ) -> Result<crate::node::Flushed, StorageError> {
-    for input in inputs {
-        node.handle(now, input)?;
+    let mut inputs = inputs.into_iter();
+    while let Some(next) = inputs.as_slice().chunks(PREFETCHED_INPUTS).next() {
+        node.prefetch(next);
+        inputs.by_ref().take(PREFETCHED_INPUTS).try_for_each(|input| node.handle(now, input))?;
     }
     // An input may have set a timer to the current time. It fires in the same turn.
     if node.next_wakeup().is_some_and(|at| at <= now.mono) {
@@ -172,12 +188,17 @@ struct TurnInputs {
 }
 
 impl TurnInputs {
-    fn fill(&mut self, network: &mut dyn Network, mailbox: &mut mpsc::Receiver<RequestEnvelope>) {
+    fn fill(
+        &mut self,
+        network: &mut dyn Network,
+        mailbox: &mut mpsc::Receiver<RequestEnvelope>,
+        requests_max: usize,
+    ) {
         while self.frames.len() < TURN_FRAMES_MAX && self.frame_bytes < TURN_BYTES_MAX {
             let Some((from, frame)) = network.try_recv() else { break };
             self.take_frame(from, frame);
         }
-        while self.envelopes.len() < TURN_REQUESTS_MAX && self.envelope_bytes < TURN_BYTES_MAX {
+        while self.envelopes.len() < requests_max && self.envelope_bytes < TURN_BYTES_MAX {
             match mailbox.try_recv() {
                 Ok(envelope) => self.take_envelope(envelope),
                 Err(mpsc::error::TryRecvError::Empty) => break,
@@ -240,7 +261,8 @@ impl PendingRequests {
 
     /// Converts the inputs of a turn: first a tick, then messages, then requests.
     fn inputs(&mut self, ready: TurnInputs, observer: &mut dyn TurnObserver) -> Vec<Input> {
-        let mut inputs = vec![Input::Tick];
+        let mut inputs = Vec::with_capacity(1 + ready.frames.len() + ready.envelopes.len());
+        inputs.push(Input::Tick);
         for (from, frame) in ready.frames {
             match self.peer(&from).assembler.push(frame) {
                 Ok(Some(message)) => inputs.push(Input::Message { from, message }),

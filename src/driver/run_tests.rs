@@ -170,6 +170,22 @@ async fn a_burst_of_writes_is_answered_after_one_persist() {
 }
 
 #[tokio::test]
+async fn turns_are_smaller_after_a_long_pause() {
+    let mut disk = Memory::default();
+    disk.set_persist_takes(Duration::from_millis(18));
+    let (mut network, mut recorder) = (TestNetwork::default(), TurnRecorder::default());
+    let (clients, mut envelopes) = mailbox();
+    (0..1200).for_each(|_| drop(post(&clients, put("k"))));
+    drop(clients);
+
+    run_observed(&mut node(disk), &IdleClock::default(), &mut network, &mut envelopes, &mut recorder)
+        .await
+        .unwrap();
+
+    assert_eq!(recorder.turns.iter().map(|turn| count(turn).2).collect::<Vec<_>>(), [1024, 128, 48]);
+}
+
+#[tokio::test]
 async fn a_turn_handles_a_bounded_number_of_inputs_in_a_fixed_order() {
     let (clock, mut network, mut recorder) =
         (IdleClock::default(), TestNetwork::default(), TurnRecorder::default());

@@ -292,12 +292,12 @@ impl<S: Storage> Node<S> {
         if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
             cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
         }
-        self.pushes.add(entry.clone());
         if is_increment {
-            self.cx.out.reply(id, Reply::Value(Some(entry.version)));
+            self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
         } else {
-            self.confirm(id, entry, needed, wanted.timeout);
+            self.confirm(id, &entry, needed, wanted.timeout);
         }
+        self.pushes.add(entry);
         Ok(())
     }
 
@@ -328,11 +328,11 @@ impl<S: Storage> Node<S> {
         None
     }
 
-    fn confirm(&mut self, id: RequestId, entry: Entry, needed: Copies, timeout: Duration) {
+    fn confirm(&mut self, id: RequestId, entry: &Entry, needed: Copies, timeout: Duration) {
         if needed.nodes <= 1 {
             self.cx.out.reply(id, Reply::Written { id: entry.version.id(), acked: 1 });
         } else {
-            self.acks.wait(self.cx.now.mono, id, entry, needed, self.cx.now.mono + timeout);
+            self.acks.wait(self.cx.now.mono, id, entry.clone(), needed, self.cx.now.mono + timeout);
         }
     }
 

@@ -278,7 +278,7 @@ fn a_lost_row_is_repaired_from_a_truncated_history() {
     cluster.run(LONG);
     assert_eq!(held(&cluster), [2; 3]);
     let mut batch = crate::storage::Batch::default();
-    batch.put(Table::Records, KEY.as_bytes(), b"rot".to_vec());
+    batch.put(Table::Records, KEY.as_bytes(), b"rot");
     cluster.crash('a');
     cluster.damage('a', batch);
     cluster.start('a');

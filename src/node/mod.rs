@@ -12,19 +12,14 @@ mod partition;
 mod peers;
 pub mod scan;
 pub mod settings;
+mod state_machine;
 mod sync;
-
-use std::time::Duration;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
-use crate::model::{
-    Address, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState, Reply, Request, RequestId,
-    Version,
-};
-use crate::protocol::Message;
+use crate::model::{Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState, Request, Version};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::conflict::vote::Votes;
@@ -45,64 +40,12 @@ use crate::protocol::replication::push::Pushes;
 use crate::protocol::replication::quorum_join::QuorumJoin;
 use crate::protocol::replication::read_repair::Reads;
 use crate::protocol::wire::codec;
+use crate::storage::prefetch::prefetch;
 use crate::storage::rows::{self, Identity};
-use crate::storage::{Batch, Storage, StorageError};
+use crate::storage::{Batch, Storage, StorageError, Table};
 pub use clients::{LEAVE_PATIENCE, ORIGINS_MAX};
 pub use settings::Settings;
-
-/// An input to a node. Nothing else changes its state.
-#[derive(Clone, Debug)]
-pub enum Input {
-    /// A client request. Exactly one [`Output::Reply`] with the same id follows.
-    Request {
-        /// Repeated in the reply.
-        id: RequestId,
-        /// The request.
-        request: Request,
-    },
-    /// A message from a peer. It may be late, duplicated or out of order.
-    Message {
-        /// The sender, as the connection identified it.
-        from: NodeId,
-        /// The message.
-        message: Message,
-    },
-    /// Runs the timers that are due. Early, late and repeated ticks are harmless.
-    Tick,
-}
-
-/// An output of a node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Output {
-    /// Send a message. It may be lost or duplicated.
-    Send {
-        /// The peer's address.
-        to: Address,
-        /// The message.
-        message: Message,
-    },
-    /// Answer a client request.
-    Reply {
-        /// The id of the request.
-        id: RequestId,
-        /// The answer.
-        reply: Reply,
-    },
-    /// Write an event to the log.
-    Event(Event),
-    /// Stop the process, because the node has left its cluster.
-    Stop,
-}
-
-/// The result of a turn.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Flushed {
-    /// Time to wait before the outputs may be sent. Zero with a real disk, because `flush` has then already waited
-    /// for the disk.
-    pub persist_takes: Duration,
-    /// The outputs, in order.
-    pub outputs: Vec<Output>,
-}
+pub use state_machine::{Flushed, Input, Output, StateMachine};
 
 /// The state of one node. It uses no threads, sockets, clocks or ambient randomness.
 #[derive(Debug)]
@@ -137,33 +80,6 @@ pub struct Node<S> {
     disk: disk_full::DiskState,
 }
 
-/// A state machine that the driver runs: a [`Node`], or a node that holds only some partitions.
-pub trait StateMachine {
-    /// The node's id.
-    fn id(&self) -> &NodeId;
-
-    /// Draws a random number. Used for names that must differ between runs.
-    fn draw(&mut self) -> u64;
-
-    /// Handles one input.
-    ///
-    /// # Errors
-    /// The storage failed. Drop the node and open it again.
-    fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError>;
-
-    /// Makes the turn's writes durable, and then returns its outputs.
-    ///
-    /// # Errors
-    /// The storage failed. Drop the node and open it again.
-    fn flush(&mut self, now: Now) -> Result<Flushed, StorageError>;
-
-    /// The time of the next [`Input::Tick`], if no other input comes first.
-    fn next_wakeup(&self) -> Option<Instant>;
-
-    /// Starts disk-full mode. The first attempt to get space starts at `until`.
-    fn start_disk_full(&mut self, now: Now, until: Instant);
-}
-
 impl<S: Storage> StateMachine for Node<S> {
     fn id(&self) -> &NodeId {
         Node::id(self)
@@ -171,6 +87,20 @@ impl<S: Storage> StateMachine for Node<S> {
 
     fn draw(&mut self) -> u64 {
         Node::draw(self)
+    }
+
+    fn prefetch(&self, inputs: &[Input]) {
+        let writes = inputs.iter().filter_map(|input| match input {
+            Input::Request { request: Request::Put { key, value, content_type, .. }, .. } => {
+                Some([key.as_bytes(), value, content_type.as_bytes()])
+            }
+            _ => None,
+        });
+        let keys: Vec<&[u8]> = writes.clone().map(|[key, ..]| key).collect();
+        if keys.len() > 1 {
+            prefetch(writes.flatten());
+            self.cx.store.prefetch(Table::Records, &keys);
+        }
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
@@ -508,7 +438,7 @@ impl<S: Storage> Node<S> {
             rows::put_identity(&mut batch, &identity);
             self.saved = identity;
         }
-        if batch.changes.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
+        if batch.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
     }
 
     fn output(&self, action: Action) -> Option<Output> {

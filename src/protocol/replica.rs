@@ -256,10 +256,10 @@ impl Replica {
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;
             return Ok(Entry { key, version });
         }
-        let entry = Entry { key, version };
-        self.set_row(store, &entry.key, &Row::one(entry.version.clone()), replaced)?;
+        let mut row = Row::one(version);
+        self.set_row(store, &key, &row, replaced)?;
         self.mark(dot);
-        Ok(entry)
+        Ok(Entry { key, version: row.versions.swap_remove(0) })
     }
 
     /// Takes the events about concurrent values and forks.

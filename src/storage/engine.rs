@@ -10,19 +10,21 @@
 
 mod block;
 mod block_writer;
-mod changes;
 mod database;
 mod directory;
 mod errors;
 mod hash_index;
+mod key_filter;
 mod layer;
 mod log;
 mod place;
+mod row_cache;
 #[cfg(test)]
 mod size_tests;
 mod snapshot;
 #[cfg(test)]
 pub(super) mod shared_file;
+mod sorted_changes;
 mod sorted_runs;
 mod thin_file;
 mod turn;
@@ -31,9 +33,10 @@ mod write_ahead;
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
+use arc_swap::ArcSwapOption;
 use redb::{Database, DatabaseError, StorageBackend};
 
 use super::backup::{self, BackupError, BackupSize};
@@ -51,7 +54,7 @@ use write_ahead::WriteAhead;
 pub use write_ahead::{Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX};
 
 /// Maximum memory for cached pages. The default of redb is 1 GiB.
-const CACHE_BYTES_MAX: usize = 128 << 20;
+const CACHE_BYTES_MAX: usize = 64 << 20;
 
 /// Storage in a redb file behind a write-ahead log.
 #[derive(Debug)]
@@ -62,8 +65,15 @@ pub struct Engine {
     /// `None` while a store is created or restored. Each turn is then one transaction of redb.
     write_ahead: Option<WriteAhead>,
     store: Arc<Store>,
+    reader: Reader,
     broken: Cell<bool>,
     _place: Option<Directory>,
+}
+
+impl Drop for Engine {
+    fn drop(&mut self) {
+        self.reader.store.store(None);
+    }
 }
 
 impl Engine {
@@ -159,10 +169,12 @@ impl Engine {
             database.upgrade()?;
             Store::new(database)
         });
+        let store = Arc::new(store.map_err(|error| name_it(name, error))?);
         Ok(Engine {
             turn: Turn::default(),
             write_ahead: None,
-            store: Arc::new(store.map_err(|error| name_it(name, error))?),
+            reader: Reader { store: Arc::new(Some(store.clone()).into()) },
+            store,
             broken: Cell::new(false),
             _place: None,
         })
@@ -202,7 +214,7 @@ impl Engine {
 
     /// Returns a reader for durable data. Other threads can use it while the node runs.
     pub fn reader(&self) -> Reader {
-        Reader { store: Arc::downgrade(&self.store) }
+        self.reader.clone()
     }
 
     /// Runs `work`, unless an earlier call failed. Remembers a failure.
@@ -261,6 +273,10 @@ impl Storage for Engine {
         result
     }
 
+    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
+        Snapshot::new(&self.store).prefetch(table, keys);
+    }
+
     fn has_space(&self) -> bool {
         self.write_ahead.as_ref().is_none_or(WriteAhead::has_space)
     }
@@ -279,7 +295,8 @@ impl Storage for Engine {
 /// A reader does not keep the store open. Once the engine is dropped, every call fails.
 #[derive(Clone, Debug)]
 pub struct Reader {
-    store: Weak<Store>,
+    /// Unlike a weak reference, it needs no shared counter for each read.
+    store: Arc<ArcSwapOption<Store>>,
 }
 
 impl Reader {
@@ -295,8 +312,9 @@ impl Reader {
         work: impl FnOnce(&dyn Read) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
         let gone = || StorageError::Disk("the store is closed".into());
-        let store = self.store.upgrade().ok_or_else(gone)?;
-        caught(|| work(&Snapshot::new(&store)))
+        let store = self.store.load();
+        let store = store.as_ref().ok_or_else(gone)?;
+        caught(|| work(&Snapshot::new(store).with_row_cache()))
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
 
 type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -144,12 +144,12 @@ impl Read for Memory {
 
 impl Storage for Memory {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
-        if self.fails == Some(Fails::AtApply) && !batch.changes.is_empty() {
+        if self.fails == Some(Fails::AtApply) && !batch.is_empty() {
             return Err(StorageError::Disk("no space left".into()));
         }
-        for (table, key, value) in batch.changes {
-            let before = self.tables.set(table, key.clone(), value);
-            self.undo.push((table, key, before));
+        for RowChange { table, key, value } in batch.iter() {
+            let before = self.tables.set(table, key.to_vec(), value.map(Vec::from));
+            self.undo.push((table, key.to_vec(), before));
         }
         Ok(())
     }

@@ -5,80 +5,21 @@
 //! implementations [`memory`] and [`engine`] only handle bytes.
 
 pub mod backup;
+mod batch;
 pub mod engine;
 pub mod memory;
 pub mod partition;
+pub(crate) mod prefetch;
 pub mod rows;
 pub mod split;
+mod table;
 
 use std::ops::Bound;
 use std::time::Duration;
 
 use crate::model::PlacementError;
-
-/// The tables of a node's disk. The numbers are part of the disk format.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Table {
-    /// Key → record.
-    Records,
-    /// Dot → place in the change log, for each stored version.
-    Dots,
-    /// Origin → ranges of sequence numbers that this node has seen.
-    Seen,
-    /// Node id → member.
-    Members,
-    /// Name → value, for single values such as the identity of the node.
-    Meta,
-    /// Dot → key, for each version that may be garbage-collected one day: tombstones, versions with a
-    /// deadline, and possible checkpoints of histories.
-    GcCandidates,
-    /// Origin → ranges of sequence numbers in all GC cuts of this node.
-    Collected,
-    /// Group of keys → GC watermark.
-    GcWatermarks,
-    /// Dot → orphaned version.
-    Orphans,
-    /// First key of a chunk → range digest. The first chunk begins at the empty key.
-    Chunks,
-    /// Key → the bytes of a corrupt record.
-    Quarantine,
-    /// Key and dot → version, for keys with several versions.
-    Versions,
-    /// Key and hash → a value, stored once for all versions of the key that have it.
-    Bodies,
-    /// Place in the change log → dot and key of a stored version, in the order in which versions were written to this
-    /// disk.
-    Log,
-    /// Place in the change log → a set of seen dots that contains every version up to that place.
-    Checkpoints,
-    /// Node id → how far this node has read the log of that peer.
-    Positions,
-    /// Partition, table and key → the rows of all partitions. The tables above contain the keys that every member holds.
-    Partitions,
-}
-
-impl Table {
-    /// Every table.
-    pub const ALL: [Table; 17] = [
-        Table::Records,
-        Table::Dots,
-        Table::Seen,
-        Table::Members,
-        Table::Meta,
-        Table::GcCandidates,
-        Table::Collected,
-        Table::GcWatermarks,
-        Table::Orphans,
-        Table::Chunks,
-        Table::Quarantine,
-        Table::Versions,
-        Table::Bodies,
-        Table::Log,
-        Table::Checkpoints,
-        Table::Positions,
-        Table::Partitions,
-    ];
-}
+pub use batch::{Batch, RowChange};
+pub use table::Table;
 
 /// A storage failure. It ends the current run of the node. A restart reads the data that survived.
 #[derive(Debug, thiserror::Error)]
@@ -98,25 +39,6 @@ pub enum StorageError {
     /// Another process uses the data directory.
     #[error("the data directory is in use by another process")]
     Locked,
-}
-
-/// A list of changes, applied in order.
-#[derive(Clone, Debug, Default)]
-pub struct Batch {
-    /// Table, key and new value. `None` removes the row.
-    pub changes: Vec<(Table, Vec<u8>, Option<Vec<u8>>)>,
-}
-
-impl Batch {
-    /// Sets a row.
-    pub fn put(&mut self, table: Table, key: impl Into<Vec<u8>>, value: impl Into<Vec<u8>>) {
-        self.changes.push((table, key.into(), Some(value.into())));
-    }
-
-    /// Removes a row if it exists.
-    pub fn remove(&mut self, table: Table, key: impl Into<Vec<u8>>) {
-        self.changes.push((table, key.into(), None));
-    }
 }
 
 /// A range of row keys.
@@ -165,6 +87,9 @@ pub trait Storage: Read {
     /// # Errors
     /// Fails only if the disk is broken. The changes may or may not be durable then.
     fn persist(&mut self) -> Result<Duration, StorageError>;
+
+    /// Announces that these rows will be read soon. It only affects speed.
+    fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
 
     /// Whether the disk has space for ordinary turns. If not, only a reserve for some small turns is left.
     fn has_space(&self) -> bool {

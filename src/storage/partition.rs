@@ -3,7 +3,7 @@
 use std::ops::Bound;
 use std::time::Duration;
 
-use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
 use crate::model::PartitionId;
 
 /// The partition and the table come before each key.
@@ -216,10 +216,11 @@ pub(super) fn placed(partition: PartitionId, batch: Batch) -> Batch {
     if partition == PartitionId::UNPLACED {
         return batch;
     }
-    let changes = batch.changes.into_iter();
-    let changes =
-        changes.map(|(table, key, value)| (Table::Partitions, place(partition, table, &key), value));
-    Batch { changes: changes.collect() }
+    let mut placed = Batch::default();
+    for RowChange { table, key, value } in batch.iter() {
+        placed.push(RowChange { table: Table::Partitions, key: &place(partition, table, key), value });
+    }
+    placed
 }
 
 fn place(partition: PartitionId, table: Table, key: &[u8]) -> Vec<u8> {

@@ -9,6 +9,7 @@ mod identity;
 mod log;
 mod member;
 mod quarantine;
+mod recent_places;
 mod sets;
 mod range_digests;
 
@@ -16,7 +17,8 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use bytes::{Buf, Bytes};
-use xxhash_rust::xxh3::Xxh3Default;
+use smallvec::SmallVec;
+use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 
 use super::{Batch, Read, StorageError, Table};
 use crate::model::{Causality, Dot, Entry, Key, Row, Stamp, Version, WallTime};
@@ -89,8 +91,8 @@ pub const DOT_BYTES: usize = 16;
 /// Format and checksum.
 const HEAD_BYTES: usize = 9;
 
-/// Number of rows that change if one version replaces another.
-const OVERWRITE_CHANGES: usize = 5;
+/// Up to this size, a checksum is faster over a copy of its parts than over each part in turn.
+const COPIED_BYTES_MAX: usize = 1024;
 
 /// Position of the dot in a record of one version: after the flags and the timestamp.
 const DOT_AT: usize = HEAD_BYTES + 1 + 10;
@@ -148,7 +150,6 @@ pub fn put_row(
     before: &[Version],
 ) -> Result<(), StorageError> {
     let (was_apart, is_apart) = (lie_apart(before), lie_apart(&row.versions));
-    batch.changes.reserve(OVERWRITE_CHANGES);
     debug_assert!(
         [before, &row.versions].iter().all(|versions| versions.is_sorted_by_key(|version| version.dot))
     );
@@ -156,7 +157,7 @@ pub fn put_row(
         let kept = with_dot(&row.versions, old.dot);
         let stays = kept.is_some();
         if kept != Some(old) {
-            ChangeLog::remove(store, batch, old.dot)?;
+            log.remove(store, batch, old.dot)?;
         }
         if !stays && is_collected_one_day(old) {
             batch.remove(Table::GcCandidates, encode_dot(old.dot));
@@ -444,11 +445,14 @@ fn checksum(key: &Key, format: u8, rest: &[u8]) -> u64 {
 /// The checksum includes the format. Otherwise a flipped bit there would change the meaning of the other
 /// bytes.
 fn checksum_of(name: &[u8], format: u8, rest: &[u8]) -> u64 {
+    let parts = [&(name.len() as u32).to_be_bytes()[..], name, &[format], rest];
+    if name.len() + rest.len() < COPIED_BYTES_MAX {
+        let mut bytes = SmallVec::<[u8; COPIED_BYTES_MAX]>::new();
+        parts.iter().for_each(|part| bytes.extend_from_slice(part));
+        return xxh3_64(&bytes);
+    }
     let mut hasher = Xxh3Default::new();
-    hasher.update(&(name.len() as u32).to_be_bytes());
-    hasher.update(name);
-    hasher.update(&[format]);
-    hasher.update(rest);
+    parts.iter().for_each(|part| hasher.update(part));
     hasher.digest()
 }
 

@@ -354,11 +354,11 @@ proptest! {
             id: member.member.id, boot_count: 1, joined: WallTime(1), high_water: Stamp { millis: 1, counter: 0 },
             quorum: Default::default(),
         });
-        for (_, _, value) in &mut batch.changes {
-            let value = value.as_mut().expect("only puts");
-            value.truncate(cut.min(value.len() - 1));
-        }
-        let store = stored(batch);
+        let cut_rows = batch.iter().map(|mut change| {
+            change.value = change.value.map(|value| &value[..cut.min(value.len() - 1)]);
+            change
+        });
+        let store = stored(cut_rows.collect());
 
         // The last field is text, which may still be valid after it was cut. All fields before it have a fixed
         // length.

@@ -70,8 +70,9 @@ proptest! {
         for step in steps {
             match step {
                 DiskStep::Apply(changes) => {
-                    engine.apply(Batch { changes: changes.clone() }).unwrap();
-                    model.apply(Batch { changes }).unwrap();
+                    let batch: Batch = changes.iter().map(|(table, key, value)| super::RowChange { table: *table, key, value: value.as_deref() }).collect();
+engine.apply(batch.clone()).unwrap();
+                    model.apply(batch).unwrap();
                 }
                 DiskStep::Persist => {
                     engine.persist().unwrap();

@@ -388,7 +388,7 @@ impl MembershipWorld {
             machine.boot_count = table.me().boot_count;
             machine.joined = Some(table.me().joined);
         }
-        if !batch.changes.is_empty() {
+        if !batch.is_empty() {
             let store = machine.store.as_mut().expect("it runs");
             store.apply(batch).and_then(|()| store.persist()).expect("memory");
         }

@@ -181,7 +181,7 @@ impl Replica {
         if is_lost && held.iter().all(|held| held.dot != dot) {
             self.parts_since = self.clock.high_water();
             let mut batch = Batch::default();
-            ChangeLog::remove(store, &mut batch, dot)?;
+            self.log.remove(store, &mut batch, dot)?;
             store.apply(batch)?;
         }
         Ok(is_lost)

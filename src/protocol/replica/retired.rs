@@ -62,7 +62,7 @@ impl Replica {
         let excess = ranges.origin_count().saturating_sub(self.bounds().retired_origins);
         let mut batch = Batch::default();
         ranges.origins().take(excess).for_each(|origin| rows::put_runs(&mut batch, Table::Seen, origin, &[]));
-        if batch.changes.is_empty() { Ok(()) } else { store.apply(batch) }
+        if batch.is_empty() { Ok(()) } else { store.apply(batch) }
     }
 
     /// Learns which dots a peer knows. The next origin of this node gets a later generation, as with a Lamport clock.

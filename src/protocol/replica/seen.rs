@@ -26,7 +26,10 @@ impl Replica {
         if !self.checkpoints.is_due(self.log.end(), &self.bounds) {
             return Ok(());
         }
-        let entries = rows::log_entries(store, self.checkpoints.confirmed(), CONFIRMED_MAX)?;
+        let read_log = || rows::log_entries(store, self.checkpoints.confirmed(), CONFIRMED_MAX);
+        let is_all_seen = !self.has_unconfirmed() && self.losses == 0;
+        debug_assert!(!is_all_seen || read_log()?.iter().all(|entry| self.seen.contains(entry.dot)));
+        let entries = if is_all_seen { Vec::new() } else { read_log()? };
         for entry in &entries {
             self.is_streamed = true;
             let is_in = self.mark(entry.dot);

@@ -54,6 +54,9 @@ impl Pushes {
         }
         let peers: Vec<NodeId> =
             cx.membership.data_peers().into_iter().filter(|peer| handshakes.is_open(peer)).collect();
+        if peers.is_empty() {
+            return self.fresh.clear();
+        }
         for batch in batches(std::mem::take(&mut self.fresh)) {
             for peer in &peers {
                 if self.windows.entry(peer.clone()).or_default().admit(cx.now.mono, &batch) {

@@ -14,13 +14,16 @@
 use std::cmp::Ordering;
 use std::ops::Bound;
 
-use crate::storage::{Range, StorageError};
+use crate::storage::prefetch::prefetch;
+use crate::storage::{Range, RawRow, RowChange, StorageError};
 
-/// Maximum size of a block with several rows, together with its key. It then fills one page of redb.
-pub const BLOCK_BYTES_MAX: usize = 4096 - 12;
+/// Maximum size of a block with several rows, together with its key. It then fills a double page of redb. With single
+/// pages, bulk loads are a quarter slower.
+pub const BLOCK_BYTES_MAX: usize = 8192 - 12;
 /// Maximum number of rows in a block. It bounds the work for a change of one small row.
-const BLOCK_ROWS_MAX: usize = 160;
+const BLOCK_ROWS_MAX: usize = 480;
 const TEMPLATE_BYTES_MAX: usize = u64::BITS as usize;
+const PREFETCHED_KEYS_MAX: usize = 40;
 const HEADER_BYTES: usize = 13;
 /// The start of a row and the length of its suffix.
 const ROW_HEADER_BYTES: usize = 4;
@@ -35,9 +38,7 @@ pub struct BlockRow<'a> {
 /// Read access to an encoded block. Functions return [`StorageError::Damaged`] if lengths do not fit.
 #[derive(Debug)]
 pub struct Block<'a> {
-    prefix: &'a [u8],
-    template: &'a [u8],
-    mask: u64,
+    shared: SharedBytes<'a>,
     starts: &'a [[u8; 2]],
     rows: &'a [u8],
 }
@@ -50,17 +51,24 @@ impl<'a> Block<'a> {
         let prefix = take(number([header[2], header[3]]))?;
         let template = take(header[4].into())?;
         let starts = take(2 * number([header[0], header[1]]))?.as_chunks().0;
-        Ok(Block { prefix, template, mask: mask & low_bits(template.len()), starts, rows: bytes })
+        let shared = SharedBytes { prefix, template, mask: mask & low_bits(template.len()) };
+        Ok(Block { shared, starts, rows: bytes })
     }
 
     pub fn row_count(&self) -> usize {
         self.starts.len()
     }
 
+    /// Loads the keys into the processor's cache. A search would wait for one after the other.
+    pub fn prefetch_keys(&self) {
+        let starts = self.starts.iter().step_by(self.row_count() / PREFETCHED_KEYS_MAX + 1);
+        prefetch(starts.filter_map(|start| self.rows.get(number(*start)..=number(*start))));
+    }
+
     /// Binary search: `Ok` with the index of the row, or `Err` with the number of rows before the key.
     pub fn search(&self, key: &[u8]) -> Result<Result<usize, usize>, StorageError> {
-        let Some(suffix) = key.strip_prefix(self.prefix) else {
-            return Ok(Err(if key < self.prefix { 0 } else { self.row_count() }));
+        let Some(suffix) = key.strip_prefix(self.shared.prefix) else {
+            return Ok(Err(if key < self.shared.prefix { 0 } else { self.row_count() }));
         };
         let (mut low, mut high) = (0, self.row_count());
         while low < high {
@@ -94,8 +102,8 @@ impl<'a> Block<'a> {
     /// Appends the key of a row to `out`.
     pub fn read_key(&self, index: usize, out: &mut Vec<u8>) -> Result<(), StorageError> {
         let (suffix, _) = self.parts(index).ok_or_else(damaged)?;
-        out.reserve(self.prefix.len() + suffix.len());
-        out.extend_from_slice(self.prefix);
+        out.reserve(self.shared.prefix.len() + suffix.len());
+        out.extend_from_slice(self.shared.prefix);
         out.extend_from_slice(suffix);
         Ok(())
     }
@@ -104,22 +112,129 @@ impl<'a> Block<'a> {
     pub fn read_value(&self, index: usize, out: &mut Vec<u8>) -> Result<(), StorageError> {
         let (_, value) = self.parts(index).ok_or_else(damaged)?;
         let (differing, rest) =
-            value.split_at_checked(self.mask.count_ones() as usize).ok_or_else(damaged)?;
+            value.split_at_checked(self.shared.mask.count_ones() as usize).ok_or_else(damaged)?;
         let start = out.len();
-        out.reserve(self.template.len() + rest.len());
-        out.extend_from_slice(self.template);
+        out.reserve(self.shared.template.len() + rest.len());
+        out.extend_from_slice(self.shared.template);
         let head = &mut out[start..];
-        set_bits(self.mask).zip(differing).for_each(|(at, byte)| head[at] = *byte);
+        set_bits(self.shared.mask).zip(differing).for_each(|(at, byte)| head[at] = *byte);
         out.extend_from_slice(rest);
         Ok(())
+    }
+
+    /// Applies changes in key order, and copies the other rows without decoding them. Returns the key and the bytes of the
+    /// new block. Returns `None` if the rows need another layout, if few are left, or if nothing changes.
+    pub fn patched<'b>(
+        &self,
+        changes: impl Iterator<Item = RowChange<'b>>,
+    ) -> Result<Option<RawRow>, StorageError> {
+        let (mut new, mut next, mut is_changed) = (EncodedRows::new(), 0, false);
+        for RowChange { key, value, .. } in changes {
+            let found = self.search(key)?;
+            let (Ok(at) | Err(at)) = found;
+            new.copy(self, next..at).ok_or_else(damaged)?;
+            next = next.max(at + usize::from(found.is_ok()));
+            is_changed |= found.is_ok() || value.is_some();
+            let Some(row) = value.map(|value| BlockRow { key, value }) else { continue };
+            if !self.shared.fits(row) || new.bytes.len() + row.value.len() > 2 * BLOCK_BYTES_MAX {
+                return Ok(None);
+            }
+            new.push(&self.shared, row);
+        }
+        new.copy(self, next..self.row_count()).ok_or_else(damaged)?;
+        let count = new.starts.len();
+        if !is_changed
+            || is_sparse(count, new.bytes.len())
+            || count > BLOCK_ROWS_MAX
+            || new.bytes.len() > BLOCK_BYTES_MAX
+        {
+            return Ok(None);
+        }
+        let (mut key, bytes) = (Vec::new(), new.into_block(&self.shared));
+        Block::parse(&bytes)?.read_key(count.checked_sub(1).ok_or_else(damaged)?, &mut key)?;
+        Ok((key.len() + bytes.len() <= BLOCK_BYTES_MAX).then_some((key, bytes)))
+    }
+
+    /// The position of a row in `rows`. After the last row, it is their end.
+    #[inline]
+    fn start(&self, index: usize) -> usize {
+        self.starts.get(index).map_or(self.rows.len(), |start| number(*start))
     }
 
     /// The stored parts of a row's key and value.
     #[inline]
     fn parts(&self, index: usize) -> Option<(&'a [u8], &'a [u8])> {
-        let end = self.starts.get(index + 1).map_or(self.rows.len(), |start| number(*start));
-        let (length, row) = self.rows.get(number(*self.starts.get(index)?)..end)?.split_first_chunk()?;
+        let (length, row) = self.rows.get(self.start(index)..self.start(index + 1))?.split_first_chunk()?;
         row.split_at_checked(number(*length))
+    }
+}
+
+/// The bytes that a block stores once for all its rows.
+#[derive(Debug)]
+struct SharedBytes<'a> {
+    prefix: &'a [u8],
+    template: &'a [u8],
+    mask: u64,
+}
+
+impl SharedBytes<'_> {
+    /// Whether a row has these bytes, too.
+    fn fits(&self, row: BlockRow<'_>) -> bool {
+        let head = row.value.get(..self.template.len()).filter(|head| head.len() <= TEMPLATE_BYTES_MAX);
+        row.key.starts_with(self.prefix)
+            && head.is_some_and(|head| differences(self.template, head) & !self.mask == 0)
+    }
+}
+
+/// The rows of a new block.
+struct EncodedRows {
+    starts: Vec<usize>,
+    bytes: Vec<u8>,
+}
+
+impl EncodedRows {
+    fn new() -> EncodedRows {
+        EncodedRows {
+            starts: Vec::with_capacity(BLOCK_ROWS_MAX),
+            bytes: Vec::with_capacity(2 * BLOCK_BYTES_MAX),
+        }
+    }
+
+    /// Adds a row that has the `shared` bytes.
+    #[inline]
+    fn push(&mut self, shared: &SharedBytes<'_>, row: BlockRow<'_>) {
+        let suffix = &row.key[shared.prefix.len()..];
+        self.starts.push(self.bytes.len());
+        self.bytes.extend_from_slice(&two_bytes(suffix.len()));
+        self.bytes.extend_from_slice(suffix);
+        let start = self.bytes.len();
+        self.bytes.resize(start + shared.mask.count_ones() as usize, 0);
+        self.bytes[start..]
+            .iter_mut()
+            .zip(set_bits(shared.mask))
+            .for_each(|(byte, at)| *byte = row.value[at]);
+        self.bytes.extend_from_slice(&row.value[shared.template.len()..]);
+    }
+
+    /// Adds rows of a block with the same shared bytes. Returns `None` if the block is damaged.
+    fn copy(&mut self, block: &Block<'_>, rows: std::ops::Range<usize>) -> Option<()> {
+        let first = block.start(rows.start);
+        let bytes = block.rows.get(first..block.start(rows.end.max(rows.start)))?;
+        for index in rows {
+            let offset = block.start(index).checked_sub(first).filter(|offset| *offset < bytes.len())?;
+            self.starts.push(self.bytes.len() + offset);
+        }
+        self.bytes.extend_from_slice(bytes);
+        Some(())
+    }
+
+    fn into_block(self, shared: &SharedBytes<'_>) -> Vec<u8> {
+        let SharedBytes { prefix, template, mask } = *shared;
+        let lengths = [self.starts.len(), prefix.len()].map(two_bytes);
+        let starts: Vec<[u8; 2]> = self.starts.iter().copied().map(two_bytes).collect();
+        let (lengths, starts) = (lengths.as_flattened(), starts.as_flattened());
+        [lengths, &[template.len() as u8], &mask.to_be_bytes(), prefix, template, starts, &self.bytes]
+            .concat()
     }
 }
 
@@ -169,6 +284,11 @@ impl BlockLayout {
         }
     }
 
+    /// Whether the block is so small that it should be merged with the next one.
+    pub fn is_sparse(&self) -> bool {
+        is_sparse(self.rows, self.bytes())
+    }
+
     /// The size of the block.
     fn bytes(&self) -> usize {
         let shared = self.prefix_bytes + self.template_bytes;
@@ -180,27 +300,18 @@ impl BlockLayout {
     pub fn encode<'a>(&self, rows: impl Iterator<Item = BlockRow<'a>>) -> Vec<u8> {
         let mut rows = rows.take(self.rows).peekable();
         let first = *rows.peek().expect("a layout has a row");
-        let mut out = Vec::with_capacity(self.bytes());
-        out.extend_from_slice(&two_bytes(self.rows));
-        out.extend_from_slice(&two_bytes(self.prefix_bytes));
-        out.push(self.template_bytes as u8);
-        out.extend_from_slice(&self.mask.to_be_bytes());
-        out.extend_from_slice(&first.key[..self.prefix_bytes]);
-        out.extend_from_slice(&first.value[..self.template_bytes]);
-        let (starts_at, rows_at) = (out.len(), out.len() + 2 * self.rows);
-        out.resize(rows_at, 0);
-        let differing: Vec<usize> = set_bits(self.mask).collect();
-        for (index, BlockRow { key, value }) in rows.enumerate() {
-            let start = two_bytes(out.len() - rows_at);
-            out[starts_at + 2 * index..][..2].copy_from_slice(&start);
-            out.extend_from_slice(&two_bytes(key.len() - self.prefix_bytes));
-            out.extend_from_slice(&key[self.prefix_bytes..]);
-            out.extend(differing.iter().map(|at| value[*at]));
-            out.extend_from_slice(&value[self.template_bytes..]);
-        }
+        let (prefix, template) = (&first.key[..self.prefix_bytes], &first.value[..self.template_bytes]);
+        let shared = SharedBytes { prefix, template, mask: self.mask };
+        let mut encoded = EncodedRows::new();
+        rows.for_each(|row| encoded.push(&shared, row));
+        let out = encoded.into_block(&shared);
         debug_assert_eq!(out.len(), self.bytes());
         out
     }
+}
+
+fn is_sparse(rows: usize, bytes: usize) -> bool {
+    rows < BLOCK_ROWS_MAX / 4 && bytes < BLOCK_BYTES_MAX / 4
 }
 
 /// A bit for each byte that differs. Both slices have the same length of at most 64 bytes.

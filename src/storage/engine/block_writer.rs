@@ -2,16 +2,17 @@
 //!
 //! The key of a block in redb is the key of its last row. If the rows of a block no longer fit, they
 //! spread to the next blocks before a new block is added, as in a B*-tree. Pages are then fuller than after splits in half.
+//! A block that has lost most of its rows is merged with the next one.
 
-use std::iter::Peekable;
 use std::ops::Bound;
 
 use redb::ReadableTable;
 
 use super::block::{BLOCK_BYTES_MAX, Block, BlockLayout, BlockRow};
-use super::changes::RowChange;
 use super::errors::broken;
-use crate::storage::{RawRow, StorageError};
+use super::sorted_changes::SortedChanges;
+use crate::storage::prefetch::prefetch_all;
+use crate::storage::{RawRow, RowChange, StorageError};
 
 /// Maximum number of blocks that share their rows.
 const GROUP_BLOCKS_MAX: usize = 16;
@@ -24,9 +25,9 @@ type BlockTable<'a> = redb::Table<'a, &'static [u8], &'static [u8]>;
 
 /// Takes changes of one table in key order, and writes them. Stops after about `bytes_max` bytes of blocks, or after
 /// the last change. Returns the number of bytes.
-pub fn write_changes<'a>(
+pub fn write_changes(
     table: &mut BlockTable<'_>,
-    changes: &mut Peekable<impl Iterator<Item = RowChange<'a>>>,
+    changes: &mut SortedChanges<'_>,
     bytes_max: usize,
 ) -> Result<usize, StorageError> {
     let mut group = BlockGroup::default();
@@ -49,21 +50,27 @@ struct BlockGroup {
     /// The new blocks.
     layouts: Vec<BlockLayout>,
     is_changed: bool,
+    /// The only new block, if the changes fitted into the old one. There are no `rows` then.
+    patched: Option<RawRow>,
 }
 
 impl BlockGroup {
-    /// Reads the block that `key` belongs to, and further ones while the rows do not fit.
-    fn read<'a>(
+    /// Reads the block that `key` belongs to, and further ones while the rows do not fit or are too few.
+    fn read(
         &mut self,
         table: &BlockTable<'_>,
         key: &[u8],
-        changes: &mut Peekable<impl Iterator<Item = RowChange<'a>>>,
+        changes: &mut SortedChanges<'_>,
     ) -> Result<(), StorageError> {
         let mut blocks = table.lower_bound(Bound::Included(key)).map_err(broken)?;
         let mut unchanged = 0;
         while let Some((key, block)) = blocks.next().map_err(broken)? {
             let (key, bytes) = (key.value(), block.value());
+            prefetch_all(&bytes[..bytes.len().min(BLOCK_BYTES_MAX)]);
             let block = Block::parse(bytes)?;
+            if self.old_keys.is_empty() && self.patch(key, &block, changes)? {
+                return Ok(());
+            }
             unchanged += usize::from(changes.peek().is_none_or(|change| change.key > key));
             // A large row is a block of its own, and has no space for others.
             let is_large = bytes.len() > BLOCK_BYTES_MAX;
@@ -73,7 +80,8 @@ impl BlockGroup {
             self.merge(key, &block, changes)?;
             self.lay_out();
             let is_full = self.old_keys.len() == GROUP_BLOCKS_MAX || self.bytes.len() >= GROUP_BYTES_MAX;
-            if self.layouts.len() <= self.old_keys.len() || is_full {
+            let is_sparse = matches!(self.layouts[..], [only] if only.is_sparse());
+            if self.layouts.len() <= self.old_keys.len() && !is_sparse || is_full {
                 break;
             }
         }
@@ -83,18 +91,38 @@ impl BlockGroup {
                 self.add(change);
             }
             self.lay_out();
-        } else if self.layouts.len() == self.old_keys.len() + 1 {
+        } else if self.layouts.len() == self.old_keys.len() + 1
+            || matches!(self.layouts[..], [_, last] if last.is_sparse())
+        {
             self.spread();
         }
         Ok(())
     }
 
+    /// Applies the changes up to the key of a block, if they fit into it. Returns whether they did.
+    fn patch(
+        &mut self,
+        key: &[u8],
+        block: &Block<'_>,
+        changes: &mut SortedChanges<'_>,
+    ) -> Result<bool, StorageError> {
+        let mut count = 0;
+        self.patched =
+            block.patched(changes.rest().take_while(|change| change.key <= key).inspect(|_| count += 1))?;
+        if self.patched.is_some() {
+            changes.advance(count);
+            self.old_keys.push(key.to_vec());
+            self.is_changed = true;
+        }
+        Ok(self.patched.is_some())
+    }
+
     /// Adds the rows of a block, and the changes up to its key.
-    fn merge<'a>(
+    fn merge(
         &mut self,
         block_key: &[u8],
         block: &Block<'_>,
-        changes: &mut Peekable<impl Iterator<Item = RowChange<'a>>>,
+        changes: &mut SortedChanges<'_>,
     ) -> Result<(), StorageError> {
         self.old_keys.push(block_key.to_vec());
         let (mut next, limit) = (0, self.bytes.len() + GROUP_BYTES_MAX);
@@ -165,7 +193,7 @@ impl BlockGroup {
     fn write(&mut self, table: &mut BlockTable<'_>) -> Result<usize, StorageError> {
         let mut bytes = 0;
         if std::mem::take(&mut self.is_changed) {
-            let blocks = self.encode();
+            let blocks = self.patched.take().map_or_else(|| self.encode(), |block| vec![block]);
             bytes = blocks.iter().map(|(_, block)| block.len()).sum::<usize>().max(BLOCK_BYTES_MAX);
             replace(table, &self.old_keys, &blocks)?;
         }

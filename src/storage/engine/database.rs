@@ -11,10 +11,10 @@ use redb::{
 
 use super::block::Block;
 use super::block_writer::write_changes;
-use super::changes::RowChange;
 use super::errors::{broken, quietly};
 use super::layer::Rows;
-use crate::storage::{Range, RawRow, StorageError, Table};
+use super::sorted_changes::SortedChanges;
+use crate::storage::{Batch, Range, RawRow, StorageError, Table};
 
 type Bytes = &'static [u8];
 
@@ -72,22 +72,28 @@ impl OpenDatabase {
         }
     }
 
-    /// Takes changes from each table's list, and writes them in one durable transaction of about `bytes_max` bytes. Each
-    /// list must be in key order. Returns whether all changes are written. If so, it also stores `flushed`, the number of the
+    /// Takes changes from each table's list, and writes them in one durable transaction of about `bytes_max` bytes.
+    /// Returns whether all changes are written. If so, it also stores `flushed`, the number of the
     /// last turn that the tables contain.
     pub fn commit<'a>(
         &self,
-        tables: &mut [Peekable<impl Iterator<Item = RowChange<'a>>>],
+        tables: &mut Peekable<impl Iterator<Item = SortedChanges<'a>>>,
         mut bytes_max: usize,
         flushed: Option<u64>,
     ) -> Result<bool, StorageError> {
         let write = self.begin_write().map_err(broken)?;
-        for changes in tables.iter_mut() {
-            let Some(first) = changes.peek().filter(|_| bytes_max > 0) else { continue };
+        while let Some(changes) = tables.peek_mut() {
+            let Some(first) = changes.peek() else {
+                tables.next();
+                continue;
+            };
+            if bytes_max == 0 {
+                break;
+            }
             let mut blocks = write.open_table(definition(first.table)).map_err(broken)?;
             bytes_max = bytes_max.saturating_sub(write_changes(&mut blocks, changes, bytes_max)?);
         }
-        let is_complete = tables.iter_mut().all(|changes| changes.peek().is_none());
+        let is_complete = tables.peek().is_none();
         if let Some(turn) = flushed.filter(|_| is_complete) {
             write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
         }
@@ -120,17 +126,16 @@ impl OpenDatabase {
     ) -> Result<(), StorageError> {
         let write = self.begin_write().map_err(broken)?;
         let mut source = write.open_table(old).map_err(broken)?;
-        let (mut rows, mut bytes) = (Vec::new(), 0);
-        while rows.len() < UPGRADED_ROWS_MAX && bytes < UPGRADED_BYTES_MAX {
+        let (mut rows, mut count) = (Batch::default(), 0);
+        while count < UPGRADED_ROWS_MAX && rows.as_bytes().len() < UPGRADED_BYTES_MAX {
             let Some((key, value)) = source.pop_first().map_err(broken)? else { break };
-            bytes += value.value().len();
-            rows.push((key.value().to_vec(), value.value().to_vec()));
+            count += 1;
+            rows.put(table, key.value(), value.value());
         }
         drop(source);
-        let changes = rows.iter().map(|(key, value)| RowChange { table, key, value: Some(value) });
         write_changes(
             &mut write.open_table(definition(table)).map_err(broken)?,
-            &mut changes.peekable(),
+            &mut SortedChanges::new(vec![&rows]),
             usize::MAX,
         )?;
         if rows.is_empty() {
@@ -182,6 +187,11 @@ impl DurableView {
 }
 
 impl DurableView {
+    /// The number of blocks in a table.
+    pub fn block_count(&self, table: Table) -> Result<u64, StorageError> {
+        self.table(table)?.len().map_err(broken)
+    }
+
     /// The value of a row.
     pub fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
         let blocks = self.table(table)?;
@@ -191,6 +201,7 @@ impl DurableView {
         let mut cursor = blocks.lower_bound(Bound::Included(key)).map_err(broken)?;
         let Some((_, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
         let block = Block::parse(block.value())?;
+        block.prefetch_keys();
         let Ok(index) = block.search(key)? else { return Ok(None) };
         let mut value = Vec::new();
         block.read_value(index, &mut value)?;

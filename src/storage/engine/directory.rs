@@ -20,7 +20,7 @@ const TEMPORARY: &str = "reknit.redb.new";
 /// The file names of the write-ahead log.
 const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
 /// Maximum number of bytes that are written to a file without a sync.
-const UNSYNCED_BYTES_MAX: u64 = 1 << 20;
+const UNSYNCED_BYTES_MAX: u64 = 2 << 20;
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
 const LOCK: &str = "reknit.lock";
 

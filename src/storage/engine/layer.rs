@@ -1,24 +1,23 @@
 //! Recent turns in memory. They override the rows that redb holds.
 //!
-//! A layer keeps the changes of each turn in one buffer, and gives each changed row a number. A hash index finds the
-//! number of a key, and sorted runs list the numbers in key order. One thread adds turns while others read. Each change
-//! links to the one that it replaced, so a reader can ignore later turns.
+//! A layer keeps one buffer for each turn and table. One thread adds turns while others read.
+//!
+//! Some tables are hardly ever read, so turns enter the indexes only when a reader needs them. Each changed row then gets a
+//! number. A hash index finds the number of a key, and sorted runs list the numbers in key order. Each change links to the
+//! one that it replaced, so a reader can ignore later turns.
 
 use std::hash::BuildHasher;
-use std::ops::Bound;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::ArcSwap;
 use hashbrown::DefaultHashBuilder;
 
-use super::changes::{ChangeList, RowChange};
 use super::hash_index::HashIndex;
+use super::sorted_changes::SortedChanges;
 use super::sorted_runs::SortedRuns;
-use crate::storage::{Range, RawRow, StorageError, Table};
-
-/// Number of rows that a flush looks up together.
-const LOOKUP_ROWS: usize = 128;
+use crate::storage::prefetch::prefetch;
+use crate::storage::{Batch, Range, RawRow, RowChange, StorageError, Table};
 
 /// Rows in the order of a scan.
 pub type Rows<'a> = Box<dyn Iterator<Item = Result<RawRow, StorageError>> + 'a>;
@@ -26,8 +25,19 @@ pub type Rows<'a> = Box<dyn Iterator<Item = Result<RawRow, StorageError>> + 'a>;
 /// The changes of consecutive turns.
 #[derive(Debug, Default)]
 pub struct Layer {
+    tables: [Arc<LayerTable>; Table::ALL.len()],
+}
+
+#[derive(Debug, Default)]
+struct LayerTable {
+    /// The turns that have changed this table.
     turns: boxcar::Vec<LayerTurn>,
-    tables: [LayerTable; Table::ALL.len()],
+    /// The number of these turns that the indexes contain.
+    indexed: AtomicUsize,
+    /// The [`ChangePlace`] of each row's latest change, by the number of the row.
+    latest: boxcar::Vec<AtomicU64>,
+    by_hash: ArcSwap<HashIndex>,
+    by_key: ArcSwap<SortedRuns>,
     /// Its seed differs between processes, so that clients cannot choose keys that collide. No result depends on it.
     hasher: DefaultHashBuilder,
 }
@@ -35,81 +45,61 @@ pub struct Layer {
 #[derive(Debug)]
 struct LayerTurn {
     number: u64,
-    changes: ChangeList,
-    /// The offsets of changes in ascending order, each with the earlier change of the same row.
-    replaced: Vec<(u32, ChangePlace)>,
+    changes: Batch,
+    /// The offsets of changes in ascending order, each with the earlier change of the same row. The thread that
+    /// initializes it adds the turn to the indexes.
+    replaced: OnceLock<Vec<(u32, ChangePlace)>>,
 }
 
-#[derive(Debug, Default)]
-struct LayerTable {
-    /// The [`ChangePlace`] of each row's latest change, by the number of the row.
-    latest: boxcar::Vec<AtomicU64>,
-    by_hash: ArcSwap<HashIndex>,
-    by_key: ArcSwap<SortedRuns>,
-}
-
-/// The index of a turn in the upper half, and the offset of one of its changes in the lower half.
 #[derive(Clone, Copy, Debug)]
-struct ChangePlace(u64);
-
-/// A change on its way into the indexes.
-struct NewChange {
+struct ChangePlace {
+    /// An index into the turns of the table.
+    turn: u32,
     offset: u32,
-    hash: u32,
-    /// The number of the row, if an earlier turn has changed it.
-    row: Option<u32>,
 }
 
 impl Layer {
-    /// Adds a turn that changes each row at most once. Only one thread may add turns.
-    pub fn add(&self, number: u64, changes: ChangeList) {
-        let mut by_table: [Vec<NewChange>; Table::ALL.len()] = Default::default();
-        for (offset, RowChange { table, key, .. }) in changes.iter() {
-            by_table[table as usize].push(NewChange { offset, hash: self.hash(key), row: None });
-        }
-        let mut replaced = Vec::new();
-        for (table, news) in self.tables.iter().zip(&mut by_table).filter(|(_, news)| !news.is_empty()) {
-            let index = table.by_hash.load();
-            for new in news {
-                let is_same = |row: &u32| self.key_of(table, *row) == changes.at(new.offset).key;
-                new.row = index.candidates(new.hash).find(is_same);
-                replaced.extend(new.row.map(|row| (new.offset, table.latest(row))));
+    /// Adds a turn, with one batch for each table that it changed. Only one thread may add turns.
+    pub fn add(&self, number: u64, batches: Vec<Batch>) {
+        for changes in batches {
+            let table = &self.tables[changes.at(0).table as usize];
+            // Further reads are likely. They should not have to index many turns at once.
+            if table.was_read() {
+                table.index_up_to(number);
             }
-        }
-        replaced.sort_unstable_by_key(|(offset, _)| *offset);
-        // The turn must be there before an index points to it.
-        let turn = self.turns.push(LayerTurn { number, changes, replaced });
-        for (table, news) in self.tables.iter().zip(&by_table).filter(|(_, news)| !news.is_empty()) {
-            self.index(table, turn, news);
-        }
-    }
-
-    fn index(&self, table: &LayerTable, turn: usize, news: &[NewChange]) {
-        if let Some(larger) = table.by_hash.load().grown_for(table.latest.count() + news.len()) {
-            table.by_hash.store(Arc::new(larger));
-        }
-        let index = table.by_hash.load();
-        for new in news {
-            let place = (turn as u64) << 32 | u64::from(new.offset);
-            match new.row {
-                Some(row) => table.latest[row as usize].store(place, Ordering::Release),
-                None => index.insert(new.hash, table.latest.push(AtomicU64::new(place)) as u32),
-            }
-        }
-        if let Some(runs) = table.by_key.load().extended(table.rows(), |row| self.key_of(table, row)) {
-            table.by_key.store(Arc::new(runs));
+            table.turns.push(LayerTurn { number, changes, replaced: OnceLock::new() });
         }
     }
 
     /// The last change of a row up to `turn`.
     pub fn get(&self, table: Table, key: &[u8], turn: u64) -> Option<RowChange<'_>> {
         let table = &self.tables[table as usize];
-        if table.latest.is_empty() {
+        if table.turns.is_empty() {
             return None;
         }
+        table.index_up_to(turn);
         let index = table.by_hash.load();
-        let rows = index.candidates(self.hash(key));
-        rows.filter_map(|row| self.change_of(table, row, turn)).find(|change| change.key == key)
+        let rows = index.candidates(table.hash(key));
+        rows.filter_map(|row| table.change_of(row, turn)).find(|change| change.key == key)
+    }
+
+    /// Loads the latest changes of rows into the processor's cache, and removes their keys from `keys`. Each step is done
+    /// for all rows before the next one, so the processor waits for memory once per step.
+    pub fn prefetch(&self, table: Table, keys: &mut Vec<&[u8]>) {
+        let table = &self.tables[table as usize];
+        table.index_up_to(u64::MAX);
+        let index = table.by_hash.load();
+        let hashes: Vec<u32> = keys.iter().map(|key| table.hash(key)).collect();
+        index.prefetch(&hashes);
+        let mut found = hashes.iter().map(|hash| index.candidates(*hash).next());
+        let mut rows = Vec::with_capacity(keys.len());
+        keys.retain(|_| found.next().flatten().map(|row| rows.push(row)).is_none());
+        let places: Vec<ChangePlace> = rows.into_iter().map(|row| table.latest(row)).collect();
+        let bytes_at = |place: ChangePlace| {
+            &table.turns[place.turn as usize].changes.as_bytes()[place.offset as usize..]
+        };
+        let changes: Vec<&[u8]> = places.into_iter().map(bytes_at).collect();
+        prefetch(changes.into_iter());
     }
 
     /// The last change of each row in `range` up to `turn`, in key order or in reverse order.
@@ -121,62 +111,102 @@ impl Layer {
         reverse: bool,
     ) -> impl Iterator<Item = RowChange<'a>> + use<'a> {
         let table = &self.tables[table as usize];
-        let rows =
-            table.by_key.load().range(table.rows(), range, reverse, move |row| self.key_of(table, row));
-        rows.filter_map(move |row| self.change_of(table, row, turn))
+        table.index_up_to(turn);
+        let rows = table.by_key.load().range(table.rows(), range, reverse, move |row| table.key_of(row));
+        rows.filter_map(move |row| table.change_of(row, turn))
     }
 
     /// The last change of each row of a table, in key order. The layer must receive no more turns.
-    pub fn last_changes(&self, table: Table) -> impl Iterator<Item = RowChange<'_>> {
-        let table = &self.tables[table as usize];
-        let all = (Bound::Unbounded, Bound::Unbounded);
-        let mut rows =
-            table.by_key.load().range(table.rows(), all, false, move |row| self.key_of(table, row));
-        // The changes are scattered in memory. In short loops, the processor waits for several of them at once.
-        let next_changes = move || {
-            let rows: Vec<u32> = rows.by_ref().take(LOOKUP_ROWS).collect();
-            let places: Vec<ChangePlace> = rows.into_iter().map(|row| table.latest(row)).collect();
-            let turns: Vec<_> = places.into_iter().map(|place| self.turn_at(place)).collect();
-            let changes: Vec<_> = turns.into_iter().map(|(turn, offset)| turn.changes.at(offset)).collect();
-            (!changes.is_empty()).then_some(changes)
-        };
-        std::iter::from_fn(next_changes).flatten()
+    pub fn last_changes(&self, table: Table) -> SortedChanges<'_> {
+        SortedChanges::new(self.batches(table).collect())
     }
 
-    #[inline]
-    fn turn_at(&self, place: ChangePlace) -> (&LayerTurn, u32) {
-        (&self.turns[(place.0 >> 32) as usize], place.0 as u32)
+    /// The changes of a table, turn by turn.
+    pub fn batches(&self, table: Table) -> impl Iterator<Item = &Batch> {
+        self.tables[table as usize].turns.iter().map(|(_, turn)| &turn.changes)
     }
 
+    /// A layer with only those tables of this one that were read.
+    pub fn read_tables(&self) -> Layer {
+        let kept = |table: &Arc<LayerTable>| if table.was_read() { table.clone() } else { Arc::default() };
+        Layer { tables: self.tables.each_ref().map(kept) }
+    }
+}
+
+impl LayerTable {
+    fn was_read(&self) -> bool {
+        self.indexed.load(Ordering::Relaxed) > 0
+    }
+
+    /// Adds the turns up to `last_turn` to the indexes. A turn is begun only after the one before it is complete, so one
+    /// thread at a time changes the indexes.
     #[inline]
-    fn change_of(&self, table: &LayerTable, row: u32, last_turn: u64) -> Option<RowChange<'_>> {
-        let mut place = table.latest(row);
-        loop {
-            let (turn, offset) = self.turn_at(place);
-            if turn.number <= last_turn {
-                return Some(turn.changes.at(offset));
-            }
-            let at = turn.replaced.binary_search_by_key(&offset, |(offset, _)| *offset).ok()?;
-            place = turn.replaced[at].1;
+    fn index_up_to(&self, last_turn: u64) {
+        let mut next = self.indexed.load(Ordering::Acquire);
+        while self.turns.get(next).is_some_and(|turn| turn.number <= last_turn) {
+            self.replaced(next as u32);
+            next += 1;
+            self.indexed.fetch_max(next, Ordering::Release);
         }
     }
 
-    fn key_of(&self, table: &LayerTable, row: u32) -> &[u8] {
-        self.change_of(table, row, u64::MAX).expect("each row has a change").key
+    /// The changes that a turn replaced. Indexes the turn, or waits while another thread does so.
+    fn replaced(&self, turn: u32) -> &[(u32, ChangePlace)] {
+        self.turns[turn as usize].replaced.get_or_init(|| self.index(turn))
+    }
+
+    fn index(&self, turn: u32) -> Vec<(u32, ChangePlace)> {
+        let changes = &self.turns[turn as usize].changes;
+        if let Some(larger) = self.by_hash.load().grown_for(self.latest.count() + changes.iter().count()) {
+            self.by_hash.store(Arc::new(larger));
+        }
+        let (index, mut replaced) = (self.by_hash.load(), Vec::new());
+        for (offset, RowChange { key, .. }) in changes.iter_from(0) {
+            let (hash, place) = (self.hash(key), u64::from(turn) << 32 | u64::from(offset));
+            match index.candidates(hash).find(|row| self.key_of(*row) == key) {
+                Some(row) => {
+                    replaced.push((offset, self.latest(row)));
+                    self.latest[row as usize].store(place, Ordering::Release);
+                }
+                None => index.insert(hash, self.latest.push(AtomicU64::new(place)) as u32),
+            }
+        }
+        if let Some(runs) = self.by_key.load().extended(self.rows(), |row| self.key_of(row)) {
+            self.by_key.store(Arc::new(runs));
+        }
+        replaced
+    }
+
+    #[inline]
+    fn change_of(&self, row: u32, last_turn: u64) -> Option<RowChange<'_>> {
+        let mut place = self.latest(row);
+        loop {
+            let turn = &self.turns[place.turn as usize];
+            if turn.number <= last_turn {
+                prefetch([&turn.changes.as_bytes()[place.offset as usize..]].into_iter());
+                return Some(turn.changes.at(place.offset));
+            }
+            let replaced = self.replaced(place.turn);
+            place = replaced[replaced.binary_search_by_key(&place.offset, |(offset, _)| *offset).ok()?].1;
+        }
+    }
+
+    fn key_of(&self, row: u32) -> &[u8] {
+        let place = self.latest(row);
+        self.turns[place.turn as usize].changes.at(place.offset).key
     }
 
     fn hash(&self, key: &[u8]) -> u32 {
         self.hasher.hash_one(key) as u32
     }
-}
 
-impl LayerTable {
     fn rows(&self) -> u32 {
         self.latest.count() as u32
     }
 
     fn latest(&self, row: u32) -> ChangePlace {
-        ChangePlace(self.latest[row as usize].load(Ordering::Acquire))
+        let place = self.latest[row as usize].load(Ordering::Acquire);
+        ChangePlace { turn: (place >> 32) as u32, offset: place as u32 }
     }
 }
 

@@ -8,8 +8,8 @@ fn key(row: u32) -> Vec<u8> {
     format!("{}{row:05}", "long/".repeat(row as usize % 2 * 6)).into_bytes()
 }
 
-fn changes(rows: impl Iterator<Item = u32>, turn: u32) -> ChangeList {
-    let mut changes = ChangeList::default();
+fn changes(rows: impl Iterator<Item = u32>, turn: u32) -> Batch {
+    let mut changes = Batch::default();
     for row in rows {
         let value = turn.to_be_bytes();
         changes.push(RowChange {
@@ -23,13 +23,19 @@ fn changes(rows: impl Iterator<Item = u32>, turn: u32) -> ChangeList {
 
 #[test]
 fn a_layer_shows_each_row_as_it_was_after_a_turn() {
-    let turns: Vec<_> = (1..=20).map(|turn| changes((0..200).map(|row| row * turn % 2003), turn)).collect();
+    // Each turn changes some of its rows twice.
+    let turn = |turn: u32| {
+        let rows = |count| (0..count).map(move |row| row * turn % 2003);
+        changes(rows(20), 99).iter().chain(changes(rows(200), turn).iter()).collect()
+    };
+    let turns: Vec<Batch> = (1..=20).map(turn).collect();
     let layer = Layer::default();
-    (1..).zip(&turns).for_each(|(turn, changes)| layer.add(turn, changes.clone()));
+    (1..).zip(&turns).for_each(|(turn, changes)| layer.add(turn, vec![changes.clone()]));
 
+    assert_eq!(layer.get(Table::Meta, b"this read indexes ten turns", 10), None);
     let mut model = BTreeMap::new();
     for (turn, changes) in (1..).zip(&turns) {
-        model.extend(changes.iter().map(|(_, change)| (change.key, change)));
+        model.extend(changes.iter().map(|change| (change.key, change)));
         for key in (0..2003).map(key) {
             assert_eq!(layer.get(Table::Meta, &key, turn), model.get(&key[..]).copied());
         }
@@ -46,26 +52,31 @@ fn a_layer_shows_each_row_as_it_was_after_a_turn() {
 }
 
 #[test]
-fn a_reader_sees_whole_turns_while_the_indexes_grow() {
+fn readers_see_whole_turns_while_the_indexes_grow() {
     const TURNS: u32 = 400;
     let (layer, last_turn) = (Layer::default(), AtomicU64::new(0));
     // Each turn changes 50 rows of the turn before, and adds 50.
     let rows = |turn: u32| turn * 50..turn * 50 + 100;
-    layer.add(0, changes(rows(0), 0));
+    layer.add(0, vec![changes(rows(0), 0)]);
     std::thread::scope(|scope| {
-        let writer = scope.spawn(|| {
+        scope.spawn(|| {
             for turn in 1..=TURNS {
-                layer.add(turn.into(), changes(rows(turn), turn));
+                layer.add(turn.into(), vec![changes(rows(turn), turn)]);
                 last_turn.store(turn.into(), Ordering::Release);
             }
         });
-        while !writer.is_finished() {
+        let read = || loop {
             let turn = last_turn.load(Ordering::Acquire);
-            for (_, change) in changes(rows(turn as u32), turn as u32).iter() {
+            for change in changes(rows(turn as u32), turn as u32).iter() {
                 assert_eq!(layer.get(Table::Meta, change.key, turn), Some(change));
             }
             let found = layer.range(Table::Meta, (Bound::Unbounded, Bound::Unbounded), turn, false);
             assert_eq!(found.count(), rows(turn as u32).end as usize);
-        }
+            if turn == u64::from(TURNS) {
+                break;
+            }
+        };
+        scope.spawn(read);
+        read();
     });
 }

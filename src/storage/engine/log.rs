@@ -9,10 +9,10 @@
 
 use redb::StorageBackend;
 
-use super::changes::ChangeList;
 use super::errors::broken;
 use super::layer::Layer;
-use crate::storage::StorageError;
+use super::turn::Turn;
+use crate::storage::{Batch, StorageError};
 
 const SECTOR_BYTES: usize = 512;
 /// The first byte of a sector in which a record begins.
@@ -117,16 +117,18 @@ impl Log {
             file.write(last.start as u64, &record).map_err(broken)?;
             file.sync_data().map_err(broken)?;
         }
+        let mut turn = Turn::default();
         for record in found {
-            let changes = ChangeList::parse(record.changes).ok_or_else(|| {
+            let changes = Batch::parse(record.changes).ok_or_else(|| {
                 let reason = "the write-ahead log contains a row that this version does not know";
                 StorageError::Damaged(reason.into())
             })?;
+            turn.apply(&changes);
             if record.file == log.active {
-                replayed.active.add(record.turn, changes);
+                replayed.active.add(record.turn, turn.take());
             } else {
                 let (layer, last_turn) = replayed.frozen.get_or_insert_default();
-                layer.add(record.turn, changes);
+                layer.add(record.turn, turn.take());
                 *last_turn = record.turn;
             }
         }
@@ -149,6 +151,11 @@ impl Log {
     /// switch files.
     pub fn percent_full(&self) -> usize {
         self.end * 100 / self.file_bytes_max
+    }
+
+    /// Raises the intended maximum size of a file by `bytes`, but not beyond `limit`.
+    pub fn enlarge(&mut self, bytes: usize, limit: usize) {
+        self.file_bytes_max = (self.file_bytes_max + bytes).min(limit);
     }
 
     /// Whether the reserve behind the last record is complete.
@@ -181,7 +188,7 @@ impl Log {
     ///
     /// # Errors
     /// Fails if the disk is broken, or full and the reserve is too small. The turn may or may not be durable then.
-    pub fn append(&mut self, turn: &ChangeList) -> Result<(), StorageError> {
+    pub fn append(&mut self, turn: &[Batch]) -> Result<(), StorageError> {
         let record = encode(self.last_turn + 1, turn);
         self.reserve(record.len())?;
         let file = &*self.files[self.active];
@@ -271,19 +278,25 @@ fn find_records(file: usize, bytes: &[u8], flushed: u64, found: &mut Vec<ValidRe
 }
 
 /// Converts a turn to whole sectors.
-fn encode(number: u64, turn: &ChangeList) -> Vec<u8> {
-    let mut content = [&[0; HEADER_BYTES], turn.as_bytes()].concat();
-    let length = content.len() as u64;
-    content[8..16].copy_from_slice(&length.to_be_bytes());
-    content[16..24].copy_from_slice(&number.to_be_bytes());
-    let checksum = xxhash_rust::xxh3::xxh3_64(&content[8..]);
-    content[..8].copy_from_slice(&checksum.to_be_bytes());
+fn encode(number: u64, turn: &[Batch]) -> Vec<u8> {
+    let changes = || turn.iter().map(Batch::as_bytes);
+    let length = HEADER_BYTES + changes().map(<[u8]>::len).sum::<usize>();
+    let header = [length as u64, number].map(u64::to_be_bytes);
+    let checked = || std::iter::once(header.as_flattened()).chain(changes());
+    let mut checksum = xxhash_rust::xxh3::Xxh3Default::new();
+    checked().for_each(|part| checksum.update(part));
 
-    let chunks = content.chunks(SECTOR_BYTES - 1);
-    let mut sectors = Vec::with_capacity(chunks.len() * SECTOR_BYTES);
-    for chunk in chunks {
-        sectors.push(if sectors.is_empty() { BEGINS } else { CONTINUES });
-        sectors.extend_from_slice(chunk);
+    let mut sectors = Vec::with_capacity(length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES);
+    sectors.push(BEGINS);
+    sectors.extend_from_slice(&checksum.digest().to_be_bytes());
+    for part in checked() {
+        let free = sectors.len().next_multiple_of(SECTOR_BYTES) - sectors.len();
+        let (first, rest) = part.split_at(free.min(part.len()));
+        sectors.extend_from_slice(first);
+        for chunk in rest.chunks(SECTOR_BYTES - 1) {
+            sectors.push(CONTINUES);
+            sectors.extend_from_slice(chunk);
+        }
     }
     sectors.resize(sectors.len().next_multiple_of(SECTOR_BYTES), 0);
     sectors

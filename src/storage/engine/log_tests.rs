@@ -18,7 +18,7 @@ fn created() -> [SharedFile; 2] {
 }
 
 /// A turn whose record has two sectors.
-fn turn(value: u8) -> ChangeList {
+fn turn(value: u8) -> Vec<Batch> {
     let mut batch = Batch::default();
     batch.put(Table::Records, "k", vec![value; VALUE_BYTES]);
     batch.remove(Table::Meta, "gone");

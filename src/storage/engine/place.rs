@@ -2,8 +2,8 @@
 
 use redb::StorageBackend;
 
-/// Intended maximum size of each of the two files of the write-ahead log. The last turn may exceed it. While flushes
-/// are late, the files may grow to eight times this size.
+/// Intended maximum size of each of the two files of the write-ahead log. The last turn may exceed it. Under heavy
+/// load, the files may grow to eight times this size.
 const LOG_FILE_BYTES_MAX: usize = 16 << 20;
 
 /// The location of a store's files.

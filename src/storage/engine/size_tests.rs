@@ -12,7 +12,7 @@ use redb::{Database, TableDefinition};
 use super::shared_file::{SharedDisk, SharedFile};
 use super::{Engine, LAYER_AGE_MAX};
 use crate::storage::memory::Memory;
-use crate::storage::{Batch, Range, Read, Storage, Table};
+use crate::storage::{Batch, Range, Read, RowChange, Storage, Table};
 
 const ALL: Range<'_> = (Bound::Unbounded, Bound::Unbounded);
 
@@ -35,7 +35,8 @@ fn random_batch(rng: &mut ChaCha8Rng) -> Batch {
     for number in 0..rng.random_range(1..250) {
         let length = rng.random_range(0..length);
         let value = (!rng.random_bool(removed)).then(|| random_bytes(rng, length));
-        batch.changes.push((Table::Records, key((first + number * step) % 2000), value));
+        let key = key((first + number * step) % 2000);
+        batch.push(RowChange { table: Table::Records, key: &key, value: value.as_deref() });
     }
     batch
 }
@@ -51,6 +52,11 @@ fn blocks_show_what_the_model_shows_while_they_split_and_disappear() {
             engine.apply(batch).unwrap();
             if rng.random_bool(0.7) {
                 engine.persist().unwrap();
+                // The row cache has these keys from the time before this turn.
+                for key in (0..2000).step_by(17).map(key) {
+                    let read = engine.reader().snapshot(|store| store.get(Table::Records, &key));
+                    assert!(read.unwrap() == model.get(Table::Records, &key).unwrap(), "seed {seed}");
+                }
             }
             let (from, to) = (&key(rng.random_range(0..1200))[..], &key(rng.random_range(800..2100))[..]);
             for range in [
@@ -110,6 +116,28 @@ fn old_turns_are_flushed_and_the_log_shrinks_without_further_writes() {
 
         assert_eq!((engine.store.flushed().unwrap(), log_bytes()), (Some(turn), at_first));
     }
+}
+
+#[test]
+fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
+    let (mut engine, millis) =
+        (Engine::open_in(&SharedDisk::default()).unwrap(), Arc::new(AtomicU64::new(0)));
+    let clock = Arc::clone(&millis);
+    engine.set_flush_clock(Box::new(move || Duration::from_millis(clock.load(Ordering::SeqCst))));
+    let mut turns_per_flush = |interval| {
+        let mut flushed = Vec::new();
+        for _ in 0..120 {
+            let mut batch = Batch::default();
+            batch.put(Table::Meta, "row", "one sector");
+            engine.apply(batch).and_then(|()| engine.persist()).unwrap();
+            millis.fetch_add(interval, Ordering::SeqCst);
+            flushed.extend(engine.store.flushed().unwrap());
+        }
+        flushed.dedup();
+        flushed.pop().unwrap() - flushed.pop().unwrap()
+    };
+
+    assert_eq!([500, 1, 500].map(&mut turns_per_flush), [8, 32, 8]);
 }
 
 #[test]

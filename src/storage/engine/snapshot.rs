@@ -1,15 +1,17 @@
 //! The state that the node, the readers and the flush share, and consistent snapshots of it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
 
-use super::changes::ChangeList;
 use super::database::{DurableView, OpenDatabase};
+use super::key_filter::KeyFilter;
 use super::layer::{Layer, Rows, overlay};
+use super::row_cache::RowCache;
 use crate::storage::memory::is_empty;
-use crate::storage::{Range, RawRow, Read, StorageError, Table};
+use crate::storage::prefetch::prefetch_all;
+use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
 
 /// The rows of redb and the recent turns above them.
 #[derive(Debug)]
@@ -18,6 +20,8 @@ pub struct Store {
     contents: ArcSwap<Contents>,
     /// The last turn that readers may see.
     last_turn: AtomicU64,
+    /// The percentage of the oldest layer that its flush has written.
+    percent_flushed: AtomicUsize,
     database: OpenDatabase,
 }
 
@@ -27,8 +31,25 @@ struct Contents {
     durable: Arc<DurableView>,
     /// The layers with the turns after that state, oldest first. Only the last layer still receives turns.
     layers: Vec<Arc<Layer>>,
-    /// The layer before these. redb holds its rows, too, but finds them more slowly. It stays until the next flush.
+    /// Some tables of the layer before these. redb holds their rows, too, but finds them more slowly.
     flushed: Option<Arc<Layer>>,
+    /// `filter` and `cache` describe only the rows that no layer overrides. So they stay valid until a flush is complete.
+    filter: KeyFilter,
+    cache: Arc<RowCache>,
+}
+
+impl Contents {
+    /// The last committed state of redb, without recent turns.
+    fn committed(database: &OpenDatabase) -> Result<Contents, StorageError> {
+        let durable = Arc::new(DurableView::new(database)?);
+        Ok(Contents {
+            durable,
+            layers: Vec::new(),
+            flushed: None,
+            filter: KeyFilter::default(),
+            cache: Arc::default(),
+        })
+    }
 }
 
 impl Store {
@@ -37,10 +58,14 @@ impl Store {
     /// # Errors
     /// Fails if a table is missing.
     pub fn new(database: OpenDatabase) -> Result<Store, StorageError> {
-        let durable = DurableView::new(&database)?;
-        durable.open_all()?;
-        let contents = Contents { durable: Arc::new(durable), layers: Vec::new(), flushed: None };
-        Ok(Store { contents: ArcSwap::from_pointee(contents), last_turn: AtomicU64::new(0), database })
+        let contents = Contents::committed(&database)?;
+        contents.durable.open_all()?;
+        Ok(Store {
+            contents: ArcSwap::from_pointee(contents),
+            last_turn: 0.into(),
+            percent_flushed: 0.into(),
+            database,
+        })
     }
 
     /// The number of the last turn that redb holds. `None` if the store has no write-ahead log yet.
@@ -50,13 +75,12 @@ impl Store {
 
     /// Replaces the recent turns. `last_turn` is the last one of them.
     pub fn set_layers(&self, layers: Vec<Arc<Layer>>, last_turn: u64) {
-        let durable = self.contents.load().durable.clone();
         self.last_turn.store(last_turn, Ordering::Release);
-        self.contents.store(Arc::new(Contents { durable, layers, flushed: None }));
+        self.contents.store(Arc::new(Contents { layers, ..self.contents() }));
     }
 
     /// Shows a durable turn to readers.
-    pub fn add_turn(&self, turn: u64, changes: ChangeList) {
+    pub fn add_turn(&self, turn: u64, changes: Vec<Batch>) {
         let contents = self.contents.load();
         contents.layers.last().expect("a store with a log has a layer").add(turn, changes);
         self.last_turn.store(turn, Ordering::Release);
@@ -64,8 +88,9 @@ impl Store {
 
     /// Begins a new layer. Returns the previous layer, which receives no more turns. No flush may run.
     pub fn freeze(&self) -> Arc<Layer> {
-        let mut contents = Contents::clone(&self.contents.load());
+        let mut contents = self.contents();
         let frozen = contents.layers.last().expect("a store with a log has a layer").clone();
+        self.percent_flushed.store(0, Ordering::Relaxed);
         contents.layers.push(Arc::default());
         self.contents.store(Arc::new(contents));
         frozen
@@ -80,18 +105,37 @@ impl Store {
         let layers = self.contents.load().layers.clone();
         let is_complete = self.write(&layers[0], budget, Some(last_turn))?;
         if is_complete {
-            self.show_committed(layers[1..].to_vec(), Some(layers[0].clone()))?;
+            let committed = Contents::committed(&self.database)?;
+            let written = layers[0]
+                .batches(Table::Records)
+                .inspect(|batch| prefetch_all(batch.as_bytes()))
+                .flat_map(Batch::iter)
+                .map(|change| change.key);
+            let filter = self.contents().filter.after_flush(written, &committed.durable)?;
+            let flushed = Some(Arc::new(layers[0].read_tables()));
+            self.contents.store(Arc::new(Contents {
+                layers: layers[1..].to_vec(),
+                flushed,
+                filter,
+                ..committed
+            }));
         }
         Ok(is_complete)
     }
 
+    /// The progress of the running flush.
+    pub fn percent_flushed(&self) -> usize {
+        self.percent_flushed.load(Ordering::Relaxed)
+    }
+
     /// Writes changes directly to redb. The store must not have a log. `flushed` is the number of the last turn
     /// before the log begins.
-    pub fn commit(&self, changes: ChangeList, flushed: Option<u64>) -> Result<(), StorageError> {
+    pub fn commit(&self, changes: Vec<Batch>, flushed: Option<u64>) -> Result<(), StorageError> {
         let layer = Layer::default();
         layer.add(0, changes);
         self.write(&layer, || usize::MAX, flushed)?;
-        self.show_committed(Vec::new(), None)
+        self.contents.store(Arc::new(Contents::committed(&self.database)?));
+        Ok(())
     }
 
     fn write(
@@ -100,25 +144,26 @@ impl Store {
         budget: impl Fn() -> usize,
         flushed: Option<u64>,
     ) -> Result<bool, StorageError> {
-        let mut changes = Table::ALL.map(|table| layer.last_changes(table).peekable());
+        let mut changes = Table::ALL.into_iter().map(|table| layer.last_changes(table)).peekable();
+        let sizes =
+            Table::ALL.map(|table| layer.batches(table).map(|batch| f64::from(batch.end())).sum::<f64>());
         while let bytes_max @ 1.. = budget() {
             if self.database.commit(&mut changes, bytes_max, flushed)? {
                 return Ok(true);
             }
+            let table = sizes.len() - changes.len();
+            let part = changes.peek().map_or(0.0, |changes| changes.share_taken() * sizes[table]);
+            let share = (sizes[..table].iter().sum::<f64>() + part) / sizes.iter().sum::<f64>();
+            self.percent_flushed.store((share * 100.0) as usize, Ordering::Relaxed);
             // The view before keeps the replaced pages in use.
-            self.show_committed(self.contents.load().layers.clone(), None)?;
+            let durable = Arc::new(DurableView::new(&self.database)?);
+            self.contents.store(Arc::new(Contents { durable, flushed: None, ..self.contents() }));
         }
         Ok(false)
     }
 
-    fn show_committed(
-        &self,
-        layers: Vec<Arc<Layer>>,
-        flushed: Option<Arc<Layer>>,
-    ) -> Result<(), StorageError> {
-        let durable = Arc::new(DurableView::new(&self.database)?);
-        self.contents.store(Arc::new(Contents { durable, layers, flushed }));
-        Ok(())
+    fn contents(&self) -> Contents {
+        Contents::clone(&self.contents.load())
     }
 }
 
@@ -127,6 +172,7 @@ impl Store {
 pub struct Snapshot {
     contents: Guard<Arc<Contents>>,
     turn: u64,
+    has_row_cache: bool,
 }
 
 impl Snapshot {
@@ -136,7 +182,23 @@ impl Snapshot {
         // between, they end with the complete previous layer, which is a consistent state, too.
         let contents = store.contents.load();
         let turn = store.last_turn.load(Ordering::Acquire);
-        Snapshot { contents, turn }
+        Snapshot { contents, turn, has_row_cache: false }
+    }
+
+    /// Keeps the rows that this snapshot reads from redb. The node's loop does not, because it mostly replaces them.
+    pub fn with_row_cache(self) -> Snapshot {
+        Snapshot { has_row_cache: true, ..self }
+    }
+
+    /// Loads rows of recent turns into the processor's cache.
+    pub fn prefetch(&self, table: Table, keys: &[&[u8]]) {
+        let mut keys = keys.to_vec();
+        self.latest_layers().for_each(|layer| layer.prefetch(table, &mut keys));
+    }
+
+    /// All layers, latest first.
+    fn latest_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {
+        self.contents.layers.iter().rev().chain(&self.contents.flushed)
     }
 
     /// The rows in `range`, in key order or in reverse order. `range` must not be inverted.
@@ -156,9 +218,14 @@ impl Snapshot {
 
 impl Read for Snapshot {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let Contents { durable, layers, flushed } = &**self.contents;
-        let changed = layers.iter().rev().chain(flushed).find_map(|layer| layer.get(table, key, self.turn));
-        changed.map_or_else(|| durable.get(table, key), |change| Ok(change.value.map(Vec::from)))
+        if let Some(change) = self.latest_layers().find_map(|layer| layer.get(table, key, self.turn)) {
+            return Ok(change.value.map(Vec::from));
+        }
+        let Contents { durable, filter, cache, .. } = &**self.contents;
+        let read =
+            || if table == Table::Records && filter.lacks(key) { Ok(None) } else { durable.get(table, key) };
+        let is_cached = self.has_row_cache && durable.block_count(table)? > 0;
+        if is_cached { cache.get_or_read(table, key, read) } else { read() }
     }
 
     fn scan(

@@ -1,8 +1,8 @@
 //! The changes of a turn that is not persisted yet.
 //!
-//! Each row is written once, however often it changed.
+//! A turn reads few of the tables that it changes, so changes enter an index only when a read needs them.
 
-use std::cell::RefCell;
+use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
 use std::ops::Bound;
@@ -10,78 +10,65 @@ use std::ops::Bound;
 use hashbrown::hash_table::Entry;
 use hashbrown::{DefaultHashBuilder, HashTable};
 
-use super::changes::{ChangeList, RowChange};
 use crate::storage::memory::is_empty;
-use crate::storage::{Batch, Range, Table};
+use crate::storage::{Batch, Range, RowChange, Table};
 
-/// Maximum memory for changes that is kept from one turn to the next.
+/// Maximum memory for the changes of a table that is kept from one turn to the next.
 const KEPT_BYTES_MAX: usize = 1 << 20;
 /// The index of a table keeps memory for at most this many rows from one turn to the next.
 const KEPT_ROWS_MAX: usize = 2048;
 
-/// The changes of one turn: for each row, the latest one. The driver limits the size of a turn.
+/// The changes of one turn. The driver limits the size of a turn.
 #[derive(Debug, Default)]
 pub struct Turn {
-    changes: ChangeList,
-    /// The offsets of changes that later ones have replaced.
-    replaced: Vec<u32>,
-    tables: [TurnIndex; Table::ALL.len()],
+    tables: [TurnTable; Table::ALL.len()],
+}
+
+#[derive(Debug, Default)]
+struct TurnTable {
+    changes: Batch,
+    index: RefCell<TurnIndex>,
     hasher: DefaultHashBuilder,
 }
 
-/// Finds the changes of one table, as offsets.
+/// Finds the latest change of each row, as an offset.
 #[derive(Debug, Default)]
 struct TurnIndex {
-    latest: HashTable<u32>,
-    /// Most turns scan nothing, so changes enter `sorted` only when a scan needs them.
-    unsorted: RefCell<Vec<u32>>,
-    sorted: RefCell<BTreeMap<Vec<u8>, u32>>,
+    by_hash: HashTable<u32>,
+    /// The offset of the first change that `by_hash` lacks.
+    hashed: u32,
+    /// The offsets of changes that later ones have replaced in `by_hash`.
+    replaced: Vec<u32>,
+    by_key: BTreeMap<Vec<u8>, u32>,
+    /// The offset of the first change that `by_key` lacks.
+    sorted: u32,
 }
 
 impl Turn {
     /// Whether any change was applied.
     pub fn is_begun(&self) -> bool {
-        !self.changes.as_bytes().is_empty()
+        self.tables.iter().any(|table| !table.changes.is_empty())
     }
 
     /// Adds changes. A later change of a row replaces an earlier one.
     pub fn apply(&mut self, batch: &Batch) {
-        for (table, key, value) in &batch.changes {
-            let (table, key) = (*table, key.as_slice());
-            let offset = self.changes.push(RowChange { table, key, value: value.as_deref() });
-            let index = &mut self.tables[table as usize];
-            index.unsorted.get_mut().push(offset);
-            let key_at = |offset: &u32| self.changes.at(*offset).key;
-            let hash = |key: &[u8]| self.hasher.hash_one(key);
-            match index.latest.entry(hash(key), |at| key_at(at) == key, |at| hash(key_at(at))) {
-                Entry::Occupied(entry) => self.replaced.push(std::mem::replace(entry.into_mut(), offset)),
-                Entry::Vacant(entry) => _ = entry.insert(offset),
-            }
+        for (table, bytes) in batch.encoded() {
+            self.tables[table as usize].changes.push_encoded(bytes);
         }
     }
 
-    /// Ends the turn. Returns the latest change of each row.
-    pub fn take(&mut self) -> ChangeList {
-        self.replaced.sort_unstable();
-        let changes = self.changes.without(&self.replaced);
-        self.replaced.clear();
-        self.changes.clear(KEPT_BYTES_MAX);
-        for index in self.tables.iter_mut().filter(|index| !index.latest.is_empty()) {
-            if index.latest.len() > KEPT_ROWS_MAX {
-                *index = TurnIndex::default();
-            }
-            index.latest.clear();
-            index.unsorted.get_mut().clear();
-            index.sorted.get_mut().clear();
-        }
-        changes
+    /// Ends the turn. Returns one batch for each changed table. If the turn has read a table after changing it, the
+    /// batch contains only the latest change of each row.
+    pub fn take(&mut self) -> Vec<Batch> {
+        self.tables.iter_mut().filter(|table| !table.changes.is_empty()).map(TurnTable::take).collect()
     }
 
     /// The latest change of a row.
     pub fn get(&self, table: Table, key: &[u8]) -> Option<RowChange<'_>> {
-        let latest = &self.tables[table as usize].latest;
-        let offset = latest.find(self.hasher.hash_one(key), |offset| self.changes.at(*offset).key == key)?;
-        Some(self.changes.at(*offset))
+        let table = Some(&self.tables[table as usize]).filter(|table| !table.changes.is_empty())?;
+        let is_same = |offset: &u32| table.changes.at(*offset).key == key;
+        let offset = *table.hashed().by_hash.find(table.hasher.hash_one(key), is_same)?;
+        Some(table.changes.at(offset))
     }
 
     /// The changed rows in `range`, in key order or in reverse order.
@@ -91,20 +78,58 @@ impl Turn {
         mut range: Range<'a>,
         reverse: bool,
     ) -> impl Iterator<Item = RowChange<'a>> {
-        let TurnIndex { unsorted, sorted, .. } = &self.tables[table as usize];
-        let with_key = |offset| (self.changes.at(offset).key.to_vec(), offset);
-        sorted.borrow_mut().extend(unsorted.borrow_mut().drain(..).map(with_key));
+        let table = &self.tables[table as usize];
         std::iter::from_fn(move || {
             if is_empty(range) {
                 return None;
             }
-            let sorted = sorted.borrow();
-            let mut rest = sorted.range::<[u8], _>(range);
+            let index = table.sorted();
+            let mut rest = index.by_key.range::<[u8], _>(range);
             let (next, bound) =
                 if reverse { (rest.next_back(), &mut range.1) } else { (rest.next(), &mut range.0) };
-            let change = self.changes.at(*next?.1);
+            let change = table.changes.at(*next?.1);
             *bound = Bound::Excluded(change.key);
             Some(change)
         })
+    }
+}
+
+impl TurnTable {
+    /// The index, with all changes in `by_hash`.
+    fn hashed(&self) -> RefMut<'_, TurnIndex> {
+        let mut index = self.index.borrow_mut();
+        let TurnIndex { by_hash, hashed, replaced, .. } = &mut *index;
+        let key_at = |offset: &u32| self.changes.at(*offset).key;
+        let hash = |key: &[u8]| self.hasher.hash_one(key);
+        for (offset, RowChange { key, .. }) in self.changes.iter_from(*hashed) {
+            match by_hash.entry(hash(key), |at| key_at(at) == key, |at| hash(key_at(at))) {
+                Entry::Occupied(entry) => replaced.push(std::mem::replace(entry.into_mut(), offset)),
+                Entry::Vacant(entry) => _ = entry.insert(offset),
+            }
+        }
+        *hashed = self.changes.end();
+        index
+    }
+
+    /// The index, with all changes in `by_key`.
+    fn sorted(&self) -> RefMut<'_, TurnIndex> {
+        let mut index = self.index.borrow_mut();
+        let unsorted = self.changes.iter_from(std::mem::replace(&mut index.sorted, self.changes.end()));
+        index.by_key.extend(unsorted.map(|(offset, change)| (change.key.to_vec(), offset)));
+        index
+    }
+
+    fn take(&mut self) -> Batch {
+        if self.index.get_mut().hashed > 0 {
+            self.hashed().replaced.sort_unstable();
+        }
+        let TurnIndex { mut by_hash, replaced, .. } = self.index.take();
+        if by_hash.len() <= KEPT_ROWS_MAX {
+            by_hash.clear();
+            self.index.get_mut().by_hash = by_hash;
+        }
+        let changes = self.changes.without(&replaced);
+        self.changes.clear(KEPT_BYTES_MAX);
+        changes
     }
 }

@@ -5,25 +5,30 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::time::Duration;
 
-use super::changes::ChangeList;
 use super::errors::caught;
 use super::log::{Log, LogFile};
 use super::snapshot::Store;
-use crate::storage::StorageError;
+use crate::storage::{Batch, StorageError};
 
-/// Maximum pause after a turn while a flush is late. It grows from zero with the size of the log.
-const PAUSE_MAX: Duration = Duration::from_millis(10);
+/// Maximum pause after a turn while a flush is late.
+const PAUSE_MAX: Duration = Duration::from_millis(18);
+/// Pauses begin when the active log file is this full, in percent: at the start and at the end of a flush.
+const PAUSE_PERCENT: [usize; 2] = [70, 170];
+/// Pauses reach their maximum when the file is this many percent fuller.
+const PAUSE_RAMP_PERCENT: usize = 25;
 /// A flush that could not start at once starts when the active log file has reached this percentage of its intended
 /// maximum size.
 const LATE_START_PERCENT: usize = 50;
 
-/// If flushes are late, the files of the log grow up to this many times their intended size. A flush of more turns writes
+/// Under heavy load, the files of the log grow up to this many times their intended size. A flush of more turns writes
 /// fewer pages for each of them.
 const GROWTH_MAX: usize = 4;
 
 /// One transaction of a flush writes the intended size of a log file, divided by this number.
 const TRANSACTIONS_PER_FILE: usize = 4;
 
+/// A log file grows if it is full before its layer has this age.
+const LAYER_AGE_MIN: Duration = Duration::from_secs(1);
 /// A layer is flushed at this age, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
 
@@ -86,7 +91,7 @@ pub struct WriteAhead {
     free_space: FreeSpace,
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
-    clock: FlushClock,
+    clock: Option<FlushClock>,
     /// The time from which the age of the active layer counts. `None` until its first turn.
     layer_began: Option<Duration>,
     /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
@@ -124,7 +129,7 @@ impl WriteAhead {
             Some(flushed) => flushed,
             None => {
                 Log::create(&files, file_bytes_max)?;
-                store.commit(ChangeList::default(), Some(0))?;
+                store.commit(Vec::new(), Some(0))?;
                 0
             }
         };
@@ -138,7 +143,7 @@ impl WriteAhead {
             is_late: false,
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
-            clock: Box::new(|| Duration::ZERO),
+            clock: None,
             layer_began: None,
             is_quiet: false,
         };
@@ -164,9 +169,9 @@ impl WriteAhead {
         self.free_space = free_space;
     }
 
-    /// Sets the clock for [`LAYER_AGE_MAX`]. Without one, layers do not age.
+    /// Sets the clock for the age of layers. Without one, only their size counts.
     pub fn set_clock(&mut self, clock: FlushClock) {
-        self.clock = clock;
+        self.clock = Some(clock);
     }
 
     /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it in each turn, also in those without changes.
@@ -178,8 +183,7 @@ impl WriteAhead {
         if self.is_quiet && self.log.is_empty() || !self.has_space() {
             return Ok(());
         }
-        let now = (self.clock)();
-        if now.saturating_sub(*self.layer_began.get_or_insert(now)) < LAYER_AGE_MAX {
+        if self.layer_age().is_none_or(|age| age < LAYER_AGE_MAX) {
             return Ok(());
         }
         if self.flushing.is_none() {
@@ -194,34 +198,48 @@ impl WriteAhead {
         Ok(())
     }
 
+    /// The age of the active layer, if there is a clock.
+    fn layer_age(&mut self) -> Option<Duration> {
+        let now = self.clock.as_mut()?();
+        Some(now.saturating_sub(*self.layer_began.get_or_insert(now)))
+    }
+
     /// Makes a turn durable and shows it to readers. Returns the time that the caller should wait, so that a late
     /// flush can catch up.
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
-    pub fn persist(&mut self, store: &Arc<Store>, turn: ChangeList) -> Result<Duration, StorageError> {
+    pub fn persist(&mut self, store: &Arc<Store>, turn: Vec<Batch>) -> Result<Duration, StorageError> {
         let is_blocked = self.is_blocked();
         self.log.append(&turn)?;
         store.add_turn(self.log.last_turn(), turn);
 
+        if self.log.percent_full() >= 100
+            && !is_blocked
+            && self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN)
+        {
+            self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
+        }
         let percent = self.log.percent_full();
         if percent >= LATE_START_PERCENT && !is_blocked {
             self.start_flush();
         }
+        if self.flushing.is_some() && percent < 200 && !is_blocked {
+            self.is_late |= percent >= 100;
+            return Ok(pause(percent, store.percent_flushed()));
+        }
         if percent < 100 || is_blocked {
             return Ok(Duration::ZERO);
-        }
-        if self.flushing.is_some() && percent < 200 {
-            self.is_late = true;
-            return Ok(PAUSE_MAX * (percent as u32 - 100) / 100);
         }
         self.wait_for_flush()?;
         if self.lacks_space {
             return Ok(Duration::ZERO);
         }
         let is_late = self.is_late;
+        let is_busy = self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN * 5 / 4);
         self.begin_layer(store, |now, least| match is_late {
             true => (now * 2).min(least * GROWTH_MAX),
+            false if is_busy => now,
             false => (now / 2).max(least),
         })?;
         if self.runner.is_some() {
@@ -319,6 +337,18 @@ impl WriteAhead {
     }
 }
 
+/// The pause after a turn during a flush. The flush should end before the log file is 200 % full, because turns have to
+/// wait for it then. Pauses therefore grow while the file fills faster than the flush proceeds.
+fn pause(percent_full: usize, percent_flushed: usize) -> Duration {
+    let [first, last] = PAUSE_PERCENT;
+    let excess = percent_full.saturating_sub(first + (last - first) * percent_flushed / 100);
+    PAUSE_MAX * excess.min(PAUSE_RAMP_PERCENT) as u32 / PAUSE_RAMP_PERCENT as u32
+}
+
 fn interrupted() -> StorageError {
     StorageError::Disk("the flush of the write-ahead log was interrupted".into())
 }
+
+#[cfg(test)]
+#[path = "write_ahead_tests.rs"]
+mod tests;

@@ -9,6 +9,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::cursor::Cursor;
+use super::recent_places::RecentPlaces;
 use super::{damaged, decode_dot, encode_dot};
 use crate::model::{Dot, DotSet, Key, LogPosition, NodeId};
 use crate::storage::{Batch, Read, StorageError, Table};
@@ -38,6 +39,7 @@ pub struct ChangeLog {
     saved_end: u64,
     /// Random ids of process starts, oldest first, each with the end of the log at that time.
     boots: Vec<(u64, u64)>,
+    recent: RecentPlaces,
 }
 
 impl ChangeLog {
@@ -52,7 +54,7 @@ impl ChangeLog {
         };
         let boots = store.get(Table::Meta, BOOTS.as_bytes())?.unwrap_or_default();
         let mut at = Cursor { bytes: &boots, at: 0 };
-        let mut log = ChangeLog { end, saved_end: end, boots: Vec::new() };
+        let mut log = ChangeLog { end, saved_end: end, ..ChangeLog::default() };
         while !at.is_done() {
             let boot = at.u64().zip(at.u64()).ok_or_else(|| damaged("boots", "not pairs of numbers"))?;
             log.boots.push(boot);
@@ -91,6 +93,7 @@ impl ChangeLog {
     /// Adds an entry for a new version.
     pub(super) fn append(&mut self, batch: &mut Batch, dot: Dot, key: &Key) {
         self.end += 1;
+        self.recent.insert(dot, self.end);
         batch.put(Table::Log, self.end.to_be_bytes(), [&encode_dot(dot)[..], key.as_bytes()].concat());
         batch.put(Table::Dots, encode_dot(dot), self.end.to_be_bytes());
     }
@@ -99,9 +102,16 @@ impl ChangeLog {
     ///
     /// # Errors
     /// The disk is broken.
-    pub fn remove(store: &(impl Read + ?Sized), batch: &mut Batch, dot: Dot) -> Result<(), StorageError> {
-        if let Some(at) = store.get(Table::Dots, &encode_dot(dot))? {
-            batch.remove(Table::Log, at);
+    pub fn remove(
+        &self,
+        store: &(impl Read + ?Sized),
+        batch: &mut Batch,
+        dot: Dot,
+    ) -> Result<(), StorageError> {
+        // A recent entry may be gone already. Removing it again does no harm, because places are never reused.
+        let at = self.recent.get(dot).map_or_else(|| place(store, dot), |at| Ok(Some(at)))?;
+        if let Some(at) = at {
+            batch.remove(Table::Log, at.to_be_bytes());
             batch.remove(Table::Dots, encode_dot(dot));
         }
         Ok(())

@@ -58,7 +58,7 @@ proptest! {
                     let gone: Dot = held.remove(which % held.len());
                     since.retain(|dot| *dot != gone);
                     let mut batch = Batch::default();
-                    ChangeLog::remove(&disk.store, &mut batch, gone).unwrap();
+                    disk.log.remove(&disk.store, &mut batch, gone).unwrap();
                     disk.end_turn(batch);
                 }
                 _ => {

@@ -32,7 +32,7 @@ pub fn put_in_quarantine(
     saved.sort_by_key(|version| version.dot);
     batch.remove(Table::Records, key.as_bytes());
     for dot in dots {
-        ChangeLog::remove(store, batch, *dot)?;
+        log.remove(store, batch, *dot)?;
         batch.remove(Table::GcCandidates, encode_dot(*dot));
         batch.remove(Table::Versions, place_apart(key, *dot));
     }

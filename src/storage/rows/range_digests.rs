@@ -9,7 +9,9 @@ use crate::storage::{Batch, Read, StorageError, Table};
 
 /// First byte of a chunk's value.
 const FORMAT_CHUNK: u8 = 1;
-/// Size of an encoded digest.
+/// First byte of the shorter value of a plain chunk: each key has one version, and none is a tombstone or has a deadline.
+const FORMAT_PLAIN_CHUNK: u8 = 2;
+/// Maximum size of an encoded digest.
 const DIGEST_BYTES: usize = HEAD_BYTES + 72;
 
 /// Adds the digest of the chunk that begins at `start`.
@@ -61,23 +63,38 @@ pub fn root(store: &(impl Read + ?Sized)) -> Result<Option<(u64, RangeDigest)>, 
 fn encode_sums(name: &[u8], sums: &RangeDigest) -> Vec<u8> {
     let mut out = Vec::with_capacity(DIGEST_BYTES);
     out.resize(HEAD_BYTES, 0);
-    out.extend_from_slice(&sums.keys.to_be_bytes());
-    for part in [sums.live, sums.dead] {
-        out.extend_from_slice(&part.count.to_be_bytes());
-        out.extend_from_slice(&part.sum.to_be_bytes());
+    let plain_keys = u16::try_from(sums.keys).ok().filter(|keys| *sums == plain(*keys, sums.live.sum));
+    if let Some(keys) = plain_keys {
+        out[0] = FORMAT_PLAIN_CHUNK;
+        out.extend_from_slice(&keys.to_be_bytes());
+        out.extend_from_slice(&sums.live.sum.to_be_bytes());
+    } else {
+        out[0] = FORMAT_CHUNK;
+        out.extend_from_slice(&sums.keys.to_be_bytes());
+        for part in [sums.live, sums.dead] {
+            out.extend_from_slice(&part.count.to_be_bytes());
+            out.extend_from_slice(&part.sum.to_be_bytes());
+        }
+        out.extend_from_slice(&sums.expiring.to_be_bytes());
+        out.extend_from_slice(&sums.earliest.map_or(u64::MAX, |earliest| earliest.0).to_be_bytes());
     }
-    out.extend_from_slice(&sums.expiring.to_be_bytes());
-    out.extend_from_slice(&sums.earliest.map_or(u64::MAX, |earliest| earliest.0).to_be_bytes());
-    let sum = checksum_of(name, FORMAT_CHUNK, &out[HEAD_BYTES..]);
-    out[0] = FORMAT_CHUNK;
+    let sum = checksum_of(name, out[0], &out[HEAD_BYTES..]);
     out[1..HEAD_BYTES].copy_from_slice(&sum.to_be_bytes());
     out
 }
 
+fn plain(keys: u16, sum: u128) -> RangeDigest {
+    RangeDigest { keys: keys.into(), live: Fingerprint { count: keys.into(), sum }, ..RangeDigest::default() }
+}
+
 fn decode_sums(name: &[u8], bytes: &[u8]) -> Option<RangeDigest> {
     let mut at = Cursor { bytes, at: 0 };
-    if at.u8()? != FORMAT_CHUNK || at.u64()? != checksum_of(name, FORMAT_CHUNK, &bytes[HEAD_BYTES..]) {
+    let format = at.u8().filter(|format| [FORMAT_CHUNK, FORMAT_PLAIN_CHUNK].contains(format))?;
+    if at.u64()? != checksum_of(name, format, &bytes[HEAD_BYTES..]) {
         return None;
+    }
+    if format == FORMAT_PLAIN_CHUNK {
+        return Some(plain(at.u16()?, at.u128()?)).filter(|_| at.is_done());
     }
     let keys = at.u64()?;
     let live = Fingerprint { count: at.u64()?, sum: at.u128()? };
