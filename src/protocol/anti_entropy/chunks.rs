@@ -5,10 +5,11 @@
 //! which chunks start. Nodes with the same keys therefore have the same chunks, and no client can choose keys that
 //! make a chunk large. The digests are in memory, with one row on disk per chunk and one for the whole store.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use crate::model::{Key, RangeDigest, Version};
+use crate::protocol::anti_entropy::chunk_table::ChunkTable;
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::storage::{Batch, Read, StorageError, rows};
@@ -21,10 +22,8 @@ const PAGE: usize = 64;
 pub struct Chunks {
     key: FingerprintKey,
     /// By the first key. The first chunk starts before all keys.
-    by_start: BTreeMap<Vec<u8>, RangeDigest>,
+    by_start: ChunkTable,
     total: RangeDigest,
-    /// Chunks whose row on disk is outdated, including chunks that were removed.
-    unsaved: BTreeSet<Vec<u8>>,
 }
 
 /// The digest of a range, computed from its rows.
@@ -55,22 +54,27 @@ impl Chunks {
     /// The storage failed.
     pub fn load(store: &(impl Read + ?Sized), key: FingerprintKey) -> Result<Chunks, StorageError> {
         let chunks = rows::chunks(store)?;
-        let mut by_start = BTreeMap::new();
+        let mut by_start = ChunkTable::default();
         let mut total = RangeDigest::default();
         for (start, digest) in &chunks {
             let Some(digest) = digest else { break };
             total.join(digest);
-            by_start.insert(start.clone(), *digest);
+            by_start.insert(start, *digest);
         }
         let is_whole = match rows::root(store)? {
             Some((name, root)) => name == key.name() && root.agrees(&total) && by_start.len() == chunks.len(),
             None => false,
         };
-        if is_whole && by_start.contains_key(&[][..]) {
-            return Ok(Chunks { key, by_start, total, unsaved: BTreeSet::new() });
+        if is_whole && by_start.get(&[]).is_some() {
+            by_start.mark_saved();
+            return Ok(Chunks { key, by_start, total });
         }
         let mut counted = Chunks::count_all(store, key)?;
-        counted.unsaved.extend(chunks.into_iter().map(|(start, _)| start));
+        for (start, _) in &chunks {
+            if counted.digest_of(start).is_none() {
+                counted.by_start.remove(start);
+            }
+        }
         Ok(counted)
     }
 
@@ -79,19 +83,18 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn count_all(store: &(impl Read + ?Sized), key: FingerprintKey) -> Result<Chunks, StorageError> {
-        let mut by_start = BTreeMap::from([(Vec::new(), RangeDigest::default())]);
+        let mut by_start = ChunkTable::default();
+        by_start.insert(&[], RangeDigest::default());
         let mut total = RangeDigest::default();
-        let mut start = Vec::new();
         for_each_row(store, &KeyRange::all(), |at, versions| {
             let digest = key.digest(at, versions.unwrap_or_default());
             if digest.count() > 0 && key.is_boundary(at) {
-                start = at.as_bytes().to_vec();
+                by_start.insert(at.as_bytes(), RangeDigest::default());
             }
             total.join(&digest);
-            by_start.entry(start.clone()).or_default().join(&digest);
+            by_start.update(at.as_bytes(), |chunk| chunk.join(&digest));
         })?;
-        let unsaved = by_start.keys().cloned().collect();
-        Ok(Chunks { key, by_start, total, unsaved })
+        Ok(Chunks { key, by_start, total })
     }
 
     /// Updates the digests after the row of `key` changed from `before` to `after` in the store.
@@ -106,22 +109,19 @@ impl Chunks {
         after: &[Version],
     ) -> Result<(), StorageError> {
         let (old, new) = (self.key.digest(key, before), self.key.digest(key, after));
-        let mut up_to_key =
-            self.by_start.range_mut::<[u8], _>((Bound::Unbounded, Bound::Included(key.as_bytes())));
-        let (start, digest) = up_to_key.next_back().expect("the first chunk begins before every key");
-        let start = start.clone();
-        digest.part(&old);
-        digest.join(&new);
-        self.total.part(&old);
-        self.total.join(&new);
+        let replace = |digest: &mut RangeDigest| {
+            digest.part(&old);
+            digest.join(&new);
+        };
+        replace(&mut self.total);
+        let is_start = self.by_start.update(key.as_bytes(), replace) == key.as_bytes();
         let (comes, goes) = (before.is_empty() && !after.is_empty(), after.is_empty() && !before.is_empty());
-        if comes && start != key.as_bytes() && self.key.is_boundary(key) {
-            self.split(store, &start, key)?;
+        if comes && !is_start && self.key.is_boundary(key) {
+            self.split(store, key)?;
         }
-        if goes && start == key.as_bytes() {
-            self.merge_into_previous(&start);
+        if goes && is_start {
+            self.merge_into_previous(key.as_bytes());
         }
-        self.unsaved.insert(start);
         Ok(())
     }
 
@@ -143,11 +143,8 @@ impl Chunks {
             }
             counted.entry(part.clone()).or_default().join(&digest);
         })?;
-        self.total.part(&self.by_start[&start]);
         for (start, digest) in counted {
-            self.total.join(&digest);
-            self.unsaved.insert(start.clone());
-            self.by_start.insert(start, digest);
+            self.replace(&start, digest);
         }
         if !has_cut {
             // The key at which the chunk started is gone.
@@ -165,7 +162,8 @@ impl Chunks {
         let next = self.next(&start).to_vec();
         let found = count(store, &self.key, &self.range_of(&start))?;
         // With corrupt records the digest cannot be checked. They are moved to quarantine first.
-        let is_wrong = found.corrupt.is_empty() && !found.digest.agrees(&self.by_start[&start]);
+        let is_wrong = found.corrupt.is_empty()
+            && !self.digest_of(&start).is_some_and(|stored| stored.agrees(&found.digest));
         if is_wrong {
             self.recount(store, &start)?;
         }
@@ -174,16 +172,9 @@ impl Chunks {
 
     /// Writes the digests that changed since the last save into `batch`.
     pub fn save(&mut self, batch: &mut Batch) {
-        if self.unsaved.is_empty() {
-            return;
+        if self.by_start.save(batch) {
+            rows::put_root(batch, self.key.name(), &self.total);
         }
-        for start in std::mem::take(&mut self.unsaved) {
-            match self.by_start.get(&start) {
-                Some(digest) => rows::put_chunk(batch, &start, digest),
-                None => batch.remove(crate::storage::Table::Chunks, start),
-            }
-        }
-        rows::put_root(batch, self.key.name(), &self.total);
     }
 
     /// The digest of the whole store.
@@ -203,12 +194,12 @@ impl Chunks {
 
     /// Always `false`: there is at least one chunk.
     pub fn is_empty(&self) -> bool {
-        self.by_start.is_empty()
+        self.len() == 0
     }
 
     /// The start of the chunk after the one at `start`. After the last chunk, continues with the first one.
     pub fn next(&self, start: &[u8]) -> &[u8] {
-        let after = self.by_start.range::<[u8], _>((Bound::Excluded(start), Bound::Unbounded)).next();
+        let after = self.by_start.range((Bound::Excluded(start), Bound::Unbounded)).next();
         after.map_or(&[], |(start, _)| start)
     }
 
@@ -225,8 +216,8 @@ impl Chunks {
 
     /// The starts of chunks within a range, except the start of the range itself.
     pub fn cuts(&self, range: &KeyRange) -> Vec<&[u8]> {
-        let inside = self.by_start.range::<[u8], _>((Bound::Excluded(range.from.as_slice()), range.upper()));
-        inside.map(|(start, _)| start.as_slice()).collect()
+        let inside = self.by_start.range((Bound::Excluded(range.from.as_slice()), range.upper()));
+        inside.map(|(start, _)| start).collect()
     }
 
     /// The digest of a range. Reads only rows of chunks that lie partly in the range, and adds their number
@@ -248,13 +239,13 @@ impl Chunks {
             return Ok(self.total);
         }
         let first = self.start_of(&range.from);
-        let mut chunks = self.by_start.range::<[u8], _>((Bound::Included(first), range.upper())).peekable();
+        let mut chunks = self.by_start.range((Bound::Included(first), range.upper())).peekable();
         while let Some((start, whole)) = chunks.next() {
             let to = match chunks.peek() {
-                Some((next, _)) => Some((*next).clone()),
+                Some((next, _)) => Some(next.to_vec()),
                 None => self.range_of(start).to,
             };
-            let chunk = KeyRange { from: start.clone(), to };
+            let chunk = KeyRange { from: start.to_vec(), to };
             let piece = chunk.cut(range);
             if piece == chunk {
                 digest.join(whole);
@@ -301,7 +292,7 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn first_wrong(&self, store: &(impl Read + ?Sized)) -> Result<Option<String>, StorageError> {
-        for start in &self.unsaved {
+        for start in self.by_start.unsaved() {
             let Some(digest) = self.by_start.get(start) else { continue };
             let found = count(store, &self.key, &self.range_of(start))?;
             if found.corrupt.is_empty() && !found.digest.agrees(digest) {
@@ -315,35 +306,37 @@ impl Chunks {
     }
 
     fn start_of(&self, key: &[u8]) -> &[u8] {
-        let floor = self.by_start.range::<[u8], _>((Bound::Unbounded, Bound::Included(key))).next_back();
+        let floor = self.by_start.range((Bound::Unbounded, Bound::Included(key))).next_back();
         floor.expect("the first chunk begins before every key").0
     }
 
-    /// Splits the chunk at `start` in two. The second one starts at `key`.
-    fn split(&mut self, store: &(impl Read + ?Sized), start: &[u8], key: &Key) -> Result<(), StorageError> {
-        let upper = KeyRange { from: key.as_bytes().to_vec(), to: self.range_of(start).to };
-        let upper = count(store, &self.key, &upper)?;
-        self.by_start.insert(key.as_bytes().to_vec(), upper.digest);
-        self.unsaved.insert(key.as_bytes().to_vec());
+    /// Splits the chunk that contains `key` in two. The second one starts at `key`.
+    fn split(&mut self, store: &(impl Read + ?Sized), key: &Key) -> Result<(), StorageError> {
+        let (start, key) = (self.start_of(key.as_bytes()).to_vec(), key.as_bytes());
+        let upper = count(store, &self.key, &self.range_of(key))?;
         if upper.corrupt.is_empty() {
-            self.by_start.get_mut(start).expect("the caller found it").part(&upper.digest);
+            self.by_start.update(&start, |lower| lower.part(&upper.digest));
+            self.by_start.insert(key, upper.digest);
             return Ok(());
         }
         // It is unknown how much the corrupt rows contributed to the old digest, so both halves are counted again.
-        let lower = count(store, &self.key, &self.range_of(start))?;
-        let before =
-            std::mem::replace(self.by_start.get_mut(start).expect("the caller found it"), lower.digest);
-        self.total.part(&before);
-        self.total.join(&lower.digest);
-        self.total.join(&upper.digest);
+        self.replace(key, upper.digest);
+        self.replace(&start, count(store, &self.key, &self.range_of(&start))?.digest);
         Ok(())
+    }
+
+    /// Adds or replaces a chunk, and corrects the digest of the whole store.
+    fn replace(&mut self, start: &[u8], digest: RangeDigest) {
+        if let Some(old) = self.by_start.get(start) {
+            self.total.part(old);
+        }
+        self.total.join(&digest);
+        self.by_start.insert(start, digest);
     }
 
     fn merge_into_previous(&mut self, start: &[u8]) {
         let digest = self.by_start.remove(start).expect("the caller found it");
-        let previous = self.start_of(start).to_vec();
-        self.by_start.get_mut(&previous).expect("just found").join(&digest);
-        self.unsaved.insert(previous);
+        self.by_start.update(start, |previous| previous.join(&digest));
     }
 }
 
@@ -395,7 +388,7 @@ fn for_each_row(
 pub fn judge(store: &(impl Read + ?Sized), key: &FingerprintKey) -> Result<Option<String>, StorageError> {
     let counted = Chunks::count_all(store, key.clone())?;
     let stored: BTreeMap<Vec<u8>, Option<RangeDigest>> = rows::chunks(store)?.into_iter().collect();
-    for (start, digest) in &counted.by_start {
+    for (start, digest) in counted.by_start.range((Bound::Unbounded, Bound::Unbounded)) {
         let agrees = stored.get(start).is_some_and(|found| found.is_some_and(|found| found.agrees(digest)));
         if !agrees {
             let name = String::from_utf8_lossy(start);
@@ -405,7 +398,7 @@ pub fn judge(store: &(impl Read + ?Sized), key: &FingerprintKey) -> Result<Optio
             )));
         }
     }
-    if let Some(start) = stored.keys().find(|start| !counted.by_start.contains_key(*start)) {
+    if let Some(start) = stored.keys().find(|start| counted.digest_of(start).is_none()) {
         return Ok(Some(format!(
             "chunk `{}` starts at a key that is no boundary",
             String::from_utf8_lossy(start)

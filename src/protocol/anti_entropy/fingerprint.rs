@@ -3,6 +3,8 @@
 //! The key derives from the cluster secret and is the same on all nodes. A client that does not know the key cannot
 //! construct different sets of versions with equal fingerprints.
 
+use siphasher::sip128::SipHasher24;
+
 use crate::model::{Key, RangeDigest, Version};
 use crate::protocol::conflict::history;
 use crate::storage::rows;
@@ -10,9 +12,15 @@ use crate::storage::rows;
 /// A key starts a chunk if these bits of its hash are zero, which holds for one key in 256.
 const BOUNDARY_MASK: u8 = 0xff;
 
+/// Versions up to this size are hashed with SipHash-2-4, and larger ones with BLAKE3. Each is the faster one there.
+const SHORT_BYTES_MAX: usize = 4096;
+
 /// The secret key of a cluster's hashes.
 #[derive(Clone, PartialEq, Eq)]
-pub struct FingerprintKey([u8; 32]);
+pub struct FingerprintKey {
+    blake3: [u8; 32],
+    siphash: [u8; 16],
+}
 
 impl std::fmt::Debug for FingerprintKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -23,12 +31,18 @@ impl std::fmt::Debug for FingerprintKey {
 impl FingerprintKey {
     /// Derives the key from the cluster secret. A cluster without a secret uses the empty one.
     pub fn new(cluster_secret: &[u8]) -> FingerprintKey {
-        FingerprintKey(blake3::derive_key("reknit 2026-11 summary of versions", cluster_secret))
+        FingerprintKey {
+            blake3: blake3::derive_key("reknit 2026-11 summary of versions", cluster_secret),
+            siphash: first_bytes(blake3::derive_key(
+                "reknit 2026-12 hashes of short versions",
+                cluster_secret,
+            )),
+        }
     }
 
     /// Identifies the key without revealing it. Digests that were computed with another key are invalid.
     pub fn name(&self) -> u64 {
-        first_eight(&blake3::keyed_hash(&self.0, b"name of this key"))
+        SipHasher24::new_with_key(&self.siphash).hash(b"name of this key").h1
     }
 
     /// The hash of one version together with its key.
@@ -37,14 +51,15 @@ impl FingerprintKey {
         bytes.extend_from_slice(&(key.as_bytes().len() as u32).to_be_bytes());
         bytes.extend_from_slice(key.as_bytes());
         rows::encode_version(&mut bytes, version);
-        let mut sum = [0; 16];
-        sum.copy_from_slice(&blake3::keyed_hash(&self.0, &bytes).as_bytes()[..16]);
-        u128::from_be_bytes(sum)
+        if bytes.len() <= SHORT_BYTES_MAX {
+            return SipHasher24::new_with_key(&self.siphash).hash(&bytes).as_u128();
+        }
+        u128::from_be_bytes(first_bytes(blake3::keyed_hash(&self.blake3, &bytes).into()))
     }
 
     /// Whether `key` starts a chunk. All nodes agree, and clients cannot predict it.
     pub fn is_boundary(&self, key: &Key) -> bool {
-        blake3::keyed_hash(&self.0, key.as_bytes()).as_bytes()[0] & BOUNDARY_MASK == 0
+        blake3::keyed_hash(&self.blake3, key.as_bytes()).as_bytes()[0] & BOUNDARY_MASK == 0
     }
 
     /// The digest of one row. It leaves out the ancestors of a history's latest checkpoint, because nodes remove them
@@ -67,6 +82,6 @@ impl FingerprintKey {
     }
 }
 
-fn first_eight(hash: &blake3::Hash) -> u64 {
-    u64::from_be_bytes(hash.as_bytes()[..8].try_into().expect("a hash has thirty-two bytes"))
+fn first_bytes<const N: usize>(hash: [u8; 32]) -> [u8; N] {
+    *hash.first_chunk().expect("a hash has thirty-two bytes")
 }

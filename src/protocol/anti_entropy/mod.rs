@@ -1,5 +1,6 @@
 //! Anti-entropy: two nodes compare their key ranges by fingerprint and repair what differs.
 
+mod chunk_table;
 pub mod chunks;
 pub mod fingerprint;
 pub mod key_range;
