@@ -22,7 +22,7 @@ pub struct RequestSlots {
 impl RequestSlots {
     /// Slots for `count` requests at once.
     pub fn new(count: usize) -> RequestSlots {
-        RequestSlots { permits: Semaphore::new(count), spare_min: count / 8 + 1, spare: Notify::new() }
+        RequestSlots { permits: Semaphore::new(count), spare_min: count / 2 + 1, spare: Notify::new() }
     }
 
     /// Takes a slot, if one is free.
@@ -35,14 +35,14 @@ impl RequestSlots {
         self.permits.available_permits() == 0
     }
 
-    /// Wakes one delayed connection if an eighth of the slots is free. Call it after a request has finished.
+    /// Wakes one delayed connection if half of the slots are free. Call it after a request has finished.
     pub fn released(&self) {
         if self.permits.available_permits() >= self.spare_min {
             self.spare.notify_one();
         }
     }
 
-    /// Waits until an eighth of the slots is free. Waiting connections continue in the order in which they began to
+    /// Waits until half of the slots are free. Waiting connections continue in the order in which they began to
     /// wait.
     async fn wait_for_spare(&self) {
         if self.permits.available_permits() < self.spare_min {
