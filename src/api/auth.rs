@@ -6,8 +6,9 @@
 
 use std::fmt;
 use std::path::Path;
-use std::sync::{Arc, LazyLock, RwLock};
+use std::sync::{Arc, LazyLock};
 
+use arc_swap::ArcSwap;
 use axum::http::header::{AUTHORIZATION, HOST, ORIGIN};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method};
@@ -62,10 +63,10 @@ pub enum TokensError {
 
 /// The tokens of a node. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Tokens(Arc<RwLock<Vec<BearerToken>>>);
+pub struct Tokens(Arc<ArcSwap<Vec<BearerToken>>>);
 
 /// The rights of a caller. On a node without tokens, everybody has all rights.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Grant {
     name: Option<String>,
     scopes: Vec<TokenScope>,
@@ -102,14 +103,15 @@ impl Tokens {
         if tokens.is_empty() {
             return Err(TokensError::Empty(name));
         }
-        let mut current = self.0.write().expect("nothing panics while holding it");
+        let (current, mut revoked) = (self.0.load_full(), Vec::new());
         for old in current.iter() {
             match tokens.iter_mut().find(|new| new.is_same(old)) {
                 Some(new) => new.grant = old.grant.clone(),
-                None => old.grant.revoked.cancel(),
+                None => revoked.push(&old.grant.revoked),
             }
         }
-        *current = tokens;
+        self.0.store(Arc::new(tokens));
+        revoked.into_iter().for_each(CancellationToken::cancel);
         Ok(())
     }
 
@@ -118,12 +120,12 @@ impl Tokens {
     /// # Errors
     /// The number of the first invalid line, and what is wrong with it.
     pub fn parse(text: &str) -> Result<Tokens, (usize, String)> {
-        Ok(Tokens(Arc::new(RwLock::new(parse(text)?))))
+        Ok(Tokens(Arc::new(ArcSwap::from_pointee(parse(text)?))))
     }
 
     /// Whether the node has no tokens, so that everybody has all rights.
     pub fn is_empty(&self) -> bool {
-        self.0.read().expect("nothing panics while holding it").is_empty()
+        self.0.load().is_empty()
     }
 
     /// The rights of a request, from its `Authorization` header.
@@ -154,7 +156,7 @@ impl Tokens {
     /// # Errors
     /// The token is missing or unknown.
     pub fn grant_token(&self, token: Option<&[u8]>) -> Result<Arc<Grant>, Problem> {
-        let tokens = self.0.read().expect("nothing panics while holding it");
+        let tokens = self.0.load();
         if tokens.is_empty() {
             return Ok(Grant::everything());
         }
@@ -293,10 +295,10 @@ pub fn required_scope(method: &Method, route: &str) -> Option<TokenScope> {
 /// # Errors
 /// The request is of this kind.
 pub fn check_origin(parts: &Parts, route: &str) -> Result<(), Problem> {
-    let site = parts.headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
-    let is_foreign = site.is_some_and(|site| site != b"same-origin" && site != b"none");
+    let site = || parts.headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
+    let is_foreign = || site().is_some_and(|site| site != b"same-origin" && site != b"none");
     let is_costly = required_scope(&parts.method, route) == Some(TokenScope::Admin);
-    if is_foreign && is_costly && !parts.headers.contains_key(AUTHORIZATION) {
+    if is_costly && is_foreign() && !parts.headers.contains_key(AUTHORIZATION) {
         return Err(Problem::new(Code::Forbidden, "web pages of other sites cannot use this route"));
     }
     if parts.method == Method::GET

@@ -5,8 +5,6 @@
 //! the answer later.
 
 use std::collections::BTreeSet;
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,6 +17,7 @@ use bytes::Bytes;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
+use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::auth::{Grant, TokenScope};
@@ -28,8 +27,9 @@ use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
-use super::write::{TTL_MAX, read_ack, read_timeout};
+use super::write::{TTL_MAX, read_ack, read_timeout, written};
 use super::written::WrittenVersion;
+use crate::driver::PendingReply;
 use crate::model::{Ack, Condition, Key, Request};
 
 /// Maximum number of operations in a batch.
@@ -149,7 +149,10 @@ fn response(lines: Bytes, is_replayed: bool) -> Response {
 /// Parses all lines before any is executed, so that a malformed batch changes nothing.
 fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
     let mut operations = Vec::new();
-    for (index, line) in bytes.split(|byte| *byte == b'\n').enumerate() {
+    let mut start = 0;
+    for (index, end) in memchr::memchr_iter(b'\n', bytes).chain([bytes.len()]).enumerate() {
+        let line = &bytes[start..end];
+        start = end + 1;
         if line.iter().all(u8::is_ascii_whitespace) {
             continue;
         }
@@ -168,9 +171,10 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
     let mut written = BTreeSet::new();
+    let has_reads = has_reads(&operations);
     for operation in operations {
         // An invalid key fails later, as the outcome of its operation.
-        let key = Key::from_path(&operation.key).ok();
+        let key = if has_reads { Key::from_path(&operation.key).ok() } else { None };
         let is_read = operation.op == BatchOperationName::Get;
         let is_full = parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX);
         if is_full || is_read && key.as_ref().is_some_and(|key| written.contains(key)) {
@@ -185,12 +189,21 @@ fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     parts
 }
 
-type OutcomeFuture<'a> = Pin<Box<dyn Future<Output = BatchOutcome> + Send + 'a>>;
+fn has_reads(operations: &[BatchOperation]) -> bool {
+    operations.iter().any(|operation| operation.op == BatchOperationName::Get)
+}
+
+/// A valid operation.
+enum StartedOperation {
+    /// A write that the node has received, and its status code if it succeeds.
+    Write(PendingReply, u16),
+    Read(Key),
+}
 
 /// A successful operation.
 enum BatchResult {
-    Written(WrittenVersion),
-    Deleted(WrittenVersion),
+    /// With the status code.
+    Written(WrittenVersion, u16),
     Found(Box<VersionLine>),
 }
 
@@ -207,10 +220,22 @@ impl ApiState {
         for part in split(operations) {
             let count = u32::try_from(part.len()).expect("a part is short");
             let _permit = self.waiting_operations.acquire_many(count).await.expect("it is never closed");
-            let outcomes = part.into_iter().zip(index..).map(|(operation, index)| -> OutcomeFuture<'_> {
-                Box::pin(self.outcome(index, operation, confirmations, grant))
-            });
-            for outcome in futures_util::future::join_all(outcomes).await {
+            let sent = Instant::now();
+            let start = |operation| self.start_operation(operation, confirmations, grant);
+            let finish = |started| self.finish_operation(started, confirmations, sent);
+            let mut results = Vec::with_capacity(part.len());
+            if has_reads(&part) {
+                let running: Vec<_> =
+                    part.iter().map(|operation| async { finish(start(operation)).await }).collect();
+                results = futures_util::future::join_all(running).await;
+            } else {
+                // Writes go on without being polled, so they need no future and no timer each.
+                for started in part.iter().map(start).collect::<Vec<_>>() {
+                    results.push(finish(started).await);
+                }
+            }
+            for (operation, result) in part.into_iter().zip(results) {
+                let outcome = BatchOutcome::new(index, operation.key, result);
                 serde_json::to_writer(&mut lines, &outcome).expect("our structs serialize");
                 lines.push(b'\n');
                 index += 1;
@@ -219,46 +244,12 @@ impl ApiState {
         lines.into()
     }
 
-    async fn outcome(
-        self: &Arc<Self>,
-        index: usize,
-        operation: BatchOperation,
-        confirmations: Confirmations,
-        grant: &Grant,
-    ) -> BatchOutcome {
-        let success = BatchOutcome {
-            index,
-            key: Some(operation.key.clone()),
-            status: 200,
-            written: None,
-            found: None,
-            code: None,
-            detail: None,
-            retryable: None,
-        };
-        match self.execute(operation, confirmations, grant).await {
-            Ok(BatchResult::Written(written)) => BatchOutcome { written: Some(written), ..success },
-            Ok(BatchResult::Deleted(written)) => {
-                BatchOutcome { status: 204, written: Some(written), ..success }
-            }
-            Ok(BatchResult::Found(version)) => BatchOutcome { found: Some(*version), ..success },
-            Err(problem) => BatchOutcome {
-                status: problem.code().status().as_u16(),
-                code: Some(problem.code().name()),
-                retryable: Some(problem.code().is_retryable()),
-                written: problem.written().copied(),
-                detail: Some(problem.detail().to_owned()),
-                ..success
-            },
-        }
-    }
-
-    async fn execute(
-        self: &Arc<Self>,
-        operation: BatchOperation,
+    fn start_operation(
+        &self,
+        operation: &BatchOperation,
         Confirmations { ack, timeout }: Confirmations,
         grant: &Grant,
-    ) -> Result<BatchResult, Problem> {
+    ) -> Result<StartedOperation, Problem> {
         let key = Key::from_path(&operation.key)?;
         grant.check_keys(key.as_bytes())?;
         match operation.op {
@@ -276,23 +267,67 @@ impl ApiState {
                 let ttl = operation.ttl.as_ref().map(|ttl| params::duration_within("ttl", ttl, TTL_MAX));
                 let (ttl, condition) = (ttl.transpose()?, operation.condition()?);
                 let request = Request::Put { key, value, content_type, ttl, condition, ack, timeout };
-                let (id, acked) = self.write(request, timeout).await?;
-                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack)))
+                Ok(StartedOperation::Write(self.send(request)?, 200))
             }
             BatchOperationName::Delete => {
                 operation.check_has_no_value()?;
                 let condition = operation.condition()?;
                 let request = Request::Delete { key, condition, ack, timeout };
-                let (id, acked) = self.write(request, timeout).await?;
-                Ok(BatchResult::Deleted(WrittenVersion::of(id).acked(acked, ack)))
+                Ok(StartedOperation::Write(self.send(request)?, 204))
             }
             BatchOperationName::Get => {
                 grant.check(TokenScope::Read)?;
                 operation.check_has_no_value()?;
+                Ok(StartedOperation::Read(key))
+            }
+        }
+    }
+
+    async fn finish_operation(
+        self: &Arc<Self>,
+        started: Result<StartedOperation, Problem>,
+        Confirmations { ack, timeout }: Confirmations,
+        sent: Instant,
+    ) -> Result<BatchResult, Problem> {
+        match started? {
+            StartedOperation::Write(reply, status) => {
+                let (id, acked) = written(self.finish_since(Some(sent), reply, timeout).await?)?;
+                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), status))
+            }
+            StartedOperation::Read(key) => {
                 let missing = || Problem::new(Code::NotFound, format!("{key} has no value on this node"));
                 let version = self.read_single(&key).await?.ok_or_else(missing)?;
                 Ok(BatchResult::Found(Box::new(VersionLine::of(&version))))
             }
+        }
+    }
+}
+
+impl BatchOutcome {
+    fn new(index: usize, key: String, result: Result<BatchResult, Problem>) -> BatchOutcome {
+        let success = BatchOutcome {
+            index,
+            key: Some(key),
+            status: 200,
+            written: None,
+            found: None,
+            code: None,
+            detail: None,
+            retryable: None,
+        };
+        match result {
+            Ok(BatchResult::Written(written, status)) => {
+                BatchOutcome { status, written: Some(written), ..success }
+            }
+            Ok(BatchResult::Found(version)) => BatchOutcome { found: Some(*version), ..success },
+            Err(problem) => BatchOutcome {
+                status: problem.code().status().as_u16(),
+                code: Some(problem.code().name()),
+                retryable: Some(problem.code().is_retryable()),
+                written: problem.written().copied(),
+                detail: Some(problem.detail().to_owned()),
+                ..success
+            },
         }
     }
 }

@@ -85,11 +85,9 @@ async fn a_batch_runs_to_its_end_after_its_client_has_disconnected() {
         .map(|number| format!(r#"{{"op":"put","key":"k/{number}","value":1,"if_none_match":"*"}}"#))
         .collect();
     let body = lines.join("\n");
-    {
-        let mut asked = Box::pin(send(&bed, "one", &body));
-        let left = tokio::time::timeout(Duration::from_millis(5), &mut asked).await;
-        assert!(left.is_err(), "it takes longer than that");
-    }
+    let left = futures_util::FutureExt::now_or_never(send(&bed, "one", &body));
+    assert!(left.is_none(), "the client leaves before the answer");
+    tokio::task::yield_now().await;
 
     let again = loop {
         let again = send(&bed, "one", &body).await;

@@ -261,7 +261,7 @@ impl ApiState {
             StatusCode::NOT_FOUND.into_response()
         } else if is_raw {
             let version = values.into_iter().next().expect("not empty").1;
-            self.value_response(version.uuid(), version, false)
+            self.value_response(version.uuid(), version, false, Default::default())
         } else if is_keys {
             json(&grouped(&start, &separator, values.iter().map(|(key, _)| key)))
         } else {

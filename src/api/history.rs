@@ -232,7 +232,7 @@ impl ApiState {
             HistoryQuestion::At(id) => {
                 let missing = format!("{key} has no value at transaction {}", hex(id));
                 let version = history.at(id).ok_or_else(|| Problem::new(Code::NotFound, missing))?;
-                Ok(self.value_response(version.uuid(), version, false))
+                Ok(self.value_response(version.uuid(), version, false, Default::default()))
             }
         }
     }

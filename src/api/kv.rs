@@ -4,40 +4,72 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request as HttpRequest, State};
-use axum::http::header::{CONTENT_ENCODING, CONTENT_RANGE, ETAG, IF_MATCH, IF_NONE_MATCH};
-use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use axum::http::header::{CONTENT_ENCODING, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH};
+use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
 
 use super::context::CONTEXT;
 use super::history::{self, HistoryQuestion};
-use super::media::{self, json};
+use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::read::{NODE, QuorumRead, TIMESTAMP, etag, header_value};
 use super::siblings;
 use super::state::ApiState;
 use super::tags::Tags;
-use super::write::{TTL_MAX, WriteParams};
+use super::write::{TTL_MAX, WriteParams, written};
 use super::written::WrittenVersion;
-use crate::model::{Condition, Key, Request, Token, VersionId, row};
+use crate::driver::PendingReply;
+use crate::model::{Ack, Condition, Key, Request, Token, VersionId, row};
 use crate::protocol::conflict::siblings as policy;
 
 /// The number of nodes that are known to have stored a write durably, this one included.
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
 
-/// `PUT /kv/{key}`
-pub async fn put(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
-    write_key(&state, request).await
+/// Answers a `GET` or a `PUT`.
+pub async fn read_or_write(state: &Arc<ApiState>, request: &mut HttpRequest) -> Response {
+    match *request.method() {
+        Method::GET => read_key(state, request).await.into_response(),
+        _ => write_key(state, request).await.into_response(),
+    }
 }
 
-/// Answers a `PUT`.
-pub async fn write_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Response, Problem> {
-    let (parts, body) = request.into_parts();
-    let PutParams { key, content_type, ttl, offset, write } = PutParams::read(&parts)?;
-    let value = media::whole_body(body).await?;
+/// `PUT /kv/{key}`
+pub async fn put(State(state): State<Arc<ApiState>>, mut request: HttpRequest) -> Result<Response, Problem> {
+    write_key(&state, &mut request).await
+}
+
+async fn write_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Response, Problem> {
+    let value = media::whole_body(std::mem::take(request.body_mut())).await?;
+    let SentPut { reply, ack, timeout, sibling } = send_put(state, request, value)?;
+    let (id, acked) = written(state.finish(reply, timeout).await?)?;
+    // The response reuses the memory of the request's headers.
+    let headers = request.headers_mut();
+    headers.clear();
+    headers.insert(CONTENT_TYPE, const { HeaderValue::from_static(media::JSON) });
+    headers.insert(ETAG, etag(id.uuid));
+    headers.insert(ACKED, if acked == 1 { const { HeaderValue::from_static("1") } } else { acked.into() });
+    state.add_context(headers, sibling.as_ref(), id).await?;
+    let body = serde_json::to_vec(&WrittenVersion::of(id).acked(acked, ack)).expect("our structs serialize");
+    let mut response = Response::new(body.into());
+    std::mem::swap(response.headers_mut(), headers);
+    Ok(response)
+}
+
+/// A `PUT` that the node has received.
+struct SentPut {
+    reply: PendingReply,
+    ack: Ack,
+    timeout: Duration,
+    /// The key, if the response needs a causality token.
+    sibling: Option<Key>,
+}
+
+fn send_put(state: &ApiState, request: &HttpRequest, value: Bytes) -> Result<SentPut, Problem> {
+    let PutParams { key, content_type, ttl, offset, write } = PutParams::read(request)?;
     let WriteParams { condition, ack, timeout } = write;
-    let condition = state.with_token(&parts.headers, &key, condition)?;
+    let condition = state.with_token(request.headers(), &key, condition)?;
     let sibling = state.has_causality_tokens(&key).then(|| key.clone());
     let request = match offset {
         Some(offset) => {
@@ -51,21 +83,15 @@ pub async fn write_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Re
             Request::Put { key, value, content_type, ttl, condition, ack, timeout }
         }
     };
-    let (id, acked) = state.write(request, timeout).await?;
-    let mut response = json(&WrittenVersion::of(id).acked(acked, ack));
-    response.headers_mut().insert(ETAG, etag(id.uuid));
-    response.headers_mut().insert(ACKED, HeaderValue::from(acked));
-    state.add_context(response.headers_mut(), sibling.as_ref(), id).await?;
-    Ok(response)
+    Ok(SentPut { reply: state.send(request)?, ack, timeout, sibling })
 }
 
 /// `DELETE /kv/{key}`
 pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
-    let (parts, _) = request.into_parts();
-    let key = key(&parts)?;
-    let params = Params::parse(parts.uri.query(), &["ack", "timeout"])?;
-    let WriteParams { condition, ack, timeout } = WriteParams::read(&params, &parts.headers)?;
-    let condition = state.with_token(&parts.headers, &key, condition)?;
+    let key = key(&request)?;
+    let params = Params::parse(request.uri().query(), &["ack", "timeout"])?;
+    let WriteParams { condition, ack, timeout } = WriteParams::read(&params, request.headers())?;
+    let condition = state.with_token(request.headers(), &key, condition)?;
     let sibling = state.has_causality_tokens(&key).then(|| key.clone());
     let (id, acked) = state.write(Request::Delete { key, condition, ack, timeout }, timeout).await?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
@@ -81,15 +107,13 @@ const READ_PARAMETERS: [&str; 7] = {
 };
 
 /// `GET /kv/{key}`, and `HEAD`
-pub async fn get(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
-    read_key(&state, request).await
+pub async fn get(State(state): State<Arc<ApiState>>, mut request: HttpRequest) -> Result<Response, Problem> {
+    read_key(&state, &mut request).await
 }
 
-/// Answers a `GET`.
-pub async fn read_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Response, Problem> {
-    let (parts, _) = request.into_parts();
-    let key = key(&parts)?;
-    let params = Params::parse(parts.uri.query(), &READ_PARAMETERS)?;
+async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Response, Problem> {
+    let key = key(request)?;
+    let params = Params::parse(request.uri().query(), &READ_PARAMETERS)?;
     let question = HistoryQuestion::read(&params)?;
     if params.switch("explain")? {
         if question.is_some() {
@@ -101,8 +125,8 @@ pub async fn read_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Res
         return Box::pin(state.answer_history(key, question)).await;
     }
     let quorum = QuorumRead::read(&params)?;
-    let if_match = Tags::read(&parts.headers, &IF_MATCH)?;
-    let if_none_match = Tags::read(&parts.headers, &IF_NONE_MATCH)?;
+    let if_match = Tags::read(request.headers(), &IF_MATCH)?;
+    let if_none_match = Tags::read(request.headers(), &IF_NONE_MATCH)?;
 
     let found = state.read(&key, quorum).await?;
     let (mut live, context) = (found.versions, found.context);
@@ -118,11 +142,13 @@ pub async fn read_key(state: &Arc<ApiState>, request: HttpRequest) -> Result<Res
         Some(tag) => {
             let has_it = if_none_match.is_some_and(|tags| tags.names(tag));
             match live.pop().expect("a key with a tag has a value") {
-                version if live.is_empty() => state.value_response(tag, version, has_it),
+                version if live.is_empty() => {
+                    state.value_response(tag, version, has_it, std::mem::take(request.headers_mut()))
+                }
                 _ if has_it => (StatusCode::NOT_MODIFIED, [(ETAG, etag(tag))]).into_response(),
                 last => {
                     live.push(last);
-                    siblings::response(&parts.headers, &live, tag, context.as_ref())
+                    siblings::response(request.headers(), &live, tag, context.as_ref())
                 }
             }
         }
@@ -186,34 +212,40 @@ struct PutParams {
 }
 
 impl PutParams {
-    fn read(parts: &Parts) -> Result<PutParams, Problem> {
-        let key = key(parts)?;
-        let params = Params::parse(parts.uri.query(), &["ack", "timeout", "ttl", "offset"])?;
+    fn read(request: &HttpRequest) -> Result<PutParams, Problem> {
+        let key = key(request)?;
+        let params = Params::parse(request.uri().query(), &["ack", "timeout", "ttl", "offset"])?;
         let ttl = params.duration("ttl", TTL_MAX)?;
         let offset = history::offset(&params)?;
         if offset.is_some() && ttl.is_some() {
             return Err(params::bad("a partial write (offset) cannot have a ttl".into()));
         }
-        let content_type = media::of_request(&parts.headers)?;
+        let content_type = media::of_request(request.headers())?;
         // Refuses requests with `Content-Encoding` or `Content-Range`. Only the bytes and the media type are stored,
         // so a reader could not tell that the value is encoded or partial.
-        let encoding = super::problem::single_header(&parts.headers, &CONTENT_ENCODING)?;
+        let encoding = super::problem::single_header(request.headers(), &CONTENT_ENCODING)?;
         if encoding.is_some_and(|encoding| !encoding.is_empty() && !encoding.eq_ignore_ascii_case("identity"))
         {
             let detail = "send the value without Content-Encoding: the node would not return that header";
             return Err(Problem::new(Code::ContentEncoding, detail));
         }
-        if parts.headers.contains_key(CONTENT_RANGE) {
+        if request.headers().contains_key(CONTENT_RANGE) {
             let detail = "use ?offset= for a partial write; Content-Range is not supported";
             return Err(Problem::new(Code::BadHeader, detail));
         }
-        Ok(PutParams { key, content_type, ttl, offset, write: WriteParams::read(&params, &parts.headers)? })
+        Ok(PutParams {
+            key,
+            content_type,
+            ttl,
+            offset,
+            write: WriteParams::read(&params, request.headers())?,
+        })
     }
 }
 
 /// The key of a request, from the raw path: the router would decode it as text, and keys are bytes.
-fn key(parts: &Parts) -> Result<Key, Problem> {
-    let path = parts.uri.path().strip_prefix("/kv/").unwrap_or_default();
+fn key(request: &HttpRequest) -> Result<Key, Problem> {
+    let path = request.uri().path().strip_prefix("/kv/").unwrap_or_default();
     Ok(Key::from_path(path)?)
 }
 

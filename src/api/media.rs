@@ -59,8 +59,7 @@ pub fn check_type(given: &str) -> Result<(), Problem> {
     }
     let is_token = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_graphic());
     // Reads return the type as a header, so it must not contain a line break.
-    let is_header = HeaderValue::from_str(given).is_ok();
-    let is_type = is_header
+    let is_type = is_header(given)
         && essence(given).split_once('/').is_some_and(|(kind, sub)| is_token(kind) && is_token(sub));
     if !is_type {
         return Err(Problem::new(Code::BadHeader, format!("{given:?} is not a media type, such as {JSON}")));
@@ -104,7 +103,7 @@ pub fn raw_json(version: &Version) -> Option<Box<RawValue>> {
 
 /// Whether a text can be sent as a header.
 pub fn is_header(text: &str) -> bool {
-    HeaderValue::from_str(text).is_ok()
+    text.bytes().all(|byte| byte == b'\t' || !byte.is_ascii_control())
 }
 
 /// A version's media type as a header. Falls back to `application/octet-stream` for a type that a peer of
@@ -118,5 +117,6 @@ pub fn header(version: &Version) -> &str {
 }
 
 fn essence(content_type: &str) -> &str {
-    content_type.split(';').next().unwrap_or_default().trim()
+    let end = content_type.bytes().position(|byte| byte == b';');
+    content_type[..end.unwrap_or(content_type.len())].trim()
 }

@@ -1,6 +1,7 @@
 //! Counters of the API itself, for Prometheus. Labels have a fixed set of values, so clients cannot create
 //! time series.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use axum::extract::MatchedPath;
@@ -108,6 +109,8 @@ pub struct ApiMetrics {
     pub registry: Registry,
     requests: Family<RequestLabels, Counter>,
     durations: Family<RouteLabel, Histogram, fn() -> Histogram>,
+    /// The series of successful reads and writes of one key. A lookup in a family takes a lock that all threads share.
+    frequent: [OnceLock<(Counter, Histogram)>; 2],
     corrupt_reads: Counter,
 }
 
@@ -143,14 +146,24 @@ impl ApiMetrics {
         let builds: Family<BuildLabels, Gauge> = Family::default();
         builds.get_or_create(&labels).set(1);
         registry.register("build_info", "Version and name of the node", builds);
-        ApiMetrics { registry, requests, durations, corrupt_reads }
+        ApiMetrics { registry, requests, durations, frequent: Default::default(), corrupt_reads }
     }
 
     /// Counts an answered request.
     pub fn answered(&self, Route(route): Route, method: &Method, code: StatusCode, took: Duration) {
         let method = method_label(method);
-        self.requests.get_or_create(&RequestLabels { route, method, code: code.as_u16() }).inc();
-        self.durations.get_or_create(&RouteLabel { route }).observe(took.as_secs_f64());
+        let series = || {
+            let requests =
+                self.requests.get_or_create(&RequestLabels { route, method, code: code.as_u16() }).clone();
+            (requests, self.durations.get_or_create(&RouteLabel { route }).clone())
+        };
+        let (requests, durations) = match (Route(route), method, code) {
+            (Route::KEY, "GET", StatusCode::OK) => self.frequent[0].get_or_init(series),
+            (Route::KEY, "PUT", StatusCode::OK) => self.frequent[1].get_or_init(series),
+            _ => &series(),
+        };
+        requests.inc();
+        durations.observe(took.as_secs_f64());
     }
 
     /// Counts a read of a record that fails its checksum.

@@ -16,6 +16,7 @@ use axum::http::{HeaderMap, HeaderName, Method, Version};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, StreamExt, stream};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::auth::{self, Grant};
@@ -29,26 +30,27 @@ const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const REQUEST_ID_BYTES_MAX: usize = 128;
 
 /// [`handle`] as the outermost layer of a router.
-pub async fn layer(State(state): State<Arc<ApiState>>, request: Request, next: Next) -> Response {
+pub async fn layer(State(state): State<Arc<ApiState>>, mut request: Request, next: Next) -> Response {
     let route = Route::of(request.extensions().get::<MatchedPath>());
-    handle(&state, route, request, |request| next.run(request)).await
+    handle(&state, route, &mut request, |request| next.run(std::mem::take(request))).await
 }
 
-/// Checks a request, calls `handler` with it, and completes the response.
-pub async fn handle<F: Future<Output = Response>>(
+/// Checks a request, calls `handler` with it, and completes the response. The request is borrowed, because each
+/// future that owned it would keep a copy.
+pub async fn handle<'a, F: Future<Output = Response>>(
     state: &ApiState,
     route: Route,
-    request: Request,
-    handler: impl FnOnce(Request) -> F,
+    request: &'a mut Request,
+    handler: impl FnOnce(&'a mut Request) -> F,
 ) -> Response {
-    let began = state.app.clock.now().mono;
+    let began = Instant::now();
     let id = request_id(state, request.headers());
     let method = request.method().clone();
 
     let framing = check_transfer_encoding(request.headers());
     let is_framed = framing.is_ok();
     let mut response = match framing.and_then(|()| authorize(state, request, route)) {
-        Ok(request) => {
+        Ok(()) => {
             let revoked = request.extensions().get::<Arc<Grant>>().map(|grant| grant.revoked.clone());
             let response = pin!(handler(request));
             let run = AssertUnwindSafe(run_until_revoked(response, revoked, method.is_safe()));
@@ -68,30 +70,30 @@ pub async fn handle<F: Future<Output = Response>>(
         // The end of the body is uncertain, so the following bytes must not be parsed as a request.
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
-    let took = state.app.clock.now().mono.since(began);
-    state.metrics.answered(route, &method, response.status(), took);
+    state.metrics.answered(route, &method, response.status(), began.elapsed());
     response
 }
 
 /// Checks the request's token, host and origin. If the request has a token, adds its [`Grant`] to the request.
-fn authorize(state: &ApiState, request: Request, route: Route) -> Result<Request, Problem> {
-    let (mut parts, body) = request.into_parts();
+fn authorize(state: &ApiState, request: &mut Request, route: Route) -> Result<(), Problem> {
+    let (mut parts, body) = std::mem::take(request).into_parts();
     let is_public = auth::required_scope(&parts.method, route.name()).is_none();
-    let grant = match state.app.tokens.grant(&parts.headers) {
-        Ok(grant) => grant,
-        Err(_) if is_public => Grant::everything(),
-        Err(problem) => return Err(problem),
+    let has_tokens = !state.app.tokens.is_empty();
+    let grant = match has_tokens.then(|| state.app.tokens.grant(&parts.headers)) {
+        Some(Err(_)) if is_public => None,
+        grant => grant.transpose()?,
     };
-    grant.check_request(&parts, route.name())?;
+    grant.iter().try_for_each(|grant| grant.check_request(&parts, route.name()))?;
     let host = host(&parts)?;
-    if !is_public && state.app.tokens.is_empty() {
+    if !is_public && !has_tokens {
         check_host_name(host.as_ref(), &state.app.info.host_names)?;
     }
     auth::check_origin(&parts, route.name())?;
-    if grant.name().is_some() {
+    if let Some(grant) = grant {
         parts.extensions.insert(grant);
     }
-    Ok(Request::from_parts(parts, body))
+    *request = Request::from_parts(parts, body);
+    Ok(())
 }
 
 /// Refuses transfer encodings if a proxy and this node could disagree about where the body ends (request smuggling).
@@ -178,7 +180,7 @@ fn request_id(state: &ApiState, headers: &HeaderMap) -> String {
     let given = headers.get(REQUEST_ID).and_then(|id| id.to_str().ok()).filter(is_plain);
     given.map(str::to_owned).unwrap_or_else(|| {
         let number = state.unnamed_requests.fetch_add(1, Ordering::Relaxed);
-        [state.request_id_prefix.as_str(), &number.to_string()].concat()
+        [state.request_id_prefix.as_str(), itoa::Buffer::new().format(number)].concat()
     })
 }
 

@@ -64,7 +64,7 @@ use axum::Router;
 use axum::extract::Request;
 use axum::http::Method;
 use axum::middleware::{from_fn, from_fn_with_state};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use axum::routing::{get, post};
 
 use crate::driver::tokio_world::{Peers, peers};
@@ -93,18 +93,13 @@ pub struct ApiRouter {
 /// Most requests read or write one key. They pass the same checks and limits as all others, but not through axum's router,
 /// whose layers allocate memory for each request.
 impl RequestHandler for ApiRouter {
-    async fn handle(&self, request: Request, connection: &ConnectionInfo) -> Response {
+    async fn handle(&self, request: &mut Request, connection: &ConnectionInfo) -> Response {
         let has_key = request.uri().path().strip_prefix("/kv/").is_some_and(|key| !key.is_empty());
         if !has_key || !matches!(*request.method(), Method::GET | Method::PUT) {
-            return self.routes.handle(request, connection).await;
+            return Box::pin(self.routes.handle(request, connection)).await;
         }
         let state = &self.state;
-        let answer = |request: Request| async move {
-            match *request.method() {
-                Method::GET => kv::read_key(state, request).await.into_response(),
-                _ => kv::write_key(state, request).await.into_response(),
-            }
-        };
+        let answer = |request| kv::read_or_write(state, request);
         let limited =
             |request| state.limiter.run(request, &connection.closing, state.app.value_bytes_max, answer);
         middleware::handle(state, metrics::Route::KEY, request, limited).await

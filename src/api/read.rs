@@ -159,21 +159,26 @@ impl ApiState {
     }
 
     /// A response with the value byte for byte, or 304 without it if the client `has_it` already. `tag` is the
-    /// uuid of the version.
-    pub(super) fn value_response(&self, tag: Uuid, version: Version, has_it: bool) -> Response {
-        // The middleware adds one more header.
-        let mut headers = HeaderMap::with_capacity(12);
+    /// uuid of the version. The response reuses the memory of `headers`.
+    pub(super) fn value_response(
+        &self,
+        tag: Uuid,
+        version: Version,
+        has_it: bool,
+        mut headers: HeaderMap,
+    ) -> Response {
+        headers.clear();
         headers.insert(ETAG, etag(tag));
         headers.insert(TIMESTAMP, HeaderValue::from(version.stamp.millis));
         headers.insert(NODE, header_value(self.app.info.id.as_str()));
-        headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
+        headers.insert(CACHE_CONTROL, const { HeaderValue::from_static("no-cache") });
         // Clients can store any bytes, so a browser must neither guess the type of a value nor run scripts in it.
-        headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-        headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static("sandbox"));
+        headers.insert(X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
+        headers.insert(CONTENT_SECURITY_POLICY, const { HeaderValue::from_static("sandbox") });
         let (status, body) = if has_it {
             (StatusCode::NOT_MODIFIED, Body::empty())
         } else {
-            headers.insert(CONTENT_TYPE, header_value(&version.content_type));
+            headers.insert(CONTENT_TYPE, header_value(version.content_type));
             headers.insert(CONTENT_LENGTH, version.value.len().into());
             (StatusCode::OK, Body::from(version.value))
         };
@@ -193,6 +198,6 @@ pub fn etag(uuid: Uuid) -> HeaderValue {
 
 /// A text as a header. A media type that a peer accepted, but that this node does not permit, becomes
 /// `application/octet-stream`.
-pub fn header_value(text: &str) -> HeaderValue {
-    HeaderValue::from_str(text).unwrap_or_else(|_| HeaderValue::from_static("application/octet-stream"))
+pub fn header_value(text: impl TryInto<HeaderValue>) -> HeaderValue {
+    text.try_into().unwrap_or_else(|_| HeaderValue::from_static("application/octet-stream"))
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use tokio::sync::{Semaphore, watch};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::auth::{Grant, Tokens};
@@ -136,12 +136,23 @@ impl ApiState {
     ///
     /// # Errors
     /// The node refused the request, stopped, or did not reply in time.
-    pub async fn finish(&self, mut reply: PendingReply, allowed: Duration) -> Result<Reply, Problem> {
+    pub async fn finish(&self, reply: PendingReply, allowed: Duration) -> Result<Reply, Problem> {
+        self.finish_since(None, reply, allowed).await
+    }
+
+    /// Like [`ApiState::finish`], but the time counts from `sent` if it is given.
+    pub(super) async fn finish_since(
+        &self,
+        sent: Option<Instant>,
+        mut reply: PendingReply,
+        allowed: Duration,
+    ) -> Result<Reply, Problem> {
         let limit = allowed + REPLY_TIMEOUT;
+        let deadline = || sent.unwrap_or_else(Instant::now) + limit;
         // The replies to a pipeline arrive together, so most of them need no timer.
         let reply = match reply.try_take() {
             Some(reply) => reply?,
-            None => timeout(limit, reply.wait()).await.map_err(|_| {
+            None => timeout_at(deadline(), reply.wait()).await.map_err(|_| {
                 Problem::new(Code::NoAnswer, format!("the node did not reply within {} s", limit.as_secs()))
             })??,
         };

@@ -308,7 +308,7 @@ impl Bed {
     async fn respond_to(&self, from: &str, mut request: HttpRequest<Body>) -> Response {
         request.headers_mut().entry(HOST).or_insert(HeaderValue::from_static("node1"));
         let from: SocketAddr = from.parse().unwrap();
-        self.router.handle(request, &ConnectionInfo::new(from)).await
+        self.router.handle(&mut request, &ConnectionInfo::new(from)).await
     }
 
     /// Sends `line`, such as `PUT /kv/a`, from this host.

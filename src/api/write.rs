@@ -61,9 +61,14 @@ impl ApiState {
         request: Request,
         timeout: Duration,
     ) -> Result<(VersionId, u16), Problem> {
-        match self.ask(request, timeout).await? {
-            Reply::Written { id, acked } => Ok((id, acked)),
-            other => Err(unexpected(&other)),
-        }
+        written(self.ask(request, timeout).await?)
+    }
+}
+
+/// The new version in the reply to a write, and the number of nodes that are known to have stored it.
+pub fn written(reply: Reply) -> Result<(VersionId, u16), Problem> {
+    match reply {
+        Reply::Written { id, acked } => Ok((id, acked)),
+        other => Err(unexpected(&other)),
     }
 }

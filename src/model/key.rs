@@ -82,6 +82,9 @@ impl Key {
 /// Returns [`KeyError::BadEscape`] for an invalid escape, which [`percent_decode_str`] would accept.
 pub fn decode(text: &str) -> Result<Vec<u8>, KeyError> {
     let bytes = text.as_bytes();
+    if !bytes.contains(&b'%') {
+        return Ok(bytes.to_vec());
+    }
     for (at, _) in text.match_indices('%') {
         let digits = bytes.get(at + 1..at + 3).unwrap_or_default();
         if digits.len() != 2 || !digits.iter().all(u8::is_ascii_hexdigit) {

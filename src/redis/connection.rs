@@ -1,6 +1,7 @@
 //! The loop of one connection: reads commands, runs them in order, and writes the replies.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -41,6 +42,8 @@ pub async fn serve(server: &Arc<Server>, number: u64, stream: impl Io + 'static)
     let mut output = BytesMut::new();
     let mut input = BytesMut::with_capacity(READ_BYTES);
     let mut permit = None;
+    // Each poll of a token locks it, so every connection has its own.
+    let mut shutdown = pin!(server.shutdown.child_token().cancelled_owned());
     while !session.is_closing {
         let buffered = reader.buffered_bytes();
         let limit = if session.is_known() { REQUEST_BYTES_MAX } else { SMALL_BYTES_MAX };
@@ -65,7 +68,7 @@ pub async fn serve(server: &Arc<Server>, number: u64, stream: impl Io + 'static)
         let count = tokio::select! {
             biased;
             count = received => count?,
-            () = server.shutdown.cancelled() => return Ok(()),
+            () = &mut shutdown => return Ok(()),
             messages = session.next_messages() => {
                 let messages = messages.unwrap_or_else(|ReplyError(text)| vec![error(text)]);
                 messages.into_iter().for_each(|message| encode(message, protocol, &mut output));

@@ -81,7 +81,10 @@ pub fn encode(reply: Reply, protocol: Protocol, out: &mut BytesMut) {
         // The most frequent replies are the same in both protocols, and need no buffer of their own.
         (Reply::SimpleString(text), _) => return append(out, &[b"+", &text, b"\r\n"]),
         (Reply::BulkString(Some(value)), _) => {
-            return append(out, &[b"$", value.len().to_string().as_bytes(), b"\r\n", &value, b"\r\n"]);
+            return append(
+                out,
+                &[b"$", itoa::Buffer::new().format(value.len()).as_bytes(), b"\r\n", &value, b"\r\n"],
+            );
         }
         (reply, Protocol::Resp2) => resp2::frame_to_bytes(&to_resp2(reply)),
         (reply, Protocol::Resp3) => resp3::frame_to_bytes(&reply),

@@ -34,7 +34,7 @@ impl RedisSession {
             server: Arc::clone(server),
             number,
             protocol: Protocol::default(),
-            grant: server.api.grant_token(None).ok(),
+            grant: server.api.grant_token(None).ok().as_deref().map(own_copy),
             name: Bytes::new(),
             subscriptions: None,
             is_closing: false,
@@ -170,7 +170,7 @@ impl RedisSession {
     fn authenticate(&mut self, token: &[u8]) -> Result<(), ReplyError> {
         let grant = self.server.api.grant_token(Some(token));
         let grant = grant.map_err(|_| ReplyError::from("WRONGPASS this node does not know the token"))?;
-        self.grant = Some(grant);
+        self.grant = Some(own_copy(&grant));
         Ok(())
     }
 
@@ -226,6 +226,11 @@ impl RedisSession {
             _ => Err(unknown_subcommand("client")),
         }
     }
+}
+
+/// Each command clones the rights of its session. With a copy, sessions on different processors share no counter.
+fn own_copy(grant: &Grant) -> Arc<Grant> {
+    Arc::new(grant.clone())
 }
 
 fn unknown_subcommand(command: &str) -> ReplyError {

@@ -55,13 +55,13 @@ pub async fn read_whole(
     mut body: Body,
     bytes_max: usize,
     budget: &MemoryBudget,
-) -> Result<(Bytes, OwnedSemaphorePermit), Rejection> {
+) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Rejection> {
     let too_large = Rejection::BodyTooLarge { bytes_max };
     let budget_used_up = || Rejection::RequestMemoryFull { bytes_max: budget.bytes_max };
     if body.size_hint().lower() > bytes_max as u64 {
         return Err(too_large);
     }
-    let mut reserved = budget.reserve(0).ok_or_else(budget_used_up)?;
+    let mut reserved: Option<OwnedSemaphorePermit> = None;
     let mut bytes = BytesMut::new();
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| Rejection::BodyIncomplete(error.to_string()))?;
@@ -69,8 +69,11 @@ pub async fn read_whole(
         if bytes.len() + data.len() > bytes_max {
             return Err(too_large);
         }
-        let missing = (bytes.len() + data.len()).saturating_sub(reserved.num_permits() * MemoryBudget::UNIT);
-        reserved.merge(budget.reserve(missing).ok_or_else(budget_used_up)?);
+        let units = reserved.as_ref().map_or(0, OwnedSemaphorePermit::num_permits);
+        let missing = (bytes.len() + data.len()).saturating_sub(units * MemoryBudget::UNIT);
+        let mut more = budget.reserve(missing).ok_or_else(budget_used_up)?;
+        reserved.into_iter().for_each(|earlier| more.merge(earlier));
+        reserved = Some(more);
         bytes.extend_from_slice(&data);
     }
     Ok((bytes.freeze(), reserved))

@@ -10,7 +10,7 @@ use axum::body::{Body, HttpBody};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
-use hyper_util::rt::{TokioIo, TokioTimer};
+use hyper_util::rt::TokioIo;
 use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
@@ -19,6 +19,7 @@ use tokio_util::task::TaskTracker;
 
 use super::body::{DrainOnDrop, PermitBody};
 use super::handler::{ConnectionInfo, RequestHandler};
+use super::head_timer::HeadTimer;
 use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::reaper::Registration;
@@ -120,15 +121,15 @@ impl<H: RequestHandler> ClientConnection<H> {
         let last_shed = Mutex::new(None::<Shed>);
         let info = ConnectionInfo { remote, certificate, closing: closing.clone() };
         let service = service_fn(|request: hyper::Request<Incoming>| {
-            let request = DrainOnDrop::wrap(request.map(Body::new));
+            let mut request = DrainOnDrop::wrap(request.map(Body::new));
             let token = in_progress.token();
             let (router, pacing, last_shed, info) = (&router, &pacing, &last_shed, &info);
             async move {
                 let shed = last_shed.lock().expect("nothing panics while holding it").take();
                 if let Some(shed) = shed {
-                    pacing.wait(shed).await;
+                    Box::pin(pacing.wait(shed)).await;
                 }
-                let response = router.handle(request, info).await;
+                let response = router.handle(&mut request, info).await;
                 if let Some(shed) = response.extensions().get::<Shed>() {
                     *last_shed.lock().expect("nothing panics while holding it") = Some(shed.clone());
                 }
@@ -147,7 +148,7 @@ impl<H: RequestHandler> ClientConnection<H> {
         let mut stream = TimeoutStream::new(stream);
         stream.set_write_timeout(Some(limits.write_timeout));
         let connection = http1::Builder::new()
-            .timer(TokioTimer::new())
+            .timer(HeadTimer::new())
             .header_read_timeout(limits.head_timeout)
             .max_buf_size(BUFFER_BYTES_MAX)
             .max_header_size(HEAD_BYTES_MAX)

@@ -12,8 +12,12 @@ use crate::driver::tokio_world::tls::PeerCertificate;
 
 /// Answers requests. Each connection has its own clone.
 pub trait RequestHandler: Clone + Send + Sync + 'static {
-    /// Answers one request of a connection.
-    fn handle(&self, request: Request, connection: &ConnectionInfo) -> impl Future<Output = Response> + Send;
+    /// Answers one request of a connection. It may take the request, or parts of it.
+    fn handle(
+        &self,
+        request: &mut Request,
+        connection: &ConnectionInfo,
+    ) -> impl Future<Output = Response> + Send;
 }
 
 /// The facts about a connection that its requests need.
@@ -38,14 +42,14 @@ pub(super) struct ConnectionClosing(pub CancellationToken);
 
 /// Routes find the facts about the connection in the extensions of their request.
 impl RequestHandler for Router {
-    async fn handle(&self, mut request: Request, connection: &ConnectionInfo) -> Response {
+    async fn handle(&self, request: &mut Request, connection: &ConnectionInfo) -> Response {
         let extensions = request.extensions_mut();
         extensions.insert(ConnectInfo(connection.remote));
         extensions.insert(ConnectionClosing(connection.closing.clone()));
         if let Some(certificate) = &connection.certificate {
             extensions.insert(certificate.clone());
         }
-        let Ok(response) = self.clone().oneshot(request).await;
+        let Ok(response) = self.clone().oneshot(std::mem::take(request)).await;
         response
     }
 }

@@ -81,12 +81,14 @@ impl RequestLimiter {
         S: Clone + Send + Sync + 'static,
     {
         let limiter = self.clone();
-        routes.route_layer(from_fn(move |request: Request, next: Next| {
+        routes.route_layer(from_fn(move |mut request: Request, next: Next| {
             let limiter = limiter.clone();
             let closing = request.extensions().get().map(|ConnectionClosing(closing)| closing.clone());
             async move {
                 limiter
-                    .run(request, &closing.unwrap_or_default(), body_bytes_max, |request| next.run(request))
+                    .run(&mut request, &closing.unwrap_or_default(), body_bytes_max, |request| {
+                        next.run(std::mem::take(request))
+                    })
                     .await
             }
         }))
@@ -94,12 +96,12 @@ impl RequestLimiter {
 
     /// Calls `handler` with a request within the bounds of [`RequestLimiter::limit_requests`]. `closing` is cancelled
     /// once the connection of the request has to close.
-    pub async fn run<F: Future<Output = Response>>(
+    pub async fn run<'a, F: Future<Output = Response>>(
         &self,
-        mut request: Request,
+        request: &'a mut Request,
         closing: &CancellationToken,
         body_bytes_max: usize,
-        handler: impl FnOnce(Request) -> F,
+        handler: impl FnOnce(&'a mut Request) -> F,
     ) -> Response {
         let limiter = &*self.0;
         let is_safe = request.method().is_safe();
@@ -111,7 +113,7 @@ impl RequestLimiter {
                 return limiter.shed();
             }
             match limiter.buffer_body(request.body_mut(), closing, body_bytes_max).await {
-                Ok(memory) => _memory = Some(memory),
+                Ok(memory) => _memory = memory,
                 Err(rejection) => return rejection.into_response(),
             }
         }
@@ -165,11 +167,12 @@ impl Limiter {
         body: &mut Body,
         closing: &CancellationToken,
         bytes_max: usize,
-    ) -> Result<OwnedSemaphorePermit, Rejection> {
+    ) -> Result<Option<OwnedSemaphorePermit>, Rejection> {
         let (bytes, memory) = tokio::select! {
             biased;
             read = body::read_whole(std::mem::take(body), bytes_max, &self.request_memory) => read?,
-            rejection = self.body_is_late(closing) => return Err(rejection),
+            // Most bodies arrive with their head. Their futures should not contain the timers.
+            rejection = async { Box::pin(self.body_is_late(closing)).await } => return Err(rejection),
         };
         *body = Body::from(bytes);
         Ok(memory)

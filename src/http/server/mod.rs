@@ -7,6 +7,7 @@
 mod body;
 mod connection;
 mod handler;
+mod head_timer;
 mod limits;
 mod metrics;
 mod reaper;
