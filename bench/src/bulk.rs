@@ -28,15 +28,23 @@ pub fn table(keys: u64) -> Result<ResultTable> {
     let about = format!(
         "{CLIENTS} clients, {BATCH_KEYS} keys per batch; random keys of 32 bytes, random values of {VALUE_BYTES} bytes."
     );
-    let columns =
-        ["from keys", "to keys", "keys/s", "memory MiB", "files MiB", "at rest: files MiB", "blocks MiB"];
+    let columns = [
+        "from keys",
+        "to keys",
+        "keys/s",
+        "slowest batch ms",
+        "memory MiB",
+        "files MiB",
+        "at rest: files MiB",
+        "blocks MiB",
+    ];
     let mut table = ResultTable::new("Bulk load", about, &columns);
     let folder = tempfile::tempdir_in(".")?;
     let node = Server::node(folder.path(), "bulk", free_port()?, &[])?;
     let data = folder.path().join("bulk");
     for first in [0, keys, 2 * keys] {
         let began = Instant::now();
-        load(node.port, first..first + keys)?;
+        let slowest = load(node.port, first..first + keys)?;
         let rate = keys as f64 / began.elapsed().as_secs_f64();
         let (memory, [loaded, _]) = (node.memory()?, disk(&data)?);
         ensure!(node.get("/merkle_tree/root")?["count"] == first + keys, "some keys were not stored");
@@ -44,24 +52,31 @@ pub fn table(keys: u64) -> Result<ResultTable> {
         thread::sleep(2 * LAYER_AGE_MAX + FLUSH_TIME);
         let sizes =
             [memory, loaded].into_iter().chain(disk(&data)?).map(|bytes| bytes as f64 / f64::from(1 << 20));
-        let figures = [first as f64, (first + keys) as f64, rate].into_iter().chain(sizes);
+        let figures =
+            [first as f64, (first + keys) as f64, rate, slowest.as_secs_f64() * 1e3].into_iter().chain(sizes);
         table.row(figures.map(|figure| Cell::Figure(figure, 0)).collect());
     }
     Ok(table)
 }
 
-fn load(port: u16, numbers: Range<u64>) -> Result<()> {
+/// Returns the longest response time. It shows whether writes ever stopped for a flush.
+fn load(port: u16, numbers: Range<u64>) -> Result<Duration> {
     let client = |client: usize| {
         let mut connection = HttpConnection::open(port)?;
+        let mut slowest = Duration::ZERO;
         for first in numbers.clone().step_by(BATCH_KEYS).skip(client).step_by(CLIENTS) {
-            let (status, _) = connection.request("POST", "/batch", &batch(first)?)?;
+            let (lines, sent) = (batch(first)?, Instant::now());
+            let (status, _) = connection.request("POST", "/batch", &lines)?;
+            slowest = slowest.max(sent.elapsed());
             ensure!(status == 200, "a batch was answered with {status}");
         }
-        Ok(())
+        Ok(slowest)
     };
     thread::scope(|scope| {
         let clients: Vec<_> = (0..CLIENTS).map(|number| scope.spawn(move || client(number))).collect();
-        clients.into_iter().try_for_each(|client| client.join().expect("a client does not panic"))
+        clients.into_iter().try_fold(Duration::ZERO, |slowest, client| {
+            Ok(slowest.max(client.join().expect("a client does not panic")?))
+        })
     })
 }
 
