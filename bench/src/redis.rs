@@ -11,8 +11,8 @@ use crate::size::BenchSize;
 
 /// Number of commands sent at once, and the goals for `SET` and `GET`.
 const PIPELINES: [(usize, [f64; 2]); 2] = [(1, [0.7, 0.6]), (16, [0.5, 0.5])];
-/// Commands per measurement and pipelined command.
-const COMMANDS: usize = 40_000;
+/// Commands per measurement and pipelined command. A measurement should last some seconds, and include several flushes.
+const COMMANDS: usize = 200_000;
 
 /// Measures both servers in turns. `benchmark` is the path of `redis-benchmark`, `redis` the port of a Redis server.
 pub fn table(size: &BenchSize, folder: &Path, benchmark: &Path, redis: u16) -> Result<ResultTable> {
