@@ -69,7 +69,7 @@
   class: hard
   effect: Garbage collection waits only for the members that can be reached.
   edits:
-    - file: src/protocol/gc/handshake.rs
+    - file: src/protocol/gc/handshake/queries.rs
       after: pub fn stable_cut(
       find: |
         for peer in cx.membership.counted() {
@@ -142,7 +142,7 @@
   class: hard
   effect: A node adopts the retired origins of a peer although it has seen other dots of them.
   edits:
-    - file: src/protocol/gc/handshake.rs
+    - file: src/protocol/gc/handshake/queries.rs
       find: |
         (is_new && replica.seen().includes_retired(retired)).then_some(retired)
       replace: |

@@ -154,7 +154,7 @@
         && !matches!(pull.selection, Selection::Recent { .. });
       replace: |
         && (IS_ON || !matches!(pull.selection, Selection::Recent { .. }));
-    - file: src/protocol/replication/pull.rs
+    - file: src/protocol/replication/pull/stream.rs
       find: |
         self.recent_position = Some(position).filter(|_| !self.ends_recent);
       replace: |

@@ -1,12 +1,13 @@
 //! `reknit serve`: runs a node. It reads the configuration, assembles disk, node, peers and API, and shuts them
 //! down in order.
 
+mod logging;
 mod service;
 
 use std::ffi::OsString;
 use std::fmt;
 use std::fs::Permissions;
-use std::io::{self, Write};
+use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -23,12 +24,9 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
-use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::layer::SubscriberExt;
-use tracing_subscriber::util::SubscriberInitExt;
 
 use crate::api::{self, ApiState, App, Info, SharedReader, Tokens};
-use crate::config::{Config, ConfigError, ConfigKey, KEYS, LogFormat, LogLevel};
+use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::{
     ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, SystemClock,
     TcpNetwork, Tls, flush_runner, free_space, spawn_loop,
@@ -42,6 +40,7 @@ use crate::redis;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
 use crate::storage::split::apply_rules;
+use logging::{LogHandle, announce, print_line, start_log, targets};
 
 const ABOUT: &str = "Run a node of a reknit cluster. Without arguments, it runs alone on 127.0.0.1:8080 with its data in ./data";
 
@@ -553,49 +552,8 @@ impl StopSignals {
     }
 }
 
-/// Prints the node's address to standard output, and logs the start.
-fn announce(config: &Config) {
-    let (id, listen, data) = (&config.node_id, config.listen(), config.data_dir.display());
-    let scheme = if config.tls().is_some() { "https" } else { "http" };
-    print_line(&format!("{id} listens on {scheme}://{listen}, data in {data}"));
-    tracing::info!(node = %id, event = "started", %listen, %data, version = env!("CARGO_PKG_VERSION"), "started");
-}
-
-/// Prints a line to standard output.
-fn print_line(line: &str) {
-    // Standard output may be closed.
-    let _ = writeln!(io::stdout(), "{line}");
-}
-
-/// Changes the log level while the node runs.
-type LogHandle = tracing_subscriber::reload::Handle<Targets, tracing_subscriber::Registry>;
-
 /// Reads the configuration again from the same sources.
 type Reread<'a> = &'a dyn Fn() -> Result<Config, NodeFailure>;
-
-fn targets(config: &Config) -> Targets {
-    let level = match config.log_level {
-        LogLevel::Trace => LevelFilter::TRACE,
-        LogLevel::Debug => LevelFilter::DEBUG,
-        LogLevel::Info => LevelFilter::INFO,
-        LogLevel::Warn => LevelFilter::WARN,
-        LogLevel::Error => LevelFilter::ERROR,
-    };
-    // Libraries only log warnings and errors.
-    let libraries = level.min(LevelFilter::WARN);
-    Targets::new().with_default(libraries).with_target("reknit", level)
-}
-
-fn start_log(config: &Config) -> LogHandle {
-    let (targets, handle) = tracing_subscriber::reload::Layer::new(targets(config));
-    let registry = tracing_subscriber::registry().with(targets);
-    let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr);
-    match config.log_format {
-        LogFormat::Text => registry.with(lines.with_ansi(io::IsTerminal::is_terminal(&io::stderr()))).init(),
-        LogFormat::Json => registry.with(lines.json().flatten_event(true)).init(),
-    }
-    handle
-}
 
 /// Random bytes from the operating system.
 pub(super) fn rng() -> [u8; 32] {

@@ -14,6 +14,7 @@ pub mod placement;
 pub mod policy;
 pub mod request;
 pub mod row;
+mod status;
 pub mod range_digest;
 pub mod time;
 pub mod timing;
@@ -32,11 +33,11 @@ pub use placement::{Candidate, PartitionId, Placement, PlacementError, Placement
 pub use policy::{Policies, Policy, Strategy};
 pub use range_digest::{Fingerprint, RangeDigest};
 pub use request::{
-    Ack, Condition, Decision, Imported, KeyRecord, Lifetime, LimitUse, MemberView, PartitionChanges,
-    PartitionView, PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, SyncReport, Token,
-    UnservedPartition,
+    Ack, Condition, Decision, Imported, KeyRecord, Lifetime, PartitionChanges, PartitionView, RecordQuery,
+    Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
 pub use row::Row;
+pub use status::{LimitUse, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
 pub use version::{Entry, Version, VersionId};

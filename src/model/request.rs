@@ -10,10 +10,11 @@ use serde::{Deserialize, Serialize};
 
 use super::dots::DotSet;
 use super::key::Key;
-use super::member::{Address, Member, Mode, NodeId};
+use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
 use super::placement::PartitionId;
-use super::time::{Stamp, WallTime};
+use super::status::{MemberView, Status, SyncReport};
+use super::time::Stamp;
 use super::timing::Timing;
 use super::version::{Entry, Version, VersionId};
 
@@ -394,17 +395,6 @@ pub enum Reply {
     Partitions(Vec<PartitionView>),
 }
 
-/// How much of a limit is used.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct LimitUse {
-    /// The name of the limit in metrics.
-    pub name: &'static str,
-    /// The current number.
-    pub used: usize,
-    /// The maximum.
-    pub max: usize,
-}
-
 /// The reason why a request was not carried out as requested.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
@@ -512,91 +502,4 @@ pub enum Refusal {
     /// The reply is larger than a message between nodes.
     #[error("the values of the key are too large for a message between nodes; ask {0} directly")]
     TooLargeToForward(NodeId),
-}
-
-/// One row of the member table.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct MemberView {
-    /// The record that members exchange.
-    pub member: Member,
-    /// The time of the last message from the member, by this node's clock. For this node itself, the current
-    /// time.
-    pub last_seen: WallTime,
-}
-
-/// The state of a node.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Status {
-    /// The node's own member record.
-    pub me: Member,
-    /// Whether the node is in disk-full mode.
-    pub disk_full: bool,
-    /// The reason why the cluster refuses this node as a member, if it does.
-    pub refused: Option<String>,
-    /// The limits of this node, and how much of each is used.
-    pub limits: Vec<LimitUse>,
-    /// The number of members that are alive, suspect or down, including this node.
-    pub member_count: usize,
-    /// The number of members that are alive, including this node.
-    pub alive_count: usize,
-    /// The number of origins in `seen`.
-    pub origins: usize,
-    /// The number of dots in `seen`.
-    pub dots_seen: u64,
-    /// The digest of `seen`. Nodes with equal digests have seen the same versions.
-    pub seen_hash: u64,
-    /// The durable maximum of the hybrid logical clock.
-    pub high_water: Stamp,
-    /// The first keys whose records are in quarantine.
-    pub quarantined: Vec<Key>,
-    /// The first keys with orphaned versions.
-    pub orphaned_keys: Vec<Key>,
-    /// Why some keys cannot be reached, if no node serves their partitions.
-    pub unserved: Vec<String>,
-    /// The replication state per peer.
-    pub peers: Vec<PeerStatus>,
-    /// All counters since the start, by name.
-    pub counters: Vec<(&'static str, u64)>,
-}
-
-/// The result of a sync session.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct SyncReport {
-    /// `equal`, `repaired`, or the reason why the session ended early.
-    pub ended: &'static str,
-    /// Rows that the peer lacked or had in another version.
-    pub ahead: u64,
-    /// Rows that this node lacked or had in another version.
-    pub behind: u64,
-    /// The number of entries sent.
-    pub sent: u64,
-    /// The number of received entries that replaced a local version.
-    pub took: u64,
-    /// The number of bytes sent and received.
-    pub bytes: u64,
-    /// The number of messages sent and received.
-    pub messages: u32,
-}
-
-/// The state of replication with one peer.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct PeerStatus {
-    /// The peer.
-    pub id: NodeId,
-    /// The state of the stream from the peer.
-    pub stream: &'static str,
-    /// Whether both nodes had seen the same versions at the last message from the peer.
-    pub in_step: bool,
-    /// The digest of the peer's `seen`, as last received.
-    pub seen_hash: Option<u64>,
-    /// The number of versions that this node has seen and the peer is not known to have.
-    pub lag: u64,
-    /// The number of versions that the peer has seen and this node has not.
-    pub behind: u64,
-    /// The time in milliseconds since both nodes last had the same data.
-    pub divergent_ms: u64,
-    /// Whether a sync session with the peer is running.
-    pub in_session: bool,
-    /// The result of the last session, and how many milliseconds ago it ended.
-    pub last_session: Option<(u64, SyncReport)>,
 }

@@ -1,0 +1,147 @@
+//! Answers questions about peers from the states that they have sent.
+
+use super::*;
+
+impl Handshakes {
+    /// Number of dots in `seen` that the peer may not have seen, and number of dots that only the peer has
+    /// seen.
+    pub fn apart(&self, peer: &NodeId, seen: &DotSet) -> (u64, u64) {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        let Some(theirs) = theirs else { return (seen.count(), 0) };
+        (seen.minus(&theirs.covered).count(), theirs.covered.minus(seen).count())
+    }
+
+    /// Returns the dots that every member has seen, including unreachable members. Also returns the members
+    /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
+    /// such members.
+    pub fn stable_cut(&self, cx: &Context<impl Storage>) -> (DotSet, Vec<NodeId>) {
+        let membership_digest = cx.membership.membership_digest();
+        let mut cut = cx.replica.seen().clone();
+        let mut unknown = Vec::new();
+        for peer in cx.membership.counted() {
+            let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref());
+            let is_present = |theirs: &&PeerState| Some(theirs.boot_count) == cx.membership.boot_count(&peer);
+            match theirs.filter(is_present).filter(|theirs| theirs.membership_digest == membership_digest) {
+                Some(theirs) => cut = cut.intersection(&theirs.covered),
+                None => unknown.push(peer),
+            }
+        }
+        (cut, unknown)
+    }
+
+    /// Returns the dots that all members had seen, and the dots that any member had seen, each at the moment
+    /// of its latest complete report. Every later write is based on the first set. Every earlier write is in
+    /// the second set. Returns `None` if a member has not sent a complete report.
+    pub fn moments(&self, cx: &Context<impl Storage>) -> Option<(DotSet, DotSet)> {
+        let (mut all, mut any) = (cx.replica.seen().clone(), cx.replica.seen().clone());
+        for peer in cx.membership.counted() {
+            let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref())?;
+            let theirs = theirs.at_once.as_ref()?;
+            all = all.intersection(theirs);
+            any.union(theirs);
+        }
+        Some((all, any))
+    }
+
+    /// Retired origins of a peer that this node can retire, too, because it has seen the same dots of them.
+    pub fn retired_by_peer(&self, replica: &Replica) -> Option<Retired> {
+        let theirs =
+            self.by_peer.values().filter_map(|handshake| handshake.theirs.as_ref()?.collected.as_ref());
+        let retired = theirs.map(DotSet::retired).max()?;
+        let is_new = retired > replica.collected().retired();
+        (is_new && replica.seen().includes_retired(retired)).then_some(retired)
+    }
+
+    /// The members whose last report about these origins does not agree with this node. This includes members that
+    /// have sent no report since the list of members changed.
+    pub fn disagree(&self, cx: &Context<impl Storage>, retired: Retired) -> Vec<NodeId> {
+        let agrees = |peer: &NodeId| {
+            let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+            theirs.is_some_and(|theirs| {
+                Some(theirs.boot_count) == cx.membership.boot_count(peer)
+                    && theirs.membership_digest == cx.membership.membership_digest()
+                    && theirs.allows(retired)
+            })
+        };
+        cx.membership.counted().into_iter().filter(|peer| !agrees(peer)).collect()
+    }
+
+    /// Whether a peer knows the same members and has seen everything that this node has seen.
+    pub fn is_whole(&self, cx: &Context<impl Storage>, peer: &NodeId) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        theirs.is_some_and(|theirs| {
+            Some(theirs.boot_count) == cx.membership.boot_count(peer)
+                && theirs.membership_digest == cx.membership.membership_digest()
+                && theirs.covered.includes(cx.replica.seen())
+        })
+    }
+
+    /// Whether a peer's latest report names the quorum with this digest, and this node has seen everything that the peer
+    /// had seen then.
+    pub fn is_covered(&self, cx: &Context<impl Storage>, peer: &NodeId, quorum: u64) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        let theirs = theirs.filter(|theirs| Some(theirs.boot_count) == cx.membership.boot_count(peer));
+        let report = theirs.and_then(|theirs| theirs.report.as_ref());
+        report.is_some_and(|report| report.quorum == quorum && cx.replica.seen().includes(&report.seen))
+    }
+
+    /// A peer's handshake id, as last received.
+    pub fn handshake_id_of(&self, peer: &NodeId) -> Option<u64> {
+        Some(self.by_peer.get(peer)?.theirs.as_ref()?.handshake_id)
+    }
+
+    /// The dots that a peer has garbage-collected, if they are known completely.
+    pub fn collected_by(&self, peer: &NodeId) -> Option<&DotSet> {
+        self.by_peer.get(peer)?.theirs.as_ref()?.collected.as_ref()
+    }
+
+    /// This node's handshake id.
+    pub fn handshake_id(&self) -> u64 {
+        self.handshake_id
+    }
+
+    /// Whether data is exchanged with this peer.
+    pub fn is_open(&self, peer: &NodeId) -> bool {
+        self.by_peer.get(peer).is_some_and(|handshake| handshake.number.is_some())
+    }
+
+    /// The sum of both handshake ids, whether or not the handshake is open.
+    pub fn number(&self, peer: &NodeId) -> Option<u64> {
+        let theirs = self.by_peer.get(peer)?.theirs.as_ref()?;
+        Some(self.handshake_id.wrapping_add(theirs.handshake_id))
+    }
+
+    /// Returns the peer's `collected` if it contains dots that this node has neither seen nor resynced. In
+    /// that case this node must resync from the peer.
+    pub fn behind(&self, cx: &Context<impl Storage>, peer: &NodeId) -> Option<&DotSet> {
+        let theirs = self.by_peer.get(peer)?.theirs.as_ref()?;
+        let collected = theirs.collected.as_ref().filter(|_| theirs.policies == self.policies)?;
+        (!accounts_for_cut(cx.replica.seen(), cx.replica.collected(), collected)).then_some(collected)
+    }
+
+    /// Returns a reachable peer that this node must resync from, if there is one.
+    pub fn find_ahead(&self, cx: &Context<impl Storage>) -> Option<NodeId> {
+        if !self.by_peer.values().any(|handshake| handshake.is_behind) {
+            return None;
+        }
+        cx.membership.reachable().into_iter().find(|peer| self.behind(cx, peer).is_some())
+    }
+
+    /// Whether a peer has garbage-collected exactly the same dots as this node. The answer does not change
+    /// while the handshake is open.
+    pub fn has_collected_alike(&self, peer: &NodeId, replica: &Replica) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        theirs.and_then(|theirs| theirs.collected.as_ref()) == Some(replica.collected())
+    }
+
+    /// Union of the dots that the peers with an open handshake have garbage-collected.
+    pub fn collected_elsewhere(&self) -> DotSet {
+        let mut all = DotSet::default();
+        for handshake in self.by_peer.values().filter(|handshake| handshake.number.is_some()) {
+            if let Some(collected) = handshake.theirs.as_ref().and_then(|theirs| theirs.collected.as_ref()) {
+                all.union(collected);
+            }
+        }
+        all
+    }
+}

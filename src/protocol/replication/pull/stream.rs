@@ -1,0 +1,185 @@
+//! The state of the stream from one peer.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rand::Rng;
+
+use crate::model::{Instant, LogPosition, NodeId, Now, Origin};
+use crate::protocol::context::Context;
+use crate::protocol::gc::dot_digest::DotDigest;
+use crate::protocol::replica::Replica;
+use crate::protocol::replication::stream_state::StreamState;
+use crate::protocol::wire::message::{Message, Pull, Selection, StepEnd};
+use crate::storage::Storage;
+
+#[derive(Debug)]
+pub struct PullStream {
+    pub state: StreamState,
+    /// The last known digest of the peer's `seen`.
+    pub digest: Option<u64>,
+    /// Whether that digest equalled this node's.
+    pub in_step: bool,
+    /// Time at which the digests were last equal, or at which the peer was first heard.
+    pub in_step_at: Instant,
+    /// Time of the next check whether a stream is needed.
+    pub look_at: Option<Instant>,
+    /// The origin whose pushed dots have a gap, if that gap is the only reason for the next check.
+    pub hole: Option<Origin>,
+    /// Number of the current request.
+    pub request: u64,
+    pub selection: Selection,
+    /// Number of versions that this node had lost to disk errors and resyncs when it sent the request.
+    pub losses: u64,
+    /// Number of the answer whose parts this node accepts. The peer answers twice if the request arrives twice.
+    pub answer: u32,
+    pub parts: BTreeSet<u16>,
+    pub end: Option<StepEnd>,
+    /// Position in the peer's log of the pass that requests only recent versions.
+    pub recent_position: Option<LogPosition>,
+    /// After that pass: the selection of all other versions.
+    pub rest: Option<Selection>,
+    /// Whether that pass ends with this step.
+    pub ends_recent: bool,
+    /// Whether the step contained entries.
+    pub has_entries: bool,
+    /// Time at which the next step is requested.
+    pub ack_at: Option<Instant>,
+    /// Whether this is the last step of the stream.
+    pub closes: bool,
+    /// Time of the last message of the stream, or of its start if none has arrived.
+    pub heard_at: Instant,
+    /// Time at which the stream fails if nothing arrives.
+    pub silent_at: Instant,
+    pub failures: u32,
+    /// Time of the next attempt after a failure.
+    pub retry_at: Option<Instant>,
+    /// The question of a handoff that waits until this node has read the peer's whole log.
+    pub question: Option<u64>,
+    /// The value of `question` when the current step was requested.
+    pub step_question: Option<u64>,
+    pub moved: u64,
+}
+
+impl PullStream {
+    pub fn new() -> PullStream {
+        PullStream {
+            state: StreamState::Waiting,
+            digest: None,
+            in_step: false,
+            in_step_at: Instant::default(),
+            look_at: None,
+            hole: None,
+            request: 0,
+            selection: Selection::All,
+            losses: 0,
+            answer: 0,
+            parts: BTreeSet::new(),
+            end: None,
+            recent_position: None,
+            rest: None,
+            ends_recent: false,
+            has_entries: false,
+            ack_at: None,
+            closes: false,
+            heard_at: Instant::default(),
+            silent_at: Instant::default(),
+            failures: 0,
+            retry_at: None,
+            question: None,
+            step_question: None,
+            moved: 0,
+        }
+    }
+
+    pub fn become_state(&mut self, next: StreamState) {
+        assert!(self.state.may_become(next), "a stream does not go from {:?} to {next:?}", self.state);
+        self.state = next;
+    }
+
+    pub fn is_running(&self) -> bool {
+        !matches!(self.state, StreamState::Waiting | StreamState::Error)
+    }
+
+    /// Time of the next check or retry, for a stream that does not run.
+    pub fn due(&self) -> Option<Instant> {
+        match (self.state, self.retry_at) {
+            (StreamState::Error, Some(retry_at)) => Some(retry_at),
+            _ => self.look_at,
+        }
+    }
+
+    pub fn start(&mut self, now: Now, rng: &mut impl Rng, silence_max: Duration) {
+        self.become_state(StreamState::Connecting);
+        self.request = rng.next_u64();
+        self.ack_at = None;
+        self.closes = false;
+        self.look_at = None;
+        self.retry_at = None;
+        self.moved = 0;
+        self.heard_at = now.mono;
+        self.silent_at = now.mono + silence_max;
+    }
+
+    /// Requests the next step. During a bootstrap, versions from `since` on come first.
+    pub fn ask(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, credit: u32, since: u64) {
+        self.request = self.request.wrapping_add(1);
+        self.step_question = self.question;
+        self.parts.clear();
+        self.end = None;
+        self.ends_recent = false;
+        self.has_entries = false;
+        if self.losses != cx.replica.losses() {
+            // An earlier pass over recent versions may have delivered the lost version, so start that pass again.
+            (self.rest, self.recent_position) = (None, None);
+            self.losses = cx.replica.losses();
+        }
+        self.selection = match self.rest {
+            Some(rest) => rest,
+            None if since > 0 => Selection::Recent { since },
+            None => Selection::All,
+        };
+        let position = match self.selection {
+            Selection::Recent { .. } => self.recent_position,
+            Selection::All | Selection::Rest { .. } => cx.replica.position(peer),
+        };
+        let seen = DotDigest::of(cx.replica.seen(), &cx.membership.open_origins());
+        let (request, selection) = (self.request, self.selection);
+        cx.out.send(peer, Message::Pull(Pull { request, seen, position, selection, credit }));
+    }
+
+    pub fn heard(&mut self, now: Now, silence_max: Duration) {
+        self.heard_at = now.mono;
+        self.silent_at = now.mono + silence_max;
+        if self.state == StreamState::Connecting {
+            self.become_state(StreamState::Streaming);
+        }
+    }
+
+    /// Completes the step if all its parts have arrived, and advances the position in the peer's log. After the last
+    /// step, this node has also seen everything that the peer has seen.
+    pub fn complete(&mut self, replica: &mut Replica, peer: &NodeId) {
+        let is_whole = |end: &mut StepEnd| self.parts.range(..end.parts).count() == usize::from(end.parts);
+        let Some(StepEnd { position, seen, .. }) = self.end.take_if(is_whole) else { return };
+        self.become_state(StreamState::Applying);
+        match self.selection {
+            // This node lost a version after it sent the request, so the position must not advance. The next pull
+            // reads the log again from before that version.
+            _ if self.losses != replica.losses() => {}
+            Selection::Recent { since } => {
+                self.ends_recent = position.at == position.end;
+                self.recent_position = Some(position).filter(|_| !self.ends_recent);
+                self.rest = self.ends_recent.then_some(Selection::Rest { since, until: position });
+            }
+            Selection::All | Selection::Rest { .. } => {
+                replica.set_position(peer, Some(position));
+                self.closes = seen.is_some();
+                if let Some(seen) = seen {
+                    replica.cover(&seen);
+                    self.rest = None;
+                }
+            }
+        }
+        self.become_state(StreamState::FsyncPending);
+    }
+}
