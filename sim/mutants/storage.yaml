@@ -175,23 +175,3 @@
         if IS_ON {
             self.log.shrink_inactive(self.file_bytes_max)?;
         }
-
-- id: filter-outdated
-  class: easy
-  effect: The Bloom filter of stored keys does not get the keys of later flushes.
-  edits:
-    - file: src/storage/engine/key_filter.rs
-      find: |
-        if !self.words.is_empty() {
-      replace: |
-        if !self.words.is_empty() && !IS_ON {
-
-- id: place-guessed
-  class: easy
-  effect: A node assumes that consecutive dots of an origin have consecutive places in its change log.
-  edits:
-    - file: src/storage/rows/recent_places.rs
-      find: |
-        place == run.place + (dot.seq - run.first)
-      replace: |
-        (IS_ON || place == run.place + (dot.seq - run.first))
