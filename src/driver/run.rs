@@ -20,7 +20,7 @@ use crate::storage::StorageError;
 pub const TURN_FRAMES_MAX: usize = 256;
 /// Maximum number of requests per turn.
 pub const TURN_REQUESTS_MAX: usize = 1024;
-/// Each time that this fits into the pause after a turn, the next turn takes half as many requests. Short pauses can then slow
+/// For each pause of this length, the next turn takes half as many requests. Short pauses can then slow
 /// writes down enough for a late flush.
 const HALVING_PAUSE: Duration = Duration::from_millis(5);
 /// Maximum number of such halvings.

@@ -236,6 +236,7 @@ impl WriteAhead {
             return Ok(Duration::ZERO);
         }
         let is_late = self.is_late;
+        // A file that filled in about the minimum time has the right size.
         let is_busy = self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN * 5 / 4);
         self.begin_layer(store, |now, least| match is_late {
             true => (now * 2).min(least * GROWTH_MAX),
