@@ -128,7 +128,7 @@ async fn play(input: &mut Unstructured<'_>) -> Result<()> {
         let Some(mut request) = request(input)? else { continue };
         request.headers_mut().entry("host").or_insert(HeaderValue::from_static("node1"));
         let (asked, is_head) = (format!("{request:?}"), request.method() == Method::HEAD);
-        let answer = tokio::time::timeout(PATIENCE, router.handle(request, &connection)).await;
+        let answer = tokio::time::timeout(PATIENCE, router.handle(&mut request, &connection)).await;
         let answer = answer.unwrap_or_else(|_| panic!("no answer to {asked}"));
         check(&asked, is_head, answer).await;
     }
@@ -204,7 +204,14 @@ fn app() -> App {
         mailbox,
         reader,
         clock,
-        info: Info { id, host_names: Vec::new(), version: "0", cluster: ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false)), policies: Default::default(), placement: Default::default() },
+        info: Info {
+            id,
+            host_names: Vec::new(),
+            version: "0",
+            cluster: ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false)),
+            policies: Default::default(),
+            placement: Default::default(),
+        },
         value_bytes_max: Version::VALUE_BYTES_MAX,
         limits: RequestLimits::default(),
         notifier: DurableNotifier::default(),
