@@ -291,7 +291,8 @@ impl ApiState {
     ) -> Result<BatchResult, Problem> {
         match started? {
             StartedOperation::Write(reply, status) => {
-                let (id, acked) = written(self.finish_since(Some(sent), reply, timeout).await?)?;
+                let timer = |limit| tokio::time::sleep_until(sent + limit);
+                let (id, acked) = written(self.finish_with(reply, timeout, timer).await?)?;
                 Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), status))
             }
             StartedOperation::Read(key) => {

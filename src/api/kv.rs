@@ -14,13 +14,14 @@ use super::history::{self, HistoryQuestion};
 use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
-use super::read::{NODE, QuorumRead, TIMESTAMP, etag, header_value};
+use super::read::{NODE, QuorumRead, TIMESTAMP, etag};
 use super::siblings;
 use super::state::ApiState;
 use super::tags::Tags;
 use super::write::{TTL_MAX, WriteParams, written};
 use super::written::WrittenVersion;
 use crate::driver::PendingReply;
+use crate::http::server::ReusableTimer;
 use crate::model::{Ack, Condition, Key, Request, Token, VersionId, row};
 use crate::protocol::conflict::siblings as policy;
 
@@ -28,22 +29,32 @@ use crate::protocol::conflict::siblings as policy;
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
 
 /// Answers a `GET` or a `PUT`.
-pub async fn read_or_write(state: &Arc<ApiState>, request: &mut HttpRequest) -> Response {
+pub async fn read_or_write(
+    state: &Arc<ApiState>,
+    request: &mut HttpRequest,
+    body: Bytes,
+    timer: &ReusableTimer,
+) -> Response {
     match *request.method() {
         Method::GET => read_key(state, request).await.into_response(),
-        _ => write_key(state, request).await.into_response(),
+        _ => write_key(state, request, body, timer).await.into_response(),
     }
 }
 
 /// `PUT /kv/{key}`
 pub async fn put(State(state): State<Arc<ApiState>>, mut request: HttpRequest) -> Result<Response, Problem> {
-    write_key(&state, &mut request).await
+    let value = media::whole_body(std::mem::take(request.body_mut())).await?;
+    write_key(&state, &mut request, value, &ReusableTimer::default()).await
 }
 
-async fn write_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Response, Problem> {
-    let value = media::whole_body(std::mem::take(request.body_mut())).await?;
+async fn write_key(
+    state: &Arc<ApiState>,
+    request: &mut HttpRequest,
+    value: Bytes,
+    timer: &ReusableTimer,
+) -> Result<Response, Problem> {
     let SentPut { reply, ack, timeout, sibling } = send_put(state, request, value)?;
-    let (id, acked) = written(state.finish(reply, timeout).await?)?;
+    let (id, acked) = written(state.finish_with(reply, timeout, |limit| timer.sleep(limit)).await?)?;
     // The response reuses the memory of the request's headers.
     let headers = request.headers_mut();
     headers.clear();
@@ -155,7 +166,7 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     };
     if let Some(context) = context {
         response.headers_mut().insert(CONTEXT, context);
-        response.headers_mut().entry(NODE).or_insert_with(|| header_value(state.app.info.id.as_str()));
+        response.headers_mut().entry(NODE).or_insert_with(|| state.node_header.clone());
     }
     Ok(response)
 }

@@ -116,6 +116,12 @@ pub fn header(version: &Version) -> &str {
     }
 }
 
+/// A text as a header. A media type that a peer accepted, but that this node does not permit, becomes
+/// `application/octet-stream`.
+pub fn header_value(text: impl TryInto<HeaderValue>) -> HeaderValue {
+    text.try_into().unwrap_or_else(|_| HeaderValue::from_static("application/octet-stream"))
+}
+
 fn essence(content_type: &str) -> &str {
     let end = content_type.bytes().position(|byte| byte == b';');
     content_type[..end.unwrap_or(content_type.len())].trim()

@@ -99,7 +99,7 @@ impl RequestHandler for ApiRouter {
             return Box::pin(self.routes.handle(request, connection)).await;
         }
         let state = &self.state;
-        let answer = |request| kv::read_or_write(state, request);
+        let answer = |request, body| kv::read_or_write(state, request, body, &connection.timer);
         let limited =
             |request| state.limiter.run(request, &connection.closing, state.app.value_bytes_max, answer);
         middleware::handle(state, metrics::Route::KEY, request, limited).await

@@ -12,6 +12,7 @@ use axum::response::Response;
 use uuid::Uuid;
 use uuid::fmt::Hyphenated;
 
+use super::media::header_value;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::snapshots;
@@ -169,8 +170,8 @@ impl ApiState {
     ) -> Response {
         headers.clear();
         headers.insert(ETAG, etag(tag));
-        headers.insert(TIMESTAMP, HeaderValue::from(version.stamp.millis));
-        headers.insert(NODE, header_value(self.app.info.id.as_str()));
+        headers.insert(TIMESTAMP, number_header(version.stamp.millis));
+        headers.insert(NODE, self.node_header.clone());
         headers.insert(CACHE_CONTROL, const { HeaderValue::from_static("no-cache") });
         // Clients can store any bytes, so a browser must neither guess the type of a value nor run scripts in it.
         headers.insert(X_CONTENT_TYPE_OPTIONS, const { HeaderValue::from_static("nosniff") });
@@ -179,7 +180,7 @@ impl ApiState {
             (StatusCode::NOT_MODIFIED, Body::empty())
         } else {
             headers.insert(CONTENT_TYPE, header_value(version.content_type));
-            headers.insert(CONTENT_LENGTH, version.value.len().into());
+            headers.insert(CONTENT_LENGTH, number_header(version.value.len()));
             (StatusCode::OK, Body::from(version.value))
         };
         let mut response = Response::new(body);
@@ -196,8 +197,7 @@ pub fn etag(uuid: Uuid) -> HeaderValue {
     HeaderValue::from_bytes(&quoted).expect("a uuid is plain ASCII")
 }
 
-/// A text as a header. A media type that a peer accepted, but that this node does not permit, becomes
-/// `application/octet-stream`.
-pub fn header_value(text: impl TryInto<HeaderValue>) -> HeaderValue {
-    text.try_into().unwrap_or_else(|_| HeaderValue::from_static("application/octet-stream"))
+/// A number as a header. It allocates once, while `HeaderValue::from` allocates twice.
+fn number_header(number: impl itoa::Integer) -> HeaderValue {
+    header_value(itoa::Buffer::new().format(number))
 }

@@ -5,13 +5,15 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
+use axum::http::HeaderValue;
 use tokio::sync::{Semaphore, watch};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::auth::{Grant, Tokens};
 use super::context::ContextKey;
 use super::idempotency::BatchAnswers;
+use super::media::header_value;
 use super::metrics::ApiMetrics;
 use super::problem::{Code, Problem};
 use super::snapshots::SharedReader;
@@ -86,6 +88,8 @@ pub struct ApiState {
     pub(super) limiter: RequestLimiter,
     pub(super) batches: BatchAnswers,
     pub(super) context_key: ContextKey,
+    /// The name of the node as the value of a header.
+    pub(super) node_header: HeaderValue,
     /// When the API started.
     pub(super) started: WallTime,
     /// The beginning of generated request ids: the name of the node and the time of its start.
@@ -106,6 +110,7 @@ impl ApiState {
             limiter: RequestLimiter::new(app.limits.clone()),
             batches: BatchAnswers::default(),
             context_key: ContextKey::new(app.info.cluster.clone()),
+            node_header: header_value(app.info.id.as_str()),
             started: app.clock.now().wall,
             request_id_prefix: format!("{}-{:x}-", app.info.id, app.clock.now().wall.0),
             unnamed_requests: AtomicU64::new(0),
@@ -137,24 +142,28 @@ impl ApiState {
     /// # Errors
     /// The node refused the request, stopped, or did not reply in time.
     pub async fn finish(&self, reply: PendingReply, allowed: Duration) -> Result<Reply, Problem> {
-        self.finish_since(None, reply, allowed).await
+        self.finish_with(reply, allowed, sleep).await
     }
 
-    /// Like [`ApiState::finish`], but the time counts from `sent` if it is given.
-    pub(super) async fn finish_since(
+    /// Like [`ApiState::finish`], but `timer` waits for the time limit.
+    pub(super) async fn finish_with<F: Future<Output = ()>>(
         &self,
-        sent: Option<Instant>,
         mut reply: PendingReply,
         allowed: Duration,
+        timer: impl FnOnce(Duration) -> F,
     ) -> Result<Reply, Problem> {
         let limit = allowed + REPLY_TIMEOUT;
-        let deadline = || sent.unwrap_or_else(Instant::now) + limit;
         // The replies to a pipeline arrive together, so most of them need no timer.
         let reply = match reply.try_take() {
             Some(reply) => reply?,
-            None => timeout_at(deadline(), reply.wait()).await.map_err(|_| {
-                Problem::new(Code::NoAnswer, format!("the node did not reply within {} s", limit.as_secs()))
-            })??,
+            None => tokio::select! {
+                biased;
+                reply = reply.wait() => reply?,
+                () = timer(limit) => {
+                    let detail = format!("the node did not reply within {} s", limit.as_secs());
+                    return Err(Problem::new(Code::NoAnswer, detail));
+                }
+            },
         };
         match reply {
             Reply::Refused(refusal) => Err(refusal.into()),

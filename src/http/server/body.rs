@@ -9,10 +9,10 @@ use std::time::Duration;
 use axum::body::{Body, HttpBody};
 use axum::extract::Request;
 use axum::http::header::EXPECT;
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures_util::StreamExt;
 use http_body_util::BodyExt;
-use hyper::body::{Frame, SizeHint};
+use hyper::body::{Frame, Incoming, SizeHint};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
@@ -62,7 +62,7 @@ pub async fn read_whole(
         return Err(too_large);
     }
     let mut reserved: Option<OwnedSemaphorePermit> = None;
-    let mut bytes = BytesMut::new();
+    let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| Rejection::BodyIncomplete(error.to_string()))?;
         let Ok(data) = frame.into_data() else { continue };
@@ -75,8 +75,11 @@ pub async fn read_whole(
         reserved.into_iter().for_each(|earlier| more.merge(earlier));
         reserved = Some(more);
         bytes.extend_from_slice(&data);
+        if body.is_end_stream() {
+            break;
+        }
     }
-    Ok((bytes.freeze(), reserved))
+    Ok((bytes.into(), reserved))
 }
 
 /// A request body whose unread rest is drained in the background once the handler drops it.
@@ -84,25 +87,25 @@ pub async fn read_whole(
 /// Without this type, hyper would close a connection with an unread body. A client that is still sending would then
 /// see a connection reset instead of the response.
 #[derive(Debug)]
-pub struct DrainOnDrop(Body);
+pub struct DrainOnDrop(Option<Incoming>);
 
 impl DrainOnDrop {
     /// Wraps the body of `request`, if it has one. Nothing is drained from a client that waits for `100
     /// Continue`.
-    pub fn wrap(request: Request) -> Request {
-        if request.body().is_end_stream() || request.headers().contains_key(EXPECT) {
-            return request;
+    pub fn wrap(request: Request<Incoming>) -> Request {
+        if request.body().is_end_stream() {
+            return request.map(|_| Body::empty());
         }
-        request.map(|body| Body::new(DrainOnDrop(body)))
+        if request.headers().contains_key(EXPECT) {
+            return request.map(Body::new);
+        }
+        request.map(|body| Body::new(DrainOnDrop(Some(body))))
     }
 }
 
 impl Drop for DrainOnDrop {
     fn drop(&mut self) {
-        let mut body = std::mem::take(&mut self.0);
-        if body.is_end_stream() {
-            return;
-        }
+        let Some(mut body) = self.0.take().filter(|body| !body.is_end_stream()) else { return };
         tokio::spawn(timeout(DRAIN_TIME_MAX, async move {
             let mut drained = 0;
             while let Some(Ok(frame)) = body.frame().await {
@@ -123,20 +126,21 @@ impl HttpBody for DrainOnDrop {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        let polled = Pin::new(&mut self.0).poll_frame(cx);
+        let Some(body) = &mut self.0 else { return Poll::Ready(None) };
+        let polled = Pin::new(body).poll_frame(cx).map_err(axum::Error::new);
         if matches!(polled, Poll::Ready(None | Some(Err(_)))) {
             // A finished body must not be polled again.
-            self.0 = Body::empty();
+            self.0 = None;
         }
         polled
     }
 
     fn is_end_stream(&self) -> bool {
-        self.0.is_end_stream()
+        self.0.as_ref().is_none_or(Incoming::is_end_stream)
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.0.size_hint()
+        self.0.as_ref().map_or(SizeHint::with_exact(0), Incoming::size_hint)
     }
 }
 

@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use axum::body::{Body, HttpBody};
+use axum::body::HttpBody;
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -15,13 +15,14 @@ use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_io_timeout::TimeoutStream;
-use tokio_util::task::TaskTracker;
 
+use super::activity::Activity;
 use super::body::{DrainOnDrop, PermitBody};
 use super::handler::{ConnectionInfo, RequestHandler};
-use super::head_timer::HeadTimer;
+use super::joined_writes::JoinedWrites;
 use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
+use super::polling::when_woken;
 use super::reaper::Registration;
 use super::request_slots::{RetryPacing, Shed};
 use crate::driver::tokio_world::Tls;
@@ -93,7 +94,7 @@ impl<H: RequestHandler> ClientConnection<H> {
         // neither socket option is essential.
         let _ = stream.set_nodelay(true);
         let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES);
-        let Some(tls) = tls else { return self.serve_http(stream, None).await };
+        let Some(tls) = tls else { return self.serve_http(JoinedWrites(stream), None).await };
         let must_close =
             async { tokio::join!(self.registration.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
         let accepted = tokio::select! {
@@ -117,12 +118,12 @@ impl<H: RequestHandler> ClientConnection<H> {
     async fn serve_http(self, stream: impl Io + 'static, certificate: Option<PeerCertificate>) {
         let ClientConnection { remote, router, limits, pacing, registration, metrics } = self;
         let closing = registration.closing.clone();
-        let in_progress = TaskTracker::new();
+        let activity = Activity::new();
         let last_shed = Mutex::new(None::<Shed>);
-        let info = ConnectionInfo { remote, certificate, closing: closing.clone() };
+        let info = ConnectionInfo { certificate, closing: closing.clone(), ..ConnectionInfo::new(remote) };
         let service = service_fn(|request: hyper::Request<Incoming>| {
-            let mut request = DrainOnDrop::wrap(request.map(Body::new));
-            let token = in_progress.token();
+            let mut request = DrainOnDrop::wrap(request);
+            let active = activity.begin();
             let (router, pacing, last_shed, info) = (&router, &pacing, &last_shed, &info);
             async move {
                 let shed = last_shed.lock().expect("nothing panics while holding it").take();
@@ -142,30 +143,32 @@ impl<H: RequestHandler> ClientConnection<H> {
                 if is_small {
                     return Ok::<_, Infallible>(response);
                 }
-                Ok(response.map(|body| PermitBody::wrap(body, token)))
+                Ok(response.map(|body| PermitBody::wrap(body, active)))
             }
         });
         let mut stream = TimeoutStream::new(stream);
         stream.set_write_timeout(Some(limits.write_timeout));
         let connection = http1::Builder::new()
-            .timer(HeadTimer::new())
-            .header_read_timeout(limits.head_timeout)
+            .header_read_timeout(None)
             .max_buf_size(BUFFER_BYTES_MAX)
             .max_header_size(HEAD_BYTES_MAX)
             // hyper accepts at most 100 headers. The same limit, set here, would make it allocate memory for each request.
             .serve_connection(TokioIo::new(Box::pin(stream)), service)
             .with_upgrades();
         let mut connection = pin!(connection);
+        let must_close = pin!(closing.cancelled());
+        let head_is_late = pin!(activity.idle_for(limits.head_timeout));
         let result = tokio::select! {
             biased;
-            result = connection.as_mut() => result,
-            () = closing.cancelled() => {
+            result = when_woken(connection.as_mut()) => result,
+            () = when_woken(head_is_late) => return tracing::debug!(%remote, "no request arrived in time"),
+            () = when_woken(must_close) => {
                 connection.as_mut().graceful_shutdown();
                 loop {
                     match timeout(CLOSING_TIMEOUT, connection.as_mut()).await {
                         Ok(result) => break result,
                         // No request is in progress. The connection only waits for the rest of a request's head.
-                        Err(_) if in_progress.is_empty() => {
+                        Err(_) if activity.idle_time().is_some() => {
                             metrics.aborted.inc();
                             break Ok(());
                         }

@@ -8,6 +8,7 @@ use axum::response::Response;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
+use super::reusable_timer::ReusableTimer;
 use crate::driver::tokio_world::tls::PeerCertificate;
 
 /// Answers requests. Each connection has its own clone.
@@ -27,12 +28,19 @@ pub struct ConnectionInfo {
     pub(super) certificate: Option<PeerCertificate>,
     /// Cancelled once the connection has to close.
     pub closing: CancellationToken,
+    /// A timer for the request in progress.
+    pub timer: ReusableTimer,
 }
 
 impl ConnectionInfo {
     /// A connection without TLS from this address.
     pub fn new(remote: SocketAddr) -> ConnectionInfo {
-        ConnectionInfo { remote, certificate: None, closing: CancellationToken::new() }
+        ConnectionInfo {
+            remote,
+            certificate: None,
+            closing: CancellationToken::new(),
+            timer: ReusableTimer::default(),
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use axum::extract::Request;
 use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
@@ -86,7 +87,10 @@ impl RequestLimiter {
             let closing = request.extensions().get().map(|ConnectionClosing(closing)| closing.clone());
             async move {
                 limiter
-                    .run(&mut request, &closing.unwrap_or_default(), body_bytes_max, |request| {
+                    .run(&mut request, &closing.unwrap_or_default(), body_bytes_max, |request, body| {
+                        if !body.is_empty() {
+                            *request.body_mut() = body.into();
+                        }
                         next.run(std::mem::take(request))
                     })
                     .await
@@ -95,30 +99,30 @@ impl RequestLimiter {
     }
 
     /// Calls `handler` with a request within the bounds of [`RequestLimiter::limit_requests`]. `closing` is cancelled
-    /// once the connection of the request has to close.
+    /// once the connection of the request has to close. The body of a PUT or POST is the second argument of `handler`.
     pub async fn run<'a, F: Future<Output = Response>>(
         &self,
         request: &'a mut Request,
         closing: &CancellationToken,
         body_bytes_max: usize,
-        handler: impl FnOnce(&'a mut Request) -> F,
+        handler: impl FnOnce(&'a mut Request, Bytes) -> F,
     ) -> Response {
         let limiter = &*self.0;
         let is_safe = request.method().is_safe();
         // The memory stays reserved until the handler is done.
-        let mut _memory = None;
+        let (mut body, mut _memory) = (Bytes::new(), None);
         if matches!(*request.method(), Method::PUT | Method::POST) && !request.body().is_end_stream() {
             let is_large = request.body().size_hint().upper().is_none_or(|bytes| bytes > SHED_BODY_BYTES_MAX);
             if is_large && limiter.slots.are_taken() {
                 return limiter.shed();
             }
             match limiter.buffer_body(request.body_mut(), closing, body_bytes_max).await {
-                Ok(memory) => _memory = memory,
+                Ok(buffered) => (body, _memory) = buffered,
                 Err(rejection) => return rejection.into_response(),
             }
         }
         let Some(slot) = limiter.slots.take() else { return limiter.shed() };
-        let response = handler(request).await;
+        let response = handler(request, body).await;
         drop(slot);
         limiter.slots.released();
         // The response to a write is always sent: its client would repeat the write otherwise.
@@ -161,21 +165,19 @@ impl Limiter {
         (axum::Extension(Shed(Arc::clone(&self.slots))), overloaded).into_response()
     }
 
-    /// Replaces a body by its bytes in memory. Returns the permit for this memory.
+    /// Takes a body. Returns its bytes, and the permit for their memory.
     async fn buffer_body(
         &self,
         body: &mut Body,
         closing: &CancellationToken,
         bytes_max: usize,
-    ) -> Result<Option<OwnedSemaphorePermit>, Rejection> {
-        let (bytes, memory) = tokio::select! {
+    ) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Rejection> {
+        tokio::select! {
             biased;
-            read = body::read_whole(std::mem::take(body), bytes_max, &self.request_memory) => read?,
+            read = body::read_whole(std::mem::take(body), bytes_max, &self.request_memory) => read,
             // Most bodies arrive with their head. Their futures should not contain the timers.
-            rejection = async { Box::pin(self.body_is_late(closing)).await } => return Err(rejection),
-        };
-        *body = Body::from(bytes);
-        Ok(memory)
+            rejection = async { Box::pin(self.body_is_late(closing)).await } => Err(rejection),
+        }
     }
 
     /// Waits until the time for a request's body is over.

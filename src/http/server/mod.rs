@@ -4,10 +4,13 @@
 //! handlers do not need to know these bounds. axum's own `serve` does not have them. Limits of requests are layers of
 //! the router, see [`RequestLimiter`]; `docs/overload.md` lists all limits.
 
+mod activity;
 mod body;
 mod connection;
 mod handler;
-mod head_timer;
+mod joined_writes;
+mod polling;
+mod reusable_timer;
 mod limits;
 mod metrics;
 mod reaper;
@@ -37,6 +40,7 @@ use metrics::OpenConnection;
 use reaper::ConnectionReaper;
 pub use rejection::Rejection;
 use request_slots::RetryPacing;
+pub use reusable_timer::ReusableTimer;
 
 /// Connections that the kernel queues until they are accepted.
 const BACKLOG: u32 = 1024;
