@@ -9,13 +9,13 @@ mod body;
 mod connection;
 mod handler;
 mod joined_writes;
-mod polling;
-mod reusable_timer;
 mod limits;
 mod metrics;
+mod polling;
 mod reaper;
 mod rejection;
 mod request_slots;
+mod reusable_timer;
 #[cfg(test)]
 pub(crate) mod testbed;
 
