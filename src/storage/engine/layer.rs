@@ -25,7 +25,7 @@ pub type Rows<'a> = Box<dyn Iterator<Item = Result<RawRow, StorageError>> + 'a>;
 /// The changes of consecutive turns.
 #[derive(Debug, Default)]
 pub struct Layer {
-    tables: [LayerTable; Table::ALL.len()],
+    tables: [Arc<LayerTable>; Table::ALL.len()],
 }
 
 #[derive(Debug, Default)]
@@ -124,6 +124,12 @@ impl Layer {
     /// The changes of a table, turn by turn.
     pub fn batches(&self, table: Table) -> impl Iterator<Item = &Batch> {
         self.tables[table as usize].turns.iter().map(|(_, turn)| &turn.changes)
+    }
+
+    /// A layer with only those tables of this one that were read.
+    pub fn read_tables(&self) -> Layer {
+        let kept = |table: &Arc<LayerTable>| if table.was_read() { table.clone() } else { Arc::default() };
+        Layer { tables: self.tables.each_ref().map(kept) }
     }
 }
 

@@ -31,6 +31,8 @@ struct Contents {
     durable: Arc<DurableView>,
     /// The layers with the turns after that state, oldest first. Only the last layer still receives turns.
     layers: Vec<Arc<Layer>>,
+    /// Some tables of the layer before these. redb holds their rows, too, but finds them more slowly.
+    flushed: Option<Arc<Layer>>,
     /// `filter` and `cache` describe only the rows that no layer overrides. So they stay valid until a flush is complete.
     filter: KeyFilter,
     cache: Arc<RowCache>,
@@ -40,7 +42,13 @@ impl Contents {
     /// The last committed state of redb, without recent turns.
     fn committed(database: &OpenDatabase) -> Result<Contents, StorageError> {
         let durable = Arc::new(DurableView::new(database)?);
-        Ok(Contents { durable, layers: Vec::new(), filter: KeyFilter::default(), cache: Arc::default() })
+        Ok(Contents {
+            durable,
+            layers: Vec::new(),
+            flushed: None,
+            filter: KeyFilter::default(),
+            cache: Arc::default(),
+        })
     }
 }
 
@@ -104,7 +112,13 @@ impl Store {
                 .flat_map(Batch::iter)
                 .map(|change| change.key);
             let filter = self.contents().filter.after_flush(written, &committed.durable)?;
-            self.contents.store(Arc::new(Contents { layers: layers[1..].to_vec(), filter, ..committed }));
+            let flushed = Some(Arc::new(layers[0].read_tables()));
+            self.contents.store(Arc::new(Contents {
+                layers: layers[1..].to_vec(),
+                flushed,
+                filter,
+                ..committed
+            }));
         }
         Ok(is_complete)
     }
@@ -143,7 +157,7 @@ impl Store {
             self.percent_flushed.store((share * 100.0) as usize, Ordering::Relaxed);
             // The view before keeps the replaced pages in use.
             let durable = Arc::new(DurableView::new(&self.database)?);
-            self.contents.store(Arc::new(Contents { durable, ..self.contents() }));
+            self.contents.store(Arc::new(Contents { durable, flushed: None, ..self.contents() }));
         }
         Ok(false)
     }
@@ -184,7 +198,7 @@ impl Snapshot {
 
     /// All layers, latest first.
     fn latest_layers(&self) -> impl Iterator<Item = &Arc<Layer>> {
-        self.contents.layers.iter().rev()
+        self.contents.layers.iter().rev().chain(&self.contents.flushed)
     }
 
     /// The rows in `range`, in key order or in reverse order. `range` must not be inverted.

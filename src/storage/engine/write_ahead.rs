@@ -27,10 +27,8 @@ const GROWTH_MAX: usize = 4;
 /// One transaction of a flush writes the intended size of a log file, divided by this number.
 const TRANSACTIONS_PER_FILE: usize = 4;
 
-/// A log file grows if it fills in less time.
-const FILL_TIME_MIN: Duration = Duration::from_secs(2);
-/// A gap between two writes adds at most this to the fill time. A file therefore also grows in a burst after an idle period.
-const GAP_MAX: Duration = Duration::from_millis(400);
+/// A log file grows if it is full before its layer has this age.
+const LAYER_AGE_MIN: Duration = Duration::from_secs(1);
 /// A layer is flushed at this age, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
 
@@ -94,12 +92,6 @@ pub struct WriteAhead {
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
     clock: Option<FlushClock>,
-    /// The time of the present turn, if there is a clock.
-    now: Option<Duration>,
-    /// The time of the last turn in the active layer.
-    last_write: Option<Duration>,
-    /// The time in which the active layer received its turns, without idle periods.
-    fill_time: Duration,
     /// The time from which the age of the active layer counts. `None` until its first turn.
     layer_began: Option<Duration>,
     /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
@@ -152,9 +144,6 @@ impl WriteAhead {
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
             clock: None,
-            now: None,
-            last_write: None,
-            fill_time: Duration::ZERO,
             layer_began: None,
             is_quiet: false,
         };
@@ -185,12 +174,11 @@ impl WriteAhead {
         self.clock = Some(clock);
     }
 
-    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it first in each turn, also in those without changes.
+    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it in each turn, also in those without changes.
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
     pub fn flush_if_old(&mut self, store: &Arc<Store>) -> Result<(), StorageError> {
-        self.now = self.clock.as_mut().map(|clock| clock());
         self.poll_flush()?;
         if self.is_quiet && self.log.is_empty() || !self.has_space() {
             return Ok(());
@@ -212,15 +200,8 @@ impl WriteAhead {
 
     /// The age of the active layer, if there is a clock.
     fn layer_age(&mut self) -> Option<Duration> {
-        let now = self.now?;
+        let now = self.clock.as_mut()?();
         Some(now.saturating_sub(*self.layer_began.get_or_insert(now)))
-    }
-
-    /// Notes a write. Returns the fill time of the active layer, or the maximum duration if there is no clock.
-    fn add_fill_time(&mut self) -> Duration {
-        let Some(now) = self.now else { return Duration::MAX };
-        self.fill_time += now.saturating_sub(self.last_write.replace(now).unwrap_or(now)).min(GAP_MAX);
-        self.fill_time
     }
 
     /// Makes a turn durable and shows it to readers. Returns the time that the caller should wait, so that a late
@@ -233,8 +214,10 @@ impl WriteAhead {
         self.log.append(&turn)?;
         store.add_turn(self.log.last_turn(), turn);
 
-        let fill_time = self.add_fill_time();
-        if self.log.percent_full() >= 100 && !is_blocked && fill_time < FILL_TIME_MIN {
+        if self.log.percent_full() >= 100
+            && !is_blocked
+            && self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN)
+        {
             self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
         }
         let percent = self.log.percent_full();
@@ -254,7 +237,7 @@ impl WriteAhead {
         }
         let is_late = self.is_late;
         // A file that filled in about the minimum time has the right size.
-        let is_busy = fill_time < FILL_TIME_MIN * 5 / 4;
+        let is_busy = self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN * 5 / 4);
         self.begin_layer(store, |now, least| match is_late {
             true => (now * 2).min(least * GROWTH_MAX),
             false if is_busy => now,
@@ -276,7 +259,6 @@ impl WriteAhead {
         store.freeze();
         self.prepare_flush(store, self.log.last_turn());
         (self.is_late, self.is_quiet, self.layer_began) = (false, false, None);
-        (self.last_write, self.fill_time) = (None, Duration::ZERO);
         self.log.switch(|now| resize(now, self.file_bytes_max))
     }
 
