@@ -26,13 +26,16 @@ const FLUSH_TIME: Duration = Duration::from_secs(4);
 /// Loads `keys` keys three times into the same store, and lets the node rest after each time.
 pub fn table(keys: u64) -> Result<ResultTable> {
     let about = format!(
-        "{CLIENTS} clients, {BATCH_KEYS} keys per batch; random keys of 32 bytes, random values of {VALUE_BYTES} bytes."
+        "{CLIENTS} clients, {BATCH_KEYS} keys per batch; random keys of 32 bytes, random values of {VALUE_BYTES} bytes. \
+         Percentiles are upper bounds over all turns so far."
     );
     let columns = [
         "from keys",
         "to keys",
         "keys/s",
         "slowest batch ms",
+        "flush wait p99.9 ms",
+        "append p99.9 ms",
         "memory MiB",
         "files MiB",
         "at rest: files MiB",
@@ -48,19 +51,27 @@ pub fn table(keys: u64) -> Result<ResultTable> {
         let rate = keys as f64 / began.elapsed().as_secs_f64();
         let (memory, [loaded, _]) = (node.memory()?, disk(&data)?);
         ensure!(node.get("/merkle_tree/root")?["count"] == first + keys, "some keys were not stored");
+        let times = [
+            slowest.as_secs_f64(),
+            node.quantile("storage_flush_wait_seconds", 0.999)?,
+            node.quantile("storage_append_duration_seconds", 0.999)?,
+        ];
         eprintln!("{} keys, {rate:.0} per second; resting for a minute", first + keys);
         thread::sleep(2 * LAYER_AGE_MAX + FLUSH_TIME);
         let sizes =
             [memory, loaded].into_iter().chain(disk(&data)?).map(|bytes| bytes as f64 / f64::from(1 << 20));
-        let figures =
-            [first as f64, (first + keys) as f64, rate, slowest.as_secs_f64() * 1e3].into_iter().chain(sizes);
+        let figures = [first as f64, (first + keys) as f64, rate]
+            .into_iter()
+            .chain(times.map(|seconds| seconds * 1e3))
+            .chain(sizes);
         table.row(figures.map(|figure| Cell::Figure(figure, 0)).collect());
     }
     Ok(table)
 }
 
-/// Returns the longest response time. It shows whether writes ever stopped for a flush.
-fn load(port: u16, numbers: Range<u64>) -> Result<Duration> {
+/// Writes the keys with these numbers. Returns the longest response time.
+/// It shows whether writes ever stopped for a flush.
+pub fn load(port: u16, numbers: Range<u64>) -> Result<Duration> {
     let client = |client: usize| {
         let mut connection = HttpConnection::open(port)?;
         let mut slowest = Duration::ZERO;

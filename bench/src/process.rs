@@ -67,6 +67,20 @@ impl Server {
         Ok(serde_json::from_slice(&body)?)
     }
 
+    /// The upper bound of the bucket that holds a quantile of a histogram in `/metrics`.
+    pub fn quantile(&self, histogram: &str, quantile: f64) -> Result<f64> {
+        let (_, body) = HttpConnection::open(self.port)?.request("GET", "/metrics", &[])?;
+        let prefix = format!("reknit_{histogram}_bucket{{le=\"");
+        let bucket = |line: &str| {
+            let (bound, count) = line.strip_prefix(&prefix)?.split_once("\"} ")?;
+            Some((bound.parse().ok()?, count.parse().ok()?))
+        };
+        let buckets: Vec<(f64, f64)> = str::from_utf8(&body)?.lines().filter_map(bucket).collect();
+        let total = buckets.last().map_or(0.0, |(_, count)| *count);
+        let found = buckets.iter().find(|(_, count)| *count > 0.0 && *count >= total * quantile);
+        Ok(found.with_context(|| format!("{histogram} has no samples"))?.0)
+    }
+
     /// CPU time used so far.
     pub fn cpu(&self) -> Result<Duration> {
         cpu_of(&std::fs::read_to_string(format!("/proc/{}/stat", self.child.id()))?, 11)

@@ -13,6 +13,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 
+use crate::driver::tokio_world::StorageMetrics;
 use crate::http::server::ConnectionMetrics;
 use crate::model::NodeId;
 
@@ -121,8 +122,14 @@ fn duration_histogram() -> Histogram {
 
 impl ApiMetrics {
     /// All counters start at zero.
-    pub fn new(version: &str, node: &NodeId, connections: &ConnectionMetrics) -> ApiMetrics {
+    pub fn new(
+        version: &str,
+        node: &NodeId,
+        connections: &ConnectionMetrics,
+        storage: &StorageMetrics,
+    ) -> ApiMetrics {
         let mut registry = Registry::with_prefix("reknit");
+        storage.register(&mut registry);
         let ConnectionMetrics { open, reaped, aborted } = connections.clone();
         registry.register("http_connections", "Open client connections", open);
         let help = "Idle client connections closed because new clients were waiting";

@@ -18,7 +18,7 @@ use super::metrics::ApiMetrics;
 use super::problem::{Code, Problem};
 use super::snapshots::SharedReader;
 use super::verdict::UnreachableSeed;
-use crate::driver::tokio_world::{ClusterIdentity, Peers};
+use crate::driver::tokio_world::{ClusterIdentity, Peers, StorageMetrics};
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, PendingReply};
 use crate::http::server::{ConnectionMetrics, RequestLimiter, RequestLimits};
 use crate::model::{
@@ -55,6 +55,8 @@ pub struct App {
     pub notifier: DurableNotifier,
     /// Counters of the server's connections, for `/metrics`.
     pub connections: ConnectionMetrics,
+    /// Times of the storage engine, for `/metrics`.
+    pub storage_metrics: StorageMetrics,
     /// Cancelled when the node stops, which ends watches.
     pub shutdown: CancellationToken,
     /// Bearer tokens of clients.
@@ -106,7 +108,7 @@ impl ApiState {
     pub fn new(app: App, peers: Option<Peers>) -> Arc<ApiState> {
         assert!(app.value_bytes_max <= Version::VALUE_BYTES_MAX, "accepted values must fit into storage");
         Arc::new(ApiState {
-            metrics: ApiMetrics::new(app.info.version, &app.info.id, &app.connections),
+            metrics: ApiMetrics::new(app.info.version, &app.info.id, &app.connections, &app.storage_metrics),
             limiter: RequestLimiter::new(app.limits.clone()),
             batches: BatchAnswers::default(),
             context_key: ContextKey::new(app.info.cluster.clone()),

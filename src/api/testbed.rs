@@ -19,7 +19,7 @@ use tokio::time::Instant as TokioInstant;
 use tokio_util::sync::CancellationToken;
 
 use super::{ApiState, App, Info, SharedReader, Tokens};
-use crate::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
+use crate::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
 use crate::driver::{self, Clock, DurableNotifier, Mailbox, Network, TurnObserver};
 use crate::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
 use crate::model::{
@@ -261,6 +261,7 @@ pub fn app(mailbox: Mailbox, reader: SharedReader, clock: Arc<WallTestClock>) ->
         limits: RequestLimits::default(),
         notifier: DurableNotifier::default(),
         connections: ConnectionMetrics::default(),
+        storage_metrics: StorageMetrics::default(),
         shutdown: CancellationToken::new(),
         tokens: Tokens::default(),
         spool_dir: std::env::temp_dir(),

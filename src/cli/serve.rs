@@ -28,8 +28,8 @@ use tokio_util::sync::CancellationToken;
 use crate::api::{self, ApiState, App, Info, SharedReader, Tokens};
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::{
-    ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, SystemClock,
-    TcpNetwork, Tls, flush_runner, free_space, spawn_loop,
+    ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, StorageMetrics,
+    SystemClock, TcpNetwork, Tls, flush_runner, free_space, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, Mailbox, RequestEnvelope, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
@@ -333,21 +333,16 @@ impl NodeProcess {
             rng: rng(),
         });
         let (mailbox, envelopes) = mailbox();
-        let parts = LoopParts { cluster: cluster.clone(), reader: reader.clone(), clock, network, envelopes };
-        let running = match config.placement_settings() {
-            None => parts.start(config, notifier.clone(), |mut engine, settings, rng, now| {
-                // Refuses data that belongs to placement rules.
-                apply_rules(&mut engine, &Placement::default())?;
-                Node::open(engine, settings, rng, now)
-            }),
-            Some(own) => {
-                let open = move |engine, settings, rng, now| {
-                    PartitionedNode::open(engine, settings, own.clone(), rng, now)
-                };
-                parts.start(config, notifier.clone(), open)
-            }
+        let storage_metrics = StorageMetrics::default();
+        let parts = LoopParts {
+            cluster: cluster.clone(),
+            reader: reader.clone(),
+            metrics: storage_metrics.clone(),
+            clock,
+            network,
+            envelopes,
         };
-        let running = running?;
+        let running = parts.start(config, notifier.clone())?;
         let stop = CancellationToken::new();
         let metrics = ConnectionMetrics::default();
         let app = App {
@@ -359,6 +354,7 @@ impl NodeProcess {
             limits: RequestLimits::default(),
             notifier,
             connections: metrics.clone(),
+            storage_metrics,
             shutdown: stop.clone(),
             tokens: tokens.clone(),
             spool_dir: config.data_dir.clone(),
@@ -457,20 +453,35 @@ fn open_identity(config: &Config) -> Result<ClusterIdentity, NodeFailure> {
 struct LoopParts {
     cluster: ClusterIdentity,
     reader: SharedReader,
+    metrics: StorageMetrics,
     clock: SystemClock,
     network: TcpNetwork,
     envelopes: mpsc::Receiver<RequestEnvelope>,
 }
 
 impl LoopParts {
+    /// Starts the loop of a node with or without partitions.
+    fn start(self, config: &Config, notifier: DurableNotifier) -> Result<LoopThread, NodeFailure> {
+        match config.placement_settings() {
+            None => self.start_with(config, notifier, |mut engine, settings, rng, now| {
+                // Refuses data that belongs to placement rules.
+                apply_rules(&mut engine, &Placement::default())?;
+                Node::open(engine, settings, rng, now)
+            }),
+            Some(own) => self.start_with(config, notifier, move |engine, settings, rng, now| {
+                PartitionedNode::open(engine, settings, own.clone(), rng, now)
+            }),
+        }
+    }
+
     /// Opens the disk and the node on it, and starts the loop. After a disk failure, both are opened again.
-    fn start<N: StateMachine + Send + 'static>(
+    fn start_with<N: StateMachine + Send + 'static>(
         self,
         config: &Config,
         notifier: DurableNotifier,
         open: impl Fn(Engine, Settings, [u8; 32], Now) -> Result<N, StorageError> + Send + 'static,
     ) -> Result<LoopThread, NodeFailure> {
-        let LoopParts { cluster, reader, clock, network, envelopes } = self;
+        let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let config = config.clone();
         let open_node = move |retries| {
@@ -479,6 +490,7 @@ impl LoopParts {
             engine.set_flush_runner(flush_runner());
             engine.set_free_space(free_space(config.data_dir.clone()));
             engine.set_flush_clock(Box::new(move || clock.now().mono.0));
+            engine.set_times_observer(metrics.observer());
             let disk = engine.reader();
             let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node = open(engine, settings, rng(), clock.now())?;

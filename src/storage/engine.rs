@@ -51,7 +51,9 @@ use snapshot::{Snapshot, Store};
 use thin_file::{ThinFile, is_thin};
 use turn::Turn;
 use write_ahead::WriteAhead;
-pub use write_ahead::{Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX};
+pub use write_ahead::{
+    Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver,
+};
 
 /// Maximum memory for cached pages. The default of redb is 1 GiB.
 const CACHE_BYTES_MAX: usize = 64 << 20;
@@ -198,6 +200,13 @@ impl Engine {
     pub fn set_flush_clock(&mut self, clock: FlushClock) {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_clock(clock);
+        }
+    }
+
+    /// Reports the times of each later turn that changes rows. The flush clock measures them.
+    pub fn set_times_observer(&mut self, observer: TurnTimesObserver) {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.set_observer(observer);
         }
     }
 

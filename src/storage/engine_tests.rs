@@ -311,6 +311,35 @@ fn a_flush_on_a_thread_changes_nothing_that_is_read() {
 }
 
 #[test]
+fn the_times_of_a_turn_separate_its_append_from_its_wait_for_a_flush() {
+    let disk = SharedDisk::default();
+    let mut engine = Engine::open_in(&disk).unwrap();
+    // A sync of the log takes a microsecond, and one of redb a second.
+    engine.set_flush_clock(Box::new(move || {
+        Duration::from_micros(disk.log.iter().map(SharedFile::syncs).sum())
+            + Duration::from_secs(disk.store.syncs())
+    }));
+    let (sender, reported) = std::sync::mpsc::channel();
+    engine.set_times_observer(Box::new(move |times| sender.send(times).unwrap()));
+    let turn = |engine: &mut Engine| {
+        let pause = engine.apply(batch("row", "value")).and_then(|()| engine.persist()).unwrap();
+        let times = reported.try_recv().unwrap();
+        assert_eq!(times.append, Duration::from_micros(1));
+        (times.flush_wait, pause)
+    };
+
+    // Without a runner, one turn does the flush itself.
+    let slow = (0..15).filter(|_| turn(&mut engine).0 >= Duration::from_secs(1));
+    assert_eq!(slow.count(), 1);
+
+    // This runner never starts a flush, so turns have to pause.
+    let (keep, _flushes) = std::sync::mpsc::channel();
+    engine.set_flush_runner(Box::new(move |flush| keep.send(flush).unwrap()));
+    let (wait, pause) = (0..12).map(|_| turn(&mut engine)).find(|(_, pause)| !pause.is_zero()).unwrap();
+    assert_eq!(wait, pause);
+}
+
+#[test]
 fn readers_never_see_a_turn_whose_sync_failed() {
     let disk = SharedDisk::default();
     let mut engine = Engine::open_in(&disk).unwrap();

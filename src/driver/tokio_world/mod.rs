@@ -16,6 +16,7 @@ mod connection;
 mod dial;
 mod network;
 pub mod peers;
+mod storage_metrics;
 mod thread;
 #[cfg(test)]
 pub(crate) mod testbed;
@@ -26,5 +27,6 @@ pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
+pub use storage_metrics::StorageMetrics;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, flush_runner, free_space, spawn_loop};
 pub use tls::Tls;

@@ -46,6 +46,18 @@ pub type FreeSpace = Arc<dyn Fn() -> u64 + Send + Sync>;
 /// Returns a monotonic time.
 pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
 
+/// The time that the storage took for one turn.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct TurnTimes {
+    /// Appending the turn to the log and syncing it.
+    pub append: Duration,
+    /// Starting a flush or waiting for one, including the pause that the caller is asked for.
+    pub flush_wait: Duration,
+}
+
+/// Receives the times of each turn that changes rows.
+pub type TurnTimesObserver = Box<dyn FnMut(TurnTimes) + Send>;
+
 /// Runs flushes, for example on a thread. A flush that is dropped counts as failed.
 pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 
@@ -92,6 +104,7 @@ pub struct WriteAhead {
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
     clock: Option<FlushClock>,
+    observer: Option<TurnTimesObserver>,
     /// The time from which the age of the active layer counts. `None` until its first turn.
     layer_began: Option<Duration>,
     /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
@@ -144,6 +157,7 @@ impl WriteAhead {
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
             clock: None,
+            observer: None,
             layer_began: None,
             is_quiet: false,
         };
@@ -172,6 +186,16 @@ impl WriteAhead {
     /// Sets the clock for the age of layers. Without one, only their size counts.
     pub fn set_clock(&mut self, clock: FlushClock) {
         self.clock = Some(clock);
+    }
+
+    /// Reports the times of later turns, as the clock measures them.
+    pub fn set_observer(&mut self, observer: TurnTimesObserver) {
+        self.observer = Some(observer);
+    }
+
+    /// The time, if there is a clock and an observer that needs it.
+    fn observed_time(&mut self) -> Duration {
+        self.clock.as_mut().filter(|_| self.observer.is_some()).map_or(Duration::ZERO, |clock| clock())
     }
 
     /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it in each turn, also in those without changes.
@@ -211,24 +235,34 @@ impl WriteAhead {
     /// Fails if the log or an earlier flush fails.
     pub fn persist(&mut self, store: &Arc<Store>, turn: Vec<Batch>) -> Result<Duration, StorageError> {
         let is_blocked = self.is_blocked();
+        let began = self.observed_time();
         self.log.append(&turn)?;
+        let append = self.observed_time() - began;
         store.add_turn(self.log.last_turn(), turn);
 
-        if self.log.percent_full() >= 100
-            && !is_blocked
-            && self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN)
-        {
+        let began = self.observed_time();
+        let pause = if is_blocked { Duration::ZERO } else { self.flush_if_full(store)? };
+        let flush_wait = self.observed_time() - began + pause;
+        if let Some(observer) = &mut self.observer {
+            observer(TurnTimes { append, flush_wait });
+        }
+        Ok(pause)
+    }
+
+    /// Flushes the active layer if its log file is full. Returns the pause that a late flush needs.
+    fn flush_if_full(&mut self, store: &Arc<Store>) -> Result<Duration, StorageError> {
+        if self.log.percent_full() >= 100 && self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN) {
             self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
         }
         let percent = self.log.percent_full();
-        if percent >= LATE_START_PERCENT && !is_blocked {
+        if percent >= LATE_START_PERCENT {
             self.start_flush();
         }
-        if self.flushing.is_some() && percent < 200 && !is_blocked {
+        if self.flushing.is_some() && percent < 200 {
             self.is_late |= percent >= 100;
             return Ok(pause(percent, store.percent_flushed()));
         }
-        if percent < 100 || is_blocked {
+        if percent < 100 {
             return Ok(Duration::ZERO);
         }
         self.wait_for_flush()?;
