@@ -29,6 +29,7 @@ mod sorted_runs;
 mod thin_file;
 mod turn;
 mod write_ahead;
+mod write_rate;
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -27,8 +27,9 @@ const GROWTH_STEPS: usize = 64;
 /// turns, such as a restart or a membership change.
 const RESERVE_STEPS: usize = 2;
 
-/// A file keeps its size until it is this many times larger than intended.
-const SPARE_MAX: usize = 3;
+/// A file keeps its size until it is this many times larger than intended. The next burst of writes then need not
+/// allocate its space again.
+const SPARE_MAX: usize = 5;
 
 /// Access to one file of the log.
 pub type LogFile = Box<dyn StorageBackend>;

@@ -15,6 +15,8 @@ use crate::storage::memory::Memory;
 use crate::storage::{Batch, Range, Read, RowChange, Storage, Table};
 
 const ALL: Range<'_> = (Bound::Unbounded, Bound::Unbounded);
+/// A value whose turn nearly fills one sector of the log.
+const ONE_SECTOR: [u8; 470] = [7; 470];
 
 fn random_bytes(rng: &mut ChaCha8Rng, length: usize) -> Vec<u8> {
     let mut bytes = vec![0; length];
@@ -128,7 +130,7 @@ fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
         let mut flushed = Vec::new();
         for _ in 0..120 {
             let mut batch = Batch::default();
-            batch.put(Table::Meta, "row", "one sector");
+            batch.put(Table::Meta, "row", ONE_SECTOR);
             engine.apply(batch).and_then(|()| engine.persist()).unwrap();
             millis.fetch_add(interval, Ordering::SeqCst);
             flushed.extend(engine.store.flushed().unwrap());
@@ -137,7 +139,22 @@ fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
         flushed.pop().unwrap() - flushed.pop().unwrap()
     };
 
-    assert_eq!([500, 1, 500].map(&mut turns_per_flush), [8, 32, 8]);
+    assert_eq!([500, 1, 500, 60, 150].map(&mut turns_per_flush), [8, 32, 8, 32, 8]);
+}
+
+#[test]
+fn a_layer_also_grows_in_a_burst_after_an_idle_period() {
+    let mut engine = Engine::open_in(&SharedDisk::default()).unwrap();
+    let mut times = [Duration::ZERO; 2].into_iter();
+    engine.set_flush_clock(Box::new(move || times.next().unwrap_or(LAYER_AGE_MAX / 2)));
+
+    for _ in 0..60 {
+        let mut batch = Batch::default();
+        batch.put(Table::Meta, "row", ONE_SECTOR);
+        engine.apply(batch).and_then(|()| engine.persist()).unwrap();
+    }
+
+    assert_eq!(engine.store.flushed().unwrap(), Some(32), "four times the usual eight turns");
 }
 
 #[test]

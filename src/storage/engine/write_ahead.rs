@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::errors::caught;
 use super::log::{Log, LogFile};
 use super::snapshot::Store;
+use super::write_rate::WriteRate;
 use crate::storage::{Batch, StorageError};
 
 /// Maximum pause after a turn while a flush is late.
@@ -27,8 +28,6 @@ const GROWTH_MAX: usize = 4;
 /// One transaction of a flush writes the intended size of a log file, divided by this number.
 const TRANSACTIONS_PER_FILE: usize = 4;
 
-/// A log file grows if it is full before its layer has this age.
-const LAYER_AGE_MIN: Duration = Duration::from_secs(1);
 /// A layer is flushed at this age, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
 
@@ -104,6 +103,8 @@ pub struct WriteAhead {
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
     clock: Option<FlushClock>,
+    /// A full log file grows while writes would fill one of the usual size within a second.
+    rate: WriteRate,
     observer: Option<TurnTimesObserver>,
     /// The time from which the age of the active layer counts. `None` until its first turn.
     layer_began: Option<Duration>,
@@ -157,6 +158,7 @@ impl WriteAhead {
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
             clock: None,
+            rate: WriteRate::new(file_bytes_max),
             observer: None,
             layer_began: None,
             is_quiet: false,
@@ -238,6 +240,9 @@ impl WriteAhead {
         let began = self.observed_time();
         self.log.append(&turn)?;
         let append = self.observed_time() - began;
+        if let Some(clock) = &mut self.clock {
+            self.rate.add(clock(), turn.iter().map(|batch| batch.as_bytes().len()).sum());
+        }
         store.add_turn(self.log.last_turn(), turn);
 
         let began = self.observed_time();
@@ -251,7 +256,7 @@ impl WriteAhead {
 
     /// Flushes the active layer if its log file is full. Returns the pause that a late flush needs.
     fn flush_if_full(&mut self, store: &Arc<Store>) -> Result<Duration, StorageError> {
-        if self.log.percent_full() >= 100 && self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN) {
+        if self.log.percent_full() >= 100 && self.rate.is_fast() {
             self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
         }
         let percent = self.log.percent_full();
@@ -270,8 +275,7 @@ impl WriteAhead {
             return Ok(Duration::ZERO);
         }
         let is_late = self.is_late;
-        // A file that filled in about the minimum time has the right size.
-        let is_busy = self.layer_age().is_some_and(|age| age < LAYER_AGE_MIN * 5 / 4);
+        let is_busy = self.rate.is_fast();
         self.begin_layer(store, |now, least| match is_late {
             true => (now * 2).min(least * GROWTH_MAX),
             false if is_busy => now,
