@@ -32,13 +32,8 @@ run:
 
 # Build a static program, and pack it with manual pages, completions and licences as tar.gz and .deb in target/dist.
 dist:
-    #!/usr/bin/env bash
-    set -euo pipefail
-    target=$(rustc -vV | sed -n 's/^host: //p')
-    # With an explicit target, the flags do not apply to build scripts.
-    cargo build --profile production --locked --bin reknit --target "$target" \
-        --config "target.$target.rustflags=['-C', 'target-feature=+crt-static']"
-    deploy/package "target/$target/production/reknit"
+    deploy/build
+    deploy/package target/optimized/reknit
 
 # Play one random run or scenario: just sim seed=7 | just sim 7 | just sim seed=7 scenario=rejoin_stale | just sim help
 [no-exit-message]
@@ -57,8 +52,15 @@ soak minutes="30":
 
 # Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts
 bench *args:
-    @cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
-    @target/production/bench "$@"
+    #!/usr/bin/env bash
+    set -euo pipefail
+    # These two need no profile-guided build.
+    if [[ "${1-}" == quick || "${1-}" == counts ]]; then
+        cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
+        exec target/production/bench "$@"
+    fi
+    deploy/build
+    target/optimized/bench "$@"
 
 # Play runs with each known bug, write docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
 [no-exit-message]

@@ -24,6 +24,7 @@ mod speed;
 mod stores;
 mod sync;
 mod sync_session;
+mod training;
 
 use std::path::Path;
 
@@ -40,13 +41,14 @@ fn main() -> Result<()> {
         [] => run_parts(&BenchSize::full(), &PARTS),
         ["quick"] => run_parts(&BenchSize::quick(), &PARTS),
         ["quick", part] if PARTS.contains(&part) => run_parts(&BenchSize::quick(), &[part]),
+        ["train"] => training::run(),
         ["counts"] => counts::run(false),
         ["counts", "write"] => counts::run(true),
         ["path", name, times] => paths::run(name, times.parse()?),
         ["serve", port, "constant", _] => bare::serve_constant(port.parse()?),
         ["serve", port, "redb", folder] => bare::serve_redb(port.parse()?, Path::new(folder)),
         [part] if PARTS.contains(&part) => run_parts(&BenchSize::full(), &[part]),
-        _ => bail!("bench [quick] [{}] | bench counts [write]", PARTS.join(" | ")),
+        _ => bail!("bench [quick] [{}] | bench counts [write] | bench train", PARTS.join(" | ")),
     }
 }
 

@@ -96,6 +96,11 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
+        // A program that records a profile writes it only if it ends normally.
+        if std::env::var_os("LLVM_PROFILE_FILE").is_some() {
+            let _ = Command::new("sh").args(["-c", &format!("kill {}", self.child.id())]).status();
+            let _ = wait("the server stops", || Ok(self.child.try_wait()?.is_some()));
+        }
         // The process may have ended already.
         let _ = self.child.kill();
         let _ = self.child.wait();
