@@ -15,6 +15,8 @@ use super::turn::Turn;
 use crate::storage::{Batch, StorageError};
 
 const SECTOR_BYTES: usize = 512;
+/// The unit in which the operating system caches files.
+const PAGE_BYTES: usize = 4096;
 /// The first byte of a sector in which a record begins.
 const BEGINS: u8 = 1;
 /// The first byte of every other sector of a record.
@@ -190,13 +192,17 @@ impl Log {
     /// # Errors
     /// Fails if the disk is broken, or full and the reserve is too small. The turn may or may not be durable then.
     pub fn append(&mut self, turn: &[Batch]) -> Result<(), StorageError> {
-        let record = encode(self.last_turn + 1, turn);
+        let mut record = encode(self.last_turn + 1, turn);
         self.reserve(record.len())?;
         let file = &*self.files[self.active];
         let end = self.end + record.len();
         if end > self.length {
             return Err(StorageError::Full("the write-ahead log cannot grow".into()));
         }
+        // Fill the last page. If it is not cached, the operating system would otherwise read it from the disk first.
+        // The tiny files of tests get smaller pages, so that they still contain remains of earlier records.
+        let page = PAGE_BYTES.min(2 * growth_step(self.file_bytes_max));
+        record.resize(end.next_multiple_of(page).min(self.length) - self.end, 0);
         file.write(self.end as u64, &record).map_err(broken)?;
         file.sync_data().map_err(broken)?;
         self.end = end;
@@ -287,7 +293,7 @@ fn encode(number: u64, turn: &[Batch]) -> Vec<u8> {
     let mut checksum = xxhash_rust::xxh3::Xxh3Default::new();
     checked().for_each(|part| checksum.update(part));
 
-    let mut sectors = Vec::with_capacity(length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES);
+    let mut sectors = Vec::with_capacity(length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES + PAGE_BYTES);
     sectors.push(BEGINS);
     sectors.extend_from_slice(&checksum.digest().to_be_bytes());
     for part in checked() {

@@ -45,6 +45,21 @@ fn written(count: u8, switch_after: u8) -> [SharedFile; 2] {
 }
 
 #[test]
+fn an_append_writes_up_to_the_end_of_a_page() {
+    let files = created();
+    let (mut log, _) = open(&files, 0).unwrap();
+    log.enlarge(1 << 20, usize::MAX);
+    log.reserve(PAGE_BYTES).unwrap();
+    files[0].write(0, &[9; 2 * PAGE_BYTES]).unwrap();
+
+    (1..=2).for_each(|number| log.append(&turn(number)).unwrap());
+
+    assert_eq!(read(&files[0], PAGE_BYTES - 1, 2).unwrap(), [0, 9]);
+    assert_eq!(log.end, 4 * SECTOR_BYTES, "the next record overwrites the padding");
+    assert_eq!(open(&files, 0).unwrap().0.last_turn(), 2);
+}
+
+#[test]
 fn a_file_shrinks_once_it_is_much_larger_than_intended() {
     let files = created();
     let (mut log, _) = open(&files, 0).unwrap();
