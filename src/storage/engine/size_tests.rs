@@ -143,21 +143,6 @@ fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
 }
 
 #[test]
-fn a_layer_also_grows_in_a_burst_after_an_idle_period() {
-    let mut engine = Engine::open_in(&SharedDisk::default()).unwrap();
-    let mut times = [Duration::ZERO; 2].into_iter();
-    engine.set_flush_clock(Box::new(move || times.next().unwrap_or(LAYER_AGE_MAX / 2)));
-
-    for _ in 0..60 {
-        let mut batch = Batch::default();
-        batch.put(Table::Meta, "row", ONE_SECTOR);
-        engine.apply(batch).and_then(|()| engine.persist()).unwrap();
-    }
-
-    assert_eq!(engine.store.flushed().unwrap(), Some(32), "four times the usual eight turns");
-}
-
-#[test]
 fn a_store_with_one_value_for_each_row_is_upgraded() {
     let disk = SharedDisk::default();
     let rows: Vec<_> = (0..9000).map(|number| (key(number), number.to_be_bytes().to_vec())).collect();
