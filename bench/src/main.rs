@@ -40,15 +40,15 @@ fn main() -> Result<()> {
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => run_parts(&BenchSize::full(), &PARTS),
         ["quick"] => run_parts(&BenchSize::quick(), &PARTS),
-        ["quick", part] if PARTS.contains(&part) => run_parts(&BenchSize::quick(), &[part]),
+        ["quick", ref parts @ ..] if are_parts(parts) => run_parts(&BenchSize::quick(), parts),
         ["train"] => training::run(),
         ["counts"] => counts::run(false),
         ["counts", "write"] => counts::run(true),
         ["path", name, times] => paths::run(name, times.parse()?),
         ["serve", port, "constant", _] => bare::serve_constant(port.parse()?),
         ["serve", port, "redb", folder] => bare::serve_redb(port.parse()?, Path::new(folder)),
-        [part] if PARTS.contains(&part) => run_parts(&BenchSize::full(), &[part]),
-        _ => bail!("bench [quick] [{}] | bench counts [write] | bench train", PARTS.join(" | ")),
+        ref parts if are_parts(parts) => run_parts(&BenchSize::full(), parts),
+        _ => bail!("bench [quick] [{}]... | bench counts [write] | bench train", PARTS.join(" | ")),
     }
 }
 
@@ -56,10 +56,14 @@ fn main() -> Result<()> {
 const PARTS: [&str; 9] =
     ["speed", "bulk", "lag", "rejoin", "scale", "partitions", "sync", "simulator", "overload"];
 
+fn are_parts(names: &[&str]) -> bool {
+    names.iter().all(|name| PARTS.contains(name))
+}
+
 fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
     let mut tables: Vec<ResultTable> = Vec::new();
     let mut failed = Vec::new();
-    for part in parts {
+    for part in PARTS.into_iter().filter(|part| parts.contains(part)) {
         let began = std::time::Instant::now();
         match measure(size, part) {
             Ok(new) => {
