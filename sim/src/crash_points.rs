@@ -2,11 +2,12 @@
 //! sync.
 //!
 //! The engine must keep every acknowledged turn completely, and show its readers no turn that a power failure can
-//! take back.
+//! take back. On a full disk, it must open and serve reads.
 
 use std::ops::Bound;
 use std::time::Duration;
 
+use reknit::storage::engine::Engine;
 use reknit::storage::memory::Memory;
 use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 
@@ -27,11 +28,13 @@ pub enum Failure {
 
 impl Failure {
     /// Every kind of failure.
-    pub const ALL: [Failure; 4] = [
+    pub const ALL: [Failure; 6] = [
         Failure::Power(SyncCrash::Before),
         Failure::Power(SyncCrash::After),
         Failure::Fault(DiskFault::WritesFail),
+        Failure::Fault(DiskFault::Full),
         Failure::Fault(DiskFault::SyncsFail),
+        Failure::Fault(DiskFault::SyncsFull),
     ];
 }
 
@@ -55,6 +58,11 @@ fn fail_at(call: u64, failure: Failure, on_crash: OnCrash, seed: u64) -> bool {
     }
     let mut written = write_turns(&disk, 0, TURNS);
     let has_failed = disk.calls() >= call;
+    if matches!(failure, Failure::Fault(DiskFault::Full)) && written.acknowledged > 0 {
+        let engine = Engine::open_in(&disk.power_on());
+        let engine = engine.unwrap_or_else(|error| panic!("cannot open a full disk: {error}: {name}"));
+        assert!(last_turn(&engine) >= Some(written.acknowledged - 1), "reads go on: {name}");
+    }
     if disk.is_on() {
         disk.disarm();
         // A process that opens the store again reads the files as the operating system remembers them.

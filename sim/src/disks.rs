@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -55,6 +55,8 @@ struct SimDiskState {
     calls: u64,
     /// Number of syncs. They count as calls too.
     syncs: u64,
+    /// Number of successful syncs of the file of redb.
+    store_syncs: u64,
     armed_crash: Option<ArmedCrash>,
     /// A fault, and the number of the call at which it begins.
     fault: Option<(u64, DiskFault)>,
@@ -63,10 +65,14 @@ struct SimDiskState {
 /// A failure of a disk that has power.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiskFault {
-    /// All writes fail, as on a full disk.
+    /// All writes fail, as on a full disk whose file system copies on write.
     WritesFail,
+    /// No file can grow, as on a full disk whose file system overwrites in place.
+    Full,
     /// All syncs fail.
     SyncsFail,
+    /// All syncs report a full disk, as on a file system that allocates space late.
+    SyncsFull,
 }
 
 /// A power failure that will happen at a call.
@@ -87,8 +93,8 @@ enum CallNumber {
 /// The kind of a call that changes a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum CallKind {
-    Write,
-    Resize,
+    Write { grows: bool },
+    Resize { grows: bool },
     Sync,
 }
 
@@ -126,6 +132,7 @@ impl SimDisk {
             crashes: 0,
             calls: 0,
             syncs: 0,
+            store_syncs: 0,
             armed_crash: None,
             fault: None,
         })))
@@ -258,7 +265,9 @@ impl SimDiskState {
         let fault = self.fault.filter(|(from, _)| *from <= self.calls).map(|(_, fault)| fault);
         match (kind, fault) {
             (CallKind::Sync, Some(DiskFault::SyncsFail)) => return Err(io::Error::other("the sync failed")),
-            (CallKind::Write, Some(DiskFault::WritesFail)) => return Err(io::ErrorKind::StorageFull.into()),
+            (CallKind::Write { .. }, Some(DiskFault::WritesFail))
+            | (CallKind::Write { grows: true } | CallKind::Resize { grows: true }, Some(DiskFault::Full))
+            | (CallKind::Sync, Some(DiskFault::SyncsFull)) => return Err(io::ErrorKind::StorageFull.into()),
             _ => {}
         }
         self.syncs += u64::from(kind == CallKind::Sync);
@@ -452,8 +461,9 @@ impl StorageBackend for SimFile {
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
+        let grows = len > self.len()?;
         let len = usize::try_from(len).map_err(io::Error::other)?;
-        self.disk.call(CallKind::Resize, |state| {
+        self.disk.call(CallKind::Resize { grows }, |state| {
             self.content(state)?.set_len(len);
             Ok(())
         })
@@ -462,6 +472,7 @@ impl StorageBackend for SimFile {
     fn sync_data(&self) -> io::Result<()> {
         let result = self.disk.call(CallKind::Sync, |state| {
             self.content(state)?.sync();
+            state.store_syncs += u64::from(matches!(self.name, FileName::Store));
             Ok(())
         });
         if result.is_err() && matches!(self.name, FileName::Log(_)) {
@@ -476,8 +487,9 @@ impl StorageBackend for SimFile {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let grows = offset + data.len() as u64 > self.len()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
-        self.disk.call(CallKind::Write, |state| {
+        self.disk.call(CallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
             Ok(())
         })
@@ -515,9 +527,11 @@ impl SimEngine {
     ) -> Result<SimEngine, StorageError> {
         let mut engine = Engine::open_in(disk)?;
         // The first flush stops for lack of space after one transaction, and has to run again.
-        let questions = AtomicU64::new(0);
+        let (disk, has_stopped) = (disk.disk.clone(), AtomicBool::new(false));
+        let store_syncs = disk.state().store_syncs;
         engine.set_free_space(Arc::new(move || {
-            if questions.fetch_add(1, Ordering::Relaxed) == 1 { 0 } else { u64::MAX }
+            let has_flushed = disk.state().store_syncs > store_syncs;
+            if has_flushed && !has_stopped.swap(true, Ordering::Relaxed) { 0 } else { u64::MAX }
         }));
         // Layers age by turns of uneven length, so that some are flushed for their size and some for their age.
         let (mut turns, mut now) = (0, Duration::ZERO);

@@ -190,7 +190,7 @@ impl Engine {
         }
     }
 
-    /// Lets flushes stop before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
+    /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
     pub fn set_free_space(&mut self, free_space: FreeSpace) {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_free_space(free_space);
@@ -273,7 +273,8 @@ impl Storage for Engine {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
         self.guard(|_| Ok(()))?;
         self.turn.apply(&batch);
-        Ok(())
+        let Some(write_ahead) = &mut self.write_ahead else { return Ok(()) };
+        write_ahead.reserve(self.turn.bytes()).inspect_err(|_| self.broken.set(true))
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {

@@ -396,6 +396,42 @@ fn on_a_full_disk_a_store_opens_takes_small_turns_and_recovers() {
 }
 
 #[test]
+fn a_turn_of_any_size_ends_in_time_when_the_disk_is_full() {
+    // A node asks before each input. The largest input is a quarter of a log file.
+    for (inputs_per_turn, value_bytes) in itertools::iproduct!([1, 3, 100], (1..1000).step_by(37)) {
+        let disk = SharedDisk::default();
+        let mut engine = Engine::open_in(&disk).unwrap();
+        disk.log.iter().chain([&disk.store]).for_each(|file| file.fill_disk(true));
+        let mut written = 0;
+        while engine.has_space() {
+            engine.apply(batch(&format!("{written}"), &"x".repeat(value_bytes))).unwrap();
+            written += 1;
+            if written % inputs_per_turn == 0 || !engine.has_space() {
+                engine.persist().unwrap();
+            }
+        }
+        drop(engine);
+
+        let mut engine = Engine::open_in(&disk).unwrap();
+        assert!((0..written).all(|row| value(&engine, &format!("{row}")).is_some()));
+        engine.apply(batch("boot", "2")).and_then(|()| engine.persist()).unwrap();
+    }
+}
+
+#[test]
+fn the_log_leaves_the_last_free_space_alone() {
+    let disk = SharedDisk::default();
+    let mut engine = Engine::open_in(&disk).unwrap();
+    engine.set_free_space(Arc::new(|| 4 << 20));
+    let length = disk.log[0].len();
+
+    engine.apply(batch("row", &"x".repeat(900))).and_then(|()| engine.persist()).unwrap();
+
+    assert!(!engine.regain_space().unwrap());
+    assert_eq!(disk.log[0].len(), length);
+}
+
+#[test]
 fn a_flush_without_space_stops_writes_but_not_reads() {
     let disk = SharedDisk::default();
     drop(Engine::open_in(&disk).unwrap());

@@ -91,7 +91,8 @@ pub trait Storage: Read {
     /// Announces that these rows will be read soon. It only affects speed.
     fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
 
-    /// Whether the disk has space for ordinary turns. If not, only a reserve for some small turns is left.
+    /// Whether the disk has space for the changes of one more input, after those that are applied already. If not, the open
+    /// turn can still be persisted, and a reserve for some small turns is left.
     fn has_space(&self) -> bool {
         true
     }

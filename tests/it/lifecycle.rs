@@ -135,29 +135,23 @@ fn a_node_is_read_only_while_its_disk_is_full() {
     let port = free_port();
     let arguments = ["--port", &port.to_string(), "--node-id", "alone"];
     let node = Server::start_on_small_disk(folder.path(), port, &arguments, 8 << 10);
-    let value = vec![b'x'; 500_000];
+    let value = vec![b'x'; 1 << 20];
     let put = |path: &str| node.http.request("PUT", path, "application/octet-stream", &value);
 
     let mut acknowledged = Vec::new();
-    let mut code = String::new();
-    for number in 0..400 {
-        let path = format!("/kv/k/{number}");
-        // The writes of the failed turn get an error or no response.
-        let Ok(answer) = put(&path) else { continue };
-        if answer.status == 200 {
-            acknowledged.push(path);
-            continue;
+    let refused = loop {
+        let path = format!("/kv/k/{}", acknowledged.len());
+        match put(&path).unwrap() {
+            answer if answer.status == 200 => acknowledged.push(path),
+            answer => break answer,
         }
-        let problem = answer.problem();
-        assert_eq!((answer.status, problem["retryable"].as_bool()), (503, Some(true)), "{problem}");
-        code = problem["code"].as_str().unwrap().to_owned();
-        if code == "disk-full" {
-            break;
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
+        assert!(acknowledged.len() < 400, "the disk never became full");
+    };
 
-    assert_eq!(code, "disk-full", "{}", node.log());
+    let problem = refused.problem();
+    assert_eq!((refused.status, problem["retryable"].as_bool()), (503, Some(true)), "{problem}");
+    assert_eq!(problem["code"], "disk-full", "{}", node.log());
+    assert!(!node.log().contains("restarting"), "reads fail during a restart: {}", node.log());
     assert_eq!(node.http.get("/readyz").problem()["code"], "disk-full");
     assert_eq!(node.http.get("/health").json()["status"], "disk-full");
     assert_eq!(node.http.get("/status").json()["node"]["mode"], "read-only");

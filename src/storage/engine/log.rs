@@ -25,9 +25,12 @@ const CONTINUES: u8 = 2;
 const HEADER_BYTES: usize = 24;
 /// A file grows in steps. This many steps make up its maximum size.
 const GROWTH_STEPS: usize = 64;
-/// Number of growth steps that are reserved after the last record. On a full disk, this reserve has space for small
-/// turns, such as a restart or a membership change.
-const RESERVE_STEPS: usize = 2;
+/// The intended size of a file, divided by this number, is reserved for the changes of one more input: 4 MiB on real
+/// disks. A node can refuse an input only before it handles it, so the largest request or message has to fit.
+const INPUTS_PER_FILE: usize = 4;
+/// Number of growth steps that are reserved in addition. On a full disk, they have space for small turns, such as a restart or a
+/// membership change.
+const RESTART_STEPS: usize = 2;
 
 /// A file keeps its size until it is this many times larger than intended. The next burst of writes then need not
 /// allocate its space again.
@@ -46,8 +49,10 @@ pub struct Log {
     end: usize,
     last_turn: u64,
     file_bytes_max: usize,
-    /// Whether the reserve behind the last record is complete.
-    has_space: bool,
+    /// The size that the record of the open turn has so far.
+    open_turn_bytes: usize,
+    /// The space that should stay free behind that record.
+    reserve_bytes: usize,
 }
 
 /// The turns of an opened log that redb does not hold yet.
@@ -108,8 +113,16 @@ impl Log {
             )));
         }
 
-        let mut log =
-            Log { files, active: 0, length: 0, end: 0, last_turn: flushed, file_bytes_max, has_space: true };
+        let mut log = Log {
+            files,
+            active: 0,
+            length: 0,
+            end: 0,
+            last_turn: flushed,
+            file_bytes_max,
+            open_turn_bytes: 0,
+            reserve_bytes: reserve_bytes(file_bytes_max),
+        };
         let mut replayed = Replayed::default();
         if let Some(last) = found.last() {
             (log.active, log.end, log.last_turn) = (last.file, last.end, last.turn);
@@ -136,7 +149,6 @@ impl Log {
             }
         }
         log.length = length(&*log.files[log.active])?;
-        log.reserve(0)?;
         Ok((log, replayed))
     }
 
@@ -161,30 +173,40 @@ impl Log {
         self.file_bytes_max = (self.file_bytes_max + bytes).min(limit);
     }
 
-    /// Whether the reserve behind the last record is complete.
+    /// Whether the active file has space for the open turn and the whole reserve.
     pub fn has_space(&self) -> bool {
-        self.has_space
+        self.wanted_length() <= self.length
     }
 
-    /// Makes the active file large enough for a record of `bytes` and the reserve behind it. On a full disk, the
-    /// file stays as it is.
+    fn wanted_length(&self) -> usize {
+        self.end + self.open_turn_bytes + self.reserve_bytes
+    }
+
+    /// Announces the size that the changes of the open turn have so far.
+    pub fn expect(&mut self, bytes: usize) {
+        self.open_turn_bytes = record_bytes(HEADER_BYTES + bytes);
+    }
+
+    /// Extends the active file so that it has space. The file stays as it is if the disk is full, or if it would have to grow
+    /// by more than `bytes_max`.
     ///
     /// # Errors
     /// Fails if the disk is broken.
-    pub fn reserve(&mut self, bytes: usize) -> Result<(), StorageError> {
-        let file = &*self.files[self.active];
-        let step = growth_step(self.file_bytes_max);
-        let wanted = self.end + bytes + step * RESERVE_STEPS;
-        let mut grown = Ok(());
-        if wanted > self.length {
-            let length = wanted.next_multiple_of(step);
-            grown = fill(file, self.length, length).inspect(|()| self.length = length);
+    pub fn reserve(&mut self, bytes_max: u64) -> Result<(), StorageError> {
+        let length = self.wanted_length().next_multiple_of(growth_step(self.file_bytes_max));
+        if self.has_space() || (length - self.length) as u64 > bytes_max {
+            return Ok(());
         }
-        self.has_space = grown.is_ok();
-        match grown {
+        match self.grow(length) {
             Err(StorageError::Full(_)) => Ok(()),
             grown => grown,
         }
+    }
+
+    fn grow(&mut self, length: usize) -> Result<(), StorageError> {
+        fill(&*self.files[self.active], self.length, length)?;
+        self.length = length;
+        Ok(())
     }
 
     /// Appends a turn and syncs it.
@@ -193,19 +215,18 @@ impl Log {
     /// Fails if the disk is broken, or full and the reserve is too small. The turn may or may not be durable then.
     pub fn append(&mut self, turn: &[Batch]) -> Result<(), StorageError> {
         let mut record = encode(self.last_turn + 1, turn);
-        self.reserve(record.len())?;
-        let file = &*self.files[self.active];
         let end = self.end + record.len();
         if end > self.length {
-            return Err(StorageError::Full("the write-ahead log cannot grow".into()));
+            self.grow(end.next_multiple_of(growth_step(self.file_bytes_max)))?;
         }
+        let file = &*self.files[self.active];
         // Fill the last page. If it is not cached, the operating system would otherwise read it from the disk first.
         // The tiny files of tests get smaller pages, so that they still contain remains of earlier records.
         let page = PAGE_BYTES.min(2 * growth_step(self.file_bytes_max));
         record.resize(end.next_multiple_of(page).min(self.length) - self.end, 0);
         file.write(self.end as u64, &record).map_err(broken)?;
         file.sync_data().map_err(broken)?;
-        self.end = end;
+        (self.end, self.open_turn_bytes) = (end, 0);
         self.last_turn += 1;
         Ok(())
     }
@@ -237,7 +258,11 @@ impl Log {
 }
 
 fn first_length(file_bytes_max: usize) -> usize {
-    growth_step(file_bytes_max) * (RESERVE_STEPS + 1)
+    reserve_bytes(file_bytes_max) + growth_step(file_bytes_max)
+}
+
+fn reserve_bytes(file_bytes_max: usize) -> usize {
+    file_bytes_max / INPUTS_PER_FILE + growth_step(file_bytes_max) * RESTART_STEPS
 }
 
 fn growth_step(file_bytes_max: usize) -> usize {
@@ -246,10 +271,8 @@ fn growth_step(file_bytes_max: usize) -> usize {
 
 /// Writes zeros. This allocates disk space in advance, so that the sync of a later record changes no metadata.
 fn fill(file: &dyn StorageBackend, from: usize, to: usize) -> Result<(), StorageError> {
-    file.set_len(to as u64).map_err(broken)?;
     file.write(from as u64, &vec![0; to - from]).map_err(|error| {
-        // The file may have a hole now. Restore its old length, so that it does not include space that is not
-        // allocated.
+        // A part of the zeros may have been written. Give their space back.
         let _ = file.set_len(from as u64);
         broken(error)
     })
@@ -284,6 +307,11 @@ fn find_records(file: usize, bytes: &[u8], flushed: u64, found: &mut Vec<ValidRe
     }
 }
 
+/// The size of the sectors that hold `length` bytes of header and changes.
+fn record_bytes(length: usize) -> usize {
+    length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES
+}
+
 /// Converts a turn to whole sectors.
 fn encode(number: u64, turn: &[Batch]) -> Vec<u8> {
     let changes = || turn.iter().map(Batch::as_bytes);
@@ -293,7 +321,7 @@ fn encode(number: u64, turn: &[Batch]) -> Vec<u8> {
     let mut checksum = xxhash_rust::xxh3::Xxh3Default::new();
     checked().for_each(|part| checksum.update(part));
 
-    let mut sectors = Vec::with_capacity(length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES + PAGE_BYTES);
+    let mut sectors = Vec::with_capacity(record_bytes(length) + PAGE_BYTES);
     sectors.push(BEGINS);
     sectors.extend_from_slice(&checksum.digest().to_be_bytes());
     for part in checked() {

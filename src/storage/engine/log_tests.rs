@@ -49,7 +49,8 @@ fn an_append_writes_up_to_the_end_of_a_page() {
     let files = created();
     let (mut log, _) = open(&files, 0).unwrap();
     log.enlarge(1 << 20, usize::MAX);
-    log.reserve(PAGE_BYTES).unwrap();
+    log.expect(PAGE_BYTES);
+    log.reserve(u64::MAX).unwrap();
     files[0].write(0, &[9; 2 * PAGE_BYTES]).unwrap();
 
     (1..=2).for_each(|number| log.append(&turn(number)).unwrap());
@@ -63,15 +64,15 @@ fn an_append_writes_up_to_the_end_of_a_page() {
 fn a_file_shrinks_once_it_is_much_larger_than_intended() {
     let files = created();
     let (mut log, _) = open(&files, 0).unwrap();
-    for number in 1..=20 {
+    for number in 1..=21 {
         log.append(&turn(number)).unwrap();
     }
     let grown = files[0].len();
-    assert!(grown > 4 * FILE_BYTES_MAX as u64);
+    assert!(grown > (SPARE_MAX * FILE_BYTES_MAX) as u64);
 
     log.switch(|size| size).unwrap();
     assert_eq!(files[0].len(), grown, "its turns are still needed");
-    log.append(&turn(21)).unwrap();
+    log.append(&turn(22)).unwrap();
     log.switch(|size| size).unwrap();
 
     assert_eq!(files[0].len(), FILE_BYTES_MAX as u64);

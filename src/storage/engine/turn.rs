@@ -22,6 +22,7 @@ const KEPT_ROWS_MAX: usize = 2048;
 #[derive(Debug, Default)]
 pub struct Turn {
     tables: [TurnTable; Table::ALL.len()],
+    bytes: usize,
 }
 
 #[derive(Debug, Default)]
@@ -47,11 +48,17 @@ struct TurnIndex {
 impl Turn {
     /// Whether any change was applied.
     pub fn is_begun(&self) -> bool {
-        self.tables.iter().any(|table| !table.changes.is_empty())
+        self.bytes > 0
+    }
+
+    /// The size of all applied changes, including those that later ones have replaced.
+    pub fn bytes(&self) -> usize {
+        self.bytes
     }
 
     /// Adds changes. A later change of a row replaces an earlier one.
     pub fn apply(&mut self, batch: &Batch) {
+        self.bytes += batch.as_bytes().len();
         for (table, bytes) in batch.encoded() {
             self.tables[table as usize].changes.push_encoded(bytes);
         }
@@ -60,6 +67,7 @@ impl Turn {
     /// Ends the turn. Returns one batch for each changed table. If the turn has read a table after changing it, the
     /// batch contains only the latest change of each row.
     pub fn take(&mut self) -> Vec<Batch> {
+        self.bytes = 0;
         self.tables.iter_mut().filter(|table| !table.changes.is_empty()).map(TurnTable::take).collect()
     }
 

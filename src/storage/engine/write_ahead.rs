@@ -34,7 +34,7 @@ pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
 /// If such a layer has filled less than this percentage of its file, both log files shrink to their first size.
 const QUIET_PERCENT: usize = 5;
 
-/// A flush stops if the disk has less free space. After a write that fails, redb would serve no more reads.
+/// Flushes stop, and the log stops growing, if the disk has less free space. After a write that fails, redb would serve no more reads.
 const FREE_BYTES_MIN: u64 = 4 << 20;
 /// One transaction writes at most the remaining free space, divided by this number. redb changes further pages for it.
 const FREE_SPACE_SHARE: u64 = 8;
@@ -177,7 +177,7 @@ impl WriteAhead {
         self.runner = Some(runner);
     }
 
-    /// Lets flushes stop before the disk is full.
+    /// Lets flushes and the growth of the log stop before the disk is full.
     pub fn set_free_space(&mut self, free_space: FreeSpace) {
         if let Some(flush) = &mut self.waiting {
             flush.free_space = free_space.clone();
@@ -314,12 +314,30 @@ impl WriteAhead {
         self.log.has_space() && !self.is_blocked()
     }
 
+    /// Reserves space for the open turn, whose changes have `bytes` so far. If the disk has none, [`WriteAhead::has_space`]
+    /// becomes `false` while the turn still fits into the reserve.
+    ///
+    /// # Errors
+    /// Fails if the log is broken.
+    pub fn reserve(&mut self, bytes: usize) -> Result<(), StorageError> {
+        let had_space = self.log.has_space();
+        self.log.expect(bytes);
+        if had_space && !self.log.has_space() { self.grow_log() } else { Ok(()) }
+    }
+
+    /// Extends the log, but leaves the space that a running flush counts on.
+    fn grow_log(&mut self) -> Result<(), StorageError> {
+        let is_running = self.flushing.is_some() && self.waiting.is_none();
+        let for_flush = if is_running { self.file_bytes_max / TRANSACTIONS_PER_FILE } else { 0 };
+        self.log.reserve((self.free_space)().saturating_sub(FREE_BYTES_MIN + for_flush as u64))
+    }
+
     /// Tries to get space on a full disk again. Returns whether it succeeded.
     ///
     /// # Errors
     /// Fails if the log is broken, or if a flush that had to wait for space fails again.
     pub fn regain_space(&mut self) -> Result<bool, StorageError> {
-        self.log.reserve(0)?;
+        self.grow_log()?;
         if self.log.has_space() && self.waiting.is_some() {
             self.start_flush();
             self.wait_for_flush()?;
