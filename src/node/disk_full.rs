@@ -2,7 +2,7 @@
 //!
 //! The mode starts when the storage has no space for ordinary turns any more, or when the driver opens a node again
 //! after the disk was full. Client writes are refused and entries from peers are dropped; peers send them again later.
-//! The node's own small writes use a reserve of the storage. From time to time, the node asks the storage to get space
+//! Garbage collection waits. The node's own small writes use a reserve of the storage. From time to time, the node asks the storage to get space
 //! again.
 
 use std::time::Duration;
@@ -50,6 +50,7 @@ pub(super) fn needs_space(message: &Message) -> bool {
             | Message::Sync(_)
             | Message::ReadReply(_)
             | Message::Repair(_)
+            | Message::ResyncVerdicts(_)
     )
 }
 

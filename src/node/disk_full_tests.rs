@@ -113,6 +113,36 @@ fn a_node_with_a_full_disk_serves_reads_and_refuses_writes_until_it_has_space() 
 }
 
 #[test]
+fn a_write_is_refused_if_another_partition_has_filled_the_disk() {
+    let mut node = node();
+    node.store_mut().is_full = true;
+
+    assert_eq!(ask(&mut node, at(1), put()), Reply::Refused(Refusal::DiskFull));
+}
+
+#[test]
+fn garbage_collection_does_not_use_up_the_reserve_of_a_full_disk() {
+    let mut node = node();
+    let (key, condition) = (Key::from_path("k").unwrap(), Condition::None);
+    ask(&mut node, at(1), put());
+    ask(&mut node, at(2), Request::Delete { key, condition, ack: Ack::Local, timeout: Duration::ZERO });
+    let grace = node.settings.timing.tombstone_grace.as_millis() as u64;
+    let has_tombstone_after = |node: &mut Node<SmallDisk>, periods: std::ops::Range<u64>| {
+        for period in periods {
+            node.handle(at(period * grace), Input::Tick).unwrap();
+            node.flush(at(period * grace)).unwrap();
+        }
+        node.store().get(Table::Records, b"k").unwrap().is_some()
+    };
+
+    node.store_mut().is_full = true;
+    assert!(has_tombstone_after(&mut node, 1..10));
+
+    node.store_mut().can_regain = true;
+    assert!(!has_tombstone_after(&mut node, 10..20));
+}
+
+#[test]
 fn a_node_that_was_opened_after_the_disk_was_full_waits_before_it_uses_the_disk() {
     let mut node = node();
     node.start_disk_full(at(0), at(100).mono);

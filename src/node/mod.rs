@@ -200,6 +200,8 @@ impl<S: Storage> Node<S> {
     pub fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
         self.cx.now = now;
         self.cx.replica.correct_clock(now);
+        // Other partitions share the store, and may have filled it since the last input.
+        self.check_disk()?;
         match input {
             Input::Request { id, request } => self.on_request(id, request)?,
             Input::Message { from, message } => self.on_message(&from, message)?,
@@ -385,8 +387,9 @@ impl<S: Storage> Node<S> {
     }
 
     /// Garbage-collects, unless a resync is running. This node may then still hold versions that others have deleted.
+    /// It also waits on a full disk, because removing a row takes space in the write-ahead log.
     fn collect_garbage(&mut self) -> Result<(), StorageError> {
-        if self.resync.is_running() {
+        if self.resync.is_running() || !self.disk.is_enough() {
             self.collector.put_off(self.cx.now);
             return Ok(());
         }

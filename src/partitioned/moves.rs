@@ -62,7 +62,7 @@ impl<S: Storage> PartitionedNode<S> {
         let last = self.last_look;
         let is_alone = self.owners.is_empty() && !self.own.placement.is_empty();
         let steps = [
-            (!self.dropped.is_empty()).then(|| last + DELETE_PAUSE),
+            self.next_to_delete().map(|_| last + DELETE_PAUSE),
             is_alone.then(|| self.alone_from.max(last + DELETE_PAUSE)),
             self.leaving.as_ref().map(|leaving| leaving.answer_at.max(last + DELETE_PAUSE)),
             self.has_changed.then(|| last + DELETE_PAUSE),
@@ -309,9 +309,14 @@ impl<S: Storage> PartitionedNode<S> {
         self.report(Level::Info, event, format!("{partition}: {step}; owners: [{owners}]"));
     }
 
+    /// The dropped partition whose rows are deleted next. `None` on a full disk, because deleting takes space at first.
+    fn next_to_delete(&self) -> Option<PartitionId> {
+        self.dropped.first().copied().filter(|_| !self.main.is_disk_full())
+    }
+
     /// Deletes some rows of a dropped partition, at most once in a turn.
     fn delete_dropped(&mut self, now: Now) -> Result<(), StorageError> {
-        let Some(partition) = self.dropped.first().copied() else { return Ok(()) };
+        let Some(partition) = self.next_to_delete() else { return Ok(()) };
         if self.deleted_at.replace(now.mono) == Some(now.mono) {
             return Ok(());
         }
