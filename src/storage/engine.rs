@@ -212,14 +212,15 @@ impl Engine {
     }
 
     fn write_turn(&mut self) -> Result<Duration, StorageError> {
+        let pause = match &mut self.write_ahead {
+            _ if !self.turn.is_begun() => Duration::ZERO,
+            Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take())?,
+            None => self.store.commit(self.turn.take(), None).map(|()| Duration::ZERO)?,
+        };
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.flush_if_old(&self.store)?;
         }
-        match &mut self.write_ahead {
-            _ if !self.turn.is_begun() => Ok(Duration::ZERO),
-            Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take()),
-            None => self.store.commit(self.turn.take(), None).map(|()| Duration::ZERO),
-        }
+        Ok(pause)
     }
 
     /// Returns a reader for durable data. Other threads can use it while the node runs.

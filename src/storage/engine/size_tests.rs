@@ -121,6 +121,43 @@ fn old_turns_are_flushed_and_the_log_shrinks_without_further_writes() {
 }
 
 #[test]
+fn a_turn_uses_the_space_that_it_reserved_although_its_layer_is_old() {
+    let (disk, seconds) = (SharedDisk::default(), Arc::new(AtomicU64::new(0)));
+    let mut engine = Engine::open_in(&disk).unwrap();
+    let clock = Arc::clone(&seconds);
+    engine.set_flush_clock(Box::new(move || Duration::from_secs(clock.load(Ordering::SeqCst))));
+    engine.persist().unwrap();
+    engine.apply(row_of(3500)).unwrap();
+
+    disk.log.iter().for_each(|file| file.fill_disk(true));
+    seconds.store(LAYER_AGE_MAX.as_secs(), Ordering::SeqCst);
+
+    engine.persist().unwrap();
+}
+
+#[test]
+fn a_log_file_that_was_flushed_gives_its_space_to_the_other_one() {
+    let disk = SharedDisk::default();
+    let mut engine = Engine::open_in(&disk).unwrap();
+    engine.set_flush_runner(Box::new(|flush| flush.run()));
+    engine.apply(row_of(50_000)).and_then(|()| engine.persist()).unwrap();
+    let log_bytes = move || disk.log.iter().map(SharedFile::len).sum::<u64>();
+    let capacity = log_bytes() + (4 << 20);
+    engine.set_free_space(Arc::new(move || capacity.saturating_sub(log_bytes())));
+
+    engine.apply(row_of(1500)).and_then(|()| engine.persist()).unwrap();
+
+    assert!(!engine.has_space());
+    assert!(engine.regain_space().unwrap());
+}
+
+fn row_of(bytes: usize) -> Batch {
+    let mut batch = Batch::default();
+    batch.put(Table::Meta, "row", vec![0; bytes]);
+    batch
+}
+
+#[test]
 fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
     let (mut engine, millis) =
         (Engine::open_in(&SharedDisk::default()).unwrap(), Arc::new(AtomicU64::new(0)));

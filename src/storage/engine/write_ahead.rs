@@ -200,7 +200,8 @@ impl WriteAhead {
         self.clock.as_mut().filter(|_| self.observer.is_some()).map_or(Duration::ZERO, |clock| clock())
     }
 
-    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it in each turn, also in those without changes.
+    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it after each turn, also after those without changes.
+    /// No turn may be open, because its space is reserved in the active file.
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
@@ -236,6 +237,7 @@ impl WriteAhead {
     /// # Errors
     /// Fails if the log or an earlier flush fails.
     pub fn persist(&mut self, store: &Arc<Store>, turn: Vec<Batch>) -> Result<Duration, StorageError> {
+        self.poll_flush()?;
         let is_blocked = self.is_blocked();
         let began = self.observed_time();
         self.log.append(&turn)?;
@@ -338,6 +340,11 @@ impl WriteAhead {
     /// Fails if the log is broken, or if a flush that had to wait for space fails again.
     pub fn regain_space(&mut self) -> Result<bool, StorageError> {
         self.grow_log()?;
+        if !self.log.has_space() && self.flushing.is_none() {
+            // redb holds all turns of the other file, so its space is unused.
+            self.log.shrink_inactive(self.file_bytes_max)?;
+            self.grow_log()?;
+        }
         if self.log.has_space() && self.waiting.is_some() {
             self.start_flush();
             self.wait_for_flush()?;
