@@ -198,6 +198,8 @@ impl<S: Storage> Node<S> {
         if !is_operators || !present.may_become(mode) {
             return Reply::Refused(Refusal::Mode(present));
         }
+        // The end of disk-full mode restores this mode.
+        self.settings.mode = mode;
         if mode != present {
             self.cx.membership.update_me(self.cx.now, |me| me.mode = mode);
             self.cx.out.event(

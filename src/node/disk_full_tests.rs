@@ -2,10 +2,11 @@ use std::time::Duration;
 
 use super::{Input, Node, Output, Settings};
 use crate::model::{
-    Ack, Address, Condition, Instant, Key, Mode, NodeId, Now, Refusal, Reply, Request, RequestId, WallTime,
+    Ack, Address, Condition, Instant, Key, Mode, NodeId, Now, Refusal, Reply, Request, RequestId, Stamp,
+    WallTime,
 };
 use crate::storage::memory::Memory;
-use crate::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use crate::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table, rows};
 
 /// A simulated disk. The test decides whether it has space.
 #[derive(Default)]
@@ -140,6 +141,34 @@ fn garbage_collection_does_not_use_up_the_reserve_of_a_full_disk() {
 
     node.store_mut().can_regain = true;
     assert!(!has_tombstone_after(&mut node, 10..20));
+}
+
+#[test]
+fn a_later_clock_alone_is_saved_only_once_the_disk_has_space() {
+    let mut node = node();
+    node.start_disk_full(at(0), at(100).mono);
+    node.flush(at(0)).unwrap();
+    let saved = |node: &Node<SmallDisk>| rows::identity(node.store()).unwrap().unwrap().high_water;
+    let later = Stamp { millis: at(50).wall.0, ..Stamp::default() };
+
+    node.observe_clock(at(50), later);
+    node.flush(at(50)).unwrap();
+    assert!(saved(&node) < later);
+
+    node.handle(at(100), Input::Tick).unwrap();
+    node.flush(at(100)).unwrap();
+    assert_eq!(saved(&node), later);
+}
+
+#[test]
+fn the_mode_that_an_operator_has_set_outlasts_a_full_disk() {
+    let mut node = node();
+    for (mode, millis) in [(Mode::ReadOnly, 100), (Mode::Normal, 200)] {
+        ask(&mut node, at(millis), Request::SetMode { mode });
+        node.start_disk_full(at(millis), at(millis + 1).mono);
+
+        assert_eq!(status(&mut node, at(millis + 1)), (false, mode));
+    }
 }
 
 #[test]

@@ -437,7 +437,11 @@ impl<S: Storage> Node<S> {
             high_water: self.cx.replica.clock().high_water(),
             quorum: me.quorum,
         };
-        if identity != self.saved {
+        // Each handshake advances the clock. Saving only that would use up the reserve of a full disk.
+        let can_wait = !self.disk.is_enough()
+            && batch.is_empty()
+            && identity == Identity { high_water: identity.high_water, ..self.saved.clone() };
+        if identity != self.saved && !can_wait {
             rows::put_identity(&mut batch, &identity);
             self.saved = identity;
         }
