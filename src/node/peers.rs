@@ -101,7 +101,11 @@ impl<S: Storage> Node<S> {
             message => (message, 0),
         };
         if super::disk_full::needs_space(&message) {
-            if !self.disk.is_enough() {
+            // A quorum read stores nothing if this node has seen all versions in the reply.
+            let is_seen = |entry: &Entry| cx.replica.seen().contains(entry.version.dot);
+            let adds_nothing =
+                matches!(&message, Message::ReadReply(reply) if reply.entries.iter().all(is_seen));
+            if !self.disk.is_enough() && !adds_nothing {
                 cx.out.count("messages_refused_disk_full", 1);
                 return None;
             }

@@ -75,7 +75,8 @@ impl<S: Storage> PartitionedNode<S> {
         let takes_no_writes = matches!(mode, Mode::ReadOnly | Mode::Draining);
         if takes_no_writes && is_write(&request) && matches!(recipient, Recipient::Client(_)) {
             // Another node might accept the write.
-            return self.answer(now, recipient, Reply::Refused(Refusal::Mode(mode)));
+            let refusal = if self.main.is_disk_full() { Refusal::DiskFull } else { Refusal::Mode(mode) };
+            return self.answer(now, recipient, Reply::Refused(refusal));
         }
         if let Some(key) = key_of(&request) {
             let partition = self.own.placement.partition_of(key.as_bytes());

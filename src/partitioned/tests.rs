@@ -57,6 +57,19 @@ fn each_node_holds_its_share_and_answers_for_all_keys() {
 }
 
 #[test]
+fn a_node_with_a_full_disk_says_so_and_serves_quorum_reads() {
+    let mut cluster = PartitionedCluster::with_rules("a b", 1, vec![rule("", 2, 2, None)]);
+    cluster.put('a', "k", "1");
+    cluster.run(secs(1));
+
+    cluster.fill_disk('a', secs(60));
+
+    assert_eq!(cluster.put('a', "k", "2"), Reply::Refused(Refusal::DiskFull));
+    let read = cluster.ask('a', Request::Read { key: key("k"), asked: Ack::Majority, timeout: secs(1) });
+    assert!(!matches!(read, Reply::Refused(_)), "{read:?}");
+}
+
+#[test]
 fn a_write_for_a_node_that_dies_fails_once_the_node_counts_as_down() {
     let mut cluster = PartitionedCluster::with_rules("a b", 1, vec![rule("", 8, 1, None)]);
     let writes = (0..20).map(|number| put(&format!("k{number}"), "v", Ack::Local));
