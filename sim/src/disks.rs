@@ -55,8 +55,8 @@ struct SimDiskState {
     calls: u64,
     /// Number of syncs. They count as calls too.
     syncs: u64,
-    /// Number of successful syncs of the file of redb.
-    store_syncs: u64,
+    /// Number of successful writes to the file of redb.
+    store_writes: u64,
     armed_crash: Option<ArmedCrash>,
     /// A fault, and the number of the call at which it begins.
     fault: Option<(u64, DiskFault)>,
@@ -132,7 +132,7 @@ impl SimDisk {
             crashes: 0,
             calls: 0,
             syncs: 0,
-            store_syncs: 0,
+            store_writes: 0,
             armed_crash: None,
             fault: None,
         })))
@@ -472,7 +472,6 @@ impl StorageBackend for SimFile {
     fn sync_data(&self) -> io::Result<()> {
         let result = self.disk.call(CallKind::Sync, |state| {
             self.content(state)?.sync();
-            state.store_syncs += u64::from(matches!(self.name, FileName::Store));
             Ok(())
         });
         if result.is_err() && matches!(self.name, FileName::Log(_)) {
@@ -491,6 +490,7 @@ impl StorageBackend for SimFile {
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         self.disk.call(CallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
+            state.store_writes += u64::from(matches!(self.name, FileName::Store));
             Ok(())
         })
     }
@@ -528,9 +528,9 @@ impl SimEngine {
         let mut engine = Engine::open_in(disk)?;
         // The first flush stops for lack of space after one transaction, and has to run again.
         let (disk, has_stopped) = (disk.disk.clone(), AtomicBool::new(false));
-        let store_syncs = disk.state().store_syncs;
+        let store_writes = disk.state().store_writes;
         engine.set_free_space(Arc::new(move || {
-            let has_flushed = disk.state().store_syncs > store_syncs;
+            let has_flushed = disk.state().store_writes > store_writes;
             if has_flushed && !has_stopped.swap(true, Ordering::Relaxed) { 0 } else { u64::MAX }
         }));
         // Layers age by turns of uneven length, so that some are flushed for their size and some for their age.

@@ -29,7 +29,7 @@ use crate::api::{self, ApiState, App, Info, SharedReader, Tokens};
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::{
     ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, StorageMetrics,
-    SystemClock, TcpNetwork, Tls, flush_runner, free_space, spawn_loop,
+    SystemClock, TcpNetwork, Tls, connect_engine, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, Mailbox, RequestEnvelope, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
@@ -487,10 +487,7 @@ impl LoopParts {
         let open_node = move |retries| {
             reader.set(None);
             let mut engine = open_engine(&config.data_dir, retries)?;
-            engine.set_flush_runner(flush_runner());
-            engine.set_free_space(free_space(config.data_dir.clone()));
-            engine.set_flush_clock(Box::new(move || clock.now().mono.0));
-            engine.set_times_observer(metrics.observer());
+            connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
             let disk = engine.reader();
             let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node = open(engine, settings, rng(), clock.now())?;

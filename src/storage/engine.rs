@@ -11,6 +11,7 @@
 mod block;
 mod block_writer;
 mod database;
+mod deferred_syncs;
 mod directory;
 mod errors;
 mod hash_index;
@@ -44,6 +45,8 @@ use super::backup::{self, BackupError, BackupSize};
 use super::memory::is_empty;
 use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 use database::OpenDatabase;
+use deferred_syncs::DeferredSyncs;
+pub use deferred_syncs::{PendingSync, SyncRunner};
 use directory::Directory;
 use errors::{broken, caught, name_it, open_error, panic_text};
 use layer::overlay;
@@ -152,12 +155,13 @@ impl Engine {
     }
 
     fn open_database(file: impl StorageBackend, name: &str) -> Result<Engine, StorageError> {
+        let file = DeferredSyncs::new(file);
         // redb may panic on a damaged file.
         let opened = catch_unwind(AssertUnwindSafe(|| {
             let is_new = file.len().map_err(DatabaseError::from)? == 0;
             let mut builder = Database::builder();
             builder.set_cache_size(CACHE_BYTES_MAX);
-            Ok((builder.create_with_backend(file)?, is_new))
+            Ok((builder.create_with_backend(file.clone())?, is_new))
         }));
         let opened = opened.unwrap_or_else(|panic| {
             let reason = format!("the database panicked: {}", panic_text(&*panic));
@@ -170,7 +174,7 @@ impl Engine {
                 database.lay_out()?;
             }
             database.upgrade()?;
-            Store::new(database)
+            Store::new(database, file)
         });
         let store = Arc::new(store.map_err(|error| name_it(name, error))?);
         Ok(Engine {
@@ -188,6 +192,11 @@ impl Engine {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_runner(runner);
         }
+    }
+
+    /// Hands the syncs of later flushes to `runner`, so that a flush continues meanwhile.
+    pub fn set_sync_runner(&mut self, runner: SyncRunner) {
+        self.store.file().set_runner(runner);
     }
 
     /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.

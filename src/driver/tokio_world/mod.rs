@@ -28,5 +28,5 @@ pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
 pub use storage_metrics::StorageMetrics;
-pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, flush_runner, free_space, spawn_loop};
+pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;

@@ -11,12 +11,13 @@ use super::clock::SystemClock;
 use super::counters::PeerCounter;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
+use super::storage_metrics::StorageMetrics;
 use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use crate::model::{NodeId, Now};
 use crate::node::{Output, StateMachine};
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
-use crate::storage::engine::{FlushRunner, FreeSpace};
+use crate::storage::engine::{Engine, FlushRunner, FreeSpace, SyncRunner};
 
 /// Minimum time between two attempts to reopen a node after a disk failure. A second failure within this time
 /// ends the loop.
@@ -85,8 +86,17 @@ pub fn spawn_loop<N: StateMachine + Send + 'static>(
     Ok(LoopThread { ended })
 }
 
+/// Gives an engine the threads, the clock and the free space of this host. `data_dir` contains its files.
+pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock, metrics: &StorageMetrics) {
+    engine.set_flush_runner(flush_runner());
+    engine.set_sync_runner(sync_runner());
+    engine.set_free_space(free_space(data_dir));
+    engine.set_flush_clock(Box::new(move || clock.now().mono.0));
+    engine.set_times_observer(metrics.observer());
+}
+
 /// Runs each flush on a thread of its own, so that turns do not wait for it.
-pub fn flush_runner() -> FlushRunner {
+fn flush_runner() -> FlushRunner {
     Box::new(|flush| {
         let spawned = thread::Builder::new().name("flush".into()).spawn(move || flush.run());
         if let Err(error) = spawned {
@@ -96,8 +106,14 @@ pub fn flush_runner() -> FlushRunner {
     })
 }
 
+/// Runs each sync of a flush on a thread of its own.
+fn sync_runner() -> SyncRunner {
+    // Without a thread, the flush runs the sync itself.
+    Box::new(|sync| drop(thread::Builder::new().name("sync".into()).spawn(move || sync.run())))
+}
+
 /// Tells flushes the free space in a directory. It counts as unlimited if the file system reports no size.
-pub fn free_space(directory: PathBuf) -> FreeSpace {
+fn free_space(directory: PathBuf) -> FreeSpace {
     Arc::new(move || {
         let disk = rustix::fs::statvfs(&directory).ok().filter(|disk| disk.f_blocks > 0);
         disk.map_or(u64::MAX, |disk| disk.f_bavail.saturating_mul(disk.f_frsize))

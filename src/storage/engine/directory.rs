@@ -3,12 +3,9 @@
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io;
-use std::ops::Bound;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use redb::backends::FileBackend;
-use redb::{BackendError, StorageBackend};
 
 use super::place::Place;
 use crate::storage::StorageError;
@@ -19,8 +16,6 @@ const FILE: &str = "reknit.redb";
 const TEMPORARY: &str = "reknit.redb.new";
 /// The file names of the write-ahead log.
 const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
-/// Maximum number of bytes that are written to a file without a sync.
-const UNSYNCED_BYTES_MAX: u64 = 2 << 20;
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
 const LOCK: &str = "reknit.lock";
 
@@ -49,7 +44,7 @@ impl Directory {
 }
 
 impl Place for Directory {
-    type File = PacedFile;
+    type File = FileBackend;
 
     fn name(&self) -> String {
         self.path.join(FILE).display().to_string()
@@ -59,7 +54,7 @@ impl Place for Directory {
         exists(&self.path.join(FILE))
     }
 
-    fn begin(&self) -> io::Result<PacedFile> {
+    fn begin(&self) -> io::Result<FileBackend> {
         for name in LOG.into_iter().chain([TEMPORARY]) {
             let path = self.path.join(name);
             if exists(&path)? {
@@ -79,11 +74,11 @@ impl Place for Directory {
         sync(&self.path)
     }
 
-    fn file(&self) -> io::Result<PacedFile> {
+    fn file(&self) -> io::Result<FileBackend> {
         backend(OpenOptions::new().read(true).write(true).open(self.path.join(FILE))?)
     }
 
-    fn log(&self, number: usize) -> io::Result<PacedFile> {
+    fn log(&self, number: usize) -> io::Result<FileBackend> {
         let path = self.path.join(LOG[number]);
         let is_new = !exists(&path)?;
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
@@ -91,52 +86,6 @@ impl Place for Directory {
             sync(&self.path)?;
         }
         backend(file)
-    }
-}
-
-/// A file that is synced after a limited number of bytes. Otherwise, a flush would write many pages at once, and the
-/// next sync of the write-ahead log would have to wait for all of them.
-#[derive(Debug)]
-pub(super) struct PacedFile {
-    file: FileBackend,
-    unsynced_bytes: AtomicU64,
-}
-
-impl StorageBackend for PacedFile {
-    fn len(&self) -> io::Result<u64> {
-        self.file.len()
-    }
-
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
-        self.file.read(offset, out)
-    }
-
-    fn set_len(&self, len: u64) -> io::Result<()> {
-        self.file.set_len(len)
-    }
-
-    fn sync_data(&self) -> io::Result<()> {
-        self.unsynced_bytes.store(0, Ordering::Relaxed);
-        self.file.sync_data()
-    }
-
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-        self.file.write(offset, data)?;
-        let bytes = data.len() as u64;
-        let unsynced_bytes = self.unsynced_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
-        if unsynced_bytes >= UNSYNCED_BYTES_MAX { self.sync_data() } else { Ok(()) }
-    }
-
-    fn close(&self) -> io::Result<()> {
-        self.file.close()
-    }
-
-    fn try_lock_range(&self, start: Bound<u64>, end: Bound<u64>) -> Result<bool, BackendError> {
-        self.file.try_lock_range(start, end)
-    }
-
-    fn unlock_range(&self, start: Bound<u64>, end: Bound<u64>) -> Result<(), BackendError> {
-        self.file.unlock_range(start, end)
     }
 }
 
@@ -149,9 +98,8 @@ fn exists(path: &Path) -> io::Result<bool> {
     }
 }
 
-fn backend(file: File) -> io::Result<PacedFile> {
-    let file = FileBackend::new(file).map_err(io::Error::other)?;
-    Ok(PacedFile { file, unsynced_bytes: AtomicU64::new(0) })
+fn backend(file: File) -> io::Result<FileBackend> {
+    FileBackend::new(file).map_err(io::Error::other)
 }
 
 /// Creates a directory and makes it durable.

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use arc_swap::{ArcSwap, Guard};
 
 use super::database::{DurableView, OpenDatabase};
+use super::deferred_syncs::DeferredSyncs;
 use super::key_filter::KeyFilter;
 use super::layer::{Layer, Rows, overlay};
 use super::row_cache::RowCache;
@@ -23,6 +24,7 @@ pub struct Store {
     /// The percentage of the oldest layer that its flush has written.
     percent_flushed: AtomicUsize,
     database: OpenDatabase,
+    file: DeferredSyncs,
 }
 
 #[derive(Clone, Debug)]
@@ -53,11 +55,11 @@ impl Contents {
 }
 
 impl Store {
-    /// A store without recent turns.
+    /// A store without recent turns. `file` is the file of `database`.
     ///
     /// # Errors
     /// Fails if a table is missing.
-    pub fn new(database: OpenDatabase) -> Result<Store, StorageError> {
+    pub fn new(database: OpenDatabase, file: DeferredSyncs) -> Result<Store, StorageError> {
         let contents = Contents::committed(&database)?;
         contents.durable.open_all()?;
         Ok(Store {
@@ -65,7 +67,13 @@ impl Store {
             last_turn: 0.into(),
             percent_flushed: 0.into(),
             database,
+            file,
         })
+    }
+
+    /// The file of redb.
+    pub fn file(&self) -> &DeferredSyncs {
+        &self.file
     }
 
     /// The number of the last turn that redb holds. `None` if the store has no write-ahead log yet.
@@ -103,7 +111,7 @@ impl Store {
     /// one. Until the last of them, the layer still overrides what redb holds, also after a crash.
     pub fn flush(&self, last_turn: u64, budget: impl Fn() -> usize) -> Result<bool, StorageError> {
         let layers = self.contents.load().layers.clone();
-        let is_complete = self.write(&layers[0], budget, Some(last_turn))?;
+        let is_complete = self.file.defer_during(|| self.write(&layers[0], budget, Some(last_turn)))?;
         if is_complete {
             let committed = Contents::committed(&self.database)?;
             let written = layers[0]

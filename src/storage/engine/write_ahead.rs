@@ -25,8 +25,9 @@ const LATE_START_PERCENT: usize = 50;
 /// fewer pages for each of them.
 const GROWTH_MAX: usize = 4;
 
-/// One transaction of a flush writes the intended size of a log file, divided by this number.
-const TRANSACTIONS_PER_FILE: usize = 4;
+/// One transaction of a flush writes the intended size of a log file, divided by this number. A sync of the log may
+/// have to wait until the disk has written one transaction.
+const TRANSACTIONS_PER_FILE: usize = 8;
 
 /// A layer is flushed at this age, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
