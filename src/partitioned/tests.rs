@@ -316,6 +316,28 @@ fn waits_for(cluster: &mut PartitionedCluster, at: char) -> String {
 }
 
 #[test]
+fn the_rows_of_a_dropped_partition_are_deleted_only_once_the_disk_has_space() {
+    let mut cluster = before_a_move();
+    // One turn cannot delete the rows of so many keys.
+    for number in 0..2000 {
+        cluster.put('a', &format!("k{number}"), "v");
+    }
+    let has_rows_to_delete = |cluster: &PartitionedCluster| !cluster.node('a').dropped.is_empty();
+    let has_dropped = (0..30_000).any(|_| {
+        cluster.run(Duration::from_millis(1));
+        has_rows_to_delete(&cluster)
+    });
+    assert!(has_dropped);
+
+    cluster.fill_disk('a', secs(30));
+    cluster.run(secs(20));
+    assert!(has_rows_to_delete(&cluster));
+
+    cluster.run(secs(20));
+    assert!(!has_rows_to_delete(&cluster));
+}
+
+#[test]
 fn a_move_to_a_full_disk_waits_and_says_so() {
     let mut cluster = before_a_move();
     cluster.run(Duration::from_millis(400));
