@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{DotSet, Key, NodeId, Token, WallTime};
+use reknit::model::{DotSet, Key, NodeId, Retired, Token, WallTime};
 use reknit::protocol::wire::codec::Assembler;
 
 use crate::check::membership::{MembershipClaims, MembershipViews, StoredMembers};
@@ -42,11 +42,31 @@ pub struct CollectionMonitor {
     /// Time by which all deletes and expired versions must be collected.
     pub completed_by: Duration,
     /// All dots that any node has collected.
-    pub collected: DotSet,
+    collected: DotSet,
+    /// The latest retirement of any node. `collected` lacks it if it held all dots of these origins already.
+    retired: Retired,
     /// Members that a node has removed from its table, by node and member, with the time at which they came back.
     pub gone: BTreeMap<(usize, usize), Option<Duration>>,
     /// A garbage collection that has not been judged yet, because the world must first read all disks.
     pub new: Option<NewCollection>,
+}
+
+impl CollectionMonitor {
+    /// Adds the dots that a node has collected. Returns those that no node had collected before.
+    ///
+    /// Each retirement is returned once, when it first appears. It cannot be judged later, because a removed member may
+    /// return with further dots of these origins.
+    pub fn add(&mut self, collected: &DotSet) -> DotSet {
+        let unknown = collected.minus(&self.collected);
+        self.collected.union(&unknown);
+        let mut new = DotSet::default();
+        if self.retired < collected.retired() {
+            self.retired = collected.retired();
+            new.adopt(self.retired);
+        }
+        unknown.iter().for_each(|(origin, first, last)| new.insert_run(origin, first, last));
+        new
+    }
 }
 
 /// A garbage collection of dots that no node had collected before.
@@ -106,3 +126,7 @@ impl DetailMonitor {
         DetailMonitor { assemblers: BTreeMap::new(), next_dump: vec![Duration::ZERO; nodes] }
     }
 }
+
+#[cfg(test)]
+#[path = "monitors_tests.rs"]
+mod tests;

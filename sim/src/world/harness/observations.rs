@@ -140,9 +140,8 @@ impl Harness {
             self.count_pull(at, node, peer, message);
         }
         if let Message::Handshake(Handshake { collected, .. }) = message {
-            let dots = collected.told().minus(&self.collections.collected);
+            let dots = self.collections.add(collected.told());
             if !dots.is_empty() {
-                self.collections.collected.union(&dots);
                 self.collections.new = Some(NewCollection { node, dots });
             }
         }
