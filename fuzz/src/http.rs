@@ -13,7 +13,7 @@ use bytes::Bytes;
 use http_body_util::BodyExt;
 use redb::backends::InMemoryBackend;
 use reknit::api::{self, App, Info, SharedReader, Tokens};
-use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
+use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
 use reknit::driver::{self, Clock, DurableNotifier, Network};
 use reknit::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
 use reknit::model::{Address, Instant, NodeId, Now, Version, WallTime};
@@ -218,6 +218,7 @@ fn app() -> App {
         shutdown: CancellationToken::new(),
         tokens: Tokens::default(),
         connections: ConnectionMetrics::default(),
+        storage_metrics: StorageMetrics::default(),
         spool_dir: PathBuf::from("/nonexistent"),
     }
 }
