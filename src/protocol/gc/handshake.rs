@@ -329,6 +329,17 @@ impl Handshakes {
         }
     }
 
+    /// Checks the handshakes with peers that have retired more origins than this node. This node may have received further
+    /// dots of these origins since, for example from a removed member that returned. It must resync then.
+    pub fn check_retired(&mut self, cx: &mut Context<impl Storage>) {
+        let own = cx.replica.collected().retired();
+        let is_ahead = |peer: &&NodeId| self.collected_by(peer).is_some_and(|theirs| theirs.retired() > own);
+        let peers: Vec<NodeId> = self.by_peer.keys().filter(is_ahead).cloned().collect();
+        for peer in peers {
+            self.settle(cx, &peer);
+        }
+    }
+
     /// Sends this node's state to a peer and requests the peer's state.
     pub fn refresh(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId) {
         self.tell(cx, peer, true);

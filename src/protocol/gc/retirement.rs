@@ -49,6 +49,7 @@ impl Retirement {
         if self.next_look <= cx.now.mono {
             self.next_look = cx.now.mono + self.interval;
             if retired.is_none() {
+                handshakes.check_retired(cx);
                 retired = propose(cx, handshakes)?;
             }
         }
