@@ -70,6 +70,11 @@ impl RequestReader {
         let line = self.line.split_to(end + 1);
         let words = std::str::from_utf8(line.trim_ascii_end()).ok().and_then(shlex::split);
         let words = words.ok_or(ReplyError("ERR Protocol error: unbalanced quotes in request".into()))?;
+        // Any web page can send an HTTP request to this port. Its body must not run as commands.
+        let is_http = |word: &String| word.eq_ignore_ascii_case("POST") || word.eq_ignore_ascii_case("Host:");
+        if words.first().is_some_and(is_http) {
+            return Err("ERR Protocol error: this is the port for Redis clients, not for HTTP".into());
+        }
         Ok(Some(words.into_iter().map(Bytes::from).collect()))
     }
 }

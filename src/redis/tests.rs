@@ -351,3 +351,16 @@ async fn a_subscriber_hears_only_what_its_token_allows() {
     subscriber.0.read_to_string(&mut end).await.unwrap();
     assert_eq!(end, "-NOAUTH the token was revoked\r\n");
 }
+
+#[tokio::test]
+async fn the_body_of_an_http_request_is_not_executed() {
+    let bed = Bed::new();
+    for head in ["POST / HTTP/1.1", "PUT / HTTP/1.1\r\nhost: localhost"] {
+        let Client(mut page) = Client::of(&bed);
+        page.write_all(format!("{head}\r\n\r\nSET a 1\r\nQUIT\r\n").as_bytes()).await.unwrap();
+        let mut replies = String::new();
+        page.read_to_string(&mut replies).await.unwrap();
+        assert!(replies.ends_with("not for HTTP\r\n"), "{replies}");
+    }
+    assert_eq!(Client::of(&bed).ask("GET a").await, "$-1");
+}
