@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::problem::{Code, Problem};
-use crate::model::{Ack, Key, KeyError, key};
+use crate::model::{Ack, Key, KeyError, duration, key};
 
 /// The parameters of one request.
 #[derive(Debug)]
@@ -72,12 +72,12 @@ impl Params {
 /// # Errors
 /// The text is not such a duration.
 pub fn duration_within(name: &str, text: &str, max: Duration) -> Result<Duration, Problem> {
-    let duration = duration(text).ok_or_else(|| {
+    let duration = duration::parse(text).ok_or_else(|| {
         bad(format!(
             "{name}={text} is not a duration; use a number and a unit, such as 500ms, 5s, 10m, 1h or 7d"
         ))
     })?;
-    if duration.is_zero() {
+    if duration < Duration::from_millis(1) {
         return Err(bad(format!("{name} must be at least 1ms")));
     }
     if duration > max {
@@ -85,21 +85,6 @@ pub fn duration_within(name: &str, text: &str, max: Duration) -> Result<Duration
         return Err(bad(detail).with_limit(max.as_secs()));
     }
     Ok(duration)
-}
-
-/// A number and a unit, such as `500ms` or `1h`.
-fn duration(text: &str) -> Option<Duration> {
-    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
-    let (number, unit) = text.split_at(digits);
-    let unit_millis = match unit {
-        "ms" => 1,
-        "s" => 1_000,
-        "m" => 60_000,
-        "h" => 3_600_000,
-        "d" => 86_400_000,
-        _ => return None,
-    };
-    number.parse::<u64>().ok()?.checked_mul(unit_millis).map(Duration::from_millis)
 }
 
 /// The problem of an invalid parameter.

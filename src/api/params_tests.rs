@@ -29,9 +29,10 @@ fn a_duration_is_a_number_and_a_unit_within_a_limit() {
     assert_eq!(duration("250ms"), Ok(Some(Duration::from_millis(250))));
     assert_eq!(duration("90s"), Ok(Some(Duration::from_secs(90))));
     assert_eq!(duration("2m"), Ok(Some(Duration::from_secs(120))));
+    assert_eq!(duration("1m30s"), Ok(Some(Duration::from_secs(90))));
     assert_eq!(duration("1d"), Ok(Some(max)));
     for bad in
-        ["", "5", "s", "-1s", "1.5s", "1w", "0s", "25h", "99999999999999999999s", "18446744073709551615d"]
+        ["", "5", "s", "-1s", "0.5ms", "1w", "0s", "25h", "99999999999999999999s", "18446744073709551615d"]
     {
         assert_eq!(duration(bad), Err(()), "{bad}");
     }

@@ -14,9 +14,7 @@ pub enum OutputFormat {
 
 /// Parses a duration such as `5s`.
 pub fn duration(argument: &str) -> Result<Duration, String> {
-    let duration = argument.parse::<jiff::SignedDuration>().ok();
-    let duration = duration.and_then(|duration| Duration::try_from(duration).ok());
-    duration
+    crate::model::duration::parse(argument)
         .filter(|duration| !duration.is_zero())
         .ok_or_else(|| "not a duration; use a number and a unit, such as 500ms, 5s or 1m".into())
 }

@@ -6,8 +6,6 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use jiff::SignedDuration;
-
 use crate::model::placement::CAPACITY_MAX;
 use crate::model::{PlacementRule, Policy, key};
 
@@ -223,8 +221,7 @@ fn within(text: &str, found: Duration, min: &str, max: &str) -> Result<Duration,
 }
 
 fn parsed(text: &str) -> Option<Duration> {
-    let duration: SignedDuration = text.parse().ok()?;
-    Duration::try_from(duration).ok()
+    crate::model::duration::parse(text)
 }
 
 /// The reverse of [`duration`], in seconds or milliseconds.

@@ -6,6 +6,8 @@ pub mod causality;
 pub mod counter;
 pub mod dot;
 pub mod dots;
+#[cfg(feature = "server")]
+pub(crate) mod duration;
 pub mod key;
 pub mod log_position;
 pub mod member;
