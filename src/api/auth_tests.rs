@@ -176,3 +176,12 @@ async fn a_revoked_token_ends_its_watch_and_leaves_others_open() {
     let more = async { while open.frame().await.is_some_and(|frame| frame.is_ok()) {} };
     tokio::time::timeout(Duration::from_millis(100), more).await.expect_err("the other watch stays open");
 }
+
+#[tokio::test]
+async fn only_the_routes_of_consul_take_a_token_as_a_parameter() {
+    let bed = guarded();
+    assert_eq!(bed.send(&format!("PUT /v1/kv/a?token={WRITER}"), &[], "1").await.status, 200);
+    assert_eq!(bed.send(&format!("PUT /v1/kv/a?token={READER}"), &[], "1").await.status, 403);
+    assert_eq!(bed.ask("GET /v1/kv/a?token=other").await.status, 401);
+    assert_eq!(bed.ask(&format!("GET /kv/a?token={READER}")).await.status, 401);
+}

@@ -24,7 +24,7 @@ use super::problem::{Code, Problem};
 use super::records::prefix_range;
 use super::state::ApiState;
 use super::write::ACK_TIMEOUT;
-use crate::model::{Ack, Condition, Key, Request, Version, key, row};
+use crate::model::{Ack, Condition, Key, Request, Version, duration, key, row};
 use crate::protocol::conflict::view;
 
 const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
@@ -87,7 +87,8 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
     let params = consul_params(&parts)?;
     let selection = KeySelection {
         start: path(&parts)?,
-        is_prefix: params.bytes("recurse").is_some() || params.bytes("keys").is_some(),
+        is_prefix: params.bytes("recurse").is_some()
+            || parts.method.is_safe() && params.bytes("keys").is_some(),
     };
     match parts.method {
         Method::PUT => {
@@ -110,12 +111,18 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
             state.consul_write(vec![request]).await
         }
         Method::DELETE if selection.is_prefix => {
+            if params.bytes("cas").is_some() {
+                return Err(params::bad("use only one of recurse and cas".into()));
+            }
             let found = state.scan(move |state| state.consul_values(&selection, false)).await?;
             let deletes = found.values.into_iter().map(|(key, _)| delete(key, Condition::Exists));
             state.consul_write(deletes.collect()).await
         }
         Method::DELETE => {
             let key = Key::new(selection.start)?;
+            if number(&params, "cas")?.is_some() && state.live_values(&key).await?.is_empty() {
+                return Ok(json(&true));
+            }
             let Some(condition) = state.consul_condition(&key, &params).await? else {
                 return Ok(json(&false));
             };
@@ -156,6 +163,15 @@ fn path(parts: &Parts) -> Result<Vec<u8>, Problem> {
 fn number(params: &Params, name: &str) -> Result<Option<u64>, Problem> {
     let Some(text) = params.text(name)? else { return Ok(None) };
     text.parse().map(Some).map_err(|_| params::bad(format!("{name}={text} must be a number")))
+}
+
+/// The time for which a request with an index waits. As in Consul, zero means the default, and a longer time than the
+/// maximum is shortened.
+fn wait(params: &Params) -> Result<Duration, Problem> {
+    let Some(text) = params.text("wait")?.filter(|text| !matches!(*text, "" | "0")) else { return Ok(WAIT) };
+    let bad = || params::bad(format!("wait={text} is not a duration, such as 10s or 1m30s"));
+    let wait = duration::parse(text).ok_or_else(bad)?;
+    Ok(if wait.is_zero() { WAIT } else { wait.min(WAIT_MAX) })
 }
 
 /// The flags that a client stored with a value.
@@ -252,14 +268,14 @@ impl ApiState {
         params: &Params,
     ) -> Result<Response, Problem> {
         let index = number(params, "index")?.unwrap_or(0);
-        let wait = params.duration("wait", WAIT_MAX)?.unwrap_or(WAIT);
+        let wait = wait(params)?;
         let (is_raw, is_keys) = (params.bytes("raw").is_some(), params.bytes("keys").is_some());
         let separator = params.bytes("separator").unwrap_or_default().to_vec();
-        let start = selection.start.clone();
+        let KeySelection { start, is_prefix } = selection.clone();
         let SelectedValues { values, index } = self.values_after(selection, !is_keys, index, wait).await?;
-        let mut response = if values.is_empty() {
+        let mut response = if values.is_empty() && !(is_keys && start.is_empty()) {
             StatusCode::NOT_FOUND.into_response()
-        } else if is_raw {
+        } else if is_raw && !is_prefix {
             let version = values.into_iter().next().expect("not empty").1;
             self.value_response(version.uuid(), version, false, Default::default())
         } else if is_keys {

@@ -73,3 +73,27 @@ async fn a_client_waits_for_the_next_change_of_its_keys() {
     let idle = bed.ask(&format!("GET /v1/kv/app?recurse&index={index}&wait=20ms")).await;
     assert_eq!(idle.header("x-consul-index"), index.to_string());
 }
+
+#[tokio::test]
+async fn only_recurse_without_cas_deletes_a_tree() {
+    let bed = Bed::new();
+    bed.put("app/a", "1").await;
+    for (target, status) in [("app?keys", 200), ("?keys", 400), ("", 400), ("app/?recurse&cas=1", 400)] {
+        assert_eq!(bed.ask(&format!("DELETE /v1/kv/{target}")).await.status, status, "{target}");
+        assert_eq!(bed.ask("GET /kv/app/a").await.text(), "1", "{target}");
+    }
+    assert_eq!(bed.ask("DELETE /v1/kv/app/a?cas=0").await.text(), "false");
+    assert_eq!(bed.ask("DELETE /v1/kv/missing?cas=5").await.text(), "true");
+}
+
+#[tokio::test]
+async fn a_read_takes_every_waiting_time_that_consul_takes() {
+    let bed = Bed::new();
+    assert_eq!(bed.ask("GET /v1/kv/?keys").await.json(), json!([]));
+    assert_eq!(bed.ask("GET /v1/kv/app?keys").await.status, StatusCode::NOT_FOUND);
+    bed.put("a", "1").await;
+    for wait in ["", "0", "0s", "5m0s", "1.5s", "300us", "2h"] {
+        assert_eq!(bed.ask(&format!("GET /v1/kv/a?wait={wait}")).await.status, 200, "{wait}");
+    }
+    assert_eq!(bed.ask("GET /v1/kv/a?wait=soon").await.status, 400);
+}

@@ -23,6 +23,7 @@ use super::auth::{self, Grant};
 use super::metrics::Route;
 use super::problem::{self, Code, Problem};
 use super::state::ApiState;
+use crate::model::key;
 
 /// Identifies a request in responses and logs. A client may set it.
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -79,7 +80,7 @@ fn authorize(state: &ApiState, request: &mut Request, route: Route) -> Result<()
     let (mut parts, body) = std::mem::take(request).into_parts();
     let is_public = auth::required_scope(&parts.method, route.name()).is_none();
     let has_tokens = !state.app.tokens.is_empty();
-    let grant = match has_tokens.then(|| state.app.tokens.grant(&parts.headers)) {
+    let grant = match has_tokens.then(|| grant(state, &parts)) {
         Some(Err(_)) if is_public => None,
         grant => grant.transpose()?,
     };
@@ -94,6 +95,17 @@ fn authorize(state: &ApiState, request: &mut Request, route: Route) -> Result<()
     }
     *request = Request::from_parts(parts, body);
     Ok(())
+}
+
+/// The rights of a request. Clients of Consul may send their token as a parameter.
+fn grant(state: &ApiState, parts: &Parts) -> Result<Arc<Grant>, Problem> {
+    let query = parts.uri.query().filter(|_| parts.uri.path().starts_with("/v1/")).unwrap_or_default();
+    let token =
+        query.split('&').find_map(|pair| pair.strip_prefix("token=")).filter(|token| !token.is_empty());
+    match token {
+        Some(token) => state.app.tokens.grant_token(Some(&key::decode(token).unwrap_or_default())),
+        None => state.app.tokens.grant(&parts.headers),
+    }
 }
 
 /// Refuses transfer encodings if a proxy and this node could disagree about where the body ends (request smuggling).
