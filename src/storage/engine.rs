@@ -51,7 +51,7 @@ use directory::Directory;
 use errors::{broken, caught, name_it, open_error, panic_text};
 use layer::overlay;
 pub use place::Place;
-use snapshot::{Snapshot, Store};
+use snapshot::{DurableState, Snapshot};
 use thin_file::{ThinFile, is_thin};
 use turn::Turn;
 use write_ahead::WriteAhead;
@@ -70,7 +70,7 @@ pub struct Engine {
     turn: Turn,
     /// `None` while a store is created or restored. Each turn is then one transaction of redb.
     write_ahead: Option<WriteAhead>,
-    store: Arc<Store>,
+    store: Arc<DurableState>,
     reader: Reader,
     broken: Cell<bool>,
     _place: Option<Directory>,
@@ -174,7 +174,7 @@ impl Engine {
                 database.lay_out()?;
             }
             database.upgrade()?;
-            Store::new(database, file)
+            DurableState::new(database, file)
         });
         let store = Arc::new(store.map_err(|error| name_it(name, error))?);
         Ok(Engine {
@@ -317,7 +317,7 @@ impl Storage for Engine {
 #[derive(Clone, Debug)]
 pub struct Reader {
     /// Unlike a weak reference, it needs no shared counter for each read.
-    store: Arc<ArcSwapOption<Store>>,
+    store: Arc<ArcSwapOption<DurableState>>,
 }
 
 impl Reader {

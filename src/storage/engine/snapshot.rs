@@ -16,7 +16,7 @@ use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
 
 /// The rows of redb and the recent turns above them.
 #[derive(Debug)]
-pub struct Store {
+pub struct DurableState {
     // It is dropped first: the view must end before the database is closed.
     contents: ArcSwap<Contents>,
     /// The last turn that readers may see.
@@ -54,15 +54,15 @@ impl Contents {
     }
 }
 
-impl Store {
+impl DurableState {
     /// A store without recent turns. `file` is the file of `database`.
     ///
     /// # Errors
     /// Fails if a table is missing.
-    pub fn new(database: OpenDatabase, file: DeferredSyncs) -> Result<Store, StorageError> {
+    pub fn new(database: OpenDatabase, file: DeferredSyncs) -> Result<DurableState, StorageError> {
         let contents = Contents::committed(&database)?;
         contents.durable.open_all()?;
-        Ok(Store {
+        Ok(DurableState {
             contents: ArcSwap::from_pointee(contents),
             last_turn: 0.into(),
             percent_flushed: 0.into(),
@@ -185,7 +185,7 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// The state after the last durable turn.
-    pub fn new(store: &Store) -> Snapshot {
+    pub fn new(store: &DurableState) -> Snapshot {
         // Load the contents before the turn. They then contain every turn up to `turn`. If a new layer has begun in
         // between, they end with the complete previous layer, which is a consistent state, too.
         let contents = store.contents.load();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::errors::caught;
 use super::log::{Log, LogFile};
-use super::snapshot::Store;
+use super::snapshot::DurableState;
 use super::write_rate::WriteRate;
 use crate::storage::{Batch, StorageError};
 
@@ -63,7 +63,7 @@ pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 
 /// Writes the oldest layer to redb.
 pub struct Flush {
-    store: Arc<Store>,
+    store: Arc<DurableState>,
     last_turn: u64,
     bytes_max: usize,
     free_space: FreeSpace,
@@ -136,7 +136,7 @@ impl WriteAhead {
     /// # Errors
     /// Returns the errors of [`Log::open`].
     pub fn open(
-        store: &Arc<Store>,
+        store: &Arc<DurableState>,
         files: [LogFile; 2],
         file_bytes_max: usize,
     ) -> Result<WriteAhead, StorageError> {
@@ -206,7 +206,7 @@ impl WriteAhead {
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
-    pub fn flush_if_old(&mut self, store: &Arc<Store>) -> Result<(), StorageError> {
+    pub fn flush_if_old(&mut self, store: &Arc<DurableState>) -> Result<(), StorageError> {
         self.poll_flush()?;
         if self.is_quiet && self.log.is_empty() || !self.has_space() {
             return Ok(());
@@ -237,7 +237,7 @@ impl WriteAhead {
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
-    pub fn persist(&mut self, store: &Arc<Store>, turn: Vec<Batch>) -> Result<Duration, StorageError> {
+    pub fn persist(&mut self, store: &Arc<DurableState>, turn: Vec<Batch>) -> Result<Duration, StorageError> {
         self.poll_flush()?;
         let is_blocked = self.is_blocked();
         let began = self.observed_time();
@@ -258,7 +258,7 @@ impl WriteAhead {
     }
 
     /// Flushes the active layer if its log file is full. Returns the pause that a late flush needs.
-    fn flush_if_full(&mut self, store: &Arc<Store>) -> Result<Duration, StorageError> {
+    fn flush_if_full(&mut self, store: &Arc<DurableState>) -> Result<Duration, StorageError> {
         if self.log.percent_full() >= 100 && self.rate.is_fast() {
             self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
         }
@@ -294,7 +294,7 @@ impl WriteAhead {
     /// intended size of a file, and returns the next one.
     fn begin_layer(
         &mut self,
-        store: &Arc<Store>,
+        store: &Arc<DurableState>,
         resize: impl FnOnce(usize, usize) -> usize,
     ) -> Result<(), StorageError> {
         store.freeze();
@@ -353,7 +353,7 @@ impl WriteAhead {
         Ok(self.has_space())
     }
 
-    fn prepare_flush(&mut self, store: &Arc<Store>, last_turn: u64) {
+    fn prepare_flush(&mut self, store: &Arc<DurableState>, last_turn: u64) {
         let (done, flushing) = channel();
         self.flushing = Some(flushing);
         let bytes_max = self.file_bytes_max / TRANSACTIONS_PER_FILE;
