@@ -7,6 +7,8 @@ RUN cargo build --profile production --locked --bin reknit
 FROM debian:bookworm-slim
 RUN useradd --system --uid 10001 --home-dir /data reknit && install -d -o reknit -g reknit /data
 COPY --from=build /src/target/production/reknit /usr/local/bin/reknit
+# The old names of the program.
+RUN ln -s reknit /usr/local/bin/kv && ln -s reknit /usr/local/bin/reknit-node
 USER reknit
 VOLUME /data
 EXPOSE 8080

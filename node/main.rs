@@ -7,5 +7,5 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    reknit::cli::serve::main(std::env::args_os())
+    reknit::old_programs::node()
 }

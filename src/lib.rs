@@ -23,3 +23,8 @@ pub mod config;
 pub mod client;
 #[cfg(feature = "server")]
 pub mod cli;
+
+mod old_names;
+#[cfg(feature = "server")]
+#[doc(hidden)]
+pub use old_names::programs as old_programs;

@@ -21,6 +21,7 @@ use super::state::ApiState;
 use super::usage::Usage;
 use crate::driver::tokio_world::Peers;
 use crate::model::{Address, MemberState, MemberView, Mode, NodeId, ProtocolRange, Request};
+use crate::old_names;
 
 /// Largest body of an operator's request, in bytes.
 pub const BODY_BYTES_MAX: usize = 4096;
@@ -64,7 +65,7 @@ pub struct MemberDocument {
 pub async fn members(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     Params::parse(request.uri().query(), &[])?;
     let members: Vec<MemberDocument> = state.members().await?.into_iter().map(MemberDocument::of).collect();
-    Ok(json(&members))
+    Ok(json(&old_names::http::with_fields(old_names::http::MEMBERS, &members)))
 }
 
 impl MemberDocument {

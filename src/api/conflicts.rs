@@ -19,6 +19,7 @@ use super::problem::Problem;
 use super::records::{Records, prefix_range};
 use super::state::ApiState;
 use crate::model::{Key, Policies, Policy, Strategy, Version};
+use crate::old_names;
 use crate::protocol::conflict::inspect::{self, Conflict};
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::{self, Record};
@@ -123,7 +124,7 @@ pub async fn conflicts(
         })?;
         Ok(page)
     });
-    Ok(json(&page.await?))
+    Ok(json(&old_names::http::with_fields(old_names::http::CONFLICTS, &page.await?)))
 }
 
 /// The keys to look at.

@@ -22,6 +22,7 @@ use super::problem::{Problem, single_header};
 use super::state::ApiState;
 use crate::driver::{DurableNotifier, ReportedEvent};
 use crate::node::Level;
+use crate::old_names;
 
 /// Interval of comments on an idle stream, so that both ends notice a dead connection.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -77,7 +78,7 @@ pub async fn events(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let events = noticed
         .events
         .into_iter()
-        .map(|(id, event)| document(id, event))
+        .map(|(id, event)| document(id, event, only.as_deref()))
         .filter(|event| is_wanted(&only, event))
         .collect();
     Ok(json(&Events { events, next, missed }))
@@ -120,7 +121,7 @@ impl EventWatch {
             for event in noticed
                 .events
                 .into_iter()
-                .map(|(id, event)| document(id, event))
+                .map(|(id, event)| document(id, event, self.only.as_deref()))
                 .filter(|event| is_wanted(&self.only, event))
             {
                 let data = serde_json::to_string(&event).expect("our structs serialize");
@@ -142,14 +143,15 @@ fn is_wanted(only: &Option<String>, event: &EventDocument) -> bool {
     only.as_ref().is_none_or(|name| name == event.event)
 }
 
-fn document(id: u64, noticed: ReportedEvent) -> EventDocument {
+fn document(id: u64, noticed: ReportedEvent, wanted: Option<&str>) -> EventDocument {
     let ReportedEvent { at, event } = noticed;
     let level = match event.level {
         Level::Info => "info",
         Level::Warn => "warn",
         Level::Error => "error",
     };
-    EventDocument { id, timestamp: at.0, level, event: event.name, text: event.text }
+    let name = old_names::counters::event_name(event.name, wanted);
+    EventDocument { id, timestamp: at.0, level, event: name, text: event.text }
 }
 
 #[cfg(test)]

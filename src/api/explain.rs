@@ -14,6 +14,7 @@ use super::problem::Problem;
 use super::snapshots;
 use super::state::{ApiState, unexpected};
 use crate::model::{Decision, Key, Policy, Reply, Request, Strategy, Version};
+use crate::old_names;
 use crate::protocol::conflict::inspect::{self, VersionRole};
 use crate::storage::rows::Record;
 
@@ -108,14 +109,15 @@ impl ApiState {
         if *record == Record::Corrupt {
             return Err(self.corrupt_record(key));
         }
-        Ok(json(&Explained {
+        let document = Explained {
             key: key.to_string(),
             node: self.app.info.id.as_str().to_owned(),
             policy: policy.name(),
             strategy: policy.strategy().map(Strategy::name),
             versions: explain_versions(policy, record.versions(), millis),
             decisions: decisions.iter().map(ExplainedDecision::of).collect(),
-        }))
+        };
+        Ok(json(&old_names::http::with_fields(old_names::http::EXPLAIN, &document)))
     }
 }
 

@@ -17,6 +17,7 @@ use super::sync::SyncReportDocument;
 use super::usage::Usage;
 use super::verdict::{HealthLevel, UnreachableSeed, Verdict, judge};
 use crate::model::{Member, Mode, NodeId, Stamp, Status};
+use crate::old_names;
 use crate::protocol::wire::codec::PROTOCOL_VERSION;
 
 /// Maximum time that a probe waits for the node. `/livez` succeeds after this time, too, because a node with a slow
@@ -210,7 +211,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         in_session: peer.in_session,
         last_session: peer.last_session.map(|(ago_ms, report)| LastSession { ago_ms, report: report.into() }),
     });
-    Ok(json(&NodeStatus {
+    let document = NodeStatus {
         verdict,
         version: state.app.info.version,
         started: state.started.0,
@@ -231,5 +232,6 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         orphaned: status.orphaned_keys.iter().map(ToString::to_string).collect(),
         peers: peers.collect(),
         counters: status.counters.into_iter().collect(),
-    }))
+    };
+    Ok(json(&old_names::http::with_fields(old_names::http::STATUS, &document)))
 }

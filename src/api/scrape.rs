@@ -24,6 +24,7 @@ use crate::model::{
     LimitUse, Member, MemberState, MemberView, NodeId, PartitionView, ReplicaState, Reply, Request, Status,
     WallTime,
 };
+use crate::old_names;
 
 /// Prometheus' older text format, for clients that do not accept OpenMetrics.
 pub const PLAIN: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -68,6 +69,7 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
     encode_registry(&mut text, &state.metrics.registry)
         .and_then(|()| encode_registry(&mut text, &usage_registry(usage, state.started)))
         .and_then(|()| encode_registry(&mut text, &node_registry(node)))
+        .map(|()| old_names::counters::add_metrics(&mut text))
         .and_then(|()| encode_eof(&mut text))
         .expect("writing to a string does not fail");
     if accepts(&headers, "application/openmetrics-text") {

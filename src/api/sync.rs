@@ -13,6 +13,7 @@ use super::params::{self, Params};
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
 use crate::model::{NodeId, Reply, Request, SyncReport};
+use crate::old_names;
 use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
 
 /// The result of a sync session, in `/sync` and `/status`.
@@ -52,7 +53,9 @@ pub async fn sync(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
     let prefix = Bytes::from(params::key_part(&params, "prefix")?.unwrap_or_default());
     let dry_run = params.switch("dry_run")?;
     match state.ask(Request::Sync { peer, prefix, dry_run }, SESSION_TIME_MAX).await? {
-        Reply::Synced(report) => Ok(json(&SyncReportDocument::from(report))),
+        Reply::Synced(report) => {
+            Ok(json(&old_names::http::with_fields(old_names::http::SYNC, &SyncReportDocument::from(report))))
+        }
         other => Err(unexpected(&other)),
     }
 }

@@ -30,6 +30,7 @@ use super::state::{ApiState, unexpected};
 use crate::model::{
     Dot, DotSet, Entry, Imported, Key, Origin, PartitionId, Reply, Request, Stamp, Version, WallTime,
 };
+use crate::old_names;
 use crate::storage::Table;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::{self, Record};
@@ -140,9 +141,9 @@ fn dot(origin: &str, seq: u64) -> Result<Dot, String> {
 
 /// `GET /export?prefix=&orphaned`: each line is consistent, but the lines come from different snapshots.
 pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
-    let params = Params::parse(request.uri().query(), &["prefix", "orphaned"])?;
+    let params = Params::parse(request.uri().query(), &["prefix", "orphaned", old_names::http::ORPHANED])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
-    let after = match params.switch("orphaned")? {
+    let after = match params.switch("orphaned")? | params.switch(old_names::http::ORPHANED)? {
         true => ExportPosition::Orphaned(Some((PartitionId::UNPLACED, None))),
         false => ExportPosition::Records(None),
     };
@@ -327,7 +328,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         }
     }
     state.import(&mut part, &mut summary).await?;
-    Ok(json(&summary))
+    Ok(json(&old_names::http::with_fields(old_names::http::IMPORT, &summary)))
 }
 
 /// The origins that a node knows, and those that an import adds. A node never forgets an origin, and every start of

@@ -7,5 +7,5 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    reknit::cli::main()
+    reknit::old_programs::by_own_name().unwrap_or_else(reknit::cli::main)
 }

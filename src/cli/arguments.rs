@@ -12,6 +12,7 @@ use super::options::{OutputFormat, Resolution, duration};
 use super::serve::ServeArguments;
 use crate::client::RequestOptions;
 use crate::model::Key;
+use crate::old_names;
 
 const EXIT_CODES: &str =
     "A key is any text, such as users/john or 100%. For other bytes, use the notation $'\\xFF'.
@@ -29,7 +30,7 @@ Exit codes:
 ///
 /// `reknit serve` starts a node. All other commands talk to a running node.
 #[derive(Parser)]
-#[command(name = "reknit", version, after_help = EXIT_CODES)]
+#[command(name = old_names::kv::program(), version, before_help = old_names::kv::notice(), after_help = EXIT_CODES)]
 pub struct Arguments {
     /// URLs of nodes, separated by commas; the first one that answers is used
     #[arg(
@@ -189,7 +190,7 @@ pub enum ClientCommand {
         #[arg(short, long, value_name = "FILE")]
         file: Option<PathBuf>,
         /// Export orphaned versions instead: old versions that could be deleted data
-        #[arg(long)]
+        #[arg(long, alias = old_names::http::ORPHANED)]
         orphaned: bool,
     },
     /// Import an export, lines of JSON such as {"key": "a", "value": 1}, or a CSV file with the columns key and

@@ -12,6 +12,7 @@ use super::options::OutputFormat;
 use super::show::{print_json, print_table, text, time_text};
 use crate::client::HttpClient;
 use crate::model::Key;
+use crate::old_names;
 
 /// Reads the versions of a key from every member that the node knows.
 pub fn explain(client: &HttpClient, output: OutputFormat, key: &Key) -> Result<(), CliFailure> {
@@ -49,7 +50,7 @@ fn versions_of(client: &HttpClient, member: &Json, key: &Key) -> Result<Vec<Json
     }
     versions.sort_by_key(|version| Reverse(rank(version)));
     let row = |(place, version)| json!({ "member": id, "holds": kind(&version), "place": place, "version": version });
-    Ok(versions.into_iter().enumerate().map(row).collect())
+    Ok(versions.into_iter().map(old_names::kv::explained).enumerate().map(row).collect())
 }
 
 fn export_of(client: &HttpClient, key: &Key) -> Result<Vec<Json>, CliFailure> {

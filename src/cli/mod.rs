@@ -28,6 +28,7 @@ use clap::{CommandFactory, Parser};
 
 use crate::api;
 use crate::client::HttpClient;
+use crate::old_names;
 use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
 use failure::CliFailure;
 use session::ClientSession;
@@ -50,7 +51,7 @@ pub fn main() -> ExitCode {
         // This is no failure: the reader of the output has closed the pipe, as in `reknit ls | head`.
         Err(CliFailure::Io(_, error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("reknit: {failure}");
+            eprintln!("{}: {failure}", old_names::kv::program());
             ExitCode::from(failure.exit_code())
         }
     }
@@ -69,7 +70,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
         }
         CliCommand::Completions { shell } => {
             let mut script = Vec::new();
-            clap_complete::generate(*shell, &mut Arguments::command(), "reknit", &mut script);
+            clap_complete::generate(*shell, &mut Arguments::command(), old_names::kv::program(), &mut script);
             show::print(&script)
         }
         CliCommand::Man { directory } => {

@@ -25,7 +25,7 @@ pub fn get(
     let parameters: Vec<_> = read.iter().map(|nodes| ("read", *nodes)).collect();
     let found = client.get_with(key, &parameters);
     if let (OutputFormat::Json, Err(ClientError::Siblings { tag, document, .. })) = (output, &found) {
-        let siblings = siblings(document)?.into_iter().map(Item::readable).collect();
+        let siblings = siblings(document)?.into_iter().map(Item::printed).collect();
         print_json(&ConcurrentValues { etag: tag.clone(), siblings })?;
     }
     let value = found?.ok_or_else(|| CliFailure::NoSuchKey(key.clone()))?;

@@ -12,7 +12,9 @@ mod conflict;
 mod examples;
 mod hostile;
 mod lifecycle;
+mod old_names;
 mod partitions;
+mod releases;
 #[path = "../../examples/seed_conflict.rs"]
 #[allow(dead_code, reason = "its `main` is not used here")]
 mod seed_conflict;

@@ -18,6 +18,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::media;
 use super::problem::ProblemDocument;
+use crate::old_names;
 use operation::{Generators, REQUEST_ID, RETRY_AFTER, header_of};
 use operations::OPERATIONS;
 
@@ -52,7 +53,7 @@ fn document() -> Json {
     let problem = generators.responses.subschema_for::<ProblemDocument<'static>>();
     let mut schemas = generators.requests.take_definitions(true);
     schemas.extend(generators.responses.take_definitions(true));
-    json!({
+    let document = json!({
         "openapi": "3.1.0",
         "info": {
             "title": "Reknit",
@@ -81,7 +82,8 @@ fn document() -> Json {
                 },
             },
         },
-    })
+    });
+    old_names::http::describe(document)
 }
 
 fn configure(settings: &mut SchemaSettings) {

@@ -283,7 +283,7 @@ pub static OPERATIONS: &[ApiOperation] = &[
         path: "/export",
         id: "export",
         about: "Exports all versions with their metadata, tombstones included",
-        parameters: &[&PREFIX, &ORPHANED],
+        parameters: &[&PREFIX, &ORPHANED, &OLD_ORPHANED],
         body: None,
         responses: &[ResponseSpec::new(
             200,

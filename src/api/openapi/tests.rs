@@ -237,7 +237,7 @@ fn valid(document: &Json, schema: &Json, value: &Json) -> Result<(), String> {
     for (rule, wanted) in rules {
         let list = || wanted.as_array().expect("a list").iter();
         match rule.as_str() {
-            "title" | "description" | "format" | "examples" | "default" => {}
+            "title" | "description" | "deprecated" | "format" | "examples" | "default" => {}
             "$ref" => {
                 let path = wanted.as_str().expect("a path").trim_start_matches('#');
                 let meant = document.pointer(path).ok_or_else(|| format!("{path} leads nowhere"))?;

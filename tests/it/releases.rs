@@ -1,0 +1,180 @@
+//! The program still offers every name that a release offered.
+//!
+//! `releases/COMMIT.txt` has one line for each name that this release added. The test writes the lines of the current
+//! program to `target/tmp/offered.txt`; record a release by copying its new lines from there.
+
+use std::collections::BTreeSet;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpStream;
+use std::path::Path;
+
+use serde_json::Value as Json;
+
+use crate::server::{Server, command, eventually, free_port};
+
+type Names = BTreeSet<String>;
+
+#[test]
+fn every_name_of_every_release_is_still_offered() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut offered = Names::new();
+    add_commands(folder.path(), &[], &mut offered);
+    add_served(folder.path(), &mut offered);
+    let lines: String = offered.iter().map(|line| format!("{line}\n")).collect();
+    std::fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join("offered.txt"), lines).unwrap();
+    let (released, source) = (texts_under("tests/it/releases"), texts_under("src"));
+    let is_offered = |line: &str| match line.split_once(' ').unwrap() {
+        _ if offered.contains(line) => true,
+        // `--help` does not list aliases.
+        ("arguments", words) => accepts(folder.path(), words),
+        // Some events and counters need faults that only the simulator can cause.
+        ("event" | "counter", name) => source.contains(&format!("\"{name}\"")),
+        _ => false,
+    };
+
+    let lost: Vec<&str> = released.lines().filter(|line| !is_offered(line)).collect();
+
+    assert!(released.lines().count() > 1000);
+    assert!(lost.is_empty(), "add an alias to src/old_names for each of these: {lost:#?}");
+    for unknown in
+        ["arguments melt", "arguments get --melt", "arguments members melt", "event melted", "metric melt"]
+    {
+        assert!(!is_offered(unknown), "{unknown}");
+    }
+}
+
+/// The text of all files below a folder of the repository, apart from tests.
+fn texts_under(folder: impl AsRef<Path>) -> String {
+    let entries = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).unwrap();
+    let paths = entries.map(|entry| entry.unwrap().path());
+    let paths = paths.filter(|path| !path.to_string_lossy().ends_with("tests.rs"));
+    let text = |path: &Path| String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
+    paths.map(|path| if path.is_dir() { texts_under(&path) } else { text(&path) }).collect()
+}
+
+/// Whether the commands and flags are known. `--help` ends the program before it does anything.
+fn accepts(folder: &Path, words: &str) -> bool {
+    let words: Vec<&str> = words.split(' ').chain(["--help"]).collect();
+    let output = command(folder, &words).output().unwrap();
+    output.status.success() || String::from_utf8_lossy(&output.stderr).contains("a value is required")
+}
+
+/// Adds the flags and variables in the help of a command, and those of the commands below it.
+fn add_commands(folder: &Path, words: &[&str], names: &mut Names) {
+    let output = command(folder, &[words, &["--help"]].concat()).env("COLUMNS", "1000").output().unwrap();
+    let help = String::from_utf8(output.stdout).unwrap();
+    let mut add = |word: &str| names.insert(format!("arguments {}", [words, &[word]].concat().join(" ")));
+    let listed = help.split_once("\nCommands:\n").map_or("", |(_, rest)| rest.split("\n\n").next().unwrap());
+    let commands = listed.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+    let commands: Vec<&str> = commands.filter(|name| !["", "help"].contains(name)).collect();
+    let heads = help.lines().filter(|line| line.starts_with("  -") || line.starts_with("      --"));
+    let flags = heads.flat_map(|head| head.split_whitespace().take_while(|word| word.starts_with('-')));
+    for word in flags.map(|flag| flag.trim_end_matches(',')).chain(commands.iter().copied()) {
+        add(word);
+    }
+    let variables = help.split("[env: ").skip(1).filter_map(|rest| rest.split(['=', ';', ']']).next());
+    names.extend(variables.map(|name| format!("variable {name}")));
+    commands.iter().for_each(|name| add_commands(folder, &[words, &[name]].concat(), names));
+}
+
+/// Adds the API, the metrics and the Redis commands of one of two nodes.
+fn add_served(folder: &Path, names: &mut Names) {
+    let [port, redis_port, peer_port] = [(); 3].map(|()| free_port());
+    let start = |port, words: String| Server::start(folder, port, &words.split(' ').collect::<Vec<_>>());
+    let node = start(port, format!("--node-id a --port {port} --redis-port {redis_port}"));
+    let _peer = start(peer_port, format!("--node-id b --port {peer_port} --seed-nodes 127.0.0.1:{port}"));
+    eventually("both nodes store a write", || node.http.put("/kv/k?ack=2", "text/plain", b"v").status == 200);
+
+    for sample in node.http.get("/metrics").text().lines().filter(|line| !line.starts_with('#')) {
+        let (series, _) = sample.rsplit_once(' ').unwrap();
+        let (metric, labels) = series.split_once('{').unwrap_or((series, ""));
+        names.insert(format!("metric {metric}"));
+        let labels = labels.split(',').filter_map(|label| label.split_once('='));
+        names.extend(labels.map(|(label, _)| format!("label {metric} {label}")));
+    }
+    OpenApi { document: &node.http.get("/openapi.json").json(), names }.add_all();
+
+    let mut redis = TcpStream::connect(("127.0.0.1", redis_port)).unwrap();
+    redis.write_all(b"*2\r\n$7\r\nCOMMAND\r\n$4\r\nLIST\r\n").unwrap();
+    let mut lines = BufReader::new(redis).lines().map(Result::unwrap);
+    let count: usize = lines.next().unwrap()[1..].parse().unwrap();
+    names.extend(lines.take(2 * count).skip(1).step_by(2).map(|name| format!("redis {name}")));
+}
+
+/// Collects the routes, parameters, statuses, headers, fields and constants of an OpenAPI document.
+struct OpenApi<'a> {
+    document: &'a Json,
+    names: &'a mut Names,
+}
+
+fn entries(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
+    object.as_object().into_iter().flatten()
+}
+
+fn items(array: &Json) -> impl Iterator<Item = &Json> {
+    array.as_array().into_iter().flatten()
+}
+
+impl<'a> OpenApi<'a> {
+    fn add_all(&mut self) {
+        let document = self.document;
+        for (name, _) in entries(&document["components"]["schemas"]) {
+            self.names.insert(format!("schema {name}"));
+        }
+        for (path, methods) in entries(&document["paths"]) {
+            for (method, operation) in entries(methods) {
+                self.add_operation(&format!("http {} {path}", method.to_uppercase()), operation);
+            }
+        }
+    }
+
+    fn add_operation(&mut self, at: &str, operation: &'a Json) {
+        self.names.insert(format!("{at} id {}", operation["operationId"].as_str().unwrap()));
+        for parameter in items(&operation["parameters"]) {
+            let [place, name] = ["in", "name"].map(|field| self.resolved(parameter)[field].as_str().unwrap());
+            self.names.insert(format!("{at} {place} {name}"));
+        }
+        self.add_content(&format!("{at} body "), &operation["requestBody"]);
+        for (status, response) in
+            entries(&operation["responses"]).filter(|(status, _)| status.as_str() < "400")
+        {
+            self.names.insert(format!("{at} {status}"));
+            for (header, _) in entries(&self.resolved(response)["headers"]) {
+                self.names.insert(format!("{at} {status} header {header}"));
+            }
+            self.add_content(&format!("{at} {status} "), response);
+        }
+        self.add_content("http problem ", &self.document["components"]["responses"]["Problem"]);
+    }
+
+    fn add_content(&mut self, at: &str, body: &'a Json) {
+        for (_, content) in entries(&self.resolved(body)["content"]) {
+            self.add_fields(at, &content["schema"]);
+            self.add_fields(at, &content["x-itemSchema"]);
+        }
+    }
+
+    fn add_fields(&mut self, at: &str, schema: &'a Json) {
+        let schema = self.resolved(schema);
+        if !schema.is_object() {
+            return;
+        }
+        for (name, inner) in entries(&schema["properties"]) {
+            self.names.insert(format!("{at}.{name}"));
+            self.add_fields(&format!("{at}.{name}"), inner);
+        }
+        for value in items(&schema["enum"]).chain(schema.get("const")) {
+            self.names.insert(format!("{at} = {value}"));
+        }
+        for inner in ["oneOf", "anyOf", "allOf"].into_iter().flat_map(|kind| items(&schema[kind])) {
+            self.add_fields(at, inner);
+        }
+        self.add_fields(&format!("{at}[]"), &schema["items"]);
+        self.add_fields(&format!("{at}.*"), &schema["additionalProperties"]);
+    }
+
+    fn resolved(&self, part: &'a Json) -> &'a Json {
+        let target = part["$ref"].as_str().map(|path| self.document.pointer(&path[1..]).unwrap());
+        target.map_or(part, |target| self.resolved(target))
+    }
+}
