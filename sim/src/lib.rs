@@ -37,6 +37,8 @@ pub mod sweep;
 pub mod trace;
 pub mod world;
 
+mod old_names;
+
 #[cfg(test)]
 mod hazards_tests;
 #[cfg(test)]

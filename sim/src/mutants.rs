@@ -12,6 +12,8 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
+use crate::old_names::words as old_words;
+
 /// The environment variable that switches on a mutant in a patched simulator.
 pub const SWITCH: &str = "SIM_MUTANT";
 
@@ -93,7 +95,7 @@ pub enum HuntingGround {
 
 /// The mutant with this id.
 pub fn find(id: &str) -> Option<&'static Mutant> {
-    ALL.iter().find(|mutant| mutant.id == id)
+    ALL.iter().find(|mutant| mutant.id == old_words::MUTANTS.current(id))
 }
 
 /// The id of the mutant that is switched on in this process.

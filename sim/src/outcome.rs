@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::check::Violation;
 use crate::mutants;
+use crate::old_names::words as old_words;
 use crate::world::{NodeSummary, RunResult};
 
 /// The two simulated worlds.
@@ -113,6 +114,7 @@ struct RunSummary<'a> {
     events: u64,
     virtual_ms: u64,
     converged_after_ms: Option<u64>,
+    #[serde(serialize_with = "old_words::serialize_counts")]
     counts: &'a BTreeMap<String, u64>,
     largest_bytes: &'a BTreeMap<String, u64>,
     nodes: Vec<NodeLine<'a>>,

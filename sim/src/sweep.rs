@@ -11,6 +11,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
 
 use crate::check::violation::Violation;
+use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
 use crate::run::{self, RunError, RunOptions};
 use crate::scenario::Scenario;
@@ -66,6 +67,7 @@ pub struct Sweep {
     /// Failures, grouped by signature.
     pub failures: Vec<FailureGroup>,
     /// How often each counted event happened in all runs.
+    #[serde(serialize_with = "old_words::serialize_counts")]
     pub counts: BTreeMap<String, u64>,
     /// The largest size of each table and each kind of message in any run, in bytes.
     pub largest: BTreeMap<String, u64>,

@@ -221,6 +221,9 @@ struct TraceLine<'a> {
     node: Option<&'a str>,
     #[serde(flatten)]
     event: &'a TraceEvent<'a>,
+    /// The old name of `action`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    deed: Option<&'a str>,
 }
 
 impl Trace {
@@ -270,7 +273,13 @@ impl Trace {
         }
         if let Some(lines) = &mut self.lines {
             let node = node.and_then(|node| self.names.get(node)).map(String::as_str);
-            let line = serde_json::to_vec(&TraceLine { ns: nanos(at), node, event });
+            let deed = match event {
+                TraceEvent::Disk { action }
+                | TraceEvent::Clock { action, .. }
+                | TraceEvent::Links { action } => Some(*action),
+                _ => None,
+            };
+            let line = serde_json::to_vec(&TraceLine { ns: nanos(at), node, event, deed });
             let mut line = line.expect("events have only plain data");
             line.push(b'\n');
             if let Err(error) = lines.write_all(&line) {

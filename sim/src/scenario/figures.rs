@@ -12,6 +12,7 @@ use reknit::model::{Policies, Policy, key};
 use reknit::node::buggify::RareBehavior;
 
 use super::Draw;
+use crate::old_names::words as old_words;
 use crate::suggest::instead;
 
 /// Longest duration: two centuries, for clocks that are decades ahead.
@@ -83,7 +84,8 @@ pub fn show_bandwidth(bandwidth: Option<u64>) -> String {
 /// The text is not valid; the message says what was expected.
 pub fn buggify(text: &str) -> Result<Vec<RareBehavior>, String> {
     let rare = |word: &str| {
-        let known = RareBehavior::NAMES.iter().find(|(name, _)| *name == word);
+        let known =
+            RareBehavior::NAMES.iter().find(|(name, _)| *name == old_words::RARE_BEHAVIOR.current(word));
         let names = RareBehavior::NAMES.iter().map(|(name, _)| *name);
         known
             .map(|(_, rare)| *rare)

@@ -19,6 +19,7 @@ use super::figures::{bandwidth, buggify, bytes, draw, duration, policies, rate, 
 use super::lexer::{SyntaxError, words};
 use super::tree::{self, Tree};
 use super::{ClockModel, Clocks, Disks, Draw, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload};
+use crate::old_names::words as old_words;
 use crate::suggest::instead;
 
 /// Maximum size of a scenario file.
@@ -88,6 +89,10 @@ fn find(name: &str) -> Result<PathBuf, ScenarioError> {
             return Ok(candidate);
         }
         names.extend(scenarios_in(&folder));
+    }
+    let current = old_words::SCENARIOS.current(name);
+    if current != name {
+        return find(current);
     }
     names.sort();
     names.dedup();
@@ -305,7 +310,7 @@ impl SourceText<'_> {
 
     fn config(&self, value: &Spanned<Tree>, config: &mut NodeConfig) -> ParseResult<()> {
         for (key, value) in self.map(value, "a mapping of the node's configuration keys")? {
-            let field = match key.value.as_str() {
+            let field = match old_words::CONFIG.current(&key.value) {
                 "probe_interval" => &mut config.probe_interval,
                 "suspect_timeout" => &mut config.suspect_timeout,
                 "forget_after" => &mut config.forget_after,

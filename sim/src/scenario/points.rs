@@ -8,6 +8,8 @@ use std::fmt;
 use reknit::node::Output;
 use reknit::protocol::Message;
 
+use crate::old_names::words as old_words;
+
 /// Names of all points, and what a node does there.
 ///
 /// Random runs draw a point by its position, so new points go to the end.
@@ -41,6 +43,7 @@ impl Point {
 
     /// The point of this name.
     pub fn named(name: &str) -> Option<Point> {
+        let name = old_words::POINTS.current(name);
         POINTS.iter().position(|(known, _)| *known == name).map(Point)
     }
 

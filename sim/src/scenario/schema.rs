@@ -8,6 +8,7 @@ use serde_json::{Map, Value, json};
 use super::fields::FIELDS;
 use super::figures::{duration, share};
 use super::verbs::{CHECKS, OPTIONS, VERBS};
+use crate::old_names::words as old_words;
 
 /// Path of the schema, relative to `scenarios/`.
 pub const PATH: &str = "../docs/scenario.schema.json";
@@ -32,6 +33,10 @@ fn section(name: &str) -> Value {
         let about = format!("{} (default: {})", field.meaning, field.default);
         let entries = shape.as_object_mut().expect("a shape is an object");
         entries.insert("description".to_owned(), json!(about));
+        for old in old_words::CONFIG.old(field.name).filter(|_| name == "config") {
+            let about = format!("The old name of `{}`.", field.name);
+            properties.insert(old.to_owned(), json!({ "deprecated": true, "description": about }));
+        }
         properties.insert(field.name.to_owned(), shape);
     }
     // Under `clocks`, the name of a node is a field that configures the clock of that node.
@@ -65,7 +70,9 @@ fn shape(of: &str, name: &str, example: &str) -> Value {
 }
 
 fn step() -> Value {
-    let words = alternatives(VERBS.iter().map(|verb| verb.word));
+    let words = alternatives(
+        VERBS.iter().map(|verb| verb.word).chain(old_words::VERBS.0.iter().map(|(old, _)| *old)),
+    );
     let examples = VERBS.iter().flat_map(|verb| verb.examples).map(|example| format!("5s  {example}"));
     let forms = VERBS.iter().map(|verb| format!("{}: {}", verb.forms.join(" | "), verb.meaning));
     let options = OPTIONS.iter().map(|(option, meaning)| format!("{option}: {meaning}"));

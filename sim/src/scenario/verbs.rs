@@ -9,6 +9,7 @@ use super::operands::{
     read_point, read_put, read_set,
 };
 use super::{Expectation, Setting, Step};
+use crate::old_names::words as old_words;
 
 pub use super::operands::OPTIONS;
 
@@ -328,7 +329,9 @@ pub const CHECKS: &[Check] = &[
 /// The line is no step; the error names the position and what was expected.
 pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
     let word = line.take("a verb")?;
-    let verb = VERBS.iter().find(|verb| word.is(verb.word));
+    let verb = VERBS
+        .iter()
+        .find(|verb| word.is(verb.word) || old_words::VERBS.old(verb.word).any(|old| word.is(old)));
     let verb = verb.ok_or_else(|| word.unknown("verb", VERBS.iter().map(|verb| verb.word)))?;
     let steps = (verb.read)(at, line).map_err(|error| with_form(error, verb, line))?;
     line.end()?;

@@ -1,0 +1,4 @@
+//! Names that an earlier release of the simulator offered, as aliases of the current ones. `docs/old-names.md` lists
+//! them.
+
+pub(crate) mod words;
