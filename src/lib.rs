@@ -10,6 +10,8 @@ pub mod node;
 pub mod partitioned;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
+#[doc(hidden)]
+pub mod text;
 pub mod driver;
 #[cfg(feature = "server")]
 pub mod http;

@@ -15,6 +15,7 @@ const LAYERS: &[&str] = &[
     "node",
     "partitioned",
     "testing",
+    "text",
     "driver",
     "http",
     "api",

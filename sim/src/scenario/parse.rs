@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use reknit::node::settings::CollisionRule;
+use reknit::text::printable;
 use serde_saphyr::{Location, Spanned};
 
 use super::fields::names_of;
@@ -49,10 +50,10 @@ impl fmt::Display for ScenarioError {
         if self.line == 0 {
             return write!(f, "{}: {}", self.file, self.message);
         }
-        write!(f, "{}:{}:{}: {}", self.file, self.line, self.column, self.message)?;
+        write!(f, "{}:{}:{}: {}", self.file, self.line, self.column, printable(&self.message))?;
         let gutter = self.line.to_string().len();
         let caret = " ".repeat(self.column.saturating_sub(1) as usize);
-        write!(f, "\n  {} | {}\n  {:gutter$} | {caret}^", self.line, self.excerpt, "")
+        write!(f, "\n  {} | {}\n  {:gutter$} | {caret}^", self.line, printable(&self.excerpt), "")
     }
 }
 
@@ -65,7 +66,7 @@ impl std::error::Error for ScenarioError {}
 pub fn load(name: &str) -> Result<Scenario, ScenarioError> {
     let path = find(name)?;
     let file = path.display().to_string();
-    let source = std::fs::read_to_string(&path)
+    let source = reknit::text::read_file(&path, SOURCE_BYTES_MAX as u64)
         .map_err(|error| about_file(&file, format!("cannot be read: {error}")))?;
     parse(&file, &source)
 }
@@ -79,7 +80,7 @@ fn folders() -> Vec<PathBuf> {
 
 fn find(name: &str) -> Result<PathBuf, ScenarioError> {
     let path = Path::new(name);
-    if path.is_file() {
+    if path.exists() && !path.is_dir() {
         return Ok(path.to_owned());
     }
     let mut names = Vec::new();

@@ -1,0 +1,70 @@
+//! Text from people's files, and text for their terminals.
+//!
+//! Every reader of such a file gets its text here: configuration, secrets, tokens, certificates, imports, batches and
+//! scenarios. The result is the same whichever editor or system has saved the file.
+
+mod decoder;
+mod terminal;
+
+use std::borrow::Cow;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+pub(crate) use decoder::TextReader;
+pub use terminal::printable;
+
+/// The byte order mark. Editors on Windows write it at the start of a file.
+pub(crate) const MARK: char = '\u{FEFF}';
+
+/// Reads a text file of at most `bytes_max` bytes, also from a pipe. The text has no byte order mark, and its lines
+/// end with `\n`.
+///
+/// # Errors
+/// The file cannot be read, is too large, or is neither UTF-8 nor UTF-16. The caller adds the path to the message.
+pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > bytes_max {
+        let reason = format!("the file is larger than the limit of {bytes_max} bytes");
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
+    }
+    // Files that were joined with `cat` have a mark at the start of each part.
+    Ok(decode(&bytes)?.replace("\r\n", "\n").replace('\r', "\n").replace("\n\u{FEFF}", "\n"))
+}
+
+/// Decodes UTF-8 or UTF-16, and removes the byte order mark. Line ends stay as they are.
+///
+/// # Errors
+/// The bytes are not such text. The message names the line, or the kind of file.
+pub fn decode(bytes: &[u8]) -> io::Result<Cow<'_, str>> {
+    if let Some(text) = decoder::as_utf8(bytes) {
+        return Ok(Cow::Borrowed(text.trim_start_matches(MARK)));
+    }
+    let mut text = String::new();
+    TextReader::new(bytes, None).read_to_string(&mut text)?;
+    Ok(Cow::Owned(text))
+}
+
+/// A line of UTF-8 without its byte order mark, for readers that get their lines one by one.
+pub fn without_mark(line: &[u8]) -> &[u8] {
+    line.strip_prefix("\u{FEFF}".as_bytes()).unwrap_or(line)
+}
+
+/// The lines of a file with one entry per line, each with its number from 1, and without the spaces around it. Leaves
+/// out empty lines and comments, which start with `#`, or with `//` or `;` and a space.
+pub fn entries(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let lines = text.lines().map(|line| line.trim_matches(is_blank));
+    let is_comment =
+        |line: &str| line.starts_with('#') || matches!(line.split_whitespace().next(), Some("//" | ";"));
+    (1..).zip(lines).filter(move |(_, line)| !line.is_empty() && !is_comment(line))
+}
+
+/// Whether a character shows nothing: white space, a byte order mark, a space without width from a web page, or the
+/// Ctrl-Z with which DOS ends a file.
+pub(crate) fn is_blank(character: char) -> bool {
+    character.is_whitespace() || matches!(character, MARK | '\u{200B}' | '\u{1A}')
+}
+
+#[cfg(test)]
+mod tests;
