@@ -92,12 +92,9 @@ impl Tokens {
     /// # Errors
     /// The same as those of [`Tokens::read`].
     pub fn reload(&self, path: &Path) -> Result<(), TokensError> {
-        use std::io::Read as _;
         let name = path.display().to_string();
         let unreadable = |error| TokensError::Unreadable(name.clone(), error);
-        let mut text = String::new();
-        let file = std::fs::File::open(path).map_err(unreadable)?;
-        file.take(FILE_BYTES_MAX).read_to_string(&mut text).map_err(unreadable)?;
+        let text = crate::text::read_file(path, FILE_BYTES_MAX).map_err(unreadable)?;
         let mut tokens = parse(&text).map_err(|(line, why)| TokensError::Line(name.clone(), line, why))?;
         // An empty file must not silently give everybody all rights.
         if tokens.is_empty() {
@@ -177,21 +174,17 @@ impl Tokens {
 
 fn parse(text: &str) -> Result<Vec<BearerToken>, (usize, String)> {
     let mut tokens: Vec<BearerToken> = Vec::new();
-    for (index, line) in text.lines().enumerate() {
-        let line = line.trim();
-        if line.is_empty() || line.starts_with('#') {
-            continue;
-        }
-        let token = BearerToken::parse(line).map_err(|why| (index + 1, why))?;
+    for (number, line) in crate::text::entries(text) {
+        let token = BearerToken::parse(line).map_err(|why| (number, why))?;
         if tokens.iter().any(|known| known.grant.name == token.grant.name) {
             return Err((
-                index + 1,
+                number,
                 format!("the name {} is used twice", token.grant.name().unwrap_or_default()),
             ));
         }
         tokens.push(token);
         if tokens.len() > TOKENS_MAX {
-            return Err((index + 1, format!("the file has more than {TOKENS_MAX} tokens")));
+            return Err((number, format!("the file has more than {TOKENS_MAX} tokens")));
         }
     }
     Ok(tokens)

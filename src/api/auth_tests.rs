@@ -185,3 +185,17 @@ async fn only_the_routes_of_consul_take_a_token_as_a_parameter() {
     assert_eq!(bed.ask("GET /v1/kv/a?token=other").await.status, 401);
     assert_eq!(bed.ask(&format!("GET /kv/a?token={READER}")).await.status, 401);
 }
+
+#[test]
+fn a_byte_order_mark_changes_no_token_and_a_long_file_is_not_cut() {
+    let (token, line) = new_token("web", "read", "", [7; 32]).unwrap();
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for text in [format!("\u{FEFF}{line}\r\n"), format!("\u{FEFF}# shop\r{line}\r")] {
+        std::fs::write(&file, text).unwrap();
+        let grant = Tokens::read(file.path()).unwrap().grant_token(Some(token.as_bytes())).unwrap();
+        assert_eq!(grant.name(), Some("web"));
+    }
+    // Cut at the limit, this line would lose its prefix.
+    std::fs::write(&file, format!("{line}{} cart/", " ".repeat(1 << 20))).unwrap();
+    assert!(Tokens::read(file.path()).unwrap_err().to_string().contains("limit"));
+}

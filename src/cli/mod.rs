@@ -20,15 +20,15 @@ mod transfer;
 mod value;
 mod watch;
 
-use std::io::{self, Read};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser};
 
 use crate::api;
-use crate::client::HttpClient;
-use crate::old_names;
+use crate::client::{ClientError, HttpClient};
+use crate::{old_names, text};
 use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
 use failure::CliFailure;
 use session::ClientSession;
@@ -51,7 +51,7 @@ pub fn main() -> ExitCode {
         // This is no failure: the reader of the output has closed the pipe, as in `reknit ls | head`.
         Err(CliFailure::Io(_, error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(failure) => {
-            eprintln!("{}: {failure}", old_names::kv::program());
+            eprintln!("{}: {}", old_names::kv::program(), text::printable(failure.to_string()));
             ExitCode::from(failure.exit_code())
         }
     }
@@ -106,20 +106,37 @@ fn client(arguments: &Arguments) -> Result<HttpClient, CliFailure> {
         given => given,
     };
     let token = match path {
-        Some(path) => Some(secret(&path)?),
+        Some(path) => Some(token_in(&path)?),
         None => token,
     };
     let ca = arguments.ca.as_ref().map(|path| secret(path)).transpose()?;
     let token = token.map(|token| token.trim().to_owned());
-    Ok(HttpClient::with(&arguments.nodes, arguments.timeout, token, ca.as_deref())?)
+    match (HttpClient::with(&arguments.nodes, arguments.timeout, token, ca.as_deref()), &arguments.ca) {
+        (Err(ClientError::Authority(reason)), Some(path)) => {
+            Err(CliFailure::Argument(format!("{}: {reason}", path.display())))
+        }
+        (client, _) => Ok(client?),
+    }
 }
 
 /// The text of a file with a token or a certificate.
 fn secret(path: &Path) -> Result<String, CliFailure> {
-    let io = |error| CliFailure::Io(path.display().to_string(), error);
-    let mut text = String::new();
-    std::fs::File::open(path).map_err(io)?.take(SECRET_BYTES_MAX).read_to_string(&mut text).map_err(io)?;
-    Ok(text)
+    text::read_file(path, SECRET_BYTES_MAX).map_err(|error| CliFailure::Io(path.display().to_string(), error))
+}
+
+/// The token in a file, which may have comments.
+fn token_in(path: &Path) -> Result<String, CliFailure> {
+    let text = secret(path)?;
+    let mut lines = text::entries(&text);
+    let reason = match (lines.next(), lines.next()) {
+        (Some((number, line)), _) if line.split_whitespace().nth(2).is_some_and(|hash| hash.len() == 64) => {
+            format!("line {number} is for the node's tokens_file; a client needs the token itself")
+        }
+        (Some(_), Some((number, _))) => format!("line {number}: the file must contain one token only"),
+        // An empty file works with a node without tokens.
+        (line, _) => return Ok(line.map_or("", |(_, token)| token).to_owned()),
+    };
+    Err(CliFailure::Argument(format!("{}: {reason}", path.display())))
 }
 
 /// An environment variable; an empty one counts as absent.
