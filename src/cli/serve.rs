@@ -89,7 +89,7 @@ impl ServeArguments {
         match run(&self.0) {
             Ok(()) => ExitCode::SUCCESS,
             Err(failure) => {
-                eprintln!("reknit: {failure}");
+                eprintln!("reknit: {}", crate::text::printable(failure.to_string()));
                 ExitCode::from(failure.exit_code())
             }
         }
@@ -143,7 +143,8 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         return Ok(());
     }
     if arguments.get_flag("check-config") {
-        config.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        let warnings = config.check_start(arguments.get_one::<PathBuf>("restore").map(PathBuf::as_path));
+        warnings.map_err(NodeFailure::Config)?.iter().for_each(|warning| eprintln!("warning: {warning}"));
         print_line("the configuration is valid");
         return Ok(());
     }
@@ -236,6 +237,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     service::ready();
     let watchdog = start_watchdog(&process.mailbox);
 
+    let mut applied = config.clone();
     let ended = loop {
         tokio::select! {
             biased;
@@ -248,7 +250,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
             }
             _ = hangup.recv() => {
                 process.reload(&config);
-                reconfigure(&process.mailbox, &config, log, reread).await;
+                reconfigure(&process.mailbox, &mut applied, log, reread).await;
             }
         }
     };
@@ -262,8 +264,8 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
 }
 
 /// Reloads the settings that can change while the node runs: the log level, the intervals, and `read_only` if
-/// it differs from the start. An invalid configuration changes nothing.
-async fn reconfigure(mailbox: &Mailbox, before: &Config, log: &LogHandle, reread: Reread<'_>) {
+/// it has changed. An invalid configuration changes nothing.
+async fn reconfigure(mailbox: &Mailbox, before: &mut Config, log: &LogHandle, reread: Reread<'_>) {
     let config = match reread() {
         Ok(config) => config,
         Err(failure) => {
@@ -279,7 +281,8 @@ async fn reconfigure(mailbox: &Mailbox, before: &Config, log: &LogHandle, reread
     }
     let settings = config.settings();
     let mut requests = vec![Request::Retime { timing: Box::new(settings.timing) }];
-    if config.read_only != before.read_only {
+    config.warn_of_restart(before);
+    if std::mem::replace(&mut before.read_only, config.read_only) != config.read_only {
         requests.push(Request::SetMode { mode: settings.mode });
     }
     for request in requests {
@@ -312,8 +315,7 @@ impl NodeProcess {
             Some(path) => Tokens::read(path).map_err(|error| NodeFailure::start("read the tokens", error))?,
             None => Tokens::default(),
         };
-        let tls = config.tls().map(|[certificate, key, authority]| Tls::read(certificate, key, authority));
-        let tls = tls.transpose().map_err(|error| NodeFailure::start("read the certificates", error))?;
+        let tls = config.read_tls().map_err(|error| NodeFailure::start("read the certificates", error))?;
         let secrets = config.cluster_secrets();
         let secrets = secrets.map_err(|error| NodeFailure::start("read the cluster secret", error))?;
         let cluster = open_identity(config)?;

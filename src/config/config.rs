@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::error::{ConfigError, ValueSource};
+use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
 use crate::model::{Address, Labels, Mode, NodeId, Placement, Policies};
 use crate::node::Settings;
@@ -41,6 +42,7 @@ pub struct Config {
     pub probe_interval: Duration,
     pub suspect_timeout: Duration,
     pub forget_after: Duration,
+    pub tombstone_grace: Duration,
     pub sync_interval: Duration,
     pub catchup_interval: Duration,
     pub max_clock_drift: Duration,
@@ -96,12 +98,7 @@ impl Config {
             let secret = self.cluster_secret.clone().into_bytes();
             return Ok(Some(secret).filter(|secret| !secret.is_empty()).into_iter().collect());
         };
-        let failed = |reason: String| format!("{}: {reason}", path.display());
-        let text = std::fs::read_to_string(path).map_err(|error| failed(error.to_string()))?;
-        let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-        let secrets = lines.map(|line| values::secret(line).map(String::into_bytes));
-        let secrets: Vec<_> = secrets.collect::<Result<_, _>>().map_err(failed)?;
-        if secrets.is_empty() { Err(failed("the file contains no secret".into())) } else { Ok(secrets) }
+        secrets::read(path)
     }
 
     /// The host names by which clients may address a node without tokens.
@@ -127,6 +124,7 @@ impl Config {
                 probe_interval: self.probe_interval,
                 suspect_timeout: self.suspect_timeout,
                 forget_after: self.forget_after,
+                tombstone_grace: self.tombstone_grace,
                 gossip_interval_min: self.gossip_interval_min,
                 gossip_interval_max: self.gossip_interval_max,
                 sync_interval: self.sync_interval,
@@ -204,6 +202,7 @@ impl ConfigDraft {
             probe_interval: timing.probe_interval,
             suspect_timeout: timing.suspect_timeout,
             forget_after: timing.forget_after,
+            tombstone_grace: timing.tombstone_grace,
             sync_interval: timing.sync_interval,
             catchup_interval: timing.catchup_interval,
             max_clock_drift: Duration::from_secs(60),
@@ -286,6 +285,10 @@ fn check(config: &Config) -> Result<(), ConfigError> {
             config.bind_address,
             config.source("bind_address")
         )));
+    }
+    if config.redis_port == Some(config.port) {
+        let reason = format!("port and redis_port must differ, but both are {}", config.port);
+        return Err(ConfigError::Contradiction(reason));
     }
     let tls = [&config.tls_certificate, &config.tls_key, &config.tls_authority];
     if tls.iter().any(|path| path.is_some()) && config.tls().is_none() {

@@ -6,9 +6,9 @@
 use super::config::{Config, ConfigDraft};
 use super::error::ConfigError;
 use super::given::GivenValue;
-use super::values::{self, duration, duration_text, seconds_or_duration};
+use super::values::{self, address, duration, duration_text, seconds_or_duration};
 use crate::model::placement::check_labels;
-use crate::model::{Address, NodeId, Placement, Policies};
+use crate::model::{NodeId, Placement, Policies};
 use crate::node::settings::CollisionRule;
 
 /// One key of the configuration.
@@ -120,7 +120,7 @@ pub const KEYS: &[ConfigKey] = &[
     ConfigKey {
         name: "cluster_secret_file",
         about: "File with the shared secret instead; with several lines, the first secret is used to connect, and all \
-                are accepted",
+                are accepted; lines that start with # are comments",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::path).map(|path| draft.config.cluster_secret_file = Some(path)),
@@ -274,6 +274,17 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(duration_text(config.forget_after)),
     },
     ConfigKey {
+        name: "tombstone_grace",
+        about: "Time that a tombstone is kept after every member has seen it; a shorter one frees space sooner, and \
+                causes more resyncs [default: 1h]",
+        list: false,
+        sets: &[],
+        set: |draft, given| {
+            given.one(|text| duration(text, "1s", PERIOD_MAX)).map(|time| draft.config.tombstone_grace = time)
+        },
+        show: |config| Some(duration_text(config.tombstone_grace)),
+    },
+    ConfigKey {
         name: "sync_interval",
         about: "Interval between sync sessions with a random peer [seconds, default: 300s]",
         list: false,
@@ -283,7 +294,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "catchup_interval",
-        about: "Interval between sync sessions with a peer that has seen more versions [seconds, default: 120s]",
+        about: "Interval between checks for peers that have more versions, from which the node then pulls [seconds, default: 120s]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(seconds).map(|time| draft.config.catchup_interval = time),
@@ -383,7 +394,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "throttle_delay_ms",
-        about: "Pause of a sync session after a message with entries [milliseconds, default: 100]",
+        about: "Pause after a message with entries, in sync sessions and in the bootstrap of a new node [milliseconds, default: 100]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::delay_ms).map(|delay| draft.config.throttle_delay_ms = delay),
@@ -414,10 +425,6 @@ pub(super) fn hint(name: &str) -> String {
             format!("; the known keys are {}", names.join(", "))
         }
     }
-}
-
-fn address(text: &str) -> Result<Address, String> {
-    Address::new(text).map_err(|error| error.to_string())
 }
 
 fn seconds(text: &str) -> Result<std::time::Duration, String> {

@@ -8,6 +8,8 @@ mod config;
 mod error;
 mod given;
 mod keys;
+mod secrets;
+mod start;
 mod values;
 mod yaml;
 

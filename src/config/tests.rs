@@ -26,10 +26,13 @@ fn reference() -> String {
     let mut text = String::from(
         "# Configuration\n\nA test generates this page from the table in `src/config/keys.rs`.\n\n\
          `reknit serve [CONFIG.yaml] [--key value]…`. Each key is also a variable and a flag. Flags take precedence over \
-         variables,\nvariables over the file, and the file over defaults. `reknit serve --check-config` checks the \
-         configuration, and\n`reknit serve --print-config` prints every value with its source. An unknown key or an invalid \
-         value is an error that names its place.\nSIGHUP reloads tokens, certificates, the log level and the \
-         intervals.\n\n| key | variable, flag | meaning |\n|---|---|---|\n",
+         variables,\nvariables over the file, and the file over defaults. An unknown key or an invalid value is an error that \
+         names its place.\nA duration has a unit: `1500ms`, `1m30s`, `30d`. [Files](files.md) lists encodings and size limits.\n\n\
+         - `--print-config` prints every value with its source.\n\
+         - `--check-config` also tries the tokens, secrets, certificates, `data_dir` and ports. It does not open the stored \
+         data,\n  and a port in use is only a warning, so it works beside a running node.\n\
+         - SIGHUP reloads the files of tokens, secrets and certificates, `log_level`, `read_only`, the intervals and the \
+         delays.\n  The log names other changed keys, which need a restart.\n\n| key | variable, flag | meaning |\n|---|---|---|\n",
     );
     for key in KEYS {
         let ConfigKey { name, about, list, .. } = key;
@@ -430,4 +433,61 @@ fn an_invalid_policy_is_shown_with_its_place() {
             1 | policies: siblings
               |           ^"#]],
     );
+}
+
+#[test]
+fn ordinary_spellings_of_values_are_accepted() {
+    let config =
+        load("\u{FEFF}read_only: True\r\nforget_after: 30d\r\ntombstone_grace: 1m30s\r\n", &[], &[]).unwrap();
+
+    assert!(config.read_only);
+    assert_eq!(config.forget_after, Duration::from_secs(30 * 86_400));
+    assert_eq!(config.settings().timing.tombstone_grace, Duration::from_secs(90));
+}
+
+#[test]
+fn an_address_that_no_peer_can_have_is_refused() {
+    assert!(flag("seed-nodes", "::1:8080").unwrap_err().contains("[::1]:8080"));
+    assert!(flag("seed-nodes", "http://a:8080").unwrap_err().contains("without `http://`"));
+    assert!(flag("advertise-address", "a:1,b:2").unwrap_err().contains("one address"));
+    assert!(flag("seed-nodes", "[::1]:8080,a:1").is_ok());
+    assert!(flag("redis-port", "8080").unwrap_err().contains("must differ"));
+}
+
+#[test]
+fn the_placeholder_of_the_kubernetes_manifest_is_no_secret() {
+    let manifest = include_str!("../../deploy/kubernetes.yaml");
+    let placeholder = manifest.lines().find_map(|line| line.trim().strip_prefix("cluster-secret: ")).unwrap();
+
+    assert!(flag("cluster-secret", placeholder).unwrap_err().contains("placeholder"));
+}
+
+#[test]
+fn the_check_of_a_start_fails_for_each_unusable_file_and_names_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let [bad, data] = ["bad", "new/data"].map(|name| folder.path().join(name).display().to_string());
+    std::fs::write(&bad, "nonsense\n").unwrap();
+    let busy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let file = format!("data_dir: {data}\nport: {}\n", busy.local_addr().unwrap().port());
+    let check = |flags: &[(&str, &str)]| load(&file, &[], flags).unwrap().check_start(None);
+    let tls = ["tls-certificate", "tls-key", "tls-authority"].map(|name| (name, bad.as_str()));
+
+    for flags in
+        [&[("tokens-file", &*bad)][..], &[("cluster-secret-file", &bad)], &[("data-dir", &bad)], &tls]
+    {
+        assert!(check(flags).unwrap_err().to_string().contains(&bad), "{flags:?}");
+    }
+    assert!(check(&[]).unwrap()[0].contains("is in use"));
+    assert!(!folder.path().join("new").exists());
+}
+
+#[test]
+fn a_reload_names_the_changed_keys_that_need_a_restart() {
+    let started = load("port: 1\n", &[], &[]).unwrap();
+    let file = format!("port: 2\nlog_level: warn\ngossip_interval: 9\ncluster_secret: {SECRET}\n");
+
+    let keys = load(&file, &[], &[]).unwrap().keys_for_restart(&started);
+
+    assert_eq!(keys, ["port", "advertise_address", "cluster_secret"]);
+    assert_eq!(started.keys_for_restart(&started), [""; 0]);
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::model::placement::CAPACITY_MAX;
-use crate::model::{PlacementRule, Policy, key};
+use crate::model::{Address, PlacementRule, Policy, key};
 
 /// Minimum severity of logged events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -35,16 +35,18 @@ const SECRET_BYTES_MIN: usize = 32;
 const SECRET_DIFFERENT_BYTES_MIN: usize = 8;
 /// Maximum length of the secret, in bytes.
 const SECRET_BYTES_MAX: usize = 1024;
+/// The start of the placeholder in `deploy/kubernetes.yaml`.
+const SECRET_PLACEHOLDER: &str = "REPLACE-THIS";
 /// Maximum of `bootstrap_max_age_hours`: a hundred years.
 const HOURS_MAX: u64 = 876_000;
 /// Maximum of `*_delay_ms`: an hour.
 const DELAY_MS_MAX: u64 = 3_600_000;
 
 pub(super) fn boolean(text: &str) -> Result<bool, String> {
-    match text {
+    match text.to_ascii_lowercase().as_str() {
         "true" => Ok(true),
         "false" => Ok(false),
-        other => Err(format!("`{other}` must be true or false")),
+        _ => Err(format!("`{text}` must be true or false")),
     }
 }
 
@@ -56,6 +58,24 @@ pub(super) fn ip(text: &str) -> Result<IpAddr, String> {
         .trim_end_matches(']')
         .parse()
         .map_err(|_| format!("`{text}` is not an IP address, such as 127.0.0.1, 0.0.0.0 or ::1"))
+}
+
+/// Parses `host:port`. An IPv6 address needs brackets, because its last group could be the port.
+pub(super) fn address(text: &str) -> Result<Address, String> {
+    if let Some((scheme, _)) = text.split_once("://") {
+        return Err(format!("`{text}` must be host:port, without `{scheme}://`"));
+    }
+    let address = Address::new(text).map_err(|error| error.to_string())?;
+    let (host, port) = text.rsplit_once(':').expect("an address has a port");
+    if host.contains([',', ';']) {
+        return Err(format!("`{text}` must be one address; write a list as [a:8080, b:8080]"));
+    }
+    if host.contains(':') && !(host.starts_with('[') && host.ends_with(']')) {
+        return Err(format!(
+            "`{text}` is ambiguous; write an IPv6 address in brackets, such as [{host}]:{port}"
+        ));
+    }
+    Ok(address)
 }
 
 pub(super) fn port(text: &str) -> Result<u16, String> {
@@ -84,6 +104,9 @@ pub(super) fn path(text: &str) -> Result<PathBuf, String> {
 
 /// Checks a cluster secret. An empty text means that there is no secret.
 pub(super) fn secret(text: &str) -> Result<String, String> {
+    if text.to_ascii_uppercase().starts_with(SECRET_PLACEHOLDER) {
+        return Err("this is the placeholder, which everybody knows; `reknit secret` creates a secret".into());
+    }
     let different: BTreeSet<u8> = text.bytes().collect();
     if !text.is_empty() && (text.len() < SECRET_BYTES_MIN || different.len() < SECRET_DIFFERENT_BYTES_MIN) {
         return Err(format!(
@@ -109,7 +132,7 @@ pub(super) fn log_level(text: &str) -> Result<LogLevel, String> {
 }
 
 pub(super) fn log_format(text: &str) -> Result<LogFormat, String> {
-    match text {
+    match text.to_ascii_lowercase().as_str() {
         "text" => Ok(LogFormat::Text),
         "json" => Ok(LogFormat::Json),
         _ => Err(format!("unknown log format `{text}`; use text or json")),

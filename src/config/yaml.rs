@@ -12,6 +12,7 @@ use serde_saphyr::{Location, MergeKeyPolicy, MessageFormatter, Options, Spanned,
 use super::error::{ConfigError, FILE_BYTES_MAX, ValueSource};
 use super::given::{GivenText, GivenValue};
 use super::keys::{self, ConfigKey};
+use crate::text;
 
 /// Reads a configuration file. All keys must be known and unique.
 pub(super) fn read(path: &Path) -> Result<Vec<GivenValue>, ConfigError> {
@@ -32,7 +33,7 @@ fn contents(path: &Path) -> Result<String, ConfigError> {
     if bytes > FILE_BYTES_MAX {
         return Err(ConfigError::TooLong { path: path.to_owned(), bytes });
     }
-    std::fs::read_to_string(path).map_err(unreadable)
+    text::read_file(path, FILE_BYTES_MAX).map_err(unreadable)
 }
 
 fn options() -> Options {

@@ -189,4 +189,9 @@ fn sighup_reloads_log_level_intervals_and_read_only() {
     node.signal("HUP");
     eventually("the mistake is told", || node.log().contains("configuration-not-reloaded"));
     assert_eq!(mode(), "read-only", "a wrong file changes nothing");
+
+    write("tombstone_grace: 2d\n");
+    node.signal("HUP");
+    eventually("it takes writes again", || mode() == "normal");
+    assert!(node.log().contains("only after a restart: tombstone_grace"), "{}", node.log());
 }

@@ -9,6 +9,7 @@ pub mod cluster_identity;
 pub mod authentication;
 mod queue;
 mod registry;
+pub(crate) mod certificate_defects;
 pub mod tls;
 mod peer_context;
 mod frames;

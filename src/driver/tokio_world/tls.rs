@@ -8,16 +8,20 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, RwLock};
 
-use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::server::WebPkiClientVerifier;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
-use crate::model::NodeId;
+use super::certificate_defects::{CertificateDefect, defects, has_name};
+use crate::model::{Address, NodeId};
+use crate::text;
+
+/// Maximum size of a PEM file, in bytes.
+const FILE_BYTES_MAX: u64 = 4 << 20;
 
 /// An invalid certificate file: its path and the reason.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +36,11 @@ pub struct Tls(Arc<RwLock<Pair>>);
 struct Pair {
     server: TlsAcceptor,
     client: TlsConnector,
+    /// The file of the certificate.
+    path: String,
+    /// The names that peers expect in the certificate.
+    names: Vec<String>,
+    defects: Vec<CertificateDefect>,
 }
 
 /// A certificate with the name `ID.node.reknit` belongs to the node with this id. Ordinary certificates never have
@@ -58,16 +67,37 @@ impl Tls {
     /// # Errors
     /// Fails with the path of the invalid file and the reason.
     pub fn read(certificate: &Path, key: &Path, authority: &Path) -> Result<Tls, TlsError> {
-        Ok(Tls(Arc::new(RwLock::new(Pair::read(certificate, key, authority)?))))
+        Ok(Tls(Arc::new(RwLock::new(Pair::read([certificate, key, authority], Vec::new())?))))
+    }
+
+    /// [`Tls::read`] for the node with this id and address. Its certificate should name both.
+    pub(crate) fn read_for(files: [&Path; 3], id: &NodeId, address: &Address) -> Result<Tls, TlsError> {
+        let names = vec![format!("{id}.{NODE_DOMAIN}"), host(address.as_str()).to_owned()];
+        Ok(Tls(Arc::new(RwLock::new(Pair::read(files, names)?))))
+    }
+
+    /// Why peers will refuse the certificate. It may still do for the clients of a single node.
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let pair = self.0.read().expect("nobody panics while holding it");
+        pair.defects
+            .iter()
+            .map(|defect| format!("{}: {defect}, so peers will refuse it", pair.path))
+            .collect()
     }
 
     /// Reads the files again. Open connections keep the old certificates. After an error, nothing has
     /// changed.
     ///
     /// # Errors
-    /// Returns the same errors as [`Tls::read`].
+    /// Returns the same errors as [`Tls::read`]. Also fails if the new certificate has expired, or if peers would refuse
+    /// it for a reason that the old one does not have.
     pub fn reload(&self, certificate: &Path, key: &Path, authority: &Path) -> Result<(), TlsError> {
-        let pair = Pair::read(certificate, key, authority)?;
+        let old = self.0.read().expect("nobody panics while holding it").clone();
+        let pair = Pair::read([certificate, key, authority], old.names)?;
+        let is_worse = |defect: &&_| **defect == CertificateDefect::Expired || !old.defects.contains(defect);
+        if let Some(defect) = pair.defects.iter().find(is_worse) {
+            return Err(failed(certificate, defect));
+        }
         *self.0.write().expect("nobody panics while holding it") = pair;
         Ok(())
     }
@@ -87,8 +117,7 @@ impl Tls {
     /// Fails if the peer's certificate is for another host or from another authority.
     pub async fn connect(&self, to: &str, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
         let client = self.0.read().expect("nobody panics while holding it").client.clone();
-        let host = to.rsplit_once(':').map_or(to, |(host, _)| host).trim_matches(['[', ']']);
-        let name = ServerName::try_from(host.to_owned());
+        let name = ServerName::try_from(host(to).to_owned());
         let name = name.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
         client.connect(name, stream).await
     }
@@ -107,17 +136,15 @@ impl PeerCertificate {
 
     /// Whether the certificate belongs to the node with this id.
     pub fn names(&self, id: &NodeId) -> bool {
-        let name = ServerName::try_from(format!("{id}.{NODE_DOMAIN}"));
-        let certificate = self.0.as_ref().and_then(|shown| ParsedCertificate::try_from(shown).ok());
-        name.ok().zip(certificate).is_some_and(|(name, shown)| verify_server_name(&shown, &name).is_ok())
+        self.0.as_ref().is_some_and(|shown| has_name(shown, &format!("{id}.{NODE_DOMAIN}")))
     }
 }
 
 impl Pair {
-    fn read(certificate: &Path, key: &Path, authority: &Path) -> Result<Pair, TlsError> {
+    fn read([certificate, key, authority]: [&Path; 3], names: Vec<String>) -> Result<Pair, TlsError> {
         let chain = certificates(certificate)?;
         let key = {
-            let read = PrivateKeyDer::from_pem_file(key);
+            let read = PrivateKeyDer::from_pem_slice(pem(key)?.as_bytes());
             read.map_err(|error| failed(key, error))?
         };
         let mut roots = RootCertStore::empty();
@@ -125,6 +152,7 @@ impl Pair {
             roots.add(root).map_err(|error| failed(authority, error))?;
         }
         let roots = Arc::new(roots);
+        let defects = defects(&chain, &roots, &names);
         let provider = Arc::new(rustls::crypto::ring::default_provider());
 
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
@@ -141,17 +169,30 @@ impl Pair {
             .with_safe_default_protocol_versions()
             .and_then(|builder| builder.with_root_certificates(roots).with_client_auth_cert(chain, key));
         let client = client.map_err(|error| failed(certificate, error))?;
-        Ok(Pair { server: TlsAcceptor::from(Arc::new(server)), client: TlsConnector::from(Arc::new(client)) })
+        let (server, client) = (TlsAcceptor::from(Arc::new(server)), TlsConnector::from(Arc::new(client)));
+        Ok(Pair { server, client, path: certificate.display().to_string(), names, defects })
     }
 }
 
 fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
-    let read = CertificateDer::pem_file_iter(path).map_err(|error| failed(path, error))?;
-    let all: Result<Vec<_>, _> = read.collect();
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem(path)?.as_bytes()).collect();
     let all = all.map_err(|error| failed(path, error))?;
     if all.is_empty() { Err(failed(path, "there is no certificate in it")) } else { Ok(all) }
+}
+
+fn pem(path: &Path) -> Result<String, TlsError> {
+    text::read_file(path, FILE_BYTES_MAX).map_err(|error| failed(path, error))
+}
+
+/// The host of `host:port`, without the brackets of an IPv6 address.
+fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
 }
 
 fn failed(path: &Path, why: impl std::fmt::Display) -> TlsError {
     TlsError(path.display().to_string(), why.to_string())
 }
+
+#[cfg(test)]
+#[path = "tls_tests.rs"]
+mod tests;
