@@ -113,7 +113,8 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     }
     let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
     let bytes = media::whole_body(body).await?;
-    let operations = parse(&bytes)?;
+    let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
+    let operations = parse(text.as_bytes())?;
     let Some(key) = key else {
         return Ok(response(state.run_batch(operations, confirmations, &grant).await, false));
     };
@@ -160,7 +161,9 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
             let detail = format!("the batch has more than {OPERATIONS_MAX} operations");
             return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(OPERATIONS_MAX as u64));
         }
-        let bad = |error| Problem::new(Code::BadBody, format!("line {}: {error}", index + 1));
+        let is_document = matches!(line.trim_ascii(), [b'[', ..] | b"{");
+        let hint = if is_document { "; a batch is one JSON object per line, without an array" } else { "" };
+        let bad = |error| Problem::new(Code::BadBody, format!("line {}: {error}{hint}", index + 1));
         operations.push(serde_json::from_slice(line).map_err(bad)?);
     }
     Ok(operations)

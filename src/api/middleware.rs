@@ -90,6 +90,7 @@ fn authorize(state: &ApiState, request: &mut Request, route: Route) -> Result<()
         check_host_name(host.as_ref(), &state.app.info.host_names)?;
     }
     auth::check_origin(&parts, route.name())?;
+    check_key_before_body(&parts)?;
     if let Some(grant) = grant {
         parts.extensions.insert(grant);
     }
@@ -106,6 +107,17 @@ fn grant(state: &ApiState, parts: &Parts) -> Result<Arc<Grant>, Problem> {
         Some(token) => state.app.tokens.grant_token(Some(&key::decode(token).unwrap_or_default())),
         None => state.app.tokens.grant(&parts.headers),
     }
+}
+
+/// Refuses an invalid key while its client still waits for `100 Continue`, so that it need not send the value.
+fn check_key_before_body(parts: &Parts) -> Result<(), Problem> {
+    if parts.method == Method::PUT
+        && parts.headers.contains_key(axum::http::header::EXPECT)
+        && let Some(key) = parts.uri.path().trim_start_matches("/v1").strip_prefix("/kv/")
+    {
+        crate::model::Key::from_path(key)?;
+    }
+    Ok(())
 }
 
 /// Refuses transfer encodings if a proxy and this node could disagree about where the body ends (request smuggling).

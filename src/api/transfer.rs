@@ -301,6 +301,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut origins = state.scan(ImportOrigins::read).await?;
     while let Some(line) = lines.next().await? {
         summary.lines += 1;
+        let line = line.slice_ref(crate::text::without_mark(&line));
         if line.iter().all(u8::is_ascii_whitespace) {
             continue;
         }

@@ -75,6 +75,36 @@ fn exchange(port: u16, bytes: &[u8]) -> String {
 }
 
 #[test]
+fn an_invalid_key_is_refused_before_its_value_is_sent() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    for path in ["/kv/%2e%2e", "/kv/", "/v1/kv/a//b"] {
+        let head =
+            format!("PUT {path} HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nExpect: 100-continue\r\n\r\n");
+        let mut stream = TcpStream::connect(("127.0.0.1", node.http.port)).unwrap();
+        stream.write_all(head.as_bytes()).unwrap();
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.1 400", "{path}");
+    }
+}
+
+#[test]
+fn batches_and_exports_may_have_a_byte_order_mark() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let post = |path, body: &[u8]| node.http.request("POST", path, "application/x-ndjson", body).unwrap();
+    let batch = "\u{FEFF}{\"op\":\"put\",\"key\":\"a\",\"text\":\"größe\"}\r\n";
+
+    post("/batch", &batch.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
+
+    assert_eq!(node.http.get("/kv/a").text(), "größe");
+    let export = format!("\u{FEFF}{}", node.http.get("/export").text());
+    assert_eq!(post("/import", export.as_bytes()).json()["known"], 1);
+    assert!(post("/batch", b"[\n]").text().contains("one JSON object per line"));
+}
+
+#[test]
 fn random_bytes_on_the_peer_route_are_refused() {
     let folder = tempfile::tempdir().unwrap();
     let node = Server::alone(&folder);
