@@ -72,8 +72,8 @@ struct ViolationRow<'a> {
 /// The page of a run. `about` is the description of the scenario.
 pub fn page(outcome: &RunOutcome, about: &str, recording: &Recording) -> String {
     let data = serde_json::to_string(&data(outcome, about, recording)).expect("the data are plain values");
-    // These sequences would end the script element.
-    let data = data.replace("</", "<\\/").replace("<!--", "<\\!--");
+    // `</` and `<!--` would change where the script element ends.
+    let data = data.replace('<', "\\u003c");
     let title = format!("{} seed {}", outcome.scenario, outcome.seed);
     let title = title.replace('&', "&amp;").replace('<', "&lt;");
     // The data are inserted last, so placeholders in them are not replaced.

@@ -17,7 +17,7 @@ fn made(yaml: &str) -> (RunOutcome, String) {
     let outcome =
         run(&scenario, 7, WorldKind::Fast, RunOptions { observer: Some(observer), ..RunOptions::default() })
             .unwrap();
-    let page = page(&outcome, "what it is </script> about %DATA%", &recorder.recording());
+    let page = page(&outcome, "what it is </script> <!-- about %DATA%", &recorder.recording());
     (outcome, page)
 }
 
@@ -37,7 +37,7 @@ check: [ 'get b color is blue' ]
     assert_eq!(data["violations"][0]["node"], 1);
     assert_eq!(data["keys"][data["violations"][0]["key"].as_u64().unwrap() as usize], "color");
     assert_eq!(data["again"], outcome.replay_command());
-    assert_eq!(data["about"], "what it is </script> about %DATA%");
+    assert_eq!(data["about"], "what it is </script> <!-- about %DATA%");
     let broken = data["events"].as_array().unwrap().iter().find(|event| event[2] == "broken").unwrap();
     assert!(broken[3].as_str().unwrap().contains("expected `blue`, but got `red`"), "{broken}");
 }
