@@ -128,7 +128,7 @@ impl<S: Storage> PartitionedNode<S> {
             alone_from: now.mono + moves::ALONE_AFTER,
             leaving: None,
             copies: CopyTurns::default(),
-            spreading: Spreading::default(),
+            spreading: Spreading::new(&rng),
             clock: Stamp::default(),
             outputs: Vec::new(),
         };

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use xxhash_rust::xxh3::xxh3_64;
+
 use crate::model::{Instant, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition};
 
 /// Maximum time to look for a node that serves a partition.
@@ -36,9 +38,10 @@ pub(super) enum Recipient {
 }
 
 /// Requests that replicas are carrying out.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Spreading {
-    pub(super) last: u64,
+    /// The last number that a request was given.
+    last: u64,
     /// Requests that replicas on this node carry out, with their partitions and the recipients of the replies.
     pub(super) local: BTreeMap<u64, (PartitionId, Recipient)>,
     pub(super) forwarded: BTreeMap<u64, Forwarded>,
@@ -65,6 +68,14 @@ pub(super) struct Forwarded {
 }
 
 impl Spreading {
+    /// Starts the numbers of requests at a random place. Other nodes may still reply to an earlier process of this node, and
+    /// a reply names its request only by this number. A stored counter would not do, because a restored disk repeats it.
+    pub(super) fn new(seed: &[u8; 32]) -> Spreading {
+        // 62 bits leave room for 2^62 requests below `INTERNAL`.
+        let last = xxh3_64(seed) >> 2;
+        Spreading { last, local: BTreeMap::new(), forwarded: BTreeMap::new(), combined: BTreeMap::new() }
+    }
+
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         let forwarded = self.forwarded.values().map(|forwarded| forwarded.next);
         forwarded.chain(self.combined.values().filter_map(|combined| combined.next)).min()
