@@ -7,6 +7,7 @@
 //! compares the owners of each partition with the replicas that exist. `requests` sends the requests of clients to the
 //! replicas, on this node or on others.
 
+mod boundary;
 mod combine;
 mod copies;
 mod moves;
@@ -197,6 +198,10 @@ impl<S: Storage> PartitionedNode<S> {
     fn on_message(&mut self, now: Now, from: NodeId, message: Message) -> Result<(), StorageError> {
         match message {
             Message::Partition(PartitionMessage { partition, message }) => {
+                if !self.is_member(&from) {
+                    self.main.count("messages_from_strangers");
+                    return Ok(());
+                }
                 if !self.held.contains_key(&partition) {
                     // The sender learns from the member record of this node that it has no replica.
                     self.main.count("messages_of_other_partitions");
@@ -219,6 +224,9 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<(), StorageError> {
         for output in outputs {
             match output {
+                Output::Send { to, .. } if !self.is_address_of_member(&to) => {
+                    self.main.count("messages_to_strangers");
+                }
                 Output::Send { to, message } => {
                     let message =
                         Message::Partition(PartitionMessage { partition, message: Box::new(message) });

@@ -173,6 +173,7 @@ impl<S: Storage> PartitionedNode<S> {
         let mut rng = [0; 32];
         rng.chunks_mut(8).for_each(|part| part.copy_from_slice(&self.main.draw().to_le_bytes()));
         let mut store = PartitionStore::new(self.main.store_mut().take(), partition);
+        self.forget_former_cluster(&mut store)?;
         if rows::identity(&store)?.is_none() {
             // The order of versions depends on when their nodes joined the cluster, not the partition.
             let joined = self.main.membership().me().joined;
