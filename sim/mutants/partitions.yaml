@@ -109,3 +109,25 @@
         if has_unconfirmed { 0 }
       replace: |
         if has_unconfirmed && !IS_ON { 0 }
+
+- id: numbers-from-zero
+  class: hard
+  hunt: partitions
+  effect: Each process numbers its forwarded requests from 1, and takes a reply to its predecessor for its own.
+  edits:
+    - file: src/partitioned/spreading.rs
+      find: |
+        let last = xxh3_64(seed) >> 2;
+      replace: |
+        let last = if IS_ON { 0 } else { xxh3_64(seed) >> 2 };
+
+- id: sends-to-strangers
+  class: hard
+  hunt: partitions
+  effect: A replica sends to each address in its own member table, also after a restore into another cluster.
+  edits:
+    - file: src/partitioned/mod.rs
+      find: |
+        if !self.is_address_of_member(&to) =>
+      replace: |
+        if !IS_ON && !self.is_address_of_member(&to) =>

@@ -1,6 +1,8 @@
 //! A cluster whose nodes hold only some partitions, in simulated time. Every message is encoded and decoded. Messages can
 //! be lost or late, and nodes can crash.
 
+mod restore;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -75,6 +77,10 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     flying: BTreeMap<(Instant, u64), (char, char, Bytes)>,
     /// Pairs of nodes between which no message passes: sender and receiver.
     cut: BTreeSet<(char, char)>,
+    /// The nodes of a second cluster on the same network.
+    apart: BTreeSet<char>,
+    /// Sender and receiver of the first message between the two clusters.
+    crossed: Option<(char, char)>,
     /// The conflict policies of nodes that start from now on.
     pub policies: Policies,
     /// Share of the messages that are lost.
@@ -154,6 +160,8 @@ impl<D: TestDisk> PartitionedCluster<D> {
             own: BTreeMap::new(),
             flying: BTreeMap::new(),
             cut: BTreeSet::new(),
+            apart: BTreeSet::new(),
+            crossed: None,
             policies: Policies::default(),
             loss: 0.0,
             delay: Duration::from_millis(3),
@@ -180,7 +188,8 @@ impl<D: TestDisk> PartitionedCluster<D> {
     /// The node is running.
     pub fn start(&mut self, name: char) {
         let disk = self.off.remove(&name).expect("the node is off");
-        let seeds = self.own.keys().map(|name| address(*name)).collect();
+        let seeds = self.own.keys().filter(|seed| self.apart.contains(seed) == self.apart.contains(&name));
+        let seeds = seeds.map(|name| address(*name)).collect();
         let mut settings = Settings::new(id(name), address(name), seeds);
         settings.policies = self.policies.clone();
         settings.timing.probe_interval = Duration::from_millis(200);
@@ -412,6 +421,9 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     fn transmit(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {
         let to = only_letter(to.as_str());
+        if self.apart.contains(&from) != self.apart.contains(&to) {
+            self.crossed.get_or_insert((from, to));
+        }
         for frame in codec::encode(message, self.numbers).expect("messages fit the limits") {
             self.numbers += 1;
             if self.cut.contains(&(from, to)) || self.rng.random_bool(self.loss) {

@@ -324,7 +324,7 @@ impl<D: TestDisk> PartitionHarness<D> {
 
     /// Writes a key through a node.
     pub fn put(&mut self, at: char, key: &str, ack: Ack) {
-        let request = put(key, &format!("{at}{}", self.elapsed.as_millis()), ack);
+        let request = put(key, &format!("{key} {at}{}", self.elapsed.as_millis()), ack);
         let what = AskedOperation::Write { is_delete: false, is_majority: ack == Ack::Majority };
         self.ask(at, request, key, what);
     }
@@ -363,6 +363,7 @@ impl<D: TestDisk> PartitionHarness<D> {
                 continue;
             };
             let OpenRequest { at, key, what, .. } = request;
+            self.check_own(at, &key, what, &reply);
             let written = self.keys.entry(key.clone()).or_default();
             match (what, reply) {
                 (
@@ -396,8 +397,26 @@ impl<D: TestDisk> PartitionHarness<D> {
         }
     }
 
+    /// Checks that a reply belongs to its request. Each value of the clients begins with its key.
+    fn check_own(&mut self, at: char, key: &str, what: AskedOperation, reply: &Reply) {
+        let is_own = match (what, reply) {
+            (AskedOperation::Read { .. }, Reply::Value(Some(version))) => {
+                version.value.starts_with(format!("{key} ").as_bytes())
+            }
+            (AskedOperation::Read { .. }, Reply::Written { .. })
+            | (AskedOperation::Write { .. }, Reply::Value(_)) => false,
+            _ => true,
+        };
+        if !is_own {
+            self.expect(false, &format!("OWN: a request for {key} at {at} got {reply:?}"));
+        }
+    }
+
     /// Ends all faults, waits until all moves have ended, and checks the promises.
     pub fn finish(mut self) -> PartitionRun {
+        if let Some((from, to)) = self.cluster.crossed() {
+            self.expect(false, &format!("APART: {from} sent a message to {to}, a node of another cluster"));
+        }
         self.tell("all faults end");
         self.cluster.loss = 0.0;
         self.cluster.heal();

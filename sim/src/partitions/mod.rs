@@ -1,8 +1,10 @@
 //! Runs of clusters whose nodes hold only some partitions. `sim partitions seeds=0..1000` plays random runs, and
 //! `sim partitions scenario=NAME` plays one of the [`scenarios`].
 //!
-//! Six promises are checked:
+//! Eight promises are checked:
 //! - `REPLY`: each request gets a reply, unless its node crashes or leaves.
+//! - `OWN`: a read returns only values that were written to its key.
+//! - `APART`: no message passes between two clusters.
 //! - `DUR`: in the end, each node shows the last acknowledged write of each key, or a later one.
 //! - `DROP`: when a node drops a replica, another disk has each of its versions, or a later one.
 //! - `L-MOVE`: all moves and departures end within a minute after the last fault.
@@ -76,6 +78,9 @@ mod tests {
             ("new_nodes_meet_each_other_first", 20),
             ("new_nodes_on_slow_links", 1),
             ("import_with_gaps", 1),
+            ("reply_to_an_earlier_process", 3),
+            ("restored_copy_stays_apart", 1),
+            ("used_copy_stays_apart", 1),
             ("empty_replica_joins_and_hands_off", 20),
         ];
         for (name, seeds) in runs {

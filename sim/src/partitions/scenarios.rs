@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use reknit::model::Ack::{Local, Majority};
 use reknit::model::{
-    Causality, Dot, Entry, Origin, Policies, Policy, Reply, Request, Stamp, Version, WallTime,
+    Causality, Condition, Dot, Entry, Origin, PartitionView, Policies, Policy, ReplicaState, Reply, Request,
+    Stamp, Version, WallTime,
 };
 use reknit::testing::partitions::{TestDisk, key, rule};
 
@@ -364,6 +365,65 @@ fn empty_replica_joins_and_hands_off<D: TestDisk>(run: &mut PartitionHarness<D>)
     run.wait(secs(2));
 }
 
+/// Node d holds no data. It forwards a read that has to wait, restarts, and forwards a read of another key. Both replies reach the
+/// second process.
+fn reply_to_an_earlier_process<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    run.own.labels.insert("role".into(), "data".into());
+    run.start("a b c", rule("", 1, 3, Some("role=data")));
+    run.own.labels.clear();
+    run.join("d");
+    ["alice", "bob"].into_iter().for_each(|key| run.put('a', key, Majority));
+    run.wait(secs(5));
+    run.separate("a", "b c");
+    run.separate("b", "c");
+    for key in ["alice", "bob"] {
+        run.crash('d');
+        run.power_on('d');
+        run.wait(ms(50));
+        run.read('d', key);
+        run.wait(ms(50));
+    }
+    run.heal();
+    run.wait(secs(3));
+}
+
+/// A backup is restored on two new nodes, whose seed nodes name only each other. They serve its data at once, and their
+/// deletes never reach the original cluster.
+fn restored_copy_stays_apart<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    use_a_copy(run, false, ms(900));
+}
+
+/// The same with disks on which an earlier release has run since the restore.
+fn used_copy_stays_apart<D: TestDisk>(run: &mut PartitionHarness<D>) {
+    use_a_copy(run, true, secs(15));
+}
+
+/// Restores a copy of a cluster, and deletes a key in it. The copy must serve the key after the time `ready`.
+fn use_a_copy<D: TestDisk>(run: &mut PartitionHarness<D>, have_met: bool, ready: Duration) {
+    run.start("a b", rule("", 4, 2, None));
+    run.put('a', "precious", Majority);
+    run.load(secs(2));
+    run.tell("x and y are restored from a backup of a");
+    run.cluster.restore_apart('a', &['x', 'y'], have_met);
+    run.wait(ready);
+    let views = run.cluster.ask('y', Request::Partitions { without: None });
+    let is_served =
+        |view: &PartitionView| view.replicas.iter().any(|(_, state)| *state == ReplicaState::Serving);
+    let is_ready = matches!(&views, Reply::Partitions(views) if views.iter().all(is_served));
+    run.expect(is_ready, &format!("HELD: the copy does not serve after {ready:?}: {views:?}"));
+    let value = run.cluster.get('y', "precious");
+    run.expect(value.starts_with("precious"), &format!("DUR: precious in the copy is {value}"));
+    let delete =
+        Request::Delete { key: key("precious"), condition: Condition::None, ack: Local, timeout: secs(2) };
+    let reply = run.cluster.ask('y', delete);
+    run.expect(
+        matches!(reply, Reply::Written { .. }),
+        &format!("REPLY: the copy refuses a delete: {reply:?}"),
+    );
+    run.wait(secs(5));
+    run.cluster.stop_apart();
+}
+
 /// A function that plays the steps of a scenario.
 type Steps<D> = fn(&mut PartitionHarness<D>);
 
@@ -407,4 +467,7 @@ scenarios! {
     import_before_rules
     leaves_after_import_of_siblings
     empty_replica_joins_and_hands_off
+    reply_to_an_earlier_process
+    restored_copy_stays_apart
+    used_copy_stays_apart
 }
