@@ -169,6 +169,16 @@ fn a_data_directory_cannot_be_used_by_two_processes() {
 }
 
 #[test]
+fn a_file_in_the_place_of_the_data_directory_is_named() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("notes.txt"), "kept").unwrap();
+
+    let (code, told) = ended(folder.path(), &["--port", &free_port().to_string(), "--data-dir", "notes.txt"]);
+
+    assert!(code == Some(1) && told.contains("notes.txt"), "{told}");
+}
+
+#[test]
 fn a_damaged_database_is_reported_and_left_unchanged() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = Server::alone(&folder);

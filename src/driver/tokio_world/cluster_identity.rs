@@ -127,17 +127,19 @@ impl ClusterIdentity {
     /// # Errors
     /// The file cannot be read or written, or is invalid.
     pub fn open(directory: &Path, new: ClusterCredentials) -> io::Result<ClusterIdentity> {
-        let stored = match std::fs::read(directory.join(FILE)) {
-            Ok(text) => Some(serde_json::from_slice(&text)?),
+        let path = directory.join(FILE);
+        let named = |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", path.display()));
+        let stored = match std::fs::read(&path) {
+            Ok(text) => Some(serde_json::from_slice(&text).map_err(|error| named(error.into()))?),
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            Err(error) => return Err(error),
+            Err(error) => return Err(named(error)),
         };
         let is_new = stored.is_none();
         let cluster: ClusterCredentials = stored.unwrap_or(new);
         let current = Arc::new(RwLock::new(cluster.clone()));
         let identity = ClusterIdentity { current, directory: Some(directory.to_owned()) };
         if is_new {
-            identity.replace(cluster)?;
+            identity.replace(cluster).map_err(named)?;
         }
         Ok(identity)
     }
