@@ -483,6 +483,9 @@ pub enum ListedItem {
         expires_at: Option<u64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         value: Option<Box<RawValue>>,
+        /// The white space before and after `value`, if there is any.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        padding: Option<[String; 2]>,
         #[serde(skip_serializing_if = "Option::is_none")]
         value_base64: Option<String>,
     },
@@ -527,6 +530,7 @@ impl ListedKey {
             timestamp: version.stamp.millis,
             expires_at: version.expires_at.map(|at| at.0),
             value_base64: is_base64.then(|| STANDARD.encode(&version.value)),
+            padding: value.as_ref().and_then(|_| media::padding(&version.value)),
             value,
             content_type: version.content_type,
         }

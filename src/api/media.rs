@@ -101,6 +101,13 @@ pub fn raw_json(version: &Version) -> Option<Box<RawValue>> {
     serde_json::from_str::<Box<RawValue>>(text).ok()
 }
 
+/// The white space before and after a JSON value, which is lost where the value is embedded. `None` if there is none.
+pub(super) fn padding(json: &[u8]) -> Option<[String; 2]> {
+    let (start, end) = (json.len() - json.trim_ascii_start().len(), json.trim_ascii_end().len());
+    let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
+    (start > 0 || end < json.len()).then(|| [text(&json[..start]), text(&json[end..])])
+}
+
 /// Whether a text can be sent as a header.
 pub fn is_header(text: &str) -> bool {
     text.bytes().all(|byte| byte == b'\t' || !byte.is_ascii_control())
