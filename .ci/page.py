@@ -215,6 +215,20 @@ def use(browser, nodes):
     # The address of the page leads back to the key.
     check(browser.see("location.hash") == "#key/cart/anna", "the address does not name the key")
 
+    # An edit changes only what was typed: the byte order mark, line ends, media type and deadline stay.
+    http("PUT", f"{at[0]}/kv/settings?ttl=1h", "\ufeffa\r\nb\nc\r\n".encode(), "text/plain")
+    listed = lambda: json.loads(http("GET", f"{at[0]}/kv?prefix=settings"))["items"][0]
+    before = listed()
+    browser.see("location.hash = 'key/settings'")
+    eventually("the value", lambda: text("#detail h3") == "settings")
+    click("#detail", "Edit")
+    browser.see(f"{area}.value = {area}.value.replace('a', 'a\\nnew')")
+    click("#detail", "Save")
+    eventually("the new value", lambda: listed()["uuid"] != before["uuid"])
+    check(http("GET", f"{at[0]}/kv/settings").decode() == "\ufeffa\r\nnew\r\nb\nc\r\n", "an edit changed other bytes")
+    check(listed()["content_type"] == "text/plain", "an edit changed the media type")
+    check(abs(listed().get("expires_at", 0) - before["expires_at"]) < PATIENCE * 1000, "an edit changed the deadline")
+
     # A write by somebody else changes neither the scroll position nor the focus.
     lines = "".join(json.dumps({"op": "put", "key": f"many/k{number:04}", "value": number}) + "\n" for number in range(450))
     http("POST", f"{at[0]}/batch", lines.encode(), "application/x-ndjson")
