@@ -213,6 +213,18 @@ impl HttpClient {
         &self.endpoints
     }
 
+    /// The bearer token of every request.
+    pub(crate) fn token(&self) -> Option<&str> {
+        self.authorization.as_deref()?.strip_prefix("Bearer ")
+    }
+
+    /// The time at the node, in whole seconds; `None` if no node tells it.
+    pub(crate) fn time(&self) -> Option<jiff::Timestamp> {
+        let call = Call { method: Method::Get, path: "/livez".into(), headers: &[], body: &[] };
+        let date = header_text(&self.first_response(&call).ok()?, "date");
+        jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(date).ok()
+    }
+
     /// Reads a key. `None` if it has no value.
     ///
     /// # Errors

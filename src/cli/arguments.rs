@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
+use encoding_rs::Encoding;
 
 use super::bench::Bench;
 use super::keys::{self, KeyPrefix};
@@ -193,15 +194,9 @@ pub enum ClientCommand {
         #[arg(long, alias = old_names::http::ORPHANED)]
         orphaned: bool,
     },
-    /// Import an export, lines of JSON such as {"key": "a", "value": 1}, or a CSV file with the columns key and
-    /// value
-    Import {
-        /// File to import; `-` reads standard input
-        file: PathBuf,
-        /// Format of the file
-        #[arg(long, default_value = "auto")]
-        format: ImportFormat,
-    },
+    /// Import a CSV file with the columns key and value, JSON such as {"key": "a", "value": 1}, an export, or a
+    /// dump of Consul or etcd
+    Import(ImportArguments),
     /// Save a snapshot of the node's disk, for `reknit serve --restore FILE`
     Backup {
         /// File to write; replaced only after a complete backup
@@ -251,17 +246,47 @@ pub enum ClientCommand {
     Bench(Bench),
 }
 
+#[derive(Args)]
+pub struct ImportArguments {
+    /// File to import; `-` reads standard input
+    pub file: PathBuf,
+    /// Format of the file
+    #[arg(long, default_value = "auto")]
+    pub format: ImportFormat,
+    /// Encoding of the file, such as windows-1252 [default: UTF-8 or UTF-16]
+    #[arg(long, value_parser = encoding, value_name = "NAME")]
+    pub encoding: Option<&'static Encoding>,
+    /// Check the file and show what would be stored, without a node
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Leave out invalid records instead of storing nothing
+    #[arg(long)]
+    pub skip_invalid: bool,
+    /// Leave out this many records at the start, to continue an import that has stopped
+    #[arg(long, default_value = "0", value_name = "COUNT")]
+    pub skip: usize,
+}
+
+fn encoding(name: &str) -> Result<&'static Encoding, &'static str> {
+    Encoding::for_label_no_replacement(name.as_bytes())
+        .ok_or("unknown encoding; use a name such as windows-1252, latin1, macintosh or shift_jis")
+}
+
 /// The format of a file to import.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub enum ImportFormat {
-    /// Detect the format from the first line
+    /// Detect the format from the content
     Auto,
     /// Versions with their metadata, from `reknit export`
     Export,
-    /// One JSON object with `key` and `value` per line
+    /// JSON objects with `key` and `value`, one after the other or in an array
     Json,
-    /// A CSV file whose first line names the columns `key` and `value`
+    /// A table whose header names the columns `key` and `value`
     Csv,
+    /// The output of `consul kv export`
+    Consul,
+    /// The output of `etcdctl get --prefix -w json`
+    Etcd,
 }
 
 #[derive(Args)]
@@ -278,7 +303,8 @@ pub struct TokenArguments {
 
 #[derive(Subcommand)]
 pub enum CertCommand {
-    /// Create a certificate authority and a certificate per node, for tests; existing files are not replaced
+    /// Create a certificate authority and a certificate per node, for tests; in a directory that has one, add
+    /// nodes to it
     Dev {
         /// Names of the nodes
         #[arg(required = true, value_name = "NODE")]

@@ -19,6 +19,8 @@ pub enum CliFailure {
     SyncAborted(String),
     /// No member answered. Contains the failure of the last one.
     NoMemberAnswered(Box<CliFailure>),
+    /// Work on many keys has failed. Contains the failure, and what was done until then.
+    Stopped(Box<CliFailure>, String),
 }
 
 /// An answer that is not valid JSON, or lacks a field.
@@ -34,7 +36,7 @@ impl CliFailure {
             CliFailure::Client(ClientError::Unreachable(_)) => 5,
             CliFailure::Client(ClientError::Answer(_)) => 1,
             CliFailure::Client(ClientError::Siblings { .. }) => 4,
-            CliFailure::NoMemberAnswered(why) => why.exit_code(),
+            CliFailure::NoMemberAnswered(why) | CliFailure::Stopped(why, _) => why.exit_code(),
             CliFailure::Client(ClientError::Refused(problem)) => match problem.status {
                 // These statuses mean invalid arguments that this program did not detect itself.
                 400 | 413 | 414 | 415 | 422 => 2,
@@ -64,6 +66,7 @@ impl std::fmt::Display for CliFailure {
             CliFailure::Argument(why) => f.write_str(why),
             CliFailure::SyncAborted(reason) => write!(f, "the sync did not finish: {reason}"),
             CliFailure::NoMemberAnswered(why) => write!(f, "no member answered: {why}"),
+            CliFailure::Stopped(why, outcome) => write!(f, "{why}\n{outcome}"),
         }
     }
 }

@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 
+use super::json_text::compact;
 use super::keys::api_to_text;
 use crate::client::FetchedValue;
 use crate::model::Key;
@@ -27,6 +28,12 @@ pub struct Item {
     pub value: Option<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value_base64: Option<String>,
+    /// The exact text of a JSON value, if `value` does not show it. `reknit import` stores this text.
+    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+    /// The white space before and after a JSON value.
+    #[serde(skip_serializing)]
+    pub padding: [String; 2],
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,6 +59,12 @@ fn present<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Box<RawValue>>, 
     Box::<RawValue>::deserialize(from).map(Some)
 }
 
+/// Whether a node takes values of this media type for JSON.
+pub fn is_json(content_type: &str) -> bool {
+    let essence = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
+    essence == "application/json" || essence.ends_with("+json")
+}
+
 impl Item {
     /// The value of a key.
     pub fn of(key: &Key, found: &FetchedValue) -> Item {
@@ -60,6 +73,7 @@ impl Item {
         let item = Item {
             key: Some(key.to_string()),
             value: json.map(ToOwned::to_owned),
+            text: json.and_then(|_| String::from_utf8(found.bytes.clone()).ok()),
             value_base64: json.is_none().then(|| STANDARD.encode(&found.bytes)),
             content_type: Some(found.content_type.clone()),
             uuid: Some(found.uuid.clone()),
@@ -72,9 +86,16 @@ impl Item {
     /// Converts the item for display: decodes the percent-encoded key, and base64 values that are text.
     pub fn readable(mut self) -> Item {
         self.key = self.key.map(|key| api_to_text(&key));
-        if let Some(text) = self.value_base64.as_ref().and_then(|_| String::from_utf8(self.bytes()).ok()) {
-            self.value = Some(to_raw_value(&text).expect("a string serializes"));
+        let exact = self.text.take().or_else(|| String::from_utf8(self.bytes()).ok());
+        if let (Some(_), Some(text)) = (&self.value_base64, &exact) {
+            self.value = Some(to_raw_value(text).expect("a string serializes"));
             self.value_base64 = None;
+        } else if let Some(json) = self.value.as_ref().filter(|json| json.get().contains(['\r', '\n'])) {
+            self.value = Some(RawValue::from_string(compact(json.get())).expect("it is the same JSON"));
+        }
+        if let Some(json) = self.value.as_ref().filter(|_| self.content_type.as_deref().is_some_and(is_json))
+        {
+            self.text = exact.filter(|text| text != json.get());
         }
         self.versions = self.versions.into_iter().map(Item::readable).collect();
         self
@@ -89,7 +110,7 @@ impl Item {
     pub fn bytes(&self) -> Vec<u8> {
         match (&self.value, &self.value_base64) {
             (_, Some(base64)) => STANDARD.decode(base64).unwrap_or_default(),
-            (Some(json), None) => json.get().as_bytes().to_vec(),
+            (Some(json), None) => [&self.padding[0], json.get(), &self.padding[1]].concat().into_bytes(),
             (None, None) => Vec::new(),
         }
     }

@@ -42,12 +42,6 @@ pub fn api_to_text(encoded: &str) -> String {
     key::decode(encoded).map_or_else(|_| encoded.to_owned(), |bytes| to_text(&bytes))
 }
 
-/// Converts a key from its readable form to the percent-encoded form of the API.
-pub fn text_to_api(text: &str) -> Result<String, String> {
-    let key = from_text(text.as_bytes().to_vec()).map(Key::new)?;
-    key.map(|key| key.to_string()).map_err(|error| format!("{text}: {error}"))
-}
-
 fn escaped(byte: u8) -> String {
     match byte {
         b'\\' | b'\'' => format!("\\{}", char::from(byte)),
@@ -56,7 +50,8 @@ fn escaped(byte: u8) -> String {
     }
 }
 
-fn from_text(text: Vec<u8>) -> Result<Vec<u8>, String> {
+/// The bytes of a key or prefix in its readable form.
+pub fn from_text(text: Vec<u8>) -> Result<Vec<u8>, String> {
     if old_names::kv::is_running() {
         let text = String::from_utf8(text).map_err(|error| error.to_string())?;
         return key::decode(&text).map_err(|error| error.to_string());

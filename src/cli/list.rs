@@ -8,7 +8,7 @@ use super::failure::{CliFailure, not_understood};
 use super::items::Item;
 use super::keys::api_to_text;
 use super::options::OutputFormat;
-use super::show::{print, print_json, print_rows, time_text};
+use super::show::{PagedArray, PagedTable, print, time_text, warn};
 use crate::client::HttpClient;
 use crate::model::key;
 
@@ -52,23 +52,22 @@ pub fn name(entry: &KeyOrPrefix) -> String {
 }
 
 impl KeyListing<'_> {
-    /// Prints up to `limit` rows. Raw output is printed page by page. JSON and tables are printed after the last
-    /// page.
+    /// Prints up to `limit` rows, page by page.
     pub fn print(&self, client: &HttpClient, output: OutputFormat, limit: usize) -> Result<(), CliFailure> {
-        let mut entries = Vec::new();
+        let head: &[&str] =
+            if self.with_values { &["KEY", "VALUE", "WRITTEN"] } else { &["KEY", "WRITTEN", "TYPE"] };
+        let (mut table, mut array) = (PagedTable::new(head), PagedArray::default());
         self.each_page(client, limit, |page| match output {
             OutputFormat::Raw => {
                 print(page.into_iter().map(|entry| self.line(entry)).collect::<String>().as_bytes())
             }
-            OutputFormat::Table | OutputFormat::Json => {
-                entries.extend(page);
-                Ok(())
-            }
+            OutputFormat::Json => array.print(&page.into_iter().map(readable).collect::<Vec<_>>()),
+            OutputFormat::Table => table.print(page.iter().map(|entry| self.row(entry))),
         })?;
         match output {
             OutputFormat::Raw => Ok(()),
-            OutputFormat::Json => print_json(&entries.into_iter().map(readable).collect::<Vec<_>>()),
-            OutputFormat::Table => self.print_table(&entries),
+            OutputFormat::Json => array.finish(),
+            OutputFormat::Table => table.print(std::iter::empty()),
         }
     }
 
@@ -82,21 +81,14 @@ impl KeyListing<'_> {
         }
     }
 
-    fn print_table(&self, entries: &[KeyOrPrefix]) -> Result<(), CliFailure> {
-        let head: &[&str] =
-            if self.with_values { &["KEY", "VALUE", "WRITTEN"] } else { &["KEY", "WRITTEN", "TYPE"] };
-        print_rows(
-            head,
-            entries.iter().map(|entry| {
-                let key = api_to_text(&name(entry));
-                let KeyOrPrefix::Key(item) = entry else { return vec![key] };
-                let written = time_text(item.timestamp);
-                match self.with_values {
-                    true => vec![key, item.short(), written],
-                    false => vec![key, written, item.content_type.clone().unwrap_or_default()],
-                }
-            }),
-        )
+    fn row(&self, entry: &KeyOrPrefix) -> Vec<String> {
+        let key = api_to_text(&name(entry));
+        let KeyOrPrefix::Key(item) = entry else { return vec![key] };
+        let written = time_text(item.timestamp);
+        match self.with_values {
+            true => vec![key, item.short(), written],
+            false => vec![key, written, item.content_type.clone().unwrap_or_default()],
+        }
     }
 
     /// Calls `work` with each page, up to `limit` entries in all. Prints which partitions are missing, if there are any.
@@ -123,9 +115,9 @@ impl KeyListing<'_> {
             }
         }
         for UnservedPart { partition, prefix, reason } in unserved.into_values() {
-            eprintln!(
+            warn(&format!(
                 "incomplete: partition {partition} of the prefix \"{prefix}\" is missing, because {reason}"
-            );
+            ));
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use super::failure::{CliFailure, not_understood};
 use super::keys;
 use super::list::{self, KeyListing};
 use super::value::ask;
-use crate::client::HttpClient;
+use crate::client::{ClientError, HttpClient, ProblemResponse};
 
 /// Maximum number of operations per request.
 const OPERATIONS_MAX: usize = 1000;
@@ -35,6 +35,9 @@ pub struct Operation {
     /// The media type. The default depends on which of `value`, `text` and `base64` is set.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub content_type: Option<String>,
+    /// The time to live, with its unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ttl: Option<String>,
 }
 
 /// Collects operations and sends them in batches.
@@ -44,12 +47,19 @@ pub struct BatchWriter<'a> {
     waiting: usize,
     /// Number of successful operations.
     pub done: u64,
+    /// The position of the first operation that the node refused in the last batch.
+    pub first_failed: Option<usize>,
 }
 
 impl<'a> BatchWriter<'a> {
     /// Starts without operations.
     pub fn new(client: &'a HttpClient) -> BatchWriter<'a> {
-        BatchWriter { client, lines: Vec::new(), waiting: 0, done: 0 }
+        BatchWriter { client, lines: Vec::new(), waiting: 0, done: 0, first_failed: None }
+    }
+
+    /// Whether all operations have been sent.
+    pub fn is_empty(&self) -> bool {
+        self.waiting == 0
     }
 
     /// Adds an operation, and sends the batch if it is full.
@@ -60,23 +70,29 @@ impl<'a> BatchWriter<'a> {
         if self.waiting == OPERATIONS_MAX || self.lines.len() >= BATCH_BYTES { self.send() } else { Ok(()) }
     }
 
-    /// Sends the remaining operations. Returns an error for the first operation that failed.
+    /// Sends the remaining operations. Returns an error for the first operation that failed. The others of its
+    /// batch may have succeeded, and count as done.
     pub fn send(&mut self) -> Result<(), CliFailure> {
         if self.waiting == 0 {
             return Ok(());
         }
         let answer = self.client.post("/batch", &[], &self.lines)?;
-        (self.lines, self.waiting) = (Vec::new(), 0);
-        for line in answer.split(|byte| *byte == b'\n').filter(|line| !line.is_empty()) {
-            let outcome: Outcome = serde_json::from_slice(line).map_err(not_understood)?;
-            if outcome.status >= 300 {
-                let key = keys::api_to_text(&outcome.key.unwrap_or_default());
-                let text = format!("{key}: {}; {} keys were written before it", outcome.detail, self.done);
-                return Err(CliFailure::Argument(text));
-            }
-            self.done += 1;
+        let outcomes = serde_json::Deserializer::from_slice(&answer).into_iter::<Outcome>();
+        let outcomes: Vec<_> = outcomes.collect::<Result<_, _>>().map_err(not_understood)?;
+        if outcomes.len() != self.waiting {
+            return Err(
+                ClientError::Answer("the batch does not have an outcome for each operation".into()).into()
+            );
         }
-        Ok(())
+        (self.lines, self.waiting) = (Vec::new(), 0);
+        self.done += outcomes.iter().filter(|outcome| outcome.status < 300).count() as u64;
+        self.first_failed = outcomes.iter().position(|outcome| outcome.status >= 300);
+        let Some(Outcome { key, status, code, detail }) = self.first_failed.map(|at| &outcomes[at]) else {
+            return Ok(());
+        };
+        let detail = format!("{}: {detail}", keys::api_to_text(key.as_deref().unwrap_or_default()));
+        let problem = ProblemResponse { status: *status, code: code.clone(), detail, ..Default::default() };
+        Err(ClientError::Refused(problem).into())
     }
 }
 
@@ -86,6 +102,8 @@ struct Outcome {
     #[serde(default)]
     key: Option<String>,
     status: u16,
+    #[serde(default)]
+    code: String,
     #[serde(default)]
     detail: String,
 }
@@ -126,9 +144,10 @@ pub fn keys_with(client: &HttpClient, prefix: &[u8]) -> Result<Vec<String>, CliF
 /// Deletes percent-encoded keys. Returns their number.
 pub fn delete(client: &HttpClient, keys: Vec<String>) -> Result<u64, CliFailure> {
     let mut batch = BatchWriter::new(client);
-    for key in keys {
-        batch.push(&Operation { op: "delete", key, ..Operation::default() })?;
-    }
-    batch.send()?;
+    let mut operations = keys.into_iter().map(|key| Operation { op: "delete", key, ..Operation::default() });
+    let sent = operations.try_for_each(|operation| batch.push(&operation)).and_then(|()| batch.send());
+    sent.map_err(|why| {
+        CliFailure::Stopped(Box::new(why), format!("{} keys are known to be deleted", batch.done))
+    })?;
     Ok(batch.done)
 }

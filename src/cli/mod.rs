@@ -5,7 +5,10 @@ mod bench;
 mod certificates;
 mod explain;
 mod failure;
+#[doc(hidden)]
+pub mod import;
 mod items;
+mod json_text;
 mod keys;
 mod list;
 mod many;
@@ -14,6 +17,8 @@ mod progress;
 pub mod serve;
 mod session;
 mod shell;
+mod shell_child;
+mod shell_words;
 mod show;
 mod status;
 mod transfer;
@@ -66,7 +71,6 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
         }
         CliCommand::Cert { command: CertCommand::Dev { nodes, hosts, out } } => {
             certificates::write_dev(out, nodes, hosts)
-                .map_err(|error| CliFailure::Io(format!("certificates in {}", out.display()), error))
         }
         CliCommand::Completions { shell } => {
             let mut script = Vec::new();
@@ -79,7 +83,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
             clap_mangen::generate_to(Arguments::command(), directory).map_err(io)
         }
         CliCommand::Serve(_) => unreachable!("`main` runs it"),
-        CliCommand::Shell => shell::run(&session(arguments)?),
+        CliCommand::Shell => shell::run(&session(arguments)?, arguments.ca.as_deref()),
         CliCommand::Client(command) => session(arguments)?.run(command),
     }
 }

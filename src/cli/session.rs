@@ -10,9 +10,8 @@ use super::failure::{CliFailure, not_understood};
 use super::list::KeyListing;
 use super::options::OutputFormat;
 use super::show::{self, conflicts_table, members_table, show, status_table};
-use super::transfer::{self, ImportCounts};
 use super::watch::{self, ChangeFilter};
-use super::{many, status, value};
+use super::{many, status, transfer, value};
 use crate::client::HttpClient;
 
 /// A connection to a cluster, and the output format.
@@ -63,12 +62,7 @@ impl ClientSession {
                 transfer::save(client, "/export", &parameters, file.as_deref())
             }
             ClientCommand::Backup { file } => transfer::save(client, "/backup", &[], Some(file)),
-            ClientCommand::Import { file, format } => match transfer::import(client, file, *format)? {
-                ImportCounts::Versions(summary) => show(output, &summary, status_table),
-                ImportCounts::Keys(count) => {
-                    show(output, format!("{{\"keys\":{count}}}").as_bytes(), status_table)
-                }
-            },
+            ClientCommand::Import(import) => import.run(client, output),
             ClientCommand::Partitions { without } => {
                 let without = without.iter().map(|node| ("without", node.clone().into_bytes()));
                 let without: Vec<_> = without.collect();

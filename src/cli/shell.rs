@@ -1,6 +1,7 @@
 //! `reknit shell`: runs one command per line, with history and completion.
 
-use std::path::PathBuf;
+use std::io::{self, IsTerminal};
+use std::path::{Path, PathBuf};
 
 use clap::{CommandFactory, Parser};
 use rustyline::completion::{Completer, Pair};
@@ -16,6 +17,9 @@ use super::failure::CliFailure;
 use super::keys::api_to_text;
 use super::list::{self, KeyListing};
 use super::session::ClientSession;
+use super::shell_child::{LINE_BYTES_MAX, LINE_VARIABLE, ShellChild};
+use super::shell_words;
+use super::show::warn;
 
 /// Maximum number of keys that a completion offers.
 const COMPLETIONS_MAX: usize = 50;
@@ -37,10 +41,17 @@ enum ShellCommand {
     Exit,
 }
 
-/// Reads and runs commands until the input ends.
-pub fn run(session: &ClientSession) -> Result<(), CliFailure> {
-    let failed =
-        |error: ReadlineError| CliFailure::Io("the terminal".to_owned(), std::io::Error::other(error));
+/// Reads and runs commands until the input ends. `authority` is the file of `--ca`.
+pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliFailure> {
+    if let Ok(line) = std::env::var(LINE_VARIABLE) {
+        if let Some(ShellCommand::Client(command)) = parse(&line) {
+            run_here(session, &command);
+        }
+        return Ok(());
+    }
+    let failed = |error: ReadlineError| CliFailure::Io("the terminal".to_owned(), io::Error::other(error));
+    // A script ends at Ctrl-C, like any other.
+    let mut child = io::stdin().is_terminal().then(|| ShellChild::new(session, authority).ok()).flatten();
     let config = Config::builder().auto_add_history(true).build();
     let mut editor: Editor<Completions<'_>, FileHistory> = Editor::with_config(config).map_err(failed)?;
     editor.set_helper(Some(Completions { session }));
@@ -58,22 +69,15 @@ pub fn run(session: &ClientSession) -> Result<(), CliFailure> {
             Err(ReadlineError::Eof) => break,
             Err(error) => return Err(failed(error)),
         };
-        let Some(words) = shlex::split(&line) else {
-            eprintln!("a quotation mark is missing");
-            continue;
+        let command = match parse(&line) {
+            None => continue,
+            Some(ShellCommand::Exit) => break,
+            Some(ShellCommand::Client(command)) => command,
         };
-        if words.is_empty() {
-            continue;
-        }
-        match ShellLine::try_parse_from(words) {
-            Ok(ShellLine { command: ShellCommand::Exit }) => break,
-            Ok(ShellLine { command: ShellCommand::Client(command) }) => {
-                if let Err(failure) = session.run(&command) {
-                    eprintln!("{failure}");
-                }
-            }
-            // clap also returns the help text as an error.
-            Err(error) => drop(error.print()),
+        match child.as_mut().filter(|_| line.len() <= LINE_BYTES_MAX).map(|child| child.run(&line)) {
+            None => run_here(session, &command),
+            Some(Ok(())) => {}
+            Some(Err(error)) => warn(&format!("cannot run the command: {error}; start the shell again")),
         }
     }
     if let Some(path) = history {
@@ -83,6 +87,27 @@ pub fn run(session: &ClientSession) -> Result<(), CliFailure> {
         }
     }
     Ok(())
+}
+
+/// The command in a line. Prints why there is none, unless the line is empty.
+fn parse(line: &str) -> Option<ShellCommand> {
+    let Some(words) = shell_words::split(line) else {
+        warn("a quotation mark is missing");
+        return None;
+    };
+    match ShellLine::try_parse_from(Some(words).filter(|words| !words.is_empty())?) {
+        Ok(line) => return Some(line.command),
+        Err(error) if error.use_stderr() => warn(error.to_string().trim_end()),
+        // clap also returns the help text as an error.
+        Err(help) => drop(help.print()),
+    }
+    None
+}
+
+fn run_here(session: &ClientSession, command: &ClientCommand) {
+    if let Err(failure) = session.run(command) {
+        warn(&failure.to_string());
+    }
 }
 
 /// `$XDG_STATE_HOME/reknit/history`, or `~/.local/state/reknit/history` if the variable is not set.
@@ -121,7 +146,7 @@ impl Completions<'_> {
         let listing = KeyListing { prefix: word.as_bytes(), delimiter: Some("/"), ..KeyListing::default() };
         let mut found = Vec::new();
         let listed = listing.each_page(&self.session.client, COMPLETIONS_MAX, |page| {
-            found.extend(page.iter().map(|entry| api_to_text(&list::name(entry))));
+            found.extend(page.iter().map(|entry| crate::text::printable(api_to_text(&list::name(entry)))));
             Ok(())
         });
         if listed.is_ok() { found } else { Vec::new() }

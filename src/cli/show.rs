@@ -1,10 +1,10 @@
 //! Output: tables, JSON, or raw bytes.
 
-use std::io::{self, Write};
+use std::io::{self, IsTerminal, Write};
 
 use anstream::{AutoStream, ColorChoice};
 use anstyle::AnsiColor;
-use comfy_table::{Table, presets};
+use comfy_table::{ColumnConstraint, Table, Width, presets};
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
@@ -12,6 +12,7 @@ use super::failure::{CliFailure, not_understood};
 use super::keys::api_to_text;
 use super::options::OutputFormat;
 use crate::client::ClientError;
+use crate::text::printable;
 
 /// Prints a JSON response in the chosen format; `table` prints it as a table.
 pub fn show(
@@ -124,13 +125,11 @@ pub fn size_text(bytes: u64) -> String {
     }
 }
 
-/// Colours text if standard output is a terminal and `NO_COLOR` is not set.
-pub fn paint(text: &str, color: AnsiColor) -> String {
-    if AutoStream::choice(&io::stdout()) == ColorChoice::Never {
-        return text.to_owned();
-    }
-    let style = color.on_default();
-    format!("{style}{text}{style:#}")
+/// Prints a line, in colour if standard output is a terminal and `NO_COLOR` is not set.
+pub fn print_painted(line: &str, color: AnsiColor) -> Result<(), CliFailure> {
+    let is_plain = AutoStream::choice(&io::stdout()) == ColorChoice::Never;
+    let style = if is_plain { anstyle::Style::new() } else { color.on_default() };
+    write_out(format!("{style}{}{style:#}\n", printable(line)).as_bytes())
 }
 
 /// The colour of a member's state, or of a level of health.
@@ -153,14 +152,68 @@ pub fn print_table(
 
 /// Prints aligned columns without borders.
 pub fn print_rows(head: &[&str], rows: impl Iterator<Item = Vec<String>>) -> Result<(), CliFailure> {
-    let mut table = Table::new();
-    table.load_style(presets::NOTHING).set_header(head);
-    for row in rows {
-        table.add_row(row);
+    PagedTable::new(head).print(rows)
+}
+
+/// A table that is printed in parts. A column is as wide as its widest cell so far.
+pub struct PagedTable<'a> {
+    /// `None` once it is printed.
+    head: Option<&'a [&'a str]>,
+    widths: Vec<u16>,
+}
+
+impl<'a> PagedTable<'a> {
+    pub fn new(head: &'a [&'a str]) -> PagedTable<'a> {
+        PagedTable { head: Some(head), widths: vec![0; head.len()] }
     }
-    // Removes the space with which the table library begins each line.
-    let lines = table.lines().map(|line| format!("{}\n", line.strip_prefix(' ').unwrap_or(&line).trim_end()));
-    print(lines.collect::<String>().as_bytes())
+
+    /// Prints more rows. They have no control characters, because a pipe may lead to a terminal, too.
+    pub fn print(&mut self, rows: impl Iterator<Item = Vec<String>>) -> Result<(), CliFailure> {
+        let mut table = Table::new();
+        table.load_style(presets::NOTHING);
+        if let Some(head) = self.head.take() {
+            table.set_header(head);
+        }
+        for row in rows {
+            table.add_row(row.iter().map(|cell| printable(cell).replace(['\t', '\r', '\n'], " ")));
+        }
+        for (width, content) in self.widths.iter_mut().zip(table.column_max_content_widths()) {
+            // A column includes a space on each side.
+            *width = content.saturating_add(2).max(*width);
+        }
+        table.set_constraints(
+            self.widths.iter().map(|width| ColumnConstraint::Absolute(Width::Fixed(*width))),
+        );
+        if table.is_empty() && table.header().is_none() {
+            return Ok(());
+        }
+        // Removes the space with which the table library begins each line.
+        let lines =
+            table.lines().map(|line| format!("{}\n", line.strip_prefix(' ').unwrap_or(&line).trim_end()));
+        print(lines.collect::<String>().as_bytes())
+    }
+}
+
+/// An indented JSON array that is printed in parts.
+#[derive(Default)]
+pub struct PagedArray {
+    is_open: bool,
+}
+
+impl PagedArray {
+    /// Prints more items.
+    pub fn print(&mut self, items: &[impl Serialize]) -> Result<(), CliFailure> {
+        let text = serde_json::to_string_pretty(items).expect("our structs serialize");
+        let Some(inner) = text.strip_prefix('[').and_then(|rest| rest.strip_suffix("\n]")) else {
+            return Ok(());
+        };
+        let before = if std::mem::replace(&mut self.is_open, true) { "," } else { "[" };
+        print([before, inner].concat().as_bytes())
+    }
+
+    pub fn finish(self) -> Result<(), CliFailure> {
+        print(if self.is_open { b"\n]\n" } else { b"[]\n" })
+    }
 }
 
 /// Prints indented JSON.
@@ -170,8 +223,17 @@ pub fn print_json(json: &impl Serialize) -> Result<(), CliFailure> {
     print(text.as_bytes())
 }
 
-/// Prints exactly these bytes.
+/// Prints a line to standard error, without control characters.
+pub fn warn(line: &str) {
+    eprintln!("{}", printable(line));
+}
+
+/// Prints exactly these bytes to a file or a pipe. A terminal gets their control characters escaped.
 pub fn print(bytes: &[u8]) -> Result<(), CliFailure> {
+    if io::stdout().is_terminal() { write_out(printable(bytes).as_bytes()) } else { write_out(bytes) }
+}
+
+fn write_out(bytes: &[u8]) -> Result<(), CliFailure> {
     let mut out = io::stdout().lock();
     out.write_all(bytes)
         .and_then(|()| out.flush())

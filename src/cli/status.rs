@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 use super::arguments::MembersCommand;
 use super::failure::{CliFailure, not_understood};
 use super::options::OutputFormat;
-use super::show::{self, members_table, paint, print, show, size_text, state_color, status_table};
+use super::show::{self, members_table, print, print_painted, show, size_text, state_color, status_table};
 use crate::client::HttpClient;
 use crate::old_names;
 
@@ -47,7 +47,8 @@ pub fn status(client: &HttpClient, output: OutputFormat, is_verbose: bool) -> Re
         return show(output, &answer, status_table);
     }
     let summary: Summary = serde_json::from_slice(&answer).map_err(not_understood)?;
-    print(summary.text().as_bytes())?;
+    print_painted(&summary.verdict.text, state_color(&summary.verdict.level))?;
+    print(crate::text::printable(summary.text()).as_bytes())?;
     if is_verbose || old_names::kv::is_running() {
         print(b"\n")?;
         show(output, &answer, status_table)?;
@@ -57,9 +58,7 @@ pub fn status(client: &HttpClient, output: OutputFormat, is_verbose: bool) -> Re
 
 impl Summary {
     fn text(&self) -> String {
-        let StatusVerdict { level, text, problems } = &self.verdict;
-        let mut lines = vec![paint(text, state_color(level))];
-        lines.extend(problems.iter().map(|problem| format!("- {problem}")));
+        let mut lines: Vec<_> = self.verdict.problems.iter().map(|problem| format!("- {problem}")).collect();
         let size = |bytes: Option<u64>| bytes.map_or_else(|| "unknown".to_owned(), size_text);
         let keys = self.keys.map_or_else(|| "unknown".to_owned(), |keys| keys.to_string());
         lines.extend([

@@ -7,13 +7,11 @@ use serde_json::json;
 
 use super::failure::{CliFailure, not_understood};
 use super::items::Item;
+use super::list::{KeyListing, KeyOrPrefix};
 use super::options::{OutputFormat, Resolution};
-use super::show::{print, print_json};
+use super::show::{print, print_json, warn};
 use crate::client::{ClientError, HttpClient, RequestOptions, WriteAnswer};
-use crate::model::Key;
-
-/// Maximum size of a value from a file or standard input, in bytes. The node's own limit is lower.
-const VALUE_BYTES_MAX: u64 = 64 << 20;
+use crate::model::{Key, Version};
 
 /// Prints the value of a key. Fails if the key has concurrent values, but `-o json` prints all of them first.
 pub fn get(
@@ -30,12 +28,29 @@ pub fn get(
     }
     let value = found?.ok_or_else(|| CliFailure::NoSuchKey(key.clone()))?;
     if output == OutputFormat::Json {
-        return print_json(&Item::of(key, &value));
+        return print_json(&Item { expires_at: deadline(client, key, &value.uuid), ..Item::of(key, &value) });
     }
     print(&value.bytes)?;
     // Without a newline, the next shell prompt would appear on the same line.
     let needs_newline = output == OutputFormat::Table && io::stdout().is_terminal();
     if needs_newline && !value.bytes.ends_with(b"\n") { print(b"\n") } else { Ok(()) }
+}
+
+/// The deadline of the version with this uuid. Only listings show it.
+fn deadline(client: &HttpClient, key: &Key, uuid: &str) -> Option<u64> {
+    let mut found = None;
+    // A key sorts before all longer keys that start with it.
+    let listed =
+        KeyListing { prefix: key.as_bytes(), ..KeyListing::default() }.each_page(client, 1, |page| {
+            if let Some(KeyOrPrefix::Key(item)) = page.first() {
+                found = item.expires_at.filter(|_| item.uuid.as_deref() == Some(uuid));
+            }
+            Ok(())
+        });
+    if let Err(failure) = listed {
+        warn(&format!("cannot tell whether the value expires: {failure}"));
+    }
+    found
 }
 
 /// Stores a value, and prints the new version.
@@ -131,8 +146,11 @@ pub fn ask(question: &str) -> Result<String, CliFailure> {
 fn value_bytes(argument: &str) -> Result<Vec<u8>, CliFailure> {
     let read = |reader: &mut dyn Read, name: &str| {
         let mut bytes = Vec::new();
-        let read = reader.take(VALUE_BYTES_MAX + 1).read_to_end(&mut bytes);
+        let read = reader.take(Version::VALUE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
         read.map_err(|error| CliFailure::Io(name.to_owned(), error))?;
+        if bytes.len() > Version::VALUE_BYTES_MAX {
+            return Err(CliFailure::Argument(format!("{name}: {}", too_large())));
+        }
         Ok(bytes)
     };
     match argument.strip_prefix('@') {
@@ -146,9 +164,15 @@ fn value_bytes(argument: &str) -> Result<Vec<u8>, CliFailure> {
     }
 }
 
+/// The message for a value that no node accepts.
+pub fn too_large() -> String {
+    let limit = Version::VALUE_BYTES_MAX;
+    format!("the value is larger than the limit of {} MiB ({limit} bytes)", limit >> 20)
+}
+
 /// Guesses the media type of a value from its bytes.
 pub fn guessed_type(bytes: &[u8]) -> &'static str {
-    if serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok() {
+    if serde_json::from_slice::<&serde_json::value::RawValue>(bytes).is_ok() {
         "application/json"
     } else if std::str::from_utf8(bytes).is_ok() {
         "text/plain; charset=utf-8"

@@ -10,7 +10,7 @@ use super::failure::{CliFailure, not_understood};
 use super::items::Item;
 use super::keys::api_to_text;
 use super::options::OutputFormat;
-use super::show::{print, time_text};
+use super::show::{print, time_text, warn};
 use crate::client::{ClientError, HttpClient};
 use crate::old_names;
 
@@ -59,7 +59,7 @@ pub fn watch(
         let polled: ChangesAnswer = match client.read("/changes", &parameters) {
             Ok(answer) => serde_json::from_slice(&answer).map_err(not_understood)?,
             Err(error) if has_answered && is_retryable(&error) => {
-                eprintln!("reknit: {error}; retrying in 1 s");
+                warn(&format!("reknit: {error}; retrying in 1 s"));
                 pause();
                 continue;
             }

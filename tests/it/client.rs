@@ -8,22 +8,22 @@ use tempfile::TempDir;
 
 use crate::server::{Server, command, free_port};
 
-struct Client {
-    folder: TempDir,
-    nodes: String,
+pub struct Client {
+    pub folder: TempDir,
+    pub nodes: String,
 }
 
 impl Client {
-    fn of(nodes: &[u16]) -> Client {
+    pub fn of(nodes: &[u16]) -> Client {
         let nodes: Vec<_> = nodes.iter().map(|port| format!("http://127.0.0.1:{port}")).collect();
         Client { folder: tempfile::tempdir().unwrap(), nodes: nodes.join(",") }
     }
 
-    fn run(&self, arguments: &[&str]) -> Output {
+    pub fn run(&self, arguments: &[&str]) -> Output {
         self.run_with(arguments, &[])
     }
 
-    fn run_with(&self, arguments: &[&str], input: &[u8]) -> Output {
+    pub fn run_with(&self, arguments: &[&str], input: &[u8]) -> Output {
         let mut command = command(self.folder.path(), arguments);
         command.env("REKNIT_ENDPOINTS", &self.nodes);
         let pipes = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -32,13 +32,13 @@ impl Client {
         child.wait_with_output().unwrap()
     }
 
-    fn ok(&self, arguments: &[&str]) -> String {
+    pub fn ok(&self, arguments: &[&str]) -> String {
         let output = self.run(arguments);
         assert_eq!(output.status.code(), Some(0), "{arguments:?}: {output:?}");
         String::from_utf8(output.stdout).unwrap()
     }
 
-    fn code(&self, arguments: &[&str]) -> i32 {
+    pub fn code(&self, arguments: &[&str]) -> i32 {
         self.run(arguments).status.code().unwrap()
     }
 }
@@ -304,6 +304,12 @@ fn a_listing_of_several_pages_is_complete() {
 
     let expected: Vec<_> = (0..1100).map(|number| format!("k/{number:04}")).collect();
     assert_eq!(listed.lines().collect::<Vec<_>>(), expected);
+    let json: Vec<Json> = serde_json::from_str(&client.ok(&["-o", "json", "ls", "k/"])).unwrap();
+    assert_eq!(json.iter().map(|item| item["key"].as_str().unwrap()).collect::<Vec<_>>(), expected);
+    let table = client.ok(&["ls", "k/", "--values"]);
+    assert_eq!(table.lines().skip(1).map(|line| &line[..6]).collect::<Vec<_>>(), expected);
+    assert!(table.lines().skip(1).all(|line| line.rfind("  ") == Some(13)), "the columns stay aligned");
+    assert_eq!(client.ok(&["-o", "json", "ls", "nothing/"]), "[]\n");
 }
 
 #[test]

@@ -1,0 +1,167 @@
+//! `reknit import`: checks a whole file, and then stores its records.
+//!
+//! [`records`] turns bytes into records: `rows` and `table` read CSV, `objects` and `fields` read JSON.
+
+mod check;
+mod fields;
+mod objects;
+mod reader;
+mod record;
+mod rows;
+mod send;
+mod source;
+mod table;
+
+use std::io::{self, Read};
+
+pub use reader::{ImportRecords, records};
+pub use record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
+
+use super::arguments::ImportArguments;
+use super::failure::CliFailure;
+use super::options::OutputFormat;
+use super::progress::ProgressLine;
+use super::show::{print, print_rows, show, status_table, warn};
+use crate::client::HttpClient;
+use check::ImportCheck;
+use send::NumberedRecord;
+use source::ImportSource;
+
+/// A smaller difference to the node's clock cannot be measured, because the node tells whole seconds.
+const CLOCK_DIFFERENCE_MIN: u64 = 2000;
+
+impl ImportArguments {
+    /// Imports the file, or shows what that would do.
+    pub(super) fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
+        let source = ImportSource::open(&self.file).map_err(|error| self.failure(error.into()))?;
+        let mut records = self.records(&source)?;
+        let mut rest =
+            records.by_ref().enumerate().filter(|(number, read)| !self.skips(*number, read)).peekable();
+        let is_export = |read: &Result<ImportRecord, _>| {
+            read.as_ref().is_ok_and(|record| matches!(record.action, ImportAction::Versions(_)))
+        };
+        // An export from a pipe can be as large as a store. It is checked on its way, because repeating it is safe.
+        if !self.dry_run
+            && !self.skip_invalid
+            && rest.peek().is_some_and(|(_, read)| is_export(read))
+            && source.drop_copy()
+        {
+            return self.send_versions(client, output, rest.map(|(number, read)| Ok((number, read?))));
+        }
+        let (mut check, mut has_versions, started) = (ImportCheck::default(), false, now());
+        for (_, read) in rest {
+            has_versions |= is_export(&read);
+            check.add(read, started).map_err(|error| self.refused(error))?;
+            if check.has_enough_errors() && !self.skip_invalid {
+                break;
+            }
+        }
+        let remarks = std::mem::take(&mut records.remarks);
+        drop(records);
+        self.report(&check, remarks.lines())?;
+        if self.dry_run {
+            return show_plan(output, check);
+        }
+        source.rewind().map_err(|error| self.failure(error.into()))?;
+        let records = self.records(&source)?.enumerate().filter(|(number, read)| !self.skips(*number, read));
+        let valid = records
+            .map(|(number, read)| Ok((number, check::within_reach(read?, started)?)))
+            .filter(|read| !(self.skip_invalid && matches!(read, Err(ImportError::Record(..)))));
+        if has_versions {
+            return self.send_versions(client, output, valid);
+        }
+        let ahead = if check.has_deadlines { clock_lead(client) } else { 0 };
+        let mut counts = send::values(client, valid, || now().saturating_add_signed(ahead))?;
+        counts.invalid = check.counts.invalid;
+        show(output, &serde_json::to_vec(&counts).expect("our structs serialize"), status_table)
+    }
+
+    fn records<'a>(
+        &self,
+        source: &'a ImportSource,
+    ) -> Result<ImportRecords<impl Read + use<'a>>, CliFailure> {
+        ImportRecords::new(ProgressLine::new(source), self.format, self.encoding)
+            .map_err(|error| self.refused(error))
+    }
+
+    /// Whether `--skip` leaves out a record. It never hides that the file cannot be read.
+    fn skips(&self, number: usize, read: &Result<ImportRecord, ImportError>) -> bool {
+        number < self.skip && matches!(read, Ok(_) | Err(ImportError::Record(..)))
+    }
+
+    /// Prints remarks and invalid records. Fails if there are invalid ones that may not be left out.
+    fn report(&self, check: &ImportCheck, remarks: Vec<String>) -> Result<(), CliFailure> {
+        let name = self.name();
+        for remark in remarks.into_iter().chain(check.remarks.lines()) {
+            warn(&format!("note: {name}: {remark}"));
+        }
+        let errors: Vec<_> = check.errors.iter().map(|error| format!("{name}: {error}")).collect();
+        if errors.is_empty() || self.skip_invalid {
+            errors.iter().for_each(|error| warn(&format!("left out: {error}")));
+            return Ok(());
+        }
+        let outcome =
+            "nothing was stored; correct the file, or leave out invalid records with --skip-invalid";
+        Err(CliFailure::Stopped(Box::new(CliFailure::Argument(errors.join("\n"))), outcome.into()))
+    }
+
+    fn send_versions(
+        &self,
+        client: &HttpClient,
+        output: OutputFormat,
+        records: impl Iterator<Item = NumberedRecord>,
+    ) -> Result<(), CliFailure> {
+        let (summary, error) = send::versions(client, records)?;
+        show(output, &summary, status_table)?;
+        let outcome = "the lines before it are stored; importing them again changes nothing";
+        error.map_or(Ok(()), |error| Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome.into())))
+    }
+
+    fn refused(&self, error: ImportError) -> CliFailure {
+        CliFailure::Stopped(Box::new(self.failure(error)), "nothing was stored".into())
+    }
+
+    fn failure(&self, error: ImportError) -> CliFailure {
+        match error {
+            ImportError::Io(error) if error.kind() != io::ErrorKind::InvalidData => {
+                CliFailure::Io(self.name(), error)
+            }
+            ImportError::Io(error) if error.to_string().contains("Windows-1252") => {
+                CliFailure::Argument(format!("{}: {error}, or use --encoding windows-1252", self.name()))
+            }
+            error => CliFailure::Argument(format!("{}: {error}", self.name())),
+        }
+    }
+
+    fn name(&self) -> String {
+        if self.file.as_os_str() == "-" { "standard input".into() } else { self.file.display().to_string() }
+    }
+}
+
+/// Prints the first records and the counts of a dry run.
+fn show_plan(output: OutputFormat, check: ImportCheck) -> Result<(), CliFailure> {
+    if output == OutputFormat::Table && !check.preview.is_empty() {
+        print_rows(&ImportCheck::HEAD, check.preview.into_iter())?;
+        print(b"\n")?;
+    }
+    show(output, &serde_json::to_vec(&check.counts).expect("our structs serialize"), status_table)?;
+    warn("dry run: nothing was stored");
+    Ok(())
+}
+
+/// Milliseconds since 1970.
+fn now() -> u64 {
+    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0)
+}
+
+/// Milliseconds by which the node's clock is ahead. The node takes a time to live, so a deadline depends on it.
+fn clock_lead(client: &HttpClient) -> i64 {
+    let before = jiff::Timestamp::now();
+    let Some(told) = client.time() else { return 0 };
+    let (earliest, latest) = (before.as_millisecond(), jiff::Timestamp::now().as_millisecond());
+    let lead = told.as_millisecond() - told.as_millisecond().clamp(earliest.min(latest), latest);
+    if lead.unsigned_abs() < CLOCK_DIFFERENCE_MIN { 0 } else { lead }
+}
+
+#[cfg(test)]
+mod tests;

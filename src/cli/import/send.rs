@@ -1,0 +1,127 @@
+//! The second pass of an import: sends the records to a node. A failure says what was stored, and how to go on.
+
+use std::io::{self, Cursor, Read};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+
+use super::check::ImportCounts;
+use super::record::{FilePlace, ImportAction, ImportError, ImportRecord};
+use crate::cli::failure::CliFailure;
+use crate::cli::many::{BatchWriter, Operation};
+use crate::client::{ClientError, HttpClient};
+
+/// A valid record, with the number of records before it in the file.
+pub(super) type NumberedRecord = Result<(usize, ImportRecord), ImportError>;
+
+/// Writes plain records in batches. `now` gives the node's time, in milliseconds since 1970.
+pub(super) fn values(
+    client: &HttpClient,
+    records: impl Iterator<Item = NumberedRecord>,
+    now: impl Fn() -> u64,
+) -> Result<ImportCounts, CliFailure> {
+    let (mut batch, mut counts) = (BatchWriter::new(client), ImportCounts::default());
+    // The records of the batch that is not confirmed yet.
+    let mut waiting = Vec::new();
+    for read in records {
+        let (number, record) = read.map_err(|error| {
+            CliFailure::Argument(format!(
+                "the file has changed since its check: {error}; {} keys were stored",
+                batch.done
+            ))
+        })?;
+        let (place, is_delete) = (record.place, record.action == ImportAction::Delete);
+        let Some(operation) = operation(record, now()) else {
+            counts.expired += 1;
+            continue;
+        };
+        *(if is_delete { &mut counts.deleted } else { &mut counts.keys }) += 1;
+        waiting.push((number, place));
+        batch.push(&operation).map_err(|failure| stopped(failure, &batch, &waiting))?;
+        if batch.is_empty() {
+            waiting.clear();
+        }
+    }
+    batch.send().map_err(|failure| stopped(failure, &batch, &waiting))?;
+    Ok(counts)
+}
+
+/// The operation for a record; `None` if its value has expired.
+fn operation(ImportRecord { key, action, .. }: ImportRecord, now: u64) -> Option<Operation> {
+    let key = key.to_string();
+    let ImportAction::Put { value, content_type, expiry } = action else {
+        assert_eq!(action, ImportAction::Delete, "exports are sent as a stream");
+        return Some(Operation { op: "delete", key, ..Operation::default() });
+    };
+    let ttl = expiry.map(|expiry| expiry.deadline(now).saturating_sub(now));
+    let (text, base64) = match String::from_utf8(value) {
+        Ok(text) => (Some(text), None),
+        Err(error) => (None, Some(STANDARD.encode(error.as_bytes()))),
+    };
+    (ttl != Some(0)).then(|| Operation {
+        op: "put",
+        key,
+        text,
+        base64,
+        content_type: Some(content_type),
+        ttl: ttl.map(|millis| format!("{millis}ms")),
+        ..Operation::default()
+    })
+}
+
+fn stopped(failure: CliFailure, batch: &BatchWriter<'_>, waiting: &[(usize, FilePlace)]) -> CliFailure {
+    let (number, place) = waiting[batch.first_failed.unwrap_or(0)];
+    let is_unknown =
+        matches!(failure, CliFailure::Client(ClientError::Unreachable(_) | ClientError::Answer(_)));
+    let perhaps =
+        if is_unknown { format!(", and perhaps up to {} more", waiting.len()) } else { String::new() };
+    let outcome = format!(
+        "the import stopped at {place}; {} keys were stored{perhaps}. Continue there with --skip {number}",
+        batch.done
+    );
+    CliFailure::Stopped(Box::new(failure), outcome)
+}
+
+/// Sends the lines of an export as one stream, and returns the node's summary. If a record is invalid, the lines
+/// before it are sent, and its error is returned as well.
+pub(super) fn versions(
+    client: &HttpClient,
+    records: impl Iterator<Item = NumberedRecord>,
+) -> Result<(Vec<u8>, Option<ImportError>), CliFailure> {
+    let mut body = ExportBody { records, line: Cursor::default(), lines: 0, error: None };
+    let summary = client.post_stream("/import", &mut body).map_err(|error| {
+        let outcome = "earlier lines may be stored; importing them again changes nothing";
+        CliFailure::Stopped(Box::new(error.into()), outcome.into())
+    })?;
+    Ok((summary, body.error))
+}
+
+/// The body of `POST /import`. Each record keeps its line, so that the node's errors name the line of the file.
+struct ExportBody<I> {
+    records: I,
+    line: Cursor<Vec<u8>>,
+    lines: usize,
+    error: Option<ImportError>,
+}
+
+impl<I: Iterator<Item = NumberedRecord>> Read for ExportBody<I> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let mut count = self.line.read(buffer)?;
+        while count < buffer.len() && self.error.is_none() {
+            match self.records.next() {
+                None => break,
+                Some(Err(error)) => self.error = Some(error),
+                Some(Ok((_, ImportRecord { place, action: ImportAction::Versions(line), .. }))) => {
+                    let empty = place.line.saturating_sub(self.lines + 1);
+                    self.lines += empty + 1;
+                    self.line = Cursor::new(["\n".repeat(empty), line, "\n".into()].concat().into_bytes());
+                    count += self.line.read(&mut buffer[count..])?;
+                }
+                Some(Ok((_, record))) => {
+                    self.error = Some(record.place.fatal("the file has changed since its check"))
+                }
+            }
+        }
+        Ok(count)
+    }
+}
