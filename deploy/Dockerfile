@@ -1,19 +1,22 @@
 # docker build -f deploy/Dockerfile -t reknit .
-FROM rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /src
 COPY . .
-RUN cargo build --profile production --locked --bin reknit
+RUN cargo rustc --profile production --locked -p reknit --bin reknit -- -C target-feature=+crt-static \
+    && install -D target/production/reknit /image/bin/reknit \
+    && ln -s reknit /image/bin/kv && ln -s reknit /image/bin/reknit-node \
+    && mkdir /image/empty
 
-FROM debian:bookworm-slim
-RUN useradd --system --uid 10001 --home-dir /data reknit && install -d -o reknit -g reknit /data
-COPY --from=build /src/target/production/reknit /usr/local/bin/reknit
-# The old names of the program.
-RUN ln -s reknit /usr/local/bin/kv && ln -s reknit /usr/local/bin/reknit-node
-USER reknit
+# The program is static, so the image needs nothing else. `kv` and `reknit-node` are its old names.
+FROM scratch
+COPY --from=build /image/bin /usr/local/bin
+COPY --from=build --chown=10001:10001 /image/empty /data
+COPY --from=build --chown=10001:10001 /image/empty /tmp
+USER 10001:10001
 VOLUME /data
 EXPOSE 8080
 # A published port leads to this address. Clients from outside the container need tokens (REKNIT_TOKENS_FILE), or:
 # docker run -p 127.0.0.1:8080:8080 -e REKNIT_INSECURE_CLIENTS=true reknit
-ENV REKNIT_DATA_DIR=/data REKNIT_BIND_ADDRESS=0.0.0.0
+ENV PATH=/usr/local/bin REKNIT_DATA_DIR=/data REKNIT_BIND_ADDRESS=0.0.0.0
 ENTRYPOINT ["reknit"]
 CMD ["serve"]

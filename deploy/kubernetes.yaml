@@ -1,6 +1,6 @@
 # Three nodes with a disk each: kubectl apply -f deploy/kubernetes.yaml
 # Clients in the cluster use http://reknit:8080. First replace both secrets: `openssl rand -hex 32` makes a cluster secret,
-# and `reknit token NAME --scopes admin` the line of a token.
+# and `reknit token NAME --scopes admin` the line of a token. A node refuses to start with the placeholders.
 apiVersion: v1
 kind: Secret
 metadata: { name: reknit }
@@ -46,10 +46,13 @@ spec:
     metadata: { labels: { app: reknit } }
     spec:
       terminationGracePeriodSeconds: 30
-      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001 }
+      securityContext: { runAsNonRoot: true, runAsUser: 10001, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: reknit
+          # The image from deploy/Dockerfile. Load it into the cluster, or push it and name your registry here.
           image: reknit
+          imagePullPolicy: IfNotPresent
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           ports: [{ name: http, containerPort: 8080 }]
           env:
             # A pod keeps its name and its disk, so the node keeps its id.
