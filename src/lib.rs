@@ -13,6 +13,7 @@ pub mod testing;
 #[doc(hidden)]
 pub mod text;
 pub mod driver;
+pub mod store;
 #[cfg(feature = "server")]
 pub mod http;
 #[cfg(feature = "server")]

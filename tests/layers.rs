@@ -17,6 +17,7 @@ const LAYERS: &[&str] = &[
     "testing",
     "text",
     "driver",
+    "store",
     "http",
     "api",
     "redis",
@@ -269,6 +270,43 @@ fn nothing_before_the_driver_knows_clocks_threads_sockets_or_locks() {
         if layer(&line.file).is_some_and(|own| own < driver) {
             let named = FORBIDDEN_BEFORE_DRIVER.iter().filter(|word| has_word(&line.code, word));
             broken.extend(named.map(|word| line.complain(&format!("names `{word}`"))));
+        }
+    }
+    assert_none(broken);
+}
+
+#[test]
+fn the_protocols_are_siblings_over_the_store() {
+    let rules: [(&str, &[&str]); 3] = [
+        (
+            "src/store",
+            &[
+                "axum::",
+                "hyper::",
+                "tokio::spawn",
+                "tokio::task",
+                "tokio::time",
+                "std::thread",
+                "tokio_world",
+            ],
+        ),
+        ("src/api", &["crate::storage", "crate::protocol", "crate::partitioned"]),
+        (
+            "src/redis",
+            &["crate::storage", "crate::protocol", "crate::partitioned", "crate::api", "crate::http"],
+        ),
+    ];
+    let mut broken = Vec::new();
+    for (folder, forbidden) in rules {
+        let is_checked =
+            |line: &&Line| !is_test(&line.file) && !line.file.to_string_lossy().contains("testbed");
+        for line in lines_under(&[folder]).iter().filter(is_checked) {
+            let modules: Vec<String> = uses(&line.code).iter().map(|name| format!("crate::{name}")).collect();
+            let is_named =
+                |word: &&&str| line.code.contains(**word) || modules.iter().any(|module| module == **word);
+            broken.extend(
+                forbidden.iter().filter(is_named).map(|word| line.complain(&format!("names `{word}`"))),
+            );
         }
     }
     assert_none(broken);

@@ -6,6 +6,7 @@ use http_body_util::BodyExt;
 
 use super::*;
 use crate::api::testbed::{Bed, problem};
+use crate::store::{TokensError, new_token, token_hash as hash};
 
 const READER: &str = "reader-token";
 const WRITER: &str = "writer-token";
@@ -105,7 +106,7 @@ fn a_new_token_matches_its_line() {
 
     let grant = tokens.grant(&headers).unwrap();
 
-    assert_eq!(grant.name.as_deref(), Some("ci"));
+    assert_eq!(grant.name(), Some("ci"));
     assert!(grant.check_keys(b"cart/1").is_ok() && grant.check_keys(b"other").is_err());
     assert!(new_token("ci", "fly", "", [7; 32]).is_err());
     assert!(!line.contains(&token));

@@ -16,7 +16,7 @@ use tokio_util::io::ReaderStream;
 use super::params::Params;
 use super::problem::{Code, Problem};
 use super::state::ApiState;
-use crate::storage::backup::{self, BackupError, BackupSize};
+use crate::store::BackupSize;
 
 /// Bytes read from the file at a time.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -46,12 +46,7 @@ fn write_temporary_file(state: &ApiState) -> Result<(std::fs::File, BackupSize),
     };
     let mut file = tempfile::tempfile_in(&state.app.spool_dir).map_err(failed)?;
     let mut out = BufWriter::with_capacity(CHUNK_BYTES, &mut file);
-    let written = state.app.reader.snapshot(|store| Ok(backup::write(store, &mut out)))?;
-    let counted = written.map_err(|error| match error {
-        BackupError::Io(error) => failed(error),
-        BackupError::Storage(error) => error.into(),
-        BackupError::Damaged(_) | BackupError::NotEmpty => Problem::new(Code::Internal, error.to_string()),
-    })?;
+    let counted = state.store.write_backup(&mut out)?.map_err(failed)?;
     out.into_inner().map_err(|error| failed(error.into_error()))?;
     file.seek(SeekFrom::Start(0)).map_err(failed)?;
     Ok((file, counted))

@@ -14,23 +14,25 @@ use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use futures_util::StreamExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::auth::{Grant, TokenScope};
 use super::idempotency::{BatchId, BatchStart};
 use super::lines::{ExactBytes, NDJSON, VersionLine};
 use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
-use super::write::{TTL_MAX, read_ack, read_timeout, written};
+use super::write::{read_ack, read_timeout};
 use super::written::WrittenVersion;
 use crate::driver::PendingReply;
-use crate::model::{Ack, Condition, Key, Request};
+use crate::http::server::ResponseMemory;
+use crate::model::{Ack, Condition, Key, Request, Version};
+use crate::store::{Grant, TTL_MAX, TokenScope, written};
 
 /// Maximum number of operations in a batch.
 const OPERATIONS_MAX: usize = 1000;
@@ -39,6 +41,10 @@ pub const BODY_BYTES_MAX: usize = 16 << 20;
 /// Number of operations that a batch gives to the node at once. The node carries them out in one turn, which costs one sync
 /// of the disk.
 const PART_OPERATIONS_MAX: usize = 512;
+/// Maximum size of the values in the answer to a batch, in bytes. Further reads fail.
+const VALUES_BYTES_MAX: usize = 32 << 20;
+/// Number of reads of a batch that run at once. Each can return 1 MiB.
+const READS_MAX: usize = 8;
 /// Longest idempotency key, in bytes.
 const KEY_BYTES_MAX: usize = 128;
 
@@ -115,17 +121,20 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let bytes = media::whole_body(body).await?;
     let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
     let operations = parse(text.as_bytes())?;
+    let run = BatchRun { state: &state, confirmations, grant: &grant };
+    let mut memory = state.limiter.response_memory();
     let Some(key) = key else {
-        return Ok(response(state.run_batch(operations, confirmations, &grant).await, false));
+        let answer = run.all(operations, &mut memory).await;
+        return Ok(memory.hold_for(response(answer, false)));
     };
     let fingerprint = fingerprint(&grant, &parts, &bytes);
     let id = BatchId { token: grant.name().map(str::to_owned), key };
     match state.batches.start(id, fingerprint, state.app.clock.now().mono)? {
         BatchStart::Answered(answer) => Ok(response(answer, true)),
         BatchStart::New(running) => {
-            let answer = state.run_batch(operations, confirmations, &grant).await;
+            let answer = run.all(operations, &mut memory).await;
             running.finish(&answer);
-            Ok(response(answer, false))
+            Ok(memory.hold_for(response(answer, false)))
         }
     }
 }
@@ -174,11 +183,11 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
     let mut written = BTreeSet::new();
-    let has_reads = has_reads(&operations);
+    let has_reads = operations.iter().any(BatchOperation::is_read);
     for operation in operations {
         // An invalid key fails later, as the outcome of its operation.
         let key = if has_reads { Key::from_path(&operation.key).ok() } else { None };
-        let is_read = operation.op == BatchOperationName::Get;
+        let is_read = operation.is_read();
         let is_full = parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX);
         if is_full || is_read && key.as_ref().is_some_and(|key| written.contains(key)) {
             parts.push(Vec::new());
@@ -192,17 +201,6 @@ fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     parts
 }
 
-fn has_reads(operations: &[BatchOperation]) -> bool {
-    operations.iter().any(|operation| operation.op == BatchOperationName::Get)
-}
-
-/// A valid operation.
-enum StartedOperation {
-    /// A write that the node has received, and its status code if it succeeds.
-    Write(PendingReply, u16),
-    Read(Key),
-}
-
 /// A successful operation.
 enum BatchResult {
     /// With the status code.
@@ -210,101 +208,114 @@ enum BatchResult {
     Found(Box<VersionLine>),
 }
 
-impl ApiState {
+/// A batch that is being executed.
+#[derive(Clone, Copy)]
+struct BatchRun<'a> {
+    state: &'a ApiState,
+    confirmations: Confirmations,
+    grant: &'a Grant,
+}
+
+impl BatchRun<'_> {
     /// Executes the operations and returns their outcomes as lines, in the same order.
-    async fn run_batch(
-        self: &Arc<Self>,
-        operations: Vec<BatchOperation>,
-        confirmations: Confirmations,
-        grant: &Grant,
-    ) -> Bytes {
+    async fn all(self, operations: Vec<BatchOperation>, memory: &mut ResponseMemory) -> Bytes {
         let mut lines = Vec::new();
         let mut index = 0;
         for part in split(operations) {
-            let count = u32::try_from(part.len()).expect("a part is short");
-            let _permit = self.waiting_operations.acquire_many(count).await.expect("it is never closed");
-            let sent = Instant::now();
-            let start = |operation| self.start_operation(operation, confirmations, grant);
-            let finish = |started| self.finish_operation(started, confirmations, sent);
-            let mut results = Vec::with_capacity(part.len());
-            if has_reads(&part) {
-                let running: Vec<_> =
-                    part.iter().map(|operation| async { finish(start(operation)).await }).collect();
-                results = futures_util::future::join_all(running).await;
-            } else {
-                // Writes go on without being polled, so they need no future and no timer each.
-                for started in part.iter().map(start).collect::<Vec<_>>() {
-                    results.push(finish(started).await);
-                }
-            }
-            for (operation, result) in part.into_iter().zip(results) {
-                let outcome = BatchOutcome::new(index, operation.key, result);
+            let _permit = self.state.store.reserve(part.len()).await;
+            // No read of a part follows a write of its key, so the reads can come first.
+            let mut reads = self.reads(&part, memory).await.into_iter();
+            let mut writes = self.writes(&part).await.into_iter();
+            for operation in part {
+                let result = if operation.is_read() { reads.next() } else { writes.next() };
+                let outcome = BatchOutcome::new(index, operation.key, result.expect("each has a result"));
                 serde_json::to_writer(&mut lines, &outcome).expect("our structs serialize");
                 lines.push(b'\n');
                 index += 1;
             }
         }
+        lines.shrink_to_fit();
         lines.into()
     }
 
-    fn start_operation(
-        &self,
-        operation: &BatchOperation,
-        Confirmations { ack, timeout }: Confirmations,
-        grant: &Grant,
-    ) -> Result<StartedOperation, Problem> {
-        let key = Key::from_path(&operation.key)?;
-        grant.check_keys(key.as_bytes())?;
-        match operation.op {
-            BatchOperationName::Put => {
-                let (value, content_type) = operation.value()?;
-                let limit = self.app.value_bytes_max;
-                if value.len() > limit {
-                    let detail = format!("the value has more than {limit} bytes");
-                    return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(limit as u64));
-                }
-                media::check_type(&content_type)?;
-                if media::is_json(&content_type) {
-                    media::check_json(&value)?;
-                }
-                let ttl = operation.ttl.as_ref().map(|ttl| params::duration_within("ttl", ttl, TTL_MAX));
-                let (ttl, condition) = (ttl.transpose()?, operation.condition()?);
-                let request = Request::Put { key, value, content_type, ttl, condition, ack, timeout };
-                Ok(StartedOperation::Write(self.send(request)?, 200))
-            }
-            BatchOperationName::Delete => {
-                operation.check_has_no_value()?;
-                let condition = operation.condition()?;
-                let request = Request::Delete { key, condition, ack, timeout };
-                Ok(StartedOperation::Write(self.send(request)?, 204))
-            }
-            BatchOperationName::Get => {
-                grant.check(TokenScope::Read)?;
-                operation.check_has_no_value()?;
-                Ok(StartedOperation::Read(key))
-            }
+    async fn reads(
+        self,
+        part: &[BatchOperation],
+        memory: &mut ResponseMemory,
+    ) -> Vec<Result<BatchResult, Problem>> {
+        let reads: Vec<_> =
+            part.iter().filter(|operation| operation.is_read()).map(|read| self.read(read)).collect();
+        let (mut reads, mut results) = (futures_util::stream::iter(reads).buffered(READS_MAX), Vec::new());
+        while let Some(version) = reads.next().await {
+            results.push(version.and_then(|version| found(&version, memory)));
         }
+        results
     }
 
-    async fn finish_operation(
-        self: &Arc<Self>,
-        started: Result<StartedOperation, Problem>,
-        Confirmations { ack, timeout }: Confirmations,
-        sent: Instant,
-    ) -> Result<BatchResult, Problem> {
-        match started? {
-            StartedOperation::Write(reply, status) => {
-                let timer = |limit| tokio::time::sleep_until(sent + limit);
-                let (id, acked) = written(self.finish_with(reply, timeout, timer).await?)?;
-                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), status))
-            }
-            StartedOperation::Read(key) => {
-                let missing = || Problem::new(Code::NotFound, format!("{key} has no value on this node"));
-                let version = self.read_single(&key).await?.ok_or_else(missing)?;
-                Ok(BatchResult::Found(Box::new(VersionLine::of(&version))))
-            }
-        }
+    async fn read(self, operation: &BatchOperation) -> Result<Version, Problem> {
+        let key = self.key(operation)?;
+        self.grant.check(TokenScope::Read)?;
+        operation.check_has_no_value()?;
+        let missing = || Problem::new(Code::NotFound, format!("{key} has no value on this node"));
+        self.state.store.read_single(&key).await?.ok_or_else(missing)
     }
+
+    /// Gives all writes to the node before it waits for one. They need no future and no timer each.
+    async fn writes(self, part: &[BatchOperation]) -> Vec<Result<BatchResult, Problem>> {
+        let (store, Confirmations { ack, timeout }) = (&self.state.store, self.confirmations);
+        let mut started: Vec<(Result<PendingReply, Problem>, u16)> = Vec::with_capacity(part.len());
+        for operation in part.iter().filter(|operation| !operation.is_read()) {
+            let reply = async { Ok(store.start(self.request(operation)?).await?) };
+            started.push((reply.await, operation.status()));
+        }
+        let (sent, mut results) = (Instant::now(), Vec::with_capacity(started.len()));
+        for (reply, status) in started {
+            let result = async {
+                let timer = |limit| tokio::time::sleep_until(sent + limit);
+                let (id, acked) = written(store.finish_with(reply?, timeout, timer).await?)?;
+                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), status))
+            };
+            results.push(result.await);
+        }
+        results
+    }
+
+    fn key(self, operation: &BatchOperation) -> Result<Key, Problem> {
+        let key = Key::from_path(&operation.key)?;
+        self.grant.check_keys(key.as_bytes())?;
+        Ok(key)
+    }
+
+    /// The request for a put or a delete.
+    fn request(self, operation: &BatchOperation) -> Result<Request, Problem> {
+        let (key, Confirmations { ack, timeout }) = (self.key(operation)?, self.confirmations);
+        if operation.op == BatchOperationName::Delete {
+            operation.check_has_no_value()?;
+            return Ok(Request::Delete { key, condition: operation.condition()?, ack, timeout });
+        }
+        let (value, content_type) = operation.value()?;
+        self.state.store.check_size(&value)?;
+        media::check_type(&content_type)?;
+        if media::is_json(&content_type) {
+            media::check_json(&value)?;
+        }
+        let ttl = operation.ttl.as_ref().map(|ttl| params::duration_within("ttl", ttl, TTL_MAX));
+        let (ttl, condition) = (ttl.transpose()?, operation.condition()?);
+        Ok(Request::Put { key, value, content_type, ttl, condition, ack, timeout })
+    }
+}
+
+/// The result of a read, if the answer has room for its value.
+fn found(version: &Version, memory: &mut ResponseMemory) -> Result<BatchResult, Problem> {
+    // Base64 makes a value a third longer.
+    let bytes = version.value.len() / 3 * 4;
+    if memory.bytes() + bytes > VALUES_BYTES_MAX / 3 * 4 {
+        let detail =
+            "the values of this batch have more than 32 MiB together; read this key in another batch";
+        return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(VALUES_BYTES_MAX as u64));
+    }
+    memory.grow(bytes)?;
+    Ok(BatchResult::Found(Box::new(VersionLine::of(version))))
 }
 
 impl BatchOutcome {
@@ -337,6 +348,15 @@ impl BatchOutcome {
 }
 
 impl BatchOperation {
+    fn is_read(&self) -> bool {
+        self.op == BatchOperationName::Get
+    }
+
+    /// The status code if the operation succeeds.
+    fn status(&self) -> u16 {
+        if self.op == BatchOperationName::Delete { 204 } else { 200 }
+    }
+
     /// The bytes of a put and their media type.
     fn value(&self) -> Result<(Bytes, String), Problem> {
         let bad = |detail| Problem::new(Code::BadBody, detail);

@@ -1,7 +1,7 @@
 use serde_json::Value;
 
 use super::*;
-use crate::api::auth::Tokens;
+use crate::api::Tokens;
 use crate::api::testbed::{Bed, TestResponse, problem};
 
 fn lines(answer: &TestResponse) -> Vec<Value> {
@@ -104,7 +104,7 @@ async fn a_batch_runs_to_its_end_after_its_client_has_disconnected() {
 #[tokio::test]
 async fn clients_with_different_tokens_do_not_share_idempotency_keys() {
     let line = |name: &str, scopes: &str, prefix: &str| {
-        crate::api::auth::new_token(name, scopes, prefix, [name.as_bytes()[0]; 32]).unwrap()
+        crate::api::new_token(name, scopes, prefix, [name.as_bytes()[0]; 32]).unwrap()
     };
     let (alice, alice_line) = line("alice", "read,write", "cart/");
     let (bob, bob_line) = line("bob", "read,write", "bob/");
@@ -176,4 +176,19 @@ async fn a_get_in_a_batch_sees_earlier_writes_and_no_later_ones() {
         ]
     );
     assert!(told.iter().enumerate().all(|(at, (index, ..))| *index == Some(at as u64)), "{told:?}");
+}
+
+#[tokio::test]
+async fn the_values_in_an_answer_are_bounded() {
+    let mut setup = crate::api::testbed::BedSetup::new();
+    setup.limits.response_memory_max = 3 << 20;
+    let bed = setup.start();
+    bed.send("PUT /kv/large", &[("content-type", "text/plain")], vec![b'x'; 1 << 20]).await;
+
+    let lines =
+        format!("{}{}", "{\"op\":\"get\",\"key\":\"large\"}\n".repeat(4), r#"{"op":"delete","key":"large"}"#);
+    let answer = bed.send("POST /batch", &[], lines).await;
+
+    let status = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["status"].as_u64().unwrap();
+    assert_eq!(answer.text().lines().map(status).collect::<Vec<_>>(), [200, 200, 503, 503, 204]);
 }

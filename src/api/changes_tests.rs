@@ -4,6 +4,7 @@ use serde_json::Value;
 use super::*;
 use crate::api::testbed::{Bed, BedSetup, problem};
 use crate::model::Origin;
+use crate::protocol::changes;
 use crate::storage::memory::Memory;
 use crate::storage::rows::{self, ChangeLog};
 use crate::storage::{Batch, Storage, Table};
@@ -83,7 +84,7 @@ fn cursor_of_another_node() -> String {
     log.begin_boot(9, &mut batch);
     rows::put_runs(&mut batch, Table::Seen, Origin(9), &[(1, 1)]);
     store.apply(batch).unwrap();
-    FeedCursor::Whole(changes::now(&store).unwrap()).encode()
+    URL_SAFE_NO_PAD.encode(changes::encode(&changes::now(&store).unwrap()))
 }
 
 /// Reads a stream until it holds `what`.
@@ -188,4 +189,30 @@ async fn a_stream_ends_when_unread_events_take_too_much_memory() {
     let (mut third, mut text) = (watch(&bed, "").await, String::new());
     read_until(&mut third, &mut text, "event: live").await;
     assert_eq!(text.matches("event: put").count(), 4);
+}
+
+#[tokio::test]
+async fn a_client_that_never_waits_gets_its_reset_too() {
+    let bed = Bed::new();
+    bed.put("a", "1").await;
+    let query = format!("since={}", cursor_of_another_node());
+    assert_eq!(poll(&bed, &query).await["reset"], false);
+
+    tokio::time::pause();
+    tokio::time::sleep(Duration::from_secs(11)).await;
+    let polled = poll(&bed, &query).await;
+
+    assert_eq!((keys(&polled), &polled["reset"]), (vec!["put a".to_owned()], &true.into()));
+}
+
+#[tokio::test]
+async fn a_value_that_has_expired_arrives_as_a_delete() {
+    let bed = Bed::new();
+    bed.put("a?ttl=1s", "\"secret\"").await;
+    bed.clock.advance(Duration::from_secs(2));
+
+    let polled = poll(&bed, "").await;
+
+    assert_eq!(keys(&polled), ["delete a"]);
+    assert!(!polled.to_string().contains("secret"), "{polled}");
 }

@@ -1,57 +1,57 @@
 //! `/v1/kv`: the key-value API of Consul, for programs that read their configuration there. `docs/consul.md` says what
 //! differs.
-//!
-//! An *index* stands for the state of the keys that a request reads. Clients send the last one back to wait for the next
-//! change. It is computed from the versions of these keys, so it is valid at every node.
 
-use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request as HttpRequest, State};
+use axum::http::header::LOCATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
-use xxhash_rust::xxh3::Xxh3Default;
 
-use super::changes::KeyChanges;
+use super::consul_index::{IndexBuilder, modify_index};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
-use super::records::prefix_range;
 use super::state::ApiState;
-use super::write::ACK_TIMEOUT;
-use crate::model::{Ack, Condition, Key, Request, Version, duration, key, row};
-use crate::protocol::conflict::view;
+use crate::model::{Condition, DotSet, Key, Version, duration, key, row};
+use crate::store::{
+    self, BYTES_TYPE, Cause, KeyRow, KeySelection, KeySpan, Store, StoreError, Visit, group_of,
+};
 
 const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-consul-lastcontact");
 const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-consul-knownleader");
 /// The parameters that have an effect. All others are ignored, as Consul does.
-const PARAMETERS: [&str; 11] =
-    ["raw", "keys", "recurse", "separator", "index", "wait", "cas", "flags", "acquire", "release", "pretty"];
+const PARAMETERS: [&str; 11] = [
+    "raw",
+    "keys",
+    "recurse",
+    "separator",
+    "seperator",
+    "index",
+    "wait",
+    "cas",
+    "flags",
+    "acquire",
+    "release",
+];
 /// Default and maximum time for which a request with an index waits.
 const WAIT: Duration = Duration::from_secs(300);
 const WAIT_MAX: Duration = Duration::from_secs(600);
 /// Maximum size of a response, in bytes.
 const RESPONSE_BYTES_MAX: usize = 32 << 20;
-/// Rows read at a time.
-const BATCH: usize = 64;
-/// The media type of a value. The flags of Consul are a parameter of it.
-const MEDIA_TYPE: &str = "application/octet-stream";
+/// The flags of Consul are a parameter of the media type.
 const FLAGS: &str = ";flags=";
-/// Low bits of the index of a selection: a digest of its values. The other bits are the time of the latest write.
-const DIGEST_BITS: u32 = 20;
-/// Low bits of the index of a value: the counter of its timestamp. JavaScript can represent such numbers exactly.
-const COUNTER_BITS: u32 = 12;
 
 /// A key as Consul shows it.
 #[derive(Serialize)]
 #[serde(rename_all = "PascalCase")]
-struct ConsulEntry {
+pub struct ConsulEntry {
     lock_index: u64,
     key: String,
     flags: u64,
@@ -60,75 +60,126 @@ struct ConsulEntry {
     modify_index: u64,
 }
 
+impl ConsulEntry {
+    /// The entry of a value. An empty value is `null`.
+    pub fn of(key: &Key, version: &Version) -> ConsulEntry {
+        let flags = version.content_type.split_once(FLAGS).and_then(|(_, flags)| flags.parse().ok());
+        ConsulEntry {
+            lock_index: 0,
+            key: String::from_utf8_lossy(key.as_bytes()).into_owned(),
+            flags: flags.unwrap_or(0),
+            value: Some(STANDARD.encode(&version.value)).filter(|value| !value.is_empty()),
+            create_index: modify_index(version),
+            modify_index: modify_index(version),
+        }
+    }
+}
+
 /// The values that a request reads.
 #[derive(Default)]
 struct SelectedValues {
     values: Vec<(Key, Version)>,
-    index: u64,
+    /// The keys, if the request wants no values.
+    keys: Vec<Key>,
+    bytes: usize,
+    index: IndexBuilder,
 }
 
-/// The keys that a request reads.
+/// A read of a key or a tree.
 #[derive(Clone)]
-struct KeySelection {
-    /// A key, or the beginning of keys.
-    start: Vec<u8>,
-    is_prefix: bool,
+struct ConsulRead {
+    selection: KeySelection,
+    is_keys: bool,
 }
 
-impl KeySelection {
-    fn contains(&self, key: &Key) -> bool {
-        if self.is_prefix { key.as_bytes().starts_with(&self.start) } else { key.as_bytes() == self.start }
-    }
+/// Whether a request waits for a change.
+pub fn is_blocking(request: &HttpRequest) -> bool {
+    let index = || request.uri().query()?.split('&').find_map(|pair| pair.strip_prefix("index="));
+    request.method().is_safe()
+        && request.uri().path().starts_with("/v1/kv/")
+        && index().is_some_and(|index| !matches!(index, "" | "0"))
 }
 
 /// `GET`, `PUT` and `DELETE /v1/kv/{key}`
 pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let params = consul_params(&parts)?;
-    let selection = KeySelection {
-        start: path(&parts)?,
-        is_prefix: params.bytes("recurse").is_some()
-            || parts.method.is_safe() && params.bytes("keys").is_some(),
-    };
+    let has = |name| params.bytes(name).is_some();
+    let is_keys = parts.method.is_safe() && has("keys");
+    let is_prefix = is_keys || parts.method != Method::PUT && has("recurse");
+    let path = parts.uri.path().strip_prefix("/v1/kv/").unwrap_or_default();
+    let start = key::decode(path)?;
+    // One slash before a key is optional, as under `/kv/`.
+    if path.contains("//") || is_prefix && path.starts_with('/') {
+        let segments: Vec<&str> = parts.uri.path().split('/').filter(|part| !part.is_empty()).collect();
+        let end = if path.ends_with('/') { "/" } else { "" };
+        return Ok(redirect(&format!("/{}{end}", segments.join("/")), parts.uri.query()));
+    }
     match parts.method {
+        Method::PUT if has("acquire") || has("release") => {
+            Err(params::bad("sessions and locks need a leader, which this store does not have".into()))
+        }
         Method::PUT => {
-            if params.bytes("acquire").or(params.bytes("release")).is_some() {
-                let detail = "sessions and locks need a leader, which this store does not have";
-                return Err(Problem::new(Code::BadParameter, detail));
-            }
-            let value = media::whole_body(body).await?;
-            let content_type = match number(&params, "flags")? {
-                None | Some(0) => MEDIA_TYPE.to_owned(),
-                Some(flags) => format!("{MEDIA_TYPE}{FLAGS}{flags}"),
+            let (key, value) = (Key::new(start)?, media::whole_body(body).await?);
+            let content_type = media_type(number(&params, "flags")?.unwrap_or(0));
+            let condition = match number(&params, "cas")? {
+                None => Condition::None,
+                Some(0) => Condition::Absent,
+                Some(cas) => has_index(&state.store.row(&key).await?, cas),
             };
-            let key = Key::new(selection.start)?;
-            let Some(condition) = state.consul_condition(&key, &params).await? else {
-                return Ok(json(&false));
-            };
-            let (ack, ttl) = (Ack::Local, None);
-            let request =
-                Request::Put { key, value, content_type, ttl, condition, ack, timeout: ACK_TIMEOUT };
-            state.consul_write(vec![request]).await
+            let put = store::put(key, value, content_type, None, condition);
+            has_held(state.store.replace(put, Duration::ZERO).await)
         }
-        Method::DELETE if selection.is_prefix => {
-            if params.bytes("cas").is_some() {
-                return Err(params::bad("use only one of recurse and cas".into()));
-            }
-            let found = state.scan(move |state| state.consul_values(&selection, false)).await?;
-            let deletes = found.values.into_iter().map(|(key, _)| delete(key, Condition::Exists));
-            state.consul_write(deletes.collect()).await
+        Method::DELETE if is_prefix && has("cas") => {
+            Err(params::bad("use only one of recurse and cas".into()))
         }
-        Method::DELETE => {
-            let key = Key::new(selection.start)?;
-            if number(&params, "cas")?.is_some() && state.live_values(&key).await?.is_empty() {
-                return Ok(json(&true));
-            }
-            let Some(condition) = state.consul_condition(&key, &params).await? else {
-                return Ok(json(&false));
-            };
-            state.consul_write(vec![delete(key, condition)]).await
+        Method::DELETE if is_prefix => has_held(state.store.delete_all(&start).await),
+        Method::DELETE => delete(&state.store, Key::new(start)?, number(&params, "cas")?).await,
+        _ if start.is_empty() && !is_prefix => Err(crate::model::KeyError::Empty.into()),
+        _ => {
+            let start = if is_prefix { start } else { start.strip_prefix(b"/").unwrap_or(&start).to_vec() };
+            state
+                .consul_read(ConsulRead { selection: KeySelection { start, is_prefix }, is_keys }, &params)
+                .await
         }
-        _ => state.consul_read(selection, &params).await,
+    }
+}
+
+/// Sends a client to the plain form of its path, as Consul does.
+pub fn redirect(path: &str, query: Option<&str>) -> Response {
+    let target = query.map_or_else(|| path.to_owned(), |query| format!("{path}?{query}"));
+    (StatusCode::MOVED_PERMANENTLY, [(LOCATION, target)]).into_response()
+}
+
+/// The media type of a value with these flags.
+pub fn media_type(flags: u64) -> String {
+    if flags == 0 { BYTES_TYPE.to_owned() } else { format!("{BYTES_TYPE}{FLAGS}{flags}") }
+}
+
+/// The condition that a key is unchanged, and has the index `cas`.
+fn has_index(row: &KeyRow, cas: u64) -> Condition {
+    let holds = row.shown().is_some_and(|version| modify_index(&version) == cas);
+    let tag = row.values().ok().filter(|_| holds).and_then(|values| row::tag(&values));
+    Condition::Matches(tag.into_iter().collect())
+}
+
+async fn delete(store: &Store, key: Key, cas: Option<u64>) -> Result<Response, Problem> {
+    let condition = match cas {
+        None => Condition::None,
+        Some(cas) => match store.row(&key).await? {
+            row if row.exists() => has_index(&row, cas),
+            _ => return Ok(json(&true)),
+        },
+    };
+    has_held(store.write(store::delete(key, condition), Duration::ZERO).await)
+}
+
+/// The answer to a write is whether its condition held.
+fn has_held<T>(result: Result<T, StoreError>) -> Result<Response, Problem> {
+    match result {
+        Ok(_) => Ok(json(&true)),
+        Err(error) if error.is_condition_failed() => Ok(json(&false)),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -145,19 +196,12 @@ pub async fn agent(State(state): State<Arc<ApiState>>) -> Response {
     )
 }
 
-fn delete(key: Key, condition: Condition) -> Request {
-    Request::Delete { key, condition, ack: Ack::Local, timeout: ACK_TIMEOUT }
-}
-
+/// The known parameters. Of a repeated one, the first counts.
 fn consul_params(parts: &Parts) -> Result<Params, Problem> {
-    let is_known = |pair: &&str| PARAMETERS.contains(&pair.split('=').next().unwrap_or_default());
-    let known: Vec<&str> = parts.uri.query().unwrap_or_default().split('&').filter(is_known).collect();
+    let pairs = parts.uri.query().unwrap_or_default().split('&');
+    let first = |name: &&str| pairs.clone().find(|pair| pair.split('=').next() == Some(name));
+    let known: Vec<&str> = PARAMETERS.iter().filter_map(first).filter(|pair| *pair != "index=").collect();
     Params::parse(Some(&known.join("&")), &PARAMETERS)
-}
-
-fn path(parts: &Parts) -> Result<Vec<u8>, Problem> {
-    let path = parts.uri.path().strip_prefix("/v1/kv/").unwrap_or_default();
-    Ok(key::decode(path)?)
 }
 
 fn number(params: &Params, name: &str) -> Result<Option<u64>, Problem> {
@@ -174,122 +218,29 @@ fn wait(params: &Params) -> Result<Duration, Problem> {
     Ok(if wait.is_zero() { WAIT } else { wait.min(WAIT_MAX) })
 }
 
-/// The flags that a client stored with a value.
-fn flags(version: &Version) -> u64 {
-    let flags = version.content_type.split_once(FLAGS);
-    flags.and_then(|(_, flags)| flags.parse().ok()).unwrap_or(0)
-}
-
-/// The index of a version.
-fn modify_index(version: &Version) -> u64 {
-    version.stamp.millis << COUNTER_BITS | u64::from(version.stamp.counter) & ((1 << COUNTER_BITS) - 1)
-}
-
 impl ApiState {
-    /// The condition of `?cas=`; `None` if it does not hold.
-    async fn consul_condition(
-        self: &Arc<Self>,
-        key: &Key,
-        params: &Params,
-    ) -> Result<Option<Condition>, Problem> {
-        let Some(cas) = number(params, "cas")? else {
-            // A write replaces all concurrent values that this node has.
-            let values = if self.policy(key).has_causality_tokens() {
-                self.live_values(key).await?
-            } else {
-                Vec::new()
-            };
-            return Ok(Some(row::tag(&values).map_or(Condition::None, |tag| Condition::Matches(vec![tag]))));
-        };
-        if cas == 0 {
-            return Ok(Some(Condition::Absent));
-        }
-        let record = self.record(key).await?;
-        let shown = view::shown(self.policy(key), record.versions(), self.now().0);
-        let same = shown.filter(|version| modify_index(version) == cas);
-        Ok(same.map(|version| Condition::Matches(vec![version.uuid()])))
-    }
-
-    /// Carries out writes. The answer is whether the condition held.
-    async fn consul_write(&self, requests: Vec<Request>) -> Result<Response, Problem> {
-        let is_single = requests.len() == 1;
-        for request in requests {
-            match self.write(request, ACK_TIMEOUT).await {
-                Ok(_) => {}
-                Err(problem) if problem.code() == Code::ConditionFailed => return Ok(json(&!is_single)),
-                Err(problem) => return Err(problem),
+    async fn consul_read(&self, read: ConsulRead, params: &Params) -> Result<Response, Problem> {
+        let (known, wait) = (number(params, "index")?.unwrap_or(0), wait(params)?);
+        let (SelectedValues { mut values, keys, .. }, index) = match known {
+            0 => read.values(&self.store).await?,
+            _ => {
+                let stopping =
+                    || Problem::new(Code::Draining, "this node is stopping; continue at another node");
+                let changed = read.values_after(&self.store, known, wait);
+                self.app.shutdown.run_until_cancelled(changed).await.ok_or_else(stopping)??
             }
-        }
-        Ok(json(&true))
-    }
-
-    /// The live values of a selection.
-    fn consul_values(&self, selection: &KeySelection, with_values: bool) -> Result<SelectedValues, Problem> {
-        let (mut from, to) = match selection.is_prefix {
-            true => prefix_range(&selection.start),
-            false => (Bound::Included(selection.start.clone()), Bound::Included(selection.start.clone())),
         };
-        self.with_records(|records, now| {
-            let (mut found, mut bytes) = (SelectedValues::default(), 0);
-            let (mut latest, mut digest) = (0, Xxh3Default::new());
-            loop {
-                let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
-                let page = records.records(range, BATCH, false)?;
-                let Some((last, _)) = page.last() else { break };
-                from = Bound::Excluded(last.as_bytes().to_vec());
-                for (key, record) in page {
-                    // A delete makes the index greater, too.
-                    latest =
-                        record.versions().iter().map(|version| version.stamp.millis).fold(latest, u64::max);
-                    let Some(version) = view::shown(self.policy(&key), record.versions(), now) else {
-                        continue;
-                    };
-                    bytes += key.as_bytes().len() + 64 + if with_values { version.value.len() } else { 0 };
-                    if bytes > RESPONSE_BYTES_MAX {
-                        let detail = "the response would have more than 32 MiB; use a longer prefix";
-                        return Err(
-                            Problem::new(Code::ValueTooLarge, detail).with_limit(RESPONSE_BYTES_MAX as u64)
-                        );
-                    }
-                    digest.update(version.uuid().as_bytes());
-                    let version = version.into_owned();
-                    found.values.push((key, version));
-                }
-            }
-            // Clients expect an index above zero.
-            found.index = (latest << DIGEST_BITS | digest.digest() >> (64 - DIGEST_BITS)).max(1);
-            Ok(found)
-        })
-    }
-
-    async fn consul_read(
-        self: &Arc<Self>,
-        selection: KeySelection,
-        params: &Params,
-    ) -> Result<Response, Problem> {
-        let index = number(params, "index")?.unwrap_or(0);
-        let wait = wait(params)?;
-        let (is_raw, is_keys) = (params.bytes("raw").is_some(), params.bytes("keys").is_some());
-        let separator = params.bytes("separator").unwrap_or_default().to_vec();
-        let KeySelection { start, is_prefix } = selection.clone();
-        let SelectedValues { values, index } = self.values_after(selection, !is_keys, index, wait).await?;
-        let mut response = if values.is_empty() && !(is_keys && start.is_empty()) {
+        let KeySelection { start, is_prefix } = &read.selection;
+        let mut response = if read.is_keys && (!keys.is_empty() || start.is_empty()) {
+            let separator = params.bytes("separator").or(params.bytes("seperator"));
+            json(&grouped(start, separator.unwrap_or_default(), &keys))
+        } else if values.is_empty() {
             StatusCode::NOT_FOUND.into_response()
-        } else if is_raw && !is_prefix {
-            let version = values.into_iter().next().expect("not empty").1;
+        } else if params.bytes("raw").is_some() && !is_prefix {
+            let (_, version) = values.remove(0);
             self.value_response(version.uuid(), version, false, Default::default())
-        } else if is_keys {
-            json(&grouped(&start, &separator, values.iter().map(|(key, _)| key)))
         } else {
-            let entry = |(key, version): &(Key, Version)| ConsulEntry {
-                lock_index: 0,
-                key: String::from_utf8_lossy(key.as_bytes()).into_owned(),
-                flags: flags(version),
-                value: Some(STANDARD.encode(&version.value)).filter(|value| !value.is_empty()),
-                create_index: modify_index(version),
-                modify_index: modify_index(version),
-            };
-            json(&values.iter().map(entry).collect::<Vec<_>>())
+            json(&values.iter().map(|(key, version)| ConsulEntry::of(key, version)).collect::<Vec<_>>())
         };
         let headers = response.headers_mut();
         headers.insert(INDEX, HeaderValue::from(index));
@@ -297,52 +248,100 @@ impl ApiState {
         headers.insert(KNOWN_LEADER, HeaderValue::from_static("true"));
         Ok(response)
     }
+}
 
-    /// The values of a selection once its index is not `known` any more, or after `wait`.
+impl ConsulRead {
+    /// The live values, and their index.
+    async fn values(&self, store: &Store) -> Result<(SelectedValues, u64), StoreError> {
+        let (mut found, mut seen) = self.select(store).await?;
+        if found.index.is_recent() {
+            store.sleep(Duration::from_millis(1)).await;
+            (found, seen) = self.select(store).await?;
+        }
+        let index = found.index.index(&seen);
+        Ok((found, index))
+    }
+
+    async fn select(&self, store: &Store) -> Result<(SelectedValues, DotSet), StoreError> {
+        let (KeySelection { start, is_prefix }, is_keys) = (&self.selection, self.is_keys);
+        if *is_prefix {
+            let seen = store.seen_below(start).await?;
+            let add =
+                move |found: &mut SelectedValues, row| found.add(row, is_keys).map(|()| Visit::default());
+            return Ok((store.scan_all(KeySpan::prefix(start), SelectedValues::default(), add).await?, seen));
+        }
+        let mut found = SelectedValues::default();
+        // No client can have written a key that is invalid.
+        if let Ok(key) = Key::try_from(bytes::Bytes::from(start.clone())) {
+            let row = store.row(&key).await?;
+            if row.policy.is_history() {
+                found = store.heavy(move |_| found.add(row, false).map(|()| found)).await?;
+            } else {
+                found.add(row, false)?;
+            }
+        }
+        Ok((found, DotSet::default()))
+    }
+
+    /// The values once their index is not `known` any more, or after `wait`. No value stays in memory meanwhile.
     async fn values_after(
-        self: &Arc<Self>,
-        selection: KeySelection,
-        with_values: bool,
+        &self,
+        store: &Store,
         known: u64,
         wait: Duration,
-    ) -> Result<SelectedValues, Problem> {
-        // The changes are followed from before the first read, so that none is missed.
-        let mut changes = match known {
-            0 => None,
-            _ => Some(KeyChanges::from_now(self, &selection.start).await?),
-        };
-        let ends = self.app.clock.now().mono + wait;
+    ) -> Result<(SelectedValues, u64), StoreError> {
+        let mut waiter = store.waiter(self.selection.clone());
+        let mut is_over = false;
+        let mut timeout = std::pin::pin!(store.sleep(wait));
+        let mut first_digest = None;
         loop {
-            let selected = selection.clone();
-            let found = self.scan(move |state| state.consul_values(&selected, with_values)).await?;
-            let Some(changes) = changes.as_mut().filter(|_| found.index == known) else { return Ok(found) };
-            loop {
-                let left = ends.since(self.app.clock.now().mono);
-                let Ok(changed) = tokio::time::timeout(left, changes.next()).await else { return Ok(found) };
-                let changed = changed?;
-                if changed.is_empty() || changed.iter().any(|(key, _)| selection.contains(key)) {
-                    break;
-                }
+            let turn = waiter.turn().await;
+            let (found, index) = self.values(store).await?;
+            drop(turn);
+            let has_changed = *first_digest.get_or_insert(found.index.digest()) != found.index.digest();
+            if index != known || has_changed || is_over {
+                // Two different states can have the same index, for example after writes with the same timestamp.
+                return Ok((found, index + u64::from(has_changed && index == known)));
+            }
+            let expiry = found.index.expires_at.map(|at| at.0.saturating_sub(store.now().0).max(1));
+            drop(found);
+            tokio::select! {
+                biased;
+                () = &mut timeout => is_over = true,
+                changed = waiter.changed() => changed?,
+                () = store.sleep(expiry.map_or(WAIT_MAX, Duration::from_millis)) => {}
             }
         }
     }
 }
 
-/// The keys of a listing, each up to the first separator after the prefix.
-fn grouped<'a>(prefix: &[u8], separator: &[u8], keys: impl Iterator<Item = &'a Key>) -> Vec<String> {
-    let mut names: Vec<String> = Vec::new();
-    for key in keys {
-        let bytes = key.as_bytes();
-        let rest = &bytes[prefix.len().min(bytes.len())..];
-        let cut = Some(separator).filter(|separator| !separator.is_empty());
-        let cut =
-            cut.and_then(|separator| rest.windows(separator.len()).position(|window| window == separator));
-        let end = cut.map_or(bytes.len(), |at| prefix.len() + at + separator.len());
-        let name = String::from_utf8_lossy(&bytes[..end]).into_owned();
-        if names.last() != Some(&name) {
-            names.push(name);
+impl SelectedValues {
+    fn add(&mut self, row: KeyRow, is_keys: bool) -> Result<(), StoreError> {
+        self.index.add(&row);
+        let key_bytes = row.key.as_bytes().len() + 64;
+        if is_keys && row.exists() {
+            self.bytes += key_bytes;
+            self.keys.push(row.key);
+        } else if let Some(version) = row.check().map(|()| row.shown())? {
+            self.bytes += key_bytes + version.value.len();
+            self.values.push((row.key, version));
         }
+        if self.bytes > RESPONSE_BYTES_MAX {
+            let text = "the response would have more than 32 MiB; use a longer prefix";
+            return Err(StoreError::new(Cause::TooLarge(RESPONSE_BYTES_MAX), text));
+        }
+        Ok(())
     }
+}
+
+/// The keys of a listing, each up to the first separator after the prefix.
+fn grouped(prefix: &[u8], separator: &[u8], keys: &[Key]) -> Vec<String> {
+    let name = |key: &Key| {
+        let group = group_of(key.as_bytes(), prefix, separator);
+        String::from_utf8_lossy(group.as_deref().unwrap_or(key.as_bytes())).into_owned()
+    };
+    let mut names: Vec<String> = keys.iter().map(name).collect();
+    names.dedup();
     names
 }
 

@@ -97,3 +97,68 @@ async fn a_read_takes_every_waiting_time_that_consul_takes() {
     }
     assert_eq!(bed.ask("GET /v1/kv/a?wait=soon").await.status, 400);
 }
+
+async fn index_of(bed: &Bed, target: &str) -> u64 {
+    bed.ask(&format!("GET /v1/kv/{target}")).await.header("x-consul-index").parse().unwrap()
+}
+
+#[tokio::test]
+async fn the_index_of_a_key_is_its_modify_index_and_grows_with_every_change() {
+    let bed = Bed::new();
+    bed.put("app/a", "1").await;
+    let first = index_of(&bed, "app/a").await;
+    assert_eq!(bed.ask("GET /v1/kv/app/a").await.json()[0]["ModifyIndex"], first);
+    assert!(first < 1 << 53);
+
+    let mut indexes = vec![index_of(&bed, "app?recurse").await];
+    bed.put("app/b?ttl=1h", "2").await;
+    indexes.push(index_of(&bed, "app?recurse").await);
+    bed.ask("DELETE /v1/kv/app/a").await;
+    indexes.push(index_of(&bed, "app?recurse").await);
+    bed.clock.advance(std::time::Duration::from_secs(3601));
+    indexes.push(index_of(&bed, "app?recurse").await);
+    assert!(indexes.is_sorted_by(|one, next| one < next), "{indexes:?}");
+}
+
+#[tokio::test]
+async fn a_write_that_arrives_after_a_later_one_changes_the_index() {
+    let bed = Bed::new();
+    bed.put("app/b", "2").await;
+    let before = index_of(&bed, "app?recurse").await;
+
+    let version = r#"{"millis":5,"counter":0,"origin":"a1","seq":1,"author_joined":1,"content_type":"text/plain","text":"x"}"#;
+    let answer = bed.send("POST /import", &[], format!(r#"{{"key":"app/a","versions":[{version}]}}"#)).await;
+
+    assert_eq!(answer.json()["stored"], 1);
+    assert!(index_of(&bed, "app?recurse").await > before);
+}
+
+#[tokio::test]
+async fn waiting_clients_take_no_request_slots_and_wake_when_a_value_expires() {
+    let mut setup = crate::api::testbed::BedSetup::new();
+    setup.limits.requests_max = 2;
+    let bed = setup.start();
+    bed.put("a?ttl=1h", "1").await;
+    let line = format!("GET /v1/kv/a?index={}&wait=10m", index_of(&bed, "a").await);
+    let watchers = futures_util::future::join_all((0..20).map(|_| bed.ask(&line)));
+
+    let (answers, _) = tokio::join!(watchers, bed.put("a?ttl=2h", "2"));
+
+    assert!(answers.iter().all(|answer| answer.json()[0]["Value"] == "Mg=="));
+    tokio::time::pause();
+    bed.put("b?ttl=3s", "1").await;
+    let line = format!("GET /v1/kv/b?index={}&wait=10m", index_of(&bed, "b").await);
+    let expired = tokio::time::timeout(std::time::Duration::from_secs(60), bed.ask(&line)).await.unwrap();
+    assert_eq!(expired.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
+async fn paths_with_repeated_slashes_are_redirected() {
+    let bed = Bed::new();
+    for (path, plain) in
+        [("", "/"), ("//?recurse", "/?recurse"), ("/a//b", "/a/b"), ("/a//?keys", "/a/?keys")]
+    {
+        let answer = bed.ask(&format!("DELETE /v1/kv{path}")).await;
+        assert_eq!((answer.status.as_u16(), answer.header("location")), (301, &*format!("/v1/kv{plain}")));
+    }
+}

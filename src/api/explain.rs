@@ -11,12 +11,10 @@ use uuid::Uuid;
 
 use super::media::json;
 use super::problem::Problem;
-use super::snapshots;
 use super::state::{ApiState, unexpected};
-use crate::model::{Decision, Key, Policy, Reply, Request, Strategy, Version};
+use crate::model::{Decision, Key, Reply, Request, Strategy, Version};
 use crate::old_names;
-use crate::protocol::conflict::inspect::{self, VersionRole};
-use crate::storage::rows::Record;
+use crate::store::{KeyRow, VersionRole};
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Explained {
@@ -98,36 +96,31 @@ impl ApiState {
             Reply::Explained(decisions) => decisions,
             other => return Err(unexpected(&other)),
         };
-        let (key, record) = (key.clone(), self.record(key).await?);
-        self.scan(move |state| state.explained(&key, &record, &decisions)).await
+        let (state, row) = (Arc::clone(self), self.store.row(key).await?);
+        self.store.heavy(move |_| Ok(state.explained(&row, &decisions))).await?
     }
 
-    fn explained(&self, key: &Key, record: &Record, decisions: &[Decision]) -> Result<Response, Problem> {
-        let policy = self.app.info.policies.of(key);
-        let wall = self.app.clock.now().wall;
-        let millis = self.snapshot(|store| snapshots::read_millis(store, wall))?;
-        if *record == Record::Corrupt {
-            return Err(self.corrupt_record(key));
-        }
+    fn explained(&self, row: &KeyRow, decisions: &[Decision]) -> Result<Response, Problem> {
+        let KeyRow { key, policy, .. } = row;
         let document = Explained {
             key: key.to_string(),
             node: self.app.info.id.as_str().to_owned(),
             policy: policy.name(),
             strategy: policy.strategy().map(Strategy::name),
-            versions: explain_versions(policy, record.versions(), millis),
+            versions: explain_versions(row),
             decisions: decisions.iter().map(ExplainedDecision::of).collect(),
         };
         Ok(json(&old_names::http::with_fields(old_names::http::EXPLAIN, &document)))
     }
 }
 
-fn explain_versions(policy: Policy, versions: &[Version], millis: u64) -> Vec<ExplainedVersion> {
+fn explain_versions(row: &KeyRow) -> Vec<ExplainedVersion> {
     let explain = |(version, VersionRole { fate, replaces }): (&Version, VersionRole)| ExplainedVersion {
         version: StoredVersion::of(version),
         fate,
         replaces,
     };
-    versions.iter().zip(inspect::roles(policy, versions, millis)).map(explain).collect()
+    row.versions().iter().zip(row.roles()).map(explain).collect()
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use super::usage::Usage;
 use super::verdict::{HealthLevel, UnreachableSeed, Verdict, judge};
 use crate::model::{Member, Mode, NodeId, Stamp, Status};
 use crate::old_names;
-use crate::protocol::wire::codec::PROTOCOL_VERSION;
+use crate::store::PROTOCOL_VERSION;
 
 /// Maximum time that a probe waits for the node. `/livez` succeeds after this time, too, because a node with a slow
 /// disk is still alive.

@@ -3,7 +3,6 @@
 //! Each answer comes from one durable snapshot. The list of transactions includes those that do not affect the
 //! current value, with the reason. So no acknowledged write disappears silently.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::response::Response;
@@ -15,11 +14,8 @@ use super::media::json;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
-use crate::model::{Causality, Dot, DotSet, EditKind, Key, Strategy, TransactionId, Version};
-use crate::protocol::conflict::history::{self, Dag, View};
-use crate::storage::partition::PartitionReader;
-use crate::storage::rows::{self, Record};
-use crate::storage::{StorageError, Table};
+use crate::model::{EditKind, Key, TransactionId};
+use crate::store::{HistoryStep, KeyHistory};
 
 /// The parameters of a read that concern the history.
 pub const PARAMETERS: [&str; 4] = ["heads", "versions", "limit", "at"];
@@ -81,18 +77,6 @@ pub fn offset(params: &Params) -> Result<Option<u64>, Problem> {
     offset.map(Some).ok_or_else(|| params::bad(format!("offset={text} must be a number of bytes")))
 }
 
-/// Checks that the value does not exceed the maximum size after a partial write.
-///
-/// # Errors
-/// The write ends beyond `bytes_max`.
-pub fn check_end(offset: u64, len: usize, bytes_max: usize) -> Result<(), Problem> {
-    if offset.checked_add(len as u64).is_some_and(|end| end <= bytes_max as u64) {
-        return Ok(());
-    }
-    let detail = format!("{len} bytes at offset {offset} exceed the maximum value size of {bytes_max} bytes");
-    Err(Problem::new(Code::ValueTooLarge, detail).with_limit(bytes_max as u64))
-}
-
 #[derive(JsonSchema, Serialize)]
 pub struct HistoryHeads {
     strategy: &'static str,
@@ -132,78 +116,24 @@ pub struct TransactionDocument {
     parents: Vec<String>,
 }
 
-/// The history of a key, read from one snapshot.
-struct KeyHistory {
-    strategy: Strategy,
-    dag: Dag,
-    view: View,
-    uuids: BTreeMap<Dot, Uuid>,
-}
-
-impl KeyHistory {
-    fn of(strategy: Strategy, versions: &[Version], seen: &DotSet) -> KeyHistory {
-        let dag = history::dag(versions, seen);
-        let view = View::of(&dag, strategy);
-        let uuids = versions.iter().map(|version| (version.dot, version.uuid())).collect();
-        KeyHistory { strategy, dag, view, uuids }
-    }
-
-    fn heads(&self) -> HistoryHeads {
-        let heads = self.view.heads.iter().map(|at| self.document(*at)).collect();
-        HistoryHeads { strategy: self.strategy.name(), conflict: self.view.conflict, heads }
-    }
-
-    fn versions(&self, limit: usize) -> HistoryVersions {
-        let count = self.dag.transactions().len();
-        let hidden = (0..count).filter(|at| self.dag.hidden(*at).is_some());
-        let latest_first = hidden.chain(self.dag.shown().iter().rev().copied());
-        HistoryVersions {
-            strategy: self.strategy.name(),
-            count,
-            discarded: self.view.discarded(&self.dag),
-            truncated: self.dag.roots().iter().any(|at| !self.dag.transaction(*at).parents.is_empty()),
-            versions: latest_first.take(limit).map(|at| self.document(at)).collect(),
-        }
-    }
-
-    fn document(&self, at: usize) -> TransactionDocument {
-        let transaction = self.dag.transaction(at);
-        let offset = match transaction.kind {
+impl TransactionDocument {
+    fn of(step: HistoryStep) -> TransactionDocument {
+        let offset = match step.kind {
             EditKind::Patch { offset } => Some(offset),
             EditKind::Full | EditKind::Delete => None,
         };
         TransactionDocument {
-            id: hex(transaction.id),
-            uuid: self.uuids[&transaction.dot],
-            timestamp: transaction.stamp.millis,
-            author: transaction.dot.origin.to_string(),
-            author_joined: transaction.author_joined.0,
-            kind: transaction.kind.word(),
+            id: hex(step.id),
+            uuid: step.uuid,
+            timestamp: step.millis,
+            author: step.dot.origin.to_string(),
+            author_joined: step.author_joined.0,
+            kind: step.kind.word(),
             offset,
-            size: transaction.bytes.len(),
-            fate: self.view.fate(&self.dag, at).word(),
-            parents: transaction.parents.iter().map(|parent| hex(parent.id)).collect(),
+            size: step.size,
+            fate: step.fate,
+            parents: step.parents.into_iter().map(hex).collect(),
         }
-    }
-
-    /// The value right after a transaction, as a version with the transaction's dot.
-    fn at(&self, id: TransactionId) -> Option<Version> {
-        let shown = self.dag.shown().iter().copied();
-        let at = shown.into_iter().find(|at| self.dag.transaction(*at).id == id)?;
-        let state = history::state_at(&self.dag, at)?;
-        let transaction = self.dag.transaction(at);
-        Some(Version {
-            stamp: transaction.stamp,
-            dot: transaction.dot,
-            author_joined: transaction.author_joined,
-            causality: Causality::None,
-            votes: 0,
-            vote_winner: None,
-            tombstone: false,
-            expires_at: None,
-            content_type: state.content_type,
-            value: state.bytes,
-        })
     }
 }
 
@@ -214,45 +144,39 @@ impl ApiState {
         key: Key,
         question: HistoryQuestion,
     ) -> Result<Response, Problem> {
-        let elsewhere = if self.is_placed(&key) { Some(self.record(&key).await?) } else { None };
-        self.scan(move |state| state.answer_history_of(&key, question, elsewhere)).await
+        let (state, asked) = (Arc::clone(self), key.clone());
+        let answer =
+            self.store.with_history(&key, move |history| state.answer_about(&asked, history, &question));
+        answer
+            .await?
+            .ok_or_else(|| Problem::new(Code::NotFound, format!("{key} has no history on this node")))?
     }
 
-    /// `elsewhere` is the record if another node may have it.
-    fn answer_history_of(
+    fn answer_about(
         &self,
         key: &Key,
-        question: HistoryQuestion,
-        elsewhere: Option<Record>,
+        history: &KeyHistory,
+        question: &HistoryQuestion,
     ) -> Result<Response, Problem> {
-        let history = self.history(key, elsewhere)?;
-        match question {
-            HistoryQuestion::Heads => Ok(json(&history.heads())),
-            HistoryQuestion::Versions { limit } => Ok(json(&history.versions(limit))),
+        let strategy = history.strategy.name();
+        Ok(match *question {
+            HistoryQuestion::Heads => {
+                let heads = history.heads().map(TransactionDocument::of).collect();
+                json(&HistoryHeads { strategy, conflict: history.is_in_conflict(), heads })
+            }
+            HistoryQuestion::Versions { limit } => json(&HistoryVersions {
+                strategy,
+                count: history.count(),
+                discarded: history.discarded(),
+                truncated: history.is_truncated(),
+                versions: history.steps().take(limit).map(TransactionDocument::of).collect(),
+            }),
             HistoryQuestion::At(id) => {
                 let missing = format!("{key} has no value at transaction {}", hex(id));
                 let version = history.at(id).ok_or_else(|| Problem::new(Code::NotFound, missing))?;
-                Ok(self.value_response(version.uuid(), version, false, Default::default()))
+                self.value_response(version.uuid(), version, false, Default::default())
             }
-        }
-    }
-
-    fn history(&self, key: &Key, elsewhere: Option<Record>) -> Result<KeyHistory, Problem> {
-        let Some(strategy) = self.app.info.policies.of(key).strategy() else {
-            let detail = format!("{key} has no history: it is not under policy history");
-            return Err(Problem::new(Code::PolicyRefused, detail));
-        };
-        let (record, seen) = self.app.reader.snapshot(|store| {
-            let record = elsewhere.map_or_else(|| rows::record(store, key), Ok)?;
-            let partition = self.app.info.placement.partition_of(key.as_bytes());
-            let seen = rows::dot_set(&PartitionReader::new(store, partition), Table::Seen)?;
-            Ok::<_, StorageError>((record, seen))
-        })?;
-        match record {
-            Record::Absent => Err(Problem::new(Code::NotFound, format!("{key} has no history on this node"))),
-            Record::Row(row) => Ok(KeyHistory::of(strategy, &row.versions, &seen)),
-            Record::Corrupt => Err(self.corrupt_record(key)),
-        }
+        })
     }
 }
 

@@ -1,10 +1,12 @@
-//! `/kv/{key}`: writes, reads and deletes one key.
+//! `/kv/{key}`: writes, reads, increments and deletes one key.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request as HttpRequest, State};
-use axum::http::header::{CONTENT_ENCODING, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH};
+use axum::http::header::{
+    ALLOW, CONTENT_ENCODING, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH,
+};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
@@ -14,16 +16,15 @@ use super::history::{self, HistoryQuestion};
 use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
-use super::read::{NODE, QuorumRead, TIMESTAMP, etag};
+use super::read::{self, NODE, TIMESTAMP, etag};
 use super::siblings;
 use super::state::ApiState;
 use super::tags::Tags;
-use super::write::{TTL_MAX, WriteParams, written};
+use super::write::WriteParams;
 use super::written::WrittenVersion;
-use crate::driver::PendingReply;
 use crate::http::server::ReusableTimer;
-use crate::model::{Ack, Condition, Key, Request, Token, VersionId, row};
-use crate::protocol::conflict::siblings as policy;
+use crate::model::{Ack, Condition, Key, Lifetime, Request, VersionId, row};
+use crate::store::{LiveValues, TTL_MAX, written};
 
 /// The number of nodes that are known to have stored a write durably, this one included.
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
@@ -53,8 +54,9 @@ async fn write_key(
     value: Bytes,
     timer: &ReusableTimer,
 ) -> Result<Response, Problem> {
-    let SentPut { reply, ack, timeout, sibling } = send_put(state, request, value)?;
-    let (id, acked) = written(state.finish_with(reply, timeout, |limit| timer.sleep(limit)).await?)?;
+    let ParsedPut { put, ack, timeout, sibling } = parse_put(state, request, value)?;
+    let reply = state.store.start(put).await?;
+    let (id, acked) = written(state.store.finish_with(reply, timeout, |limit| timer.sleep(limit)).await?)?;
     // The response reuses the memory of the request's headers.
     let headers = request.headers_mut();
     headers.clear();
@@ -68,25 +70,22 @@ async fn write_key(
     Ok(response)
 }
 
-/// A `PUT` that the node has received.
-struct SentPut {
-    reply: PendingReply,
+/// A valid `PUT`.
+struct ParsedPut {
+    put: Request,
     ack: Ack,
     timeout: Duration,
     /// The key, if the response needs a causality token.
     sibling: Option<Key>,
 }
 
-fn send_put(state: &ApiState, request: &HttpRequest, value: Bytes) -> Result<SentPut, Problem> {
+fn parse_put(state: &ApiState, request: &HttpRequest, value: Bytes) -> Result<ParsedPut, Problem> {
     let PutParams { key, content_type, ttl, offset, write } = PutParams::read(request)?;
     let WriteParams { condition, ack, timeout } = write;
     let condition = state.with_token(request.headers(), &key, condition)?;
-    let sibling = state.has_causality_tokens(&key).then(|| key.clone());
-    let request = match offset {
-        Some(offset) => {
-            history::check_end(offset, value.len(), state.app.value_bytes_max)?;
-            Request::Patch { key, offset, value, content_type, condition, ack, timeout }
-        }
+    let sibling = state.store.keeps_unread(&key).then(|| key.clone());
+    let put = match offset {
+        Some(offset) => Request::Patch { key, offset, value, content_type, condition, ack, timeout },
         None => {
             if media::is_json(&content_type) {
                 media::check_json(&value)?;
@@ -94,7 +93,7 @@ fn send_put(state: &ApiState, request: &HttpRequest, value: Bytes) -> Result<Sen
             Request::Put { key, value, content_type, ttl, condition, ack, timeout }
         }
     };
-    Ok(SentPut { reply: state.send(request)?, ack, timeout, sibling })
+    Ok(ParsedPut { put, ack, timeout, sibling })
 }
 
 /// `DELETE /kv/{key}`
@@ -103,12 +102,32 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let params = Params::parse(request.uri().query(), &["ack", "timeout"])?;
     let WriteParams { condition, ack, timeout } = WriteParams::read(&params, request.headers())?;
     let condition = state.with_token(request.headers(), &key, condition)?;
-    let sibling = state.has_causality_tokens(&key).then(|| key.clone());
-    let (id, acked) = state.write(Request::Delete { key, condition, ack, timeout }, timeout).await?;
+    let sibling = state.store.keeps_unread(&key).then(|| key.clone());
+    let reply = state.store.start(Request::Delete { key, condition, ack, timeout }).await?;
+    let (id, acked) = written(state.store.finish(reply, timeout).await?)?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
     let mut response = (StatusCode::NO_CONTENT, headers).into_response();
     state.add_context(response.headers_mut(), sibling.as_ref(), id).await?;
     Ok(response)
+}
+
+/// `POST /kv/{key}?add=N`: adds to a counter, and answers with its new value.
+pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    let key = key(&request)?;
+    let params = Params::parse(request.uri().query(), &["add", "ttl"])?;
+    let Some(text) = params.text("add")? else {
+        let problem = Problem::new(Code::MethodNotAllowed, "POST needs ?add=N; use PUT to store a value");
+        return Ok(([(ALLOW, "GET,HEAD,PUT,DELETE")], problem).into_response());
+    };
+    // A plus sign in a query stands for a space.
+    let delta = text.trim_start().parse();
+    let delta = delta.map_err(|_| params::bad(format!("add={text} must be a whole number of 64 bits")))?;
+    if request.headers().contains_key(IF_MATCH) || request.headers().contains_key(IF_NONE_MATCH) {
+        return Err(Problem::new(Code::BadHeader, "an increment cannot have a condition"));
+    }
+    let lifetime = params.duration("ttl", TTL_MAX)?.map_or(Lifetime::Keep, Lifetime::For);
+    let version = state.store.add(key, delta, lifetime).await?;
+    Ok(state.value_response(version.uuid(), version, false, HeaderMap::new()))
 }
 
 /// The parameters of a read.
@@ -135,12 +154,12 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     if let Some(question) = question {
         return Box::pin(state.answer_history(key, question)).await;
     }
-    let quorum = QuorumRead::read(&params)?;
+    let quorum = read::quorum(&params)?;
     let if_match = Tags::read(request.headers(), &IF_MATCH)?;
     let if_none_match = Tags::read(request.headers(), &IF_NONE_MATCH)?;
 
-    let found = state.read(&key, quorum).await?;
-    let (mut live, context) = (found.versions, found.context);
+    let LiveValues { versions: mut live, token } = state.store.read(&key, quorum).await?;
+    let context = token.and_then(|token| state.context_key.header(&key, &token));
     let mut response = match row::tag(&live) {
         None if if_match.is_some() => {
             Problem::new(Code::ConditionFailed, format!("{key} has no value on this node")).into_response()
@@ -172,10 +191,6 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
 }
 
 impl ApiState {
-    fn has_causality_tokens(&self, key: &Key) -> bool {
-        self.app.info.policies.of(key).has_causality_tokens()
-    }
-
     /// The condition of a write: its causality token if it has one, otherwise `condition`.
     fn with_token(&self, headers: &HeaderMap, key: &Key, condition: Condition) -> Result<Condition, Problem> {
         match (self.context_key.read(headers, key)?, condition) {
@@ -189,9 +204,8 @@ impl ApiState {
         }
     }
 
-    /// Adds the causality token that lets the client's next write replace this one. If another write has already
-    /// replaced this one, the response has no token. The node no longer knows which versions this write replaced, and
-    /// an incomplete token would let them reappear.
+    /// Adds the causality token that lets the client's next write replace this one. The response has none if
+    /// another write has already replaced this one.
     async fn add_context(
         self: &Arc<Self>,
         headers: &mut HeaderMap,
@@ -199,13 +213,8 @@ impl ApiState {
         id: VersionId,
     ) -> Result<(), Problem> {
         let Some(key) = key else { return Ok(()) };
-        let record = Box::pin(self.record(key)).await?;
-        let Some(version) = record.versions().iter().find(|version| version.dot == id.dot) else {
-            return Ok(());
-        };
-        let mut context = policy::replaces(version);
-        context.insert(id.dot);
-        if let Some(header) = self.context_key.header(key, &Token { context, stamp: id.stamp }) {
+        let token = Box::pin(self.store.token_after(key, id)).await?;
+        if let Some(header) = token.and_then(|token| self.context_key.header(key, &token)) {
             headers.insert(CONTEXT, header);
         }
         Ok(())

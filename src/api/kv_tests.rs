@@ -390,3 +390,24 @@ async fn reads_fail_while_the_disk_is_being_reopened() {
     assert_eq!(bed.ask("GET /kv/a").await.problem(), problem(500, "storage-failed"));
     assert_eq!(bed.ask("GET /kv").await.problem(), problem(500, "storage-failed"));
 }
+
+#[tokio::test]
+async fn a_post_adds_to_a_counter() {
+    let mut setup = BedSetup::new();
+    let counters = [(b"hits/".to_vec(), crate::model::Policy::Counter)];
+    setup.settings.policies = crate::model::Policies::new(counters).unwrap();
+    let bed = setup.start();
+
+    assert_eq!(bed.ask("POST /kv/hits/a?add=5").await.text(), "5");
+    assert_eq!(bed.ask("POST /kv/hits/a?add=-7&ttl=1m").await.text(), "-2");
+    assert_eq!(bed.ask("POST /kv/hits/a?add=+1").await.text(), "-1");
+    for query in ["add", "add=1.5", "add=9223372036854775808"] {
+        assert_eq!(
+            bed.ask(&format!("POST /kv/hits/a?{query}")).await.problem(),
+            problem(400, "bad-parameter")
+        );
+    }
+    assert_eq!(bed.ask("POST /kv/other?add=1").await.problem(), problem(400, "policy-refused"));
+    bed.clock.advance(Duration::from_secs(61));
+    assert_eq!(bed.ask("GET /kv/hits/a").await.status, 404);
+}

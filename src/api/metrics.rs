@@ -173,8 +173,11 @@ impl ApiMetrics {
         durations.observe(took.as_secs_f64());
     }
 
-    /// Counts a read of a record that fails its checksum.
-    pub fn corrupt_record(&self) {
-        self.corrupt_reads.inc();
+    /// Counts reads of records that fail their checksum.
+    pub fn corrupt_read_counter(&self) -> Box<dyn Fn() + Send + Sync> {
+        let counter = self.corrupt_reads.clone();
+        Box::new(move || {
+            counter.inc();
+        })
     }
 }

@@ -19,11 +19,12 @@ use futures_util::{FutureExt, StreamExt, stream};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::auth::{self, Grant};
+use super::access as auth;
 use super::metrics::Route;
 use super::problem::{self, Code, Problem};
 use super::state::ApiState;
 use crate::model::key;
+use crate::store::Grant;
 
 /// Identifies a request in responses and logs. A client may set it.
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");

@@ -1,6 +1,6 @@
 //! The HTTP API for clients and operators; `docs/api.md` describes the routes.
 //!
-//! Writes go through the node's mailbox, reads come from durable snapshots. Every error is an
+//! Handlers parse a request, call the [`crate::store::Store`], and format its answer. Every error is an
 //! `application/problem+json` document, and every response has a request id. [`crate::http::server`] bounds
 //! connections, time and memory.
 #![allow(
@@ -8,13 +8,14 @@
     reason = "a server needs tasks and timeouts; timestamps still come from the driver's clock"
 )]
 
-mod auth;
+mod access;
 mod backup;
 mod batch;
 mod changes;
 mod cluster;
 mod conflicts;
 mod consul;
+mod consul_index;
 mod context;
 mod events;
 mod explain;
@@ -30,22 +31,18 @@ mod metrics;
 mod middleware;
 pub mod openapi;
 mod params;
-mod partition_cursors;
 mod partitions;
 mod peer;
 #[cfg(test)]
 mod placed_tests;
-mod problem;
-mod random_key;
+pub(crate) mod problem;
 mod read;
-mod records;
 mod schemas;
 mod scrape;
 #[cfg(test)]
 mod server_tests;
 mod siblings;
-mod snapshots;
-mod state;
+pub(crate) mod state;
 mod sync;
 mod tags;
 #[cfg(test)]
@@ -69,13 +66,12 @@ use axum::routing::{get, post};
 
 use crate::driver::tokio_world::{Peers, peers};
 use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
-pub use auth::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
-pub use changes::KeyChanges;
+pub use crate::old_names::api_state::{KeyChanges, Records};
+pub use crate::store::{
+    Grant, SharedReader, TTL_MAX, TokenScope, Tokens, TokensError, new_token, prefix_range, random_text,
+};
 pub use problem::{Code, Problem};
-pub use records::{Records, prefix_range};
-pub use snapshots::SharedReader;
 pub use state::{ApiState, App, Info};
-pub use write::TTL_MAX;
 
 /// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a temporary file while
 /// its client is connected.
@@ -122,8 +118,8 @@ pub fn router_with_peers(state: Arc<ApiState>, peers: Peers) -> ApiRouter {
 fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
     let keys = Router::new()
         .route("/kv", get(list::list))
-        .route("/kv/", get(list::list).put(kv::put).delete(kv::delete))
-        .route("/kv/{*key}", get(kv::get).put(kv::put).delete(kv::delete))
+        .route("/kv/", get(list::list).put(kv::put).post(kv::add).delete(kv::delete))
+        .route("/kv/{*key}", get(kv::get).put(kv::put).post(kv::add).delete(kv::delete))
         .route("/v1/kv/", get(consul::kv).delete(consul::kv))
         .route("/v1/kv/{*key}", get(consul::kv).put(consul::kv).delete(consul::kv))
         .route("/conflicts", get(conflicts::conflicts))
@@ -160,7 +156,7 @@ fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
 
     let batches = limiter.limit_requests(batches, batch::BODY_BYTES_MAX);
     limiter
-        .limit_requests(keys, app.value_bytes_max)
+        .limit_requests_and_watchers(keys, app.value_bytes_max, consul::is_blocking)
         .merge(limiter.limit_requests(members, cluster::BODY_BYTES_MAX))
         .merge(limiter.limit_response_memory(limiter.limit_streams(watches, WATCHES_MAX)))
         .merge(batches.route_layer(from_fn(run_to_completion)))
@@ -175,11 +171,14 @@ fn with_middleware(routes: Router<Arc<ApiState>>, state: Arc<ApiState>) -> ApiRo
     ApiRouter { routes: routes.layer(layer).with_state(Arc::clone(&state)), state }
 }
 
-async fn no_route(request: Request) -> Problem {
+async fn no_route(request: Request) -> Result<Response, Problem> {
     let path = request.uri().path();
+    if path == "/v1/kv" {
+        return Ok(consul::redirect("/v1/kv/", request.uri().query()));
+    }
     // `consul lock` begins with a session.
     let reason = if path.starts_with("/v1/session/") { ": sessions and locks need a leader" } else { "" };
-    Problem::new(Code::NoRoute, format!("there is no route {path}{reason}"))
+    Err(Problem::new(Code::NoRoute, format!("there is no route {path}{reason}")))
 }
 
 #[cfg(test)]

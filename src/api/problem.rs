@@ -17,7 +17,7 @@ use super::written::WrittenVersion;
 use crate::driver::NoAnswer;
 use crate::http::server::Rejection;
 use crate::model::{KeyError, Mode, Refusal};
-use crate::storage::StorageError;
+use crate::store::{Cause, StoreError};
 
 /// Every error of the API.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -445,98 +445,79 @@ impl From<Rejection> for Problem {
     }
 }
 
+impl From<StoreError> for Problem {
+    fn from(error: StoreError) -> Problem {
+        let problem = |code| Problem::new(code, error.to_string());
+        match error.cause() {
+            Cause::Refused(refusal) => refused(refusal, problem),
+            Cause::Key(KeyError::TooLong { .. }) => {
+                problem(Code::KeyTooLong).with_limit(crate::model::Key::BYTES_MAX as u64)
+            }
+            Cause::Key(_) => problem(Code::BadKey),
+            Cause::TooLarge(limit) => problem(Code::ValueTooLarge).with_limit(*limit as u64),
+            Cause::Argument => problem(Code::BadParameter),
+            Cause::Cursor => problem(Code::BadCursor),
+            Cause::Siblings => problem(Code::Siblings),
+            Cause::Busy(limit) => problem(Code::Busy).with_limit(*limit as u64),
+            Cause::Stopped => problem(Code::Stopped),
+            Cause::Timeout => problem(Code::NoAnswer),
+            Cause::Storage => problem(Code::StorageFailed),
+            Cause::Unauthorized => problem(Code::Unauthorized),
+            Cause::Forbidden => problem(Code::Forbidden),
+            Cause::Internal => problem(Code::Internal),
+        }
+    }
+}
+
+fn refused(refusal: &Refusal, problem: impl Fn(Code) -> Problem) -> Problem {
+    match refusal {
+        Refusal::NotMember(_) => problem(Code::NotMember),
+        Refusal::DiskFull => problem(Code::DiskFull),
+        Refusal::Mode(Mode::ReadOnly) => problem(Code::ReadOnly),
+        Refusal::Mode(Mode::Draining) => problem(Code::Draining),
+        Refusal::Mode(Mode::Syncing) => problem(Code::Syncing),
+        Refusal::Mode(Mode::Normal) => problem(Code::Internal),
+        Refusal::TooManyOrigins { limit } => problem(Code::TooManyOrigins).with_limit(*limit as u64),
+        Refusal::Condition { .. } => problem(Code::ConditionFailed),
+        Refusal::AckAboveMembers { members, .. } => {
+            problem(Code::AckAboveMembers).with_limit(u64::from(*members))
+        }
+        Refusal::AckTimeout { id, acked, asked } => {
+            let written = WrittenVersion::of(*id).timed_out(*acked, *asked);
+            Problem { written: Some(Box::new(written)), ..problem(Code::AckTimeout) }
+        }
+        Refusal::ReadTimeout { .. } => problem(Code::ReadTimeout),
+        Refusal::Corrupt => problem(Code::CorruptRecord),
+        Refusal::TooManyPending { limit } => problem(Code::TooManyPending).with_limit(*limit as u64),
+        Refusal::Heads { heads } => Problem {
+            heads: heads.iter().copied().map(WrittenVersion::of).collect(),
+            ..problem(Code::HistoryHeads)
+        },
+        Refusal::HistoryFull { limit, .. } => problem(Code::HistoryFull).with_limit(*limit as u64),
+        Refusal::TooManySiblings { limit } => problem(Code::TooManySiblings).with_limit(*limit as u64),
+        Refusal::Policy(_) => problem(Code::PolicyRefused),
+        Refusal::Member(_) => problem(Code::MemberRefused),
+        Refusal::NotServing(_) | Refusal::Unserved { .. } => problem(Code::Unserved),
+        Refusal::Silent(_) => problem(Code::NoAnswer),
+        Refusal::TooLargeToForward(_) => problem(Code::ValueTooLarge),
+    }
+}
+
 impl From<KeyError> for Problem {
     fn from(error: KeyError) -> Problem {
-        match error {
-            KeyError::TooLong { .. } => Problem::new(Code::KeyTooLong, error.to_string())
-                .with_limit(crate::model::Key::BYTES_MAX as u64),
-            KeyError::Empty
-            | KeyError::Nul
-            | KeyError::EmptySegment
-            | KeyError::DotSegment(_)
-            | KeyError::BadEscape => Problem::new(Code::BadKey, error.to_string()),
-        }
+        StoreError::from(error).into()
     }
 }
 
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Problem {
-        let detail = refusal.to_string();
-        match refusal {
-            Refusal::NotMember(reason) => Problem::new(Code::NotMember, reason),
-            Refusal::DiskFull => {
-                Problem::new(Code::DiskFull, "the disk of this node is full; write to another node")
-            }
-            Refusal::Mode(Mode::ReadOnly) => {
-                Problem::new(Code::ReadOnly, "this node is read-only; write to another node")
-            }
-            Refusal::Mode(Mode::Draining) => {
-                Problem::new(Code::Draining, "this node is stopping; write to another node")
-            }
-            Refusal::Mode(Mode::Syncing) => Problem::new(
-                Code::Syncing,
-                "this node is still doing its initial sync; retry soon or use another node",
-            ),
-            Refusal::Mode(Mode::Normal) => Problem::new(Code::Internal, detail),
-            Refusal::TooManyOrigins { limit } => {
-                Problem::new(Code::TooManyOrigins, detail).with_limit(limit as u64)
-            }
-            Refusal::Condition { found: None } => {
-                Problem::new(Code::ConditionFailed, "the key has no value on this node")
-            }
-            Refusal::Condition { found: Some(id) } => {
-                let detail = format!("the key has version \"{}\" on this node", id.uuid);
-                Problem::new(Code::ConditionFailed, detail)
-            }
-            Refusal::AckAboveMembers { members, .. } => {
-                Problem::new(Code::AckAboveMembers, detail).with_limit(u64::from(members))
-            }
-            Refusal::AckTimeout { id, acked, asked } => {
-                let detail =
-                    format!("stored on this node; {acked} of {asked} nodes confirmed the write in time");
-                let written = WrittenVersion::of(id).timed_out(acked, asked);
-                Problem { written: Some(Box::new(written)), ..Problem::new(Code::AckTimeout, detail) }
-            }
-            Refusal::ReadTimeout { .. } => Problem::new(Code::ReadTimeout, detail),
-            Refusal::Corrupt => Problem::new(Code::CorruptRecord, detail),
-            Refusal::TooManyPending { limit } => {
-                Problem::new(Code::TooManyPending, detail).with_limit(limit as u64)
-            }
-            Refusal::Heads { heads } => {
-                let heads = heads.into_iter().map(WrittenVersion::of).collect();
-                Problem { heads, ..Problem::new(Code::HistoryHeads, detail) }
-            }
-            Refusal::HistoryFull { limit, .. } => {
-                Problem::new(Code::HistoryFull, detail).with_limit(limit as u64)
-            }
-            Refusal::TooManySiblings { limit } => {
-                Problem::new(Code::TooManySiblings, detail).with_limit(limit as u64)
-            }
-            Refusal::Policy(what) => Problem::new(Code::PolicyRefused, what),
-            Refusal::Member(reason) => Problem::new(Code::MemberRefused, reason),
-            Refusal::NotServing(_) | Refusal::Unserved { .. } => Problem::new(Code::Unserved, detail),
-            Refusal::Silent(_) => Problem::new(Code::NoAnswer, detail),
-            Refusal::TooLargeToForward(_) => Problem::new(Code::ValueTooLarge, detail),
-        }
+        StoreError::from(refusal).into()
     }
 }
 
 impl From<NoAnswer> for Problem {
     fn from(error: NoAnswer) -> Problem {
-        match error {
-            NoAnswer::Busy => {
-                let limit = crate::driver::MAILBOX_MAX as u64;
-                let detail = format!("{limit} requests already wait for the node; nothing was changed");
-                Problem::new(Code::Busy, detail).with_limit(limit)
-            }
-            NoAnswer::Stopped => Problem::new(Code::Stopped, error.to_string()),
-        }
-    }
-}
-
-impl From<StorageError> for Problem {
-    fn from(error: StorageError) -> Problem {
-        Problem::new(Code::StorageFailed, error.to_string())
+        StoreError::from(error).into()
     }
 }
 

@@ -14,7 +14,7 @@ use super::problem::Problem;
 use super::state::{ApiState, unexpected};
 use crate::model::{NodeId, Reply, Request, SyncReport};
 use crate::old_names;
-use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
+use crate::store::SESSION_TIME_MAX;
 
 /// The result of a sync session, in `/sync` and `/status`.
 #[derive(JsonSchema, Serialize)]

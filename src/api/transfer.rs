@@ -6,7 +6,6 @@
 //! confirms that they were not deleted.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -25,20 +24,11 @@ use super::lines::{ExactBytes, NDJSON};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
-use super::records::prefix_range;
 use super::state::{ApiState, unexpected};
-use crate::model::{
-    Dot, DotSet, Entry, Imported, Key, Origin, PartitionId, Reply, Request, Stamp, Version, WallTime,
-};
+use crate::model::{Dot, DotSet, Entry, Imported, Key, Origin, Reply, Request, Stamp, Version, WallTime};
 use crate::old_names;
-use crate::storage::Table;
-use crate::storage::partition::PartitionReader;
-use crate::storage::rows::{self, Record};
+use crate::store::{self, KeyRow, KeySpan, OrphanPosition, Store, Visit};
 
-/// Maximum number of rows read from one snapshot.
-const ROWS_MAX: usize = 256;
-/// Rows read at a time; a row has up to 1 MiB per version.
-const BATCH: usize = 4;
 /// A part of an export is complete once it has this many bytes.
 const CHUNK_BYTES: usize = 256 << 10;
 /// Longest line of an import, in bytes: the largest value with every byte escaped.
@@ -93,7 +83,7 @@ fn is_zero(number: &u16) -> bool {
 impl ExportedVersion {
     fn of(version: &Version) -> ExportedVersion {
         let mut causality = Vec::new();
-        rows::encode_causality(&mut causality, &version.causality);
+        store::encode_causality(&mut causality, &version.causality);
         ExportedVersion {
             millis: version.stamp.millis,
             counter: version.stamp.counter,
@@ -116,7 +106,7 @@ impl ExportedVersion {
             return Err(format!("{:?} is not a media type", self.content_type));
         }
         let causality =
-            STANDARD.decode(&self.causality).ok().and_then(|bytes| rows::decode_causality(&bytes));
+            STANDARD.decode(&self.causality).ok().and_then(|bytes| store::decode_causality(&bytes));
         let causality = causality.ok_or("`causality` is not valid metadata of an export")?;
         Ok(Version {
             stamp: Stamp { millis: self.millis, counter: self.counter },
@@ -144,126 +134,67 @@ pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let params = Params::parse(request.uri().query(), &["prefix", "orphaned", old_names::http::ORPHANED])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
     let after = match params.switch("orphaned")? | params.switch(old_names::http::ORPHANED)? {
-        true => ExportPosition::Orphaned(Some((PartitionId::UNPLACED, None))),
-        false => ExportPosition::Records(None),
+        true => ExportPosition::Orphaned(prefix, OrphanPosition::default()),
+        false => ExportPosition::Records(KeySpan::prefix(&prefix)),
     };
-    let exporting = Export { state, after, prefix };
-    let lines = futures_util::stream::unfold(Some(exporting), |exporting| async {
-        let mut exporting = exporting?;
-        let chunk = exporting.chunk().await;
-        match chunk {
-            Ok(Some(bytes)) => Some((Ok(bytes), Some(exporting))),
-            Ok(None) => None,
-            // The response has begun, so the only way to report the error is to abort it.
-            Err(problem) => Some((Err(std::io::Error::other(problem.to_string())), None)),
-        }
+    let mut export = Export { store: state.store.clone(), next: Some(after) };
+    // The first part is read before the response begins, so that a node that cannot export says why.
+    let first = export.chunk().await?;
+    let rest = futures_util::stream::try_unfold(export, |mut export| async {
+        // The response has begun, so the only way to report an error is to abort it.
+        let chunk = export.chunk().await.map_err(|problem| std::io::Error::other(problem.to_string()))?;
+        Ok::<_, std::io::Error>(chunk.map(|bytes| (bytes, export)))
     });
+    let lines = futures_util::StreamExt::chain(futures_util::stream::iter(first.map(Ok)), rest);
     Ok(([(CONTENT_TYPE, NDJSON)], Body::from_stream(lines)).into_response())
 }
 
 struct Export {
-    state: Arc<ApiState>,
-    after: ExportPosition,
-    prefix: Vec<u8>,
+    store: Store,
+    /// `None` at the end.
+    next: Option<ExportPosition>,
 }
 
-/// How far an export has come.
-#[derive(Clone)]
+/// The part of an export that is left.
 enum ExportPosition {
-    /// The last exported record; `None` at the start.
-    Records(Option<Key>),
-    /// The partition, and the last orphaned version that was read of it; `None` at the end.
-    Orphaned(Option<(PartitionId, Option<Dot>)>),
+    Records(KeySpan),
+    /// With the prefix.
+    Orphaned(Vec<u8>, OrphanPosition),
 }
 
 impl Export {
-    /// The next lines, from one snapshot. `None` at the end.
+    /// The next lines. `None` at the end.
     async fn chunk(&mut self) -> Result<Option<Bytes>, Problem> {
-        match self.after.clone() {
-            ExportPosition::Records(after) => self.records(after).await,
-            ExportPosition::Orphaned(next) => self.orphaned(next).await,
-        }
-    }
-
-    /// Orphaned versions from `next` on, of all partitions on this node. Corrupt ones are left out, because nothing can repair
-    /// them.
-    async fn orphaned(
-        &mut self,
-        mut next: Option<(PartitionId, Option<Dot>)>,
-    ) -> Result<Option<Bytes>, Problem> {
-        // An empty part would end the export, so the loop continues until it finds a version with the prefix.
-        while next.is_some() {
-            let prefix = self.prefix.clone();
-            let read = self.state.scan(move |state| {
-                let (mut lines, mut rows) = (Vec::new(), 0);
-                state.app.reader.snapshot(|store| {
-                    let partitions = ApiState::partitions_here(store)?;
-                    while let Some((partition, after)) = next
-                        && lines.len() < CHUNK_BYTES
-                        && rows < ROWS_MAX
-                    {
-                        let batch = rows::orphans(&PartitionReader::new(store, partition), after, BATCH)?;
-                        rows += batch.len();
-                        next = match batch.last() {
-                            Some((last, _)) => Some((partition, Some(*last))),
-                            None => partitions.iter().find(|id| **id > partition).map(|id| (*id, None)),
-                        };
-                        let entries = batch.into_iter().filter_map(|(_, entry)| entry);
-                        for Entry { key, version } in
-                            entries.filter(|entry| entry.key.as_bytes().starts_with(&prefix))
-                        {
-                            write_line(&mut lines, &key, &[version]);
-                        }
-                    }
-                    Ok(())
-                })?;
-                Ok((lines, next))
-            });
-            let lines;
-            (lines, next) = read.await?;
-            self.after = ExportPosition::Orphaned(next);
-            if !lines.is_empty() {
-                return Ok(Some(lines.into()));
+        let mut lines = Vec::new();
+        while lines.is_empty() {
+            match self.next.take() {
+                None => return Ok(None),
+                Some(ExportPosition::Records(span)) => lines = self.records(span).await?,
+                Some(ExportPosition::Orphaned(prefix, start)) => {
+                    let (entries, rest) =
+                        self.store.orphans(prefix.clone(), start, Some(CHUNK_BYTES)).await?;
+                    entries
+                        .into_iter()
+                        .for_each(|entry| write_line(&mut lines, &entry.key, &[entry.version]));
+                    self.next = rest.map(|rest| ExportPosition::Orphaned(prefix, rest));
+                }
             }
         }
-        Ok(None)
+        Ok(Some(lines.into()))
     }
 
-    /// Records after `after`.
-    async fn records(&mut self, after: Option<Key>) -> Result<Option<Bytes>, Problem> {
-        let prefix = self.prefix.clone();
-        let read = self.state.scan(move |state| {
-            let (mut lines, mut rows, mut after) = (Vec::new(), 0, after);
-            let (_, to) = prefix_range(&prefix);
-            let corrupt = state.with_records(|records, _| {
-                while lines.len() < CHUNK_BYTES && rows < ROWS_MAX {
-                    let from = match &after {
-                        Some(key) => Bound::Excluded(key.as_bytes()),
-                        None => Bound::Included(prefix.as_slice()),
-                    };
-                    let batch = records.records((from, to.as_ref().map(Vec::as_slice)), BATCH, false)?;
-                    if batch.is_empty() {
-                        break;
-                    }
-                    for (key, record) in batch {
-                        if record == Record::Corrupt {
-                            return Ok(Some(key));
-                        }
-                        write_line(&mut lines, &key, record.versions());
-                        rows += 1;
-                        after = Some(key);
-                    }
-                }
-                Ok(None)
-            })?;
-            Ok((lines, after, corrupt))
-        });
-        let (lines, after, corrupt) = read.await?;
-        if let Some(key) = corrupt {
-            return Err(self.state.corrupt_record(&key));
-        }
-        self.after = ExportPosition::Records(after);
-        Ok((!lines.is_empty()).then(|| lines.into()))
+    async fn records(&mut self, span: KeySpan) -> Result<Vec<u8>, Problem> {
+        let store = self.store.clone();
+        let add = move |lines: &mut Vec<u8>, row: KeyRow| {
+            if row.is_corrupt() {
+                return Err(store.corrupt_record(&row.key));
+            }
+            write_line(lines, &row.key, row.versions());
+            Visit::until(lines.len() >= CHUNK_BYTES)
+        };
+        let page = self.store.scan_page(span.clone(), false, Vec::new(), add).await?;
+        self.next = page.next.map(|(last, _)| ExportPosition::Records(span.after(Some(&last))));
+        Ok(page.found)
     }
 }
 
@@ -298,7 +229,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut lines = BodyLines { body, bytes: BytesMut::new(), complete: VecDeque::new(), is_over: false };
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
-    let mut origins = state.scan(ImportOrigins::read).await?;
+    let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
     while let Some(line) = lines.next().await? {
         summary.lines += 1;
         let line = line.slice_ref(crate::text::without_mark(&line));
@@ -332,19 +263,14 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     Ok(json(&old_names::http::with_fields(old_names::http::IMPORT, &summary)))
 }
 
-/// The origins that a node knows, and those that an import adds. A node never forgets an origin, and every start of
-/// a node needs a new one.
+/// The origins that a node knows, and those that an import adds. Their number is limited, and every start of a node
+/// needs a new one.
 struct ImportOrigins {
     known: DotSet,
     new: BTreeSet<Origin>,
 }
 
 impl ImportOrigins {
-    fn read(state: &ApiState) -> Result<ImportOrigins, Problem> {
-        let known = state.app.reader.snapshot(|store| rows::dot_set(store, Table::Seen))?;
-        Ok(ImportOrigins { known, new: BTreeSet::new() })
-    }
-
     /// Adds an origin. Returns false if the node would then know too many.
     fn admit(&mut self, origin: Origin) -> bool {
         if !self.known.runs(origin).is_empty() || self.new.contains(&origin) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::problem::Problem;
 use super::state::ApiState;
+use crate::driver::tokio_world::resident_bytes;
 
 /// The resources of a node. A value is `None` if it cannot be read.
 #[derive(Clone, Copy, Debug, Default)]
@@ -31,7 +32,7 @@ impl Usage {
     /// Reads the present values. Does short blocking reads.
     pub fn read(state: &ApiState) -> Usage {
         Usage {
-            keys: state.key_count().ok(),
+            keys: state.store.key_count().ok(),
             disk_bytes: directory_bytes(&state.app.spool_dir),
             memory_bytes: resident_bytes(),
         }
@@ -41,11 +42,4 @@ impl Usage {
 fn directory_bytes(path: &Path) -> Option<u64> {
     let files = std::fs::read_dir(path).ok()?.filter_map(|entry| entry.ok()?.metadata().ok());
     Some(files.filter(|metadata| metadata.is_file()).map(|metadata| metadata.len()).sum())
-}
-
-/// The second number in `/proc/self/statm` counts resident pages.
-fn resident_bytes() -> Option<u64> {
-    let pages = std::fs::read_to_string("/proc/self/statm").ok()?;
-    let pages: u64 = pages.split_whitespace().nth(1)?.parse().ok()?;
-    Some(pages * rustix::param::page_size() as u64)
 }

@@ -1,4 +1,4 @@
-//! Options that all writes share, and the write itself.
+//! Options that all writes share.
 
 use std::time::Duration;
 
@@ -6,16 +6,12 @@ use axum::http::HeaderMap;
 
 use super::params::{self, Params};
 use super::problem::Problem;
-use super::state::{ApiState, unexpected};
 use super::tags;
-use crate::model::{Ack, Condition, Reply, Request, VersionId};
+use crate::model::{Ack, Condition};
+use crate::store::ACK_TIMEOUT;
 
-/// Default time to wait for confirmations.
-pub const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum time to wait for confirmations.
 pub const ACK_TIMEOUT_MAX: Duration = Duration::from_secs(60);
-/// Maximum time to live: ten years.
-pub const TTL_MAX: Duration = Duration::from_secs(3650 * 86_400);
 
 /// Condition and confirmations of a write.
 pub struct WriteParams {
@@ -52,23 +48,4 @@ pub fn read_ack(params: &Params) -> Result<Ack, Problem> {
 /// The value is not a duration, or is longer than [`ACK_TIMEOUT_MAX`].
 pub fn read_timeout(params: &Params) -> Result<Duration, Problem> {
     Ok(params.duration("timeout", ACK_TIMEOUT_MAX)?.unwrap_or(ACK_TIMEOUT))
-}
-
-impl ApiState {
-    /// Writes, and returns the new version with the number of nodes that are known to have stored it.
-    pub(super) async fn write(
-        &self,
-        request: Request,
-        timeout: Duration,
-    ) -> Result<(VersionId, u16), Problem> {
-        written(self.ask(request, timeout).await?)
-    }
-}
-
-/// The new version in the reply to a write, and the number of nodes that are known to have stored it.
-pub fn written(reply: Reply) -> Result<(VersionId, u16), Problem> {
-    match reply {
-        Reply::Written { id, acked } => Ok((id, acked)),
-        other => Err(unexpected(&other)),
-    }
 }

@@ -140,6 +140,15 @@ pub enum ClientCommand {
         #[command(flatten)]
         options: WriteArguments,
     },
+    /// Add to a counter, and print its new value
+    Incr {
+        /// The key, under a prefix with the policy `counter`
+        #[arg(value_parser = keys::parse_key())]
+        key: Key,
+        /// The number to add
+        #[arg(default_value_t = 1, allow_negative_numbers = true)]
+        number: i64,
+    },
     /// Replace the concurrent values of a key with one of them, or with a new value
     Resolve {
         /// The key, such as cart/anna

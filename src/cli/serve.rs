@@ -297,6 +297,7 @@ async fn reconfigure(mailbox: &Mailbox, before: &mut Config, log: &LogHandle, re
 struct NodeProcess {
     running: LoopThread,
     mailbox: Mailbox,
+    store: crate::store::Store,
     peers: Peers,
     serving: JoinHandle<()>,
     tokens: Tokens,
@@ -362,13 +363,14 @@ impl NodeProcess {
             spool_dir: config.data_dir.clone(),
         };
         let api = ApiState::new(app, Some(peers.clone()));
+        let store = api.store.clone();
         let router = api::router_with_peers(Arc::clone(&api), peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let redis = redis_listener
             .map(|listener| redis::serve(listener, api, tls.clone(), limits.connections_max, stop.clone()));
         let options = ServeOptions { limits, tls: tls.clone(), metrics, shutdown: stop.clone() };
         let serving = start_serving(server::serve(listener, router, options), redis);
-        Ok(NodeProcess { running, mailbox, peers, serving, tokens, tls, stop })
+        Ok(NodeProcess { running, mailbox, store, peers, serving, tokens, tls, stop })
     }
 
     /// Reloads tokens, secrets and certificates. After an error, the old ones stay in use.
@@ -402,12 +404,14 @@ impl NodeProcess {
     /// Finishes requests in progress and stops. `ended` is the result of the loop, if it has ended already.
     async fn shut_down(mut self, ended: Option<Result<(), LoopFailure>>) -> Result<(), LoopFailure> {
         if ended.is_none() {
+            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.finish_prefix_deletes()).await;
             drain(&self.mailbox).await;
         }
         self.stop.cancel();
         // Ignores a panic of the server task, because the process is stopping anyway.
         let _ = self.serving.await;
         // The loop ends when all clones of the mailbox are dropped.
+        self.store.close();
         drop(self.mailbox);
         self.peers.stop(SHUTDOWN_TIMEOUT).await;
         match ended {

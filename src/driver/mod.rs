@@ -1,5 +1,5 @@
 //! The driver runs a node: it connects the pure core to clocks, sockets and clients. All other async code is in
-//! `http`, `api` and `cli`.
+//! the modules after it.
 #![allow(clippy::disallowed_methods, reason = "this layer is where clocks, tasks and threads are allowed")]
 
 #[cfg(test)]
@@ -9,6 +9,7 @@ mod run;
 pub mod tokio_world;
 
 use std::collections::VecDeque;
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -49,6 +50,15 @@ pub trait Clock: Send + Sync {
     /// Waits for `duration`, the time that a simulated disk needs to persist a turn. A real disk has already blocked
     /// until the data was durable, so its `duration` is zero unless a flush is late.
     async fn wait(&self, duration: Duration);
+}
+
+/// Runs work beside the loop.
+pub trait Tasks: Send + Sync {
+    /// Runs a task to its end, even if nobody waits for it.
+    fn spawn(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>);
+
+    /// Runs work that blocks, so that it delays no task.
+    fn spawn_blocking(&self, work: Box<dyn FnOnce() + Send>);
 }
 
 /// A client's request, on its way to the loop.

@@ -179,7 +179,7 @@ pub enum Request {
         after: Vec<(PartitionId, Bytes)>,
         /// Maximum number of keys; 0 to get a cursor for later changes only.
         keys_max: u32,
-        /// The reply contains no further key once it has this many bytes of values.
+        /// Maximum size of the changes, unless the first one alone is larger.
         bytes_max: u32,
         /// Whether to leave out partitions that no reachable node serves.
         #[serde(skip)]
@@ -295,7 +295,7 @@ pub struct PartitionChanges {
     pub cursor: Option<Bytes>,
     /// The changed keys with their current versions.
     pub changes: Vec<KeyRecord>,
-    /// Whether nothing is left.
+    /// Whether nothing is left. Without a cursor: whether the client has to start over, however long it waits.
     pub is_whole: bool,
 }
 

@@ -9,8 +9,8 @@ use crate::protocol::changes::{self, ChangeCursor, Look, StepBounds};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
 
-/// A reply contains no further record once it has this many bytes.
-const BYTES_MAX: usize = 256 << 10;
+/// Maximum size of the records in a reply, unless the first one alone is larger. Either fits into a message.
+pub(crate) const BYTES_MAX: usize = 512 << 10;
 /// Rows read at a time; a row has up to 1 MiB.
 const BATCH: usize = 16;
 /// Maximum number of keys in quarantine, and of keys with orphaned versions, that `/status` lists.
@@ -24,7 +24,7 @@ pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>,
     let (mut from, mut to) = (query.from.clone(), query.to.clone());
     let limit = query.limit as usize;
     let (mut found, mut bytes) = (Vec::new(), 0);
-    while found.len() < limit && bytes < BYTES_MAX {
+    while found.len() < limit {
         let wanted = BATCH.min(limit - found.len());
         let range = (from.as_ref().map(Bytes::as_ref), to.as_ref().map(Bytes::as_ref));
         let rows = rows::records(store, range, wanted, query.reverse)?;
@@ -34,8 +34,10 @@ pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>,
             *end = Bound::Excluded(last.clone().into());
         }
         for (key, record) in rows {
-            bytes += key.as_bytes().len()
-                + record.versions().iter().map(|version| version.value.len()).sum::<usize>();
+            bytes += changes::weight(&key, record.versions());
+            if bytes > BYTES_MAX && !found.is_empty() {
+                return Ok((found, false));
+            }
             found.push(key_record(key, record));
         }
         if is_complete {
@@ -69,8 +71,9 @@ pub fn changes(
     let cursor = if after.is_empty() { Some(ChangeCursor::default()) } else { changes::decode(after) };
     let look = cursor.map(|cursor| changes::look(store, &cursor, bounds)).transpose()?;
     Ok(match look {
-        None | Some(Look::Behind) => {
-            PartitionChanges { partition, cursor: None, changes: Vec::new(), is_whole: false }
+        None | Some(Look::Behind | Look::Lost) => {
+            let is_whole = look != Some(Look::Behind);
+            PartitionChanges { partition, cursor: None, changes: Vec::new(), is_whole }
         }
         Some(Look::Step(found)) => {
             let changed = found.changes.into_iter().map(|(key, record)| key_record(key, record)).collect();

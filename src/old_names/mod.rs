@@ -4,6 +4,8 @@
 //! its aliases point to all of them. New code uses the current names.
 
 #[cfg(feature = "server")]
+pub(crate) mod api_state;
+#[cfg(feature = "server")]
 pub(crate) mod counters;
 #[cfg(feature = "server")]
 pub(crate) mod http;

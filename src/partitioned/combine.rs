@@ -9,7 +9,11 @@ use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH
 use crate::model::{
     Entry, Imported, NodeId, Now, PartitionId, Refusal, Reply, Request, SyncReport, UnservedPartition,
 };
+use crate::protocol::changes::StepBounds;
 use crate::storage::{Storage, StorageError};
+
+/// Maximum number of partitions in a request for changes. Their cursors then fit into a message beside the largest value.
+const CHANGES_PARTITIONS_MAX: usize = 48;
 
 impl<S: Storage> PartitionedNode<S> {
     /// Divides a request into parts.
@@ -102,7 +106,7 @@ impl<S: Storage> PartitionedNode<S> {
         parts.into_iter().map(|(partition, entries)| (partition, Request::Import { entries })).collect()
     }
 
-    /// One part for each node that serves some of the partitions. Also returns the partitions that no node serves.
+    /// The parts for each node that serves some of the partitions. Also returns the partitions that no node serves.
     fn read_parts(
         &self,
         request: &Request,
@@ -142,13 +146,17 @@ impl<S: Storage> PartitionedNode<S> {
             };
             (first, request)
         };
-        (by_node.into_values().map(part).collect(), unserved)
+        let size =
+            if matches!(request, Request::Changes { .. }) { CHANGES_PARTITIONS_MAX } else { usize::MAX };
+        let groups = by_node.values().flat_map(|partitions| partitions.chunks(size));
+        (groups.map(|partitions| part(partitions.to_vec())).collect(), unserved)
     }
 
     /// The partitions that a read of many keys concerns.
     fn partitions_of(&self, request: &Request) -> Vec<PartitionId> {
         match request {
             Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
+            Request::List { partitions, .. } if !partitions.is_empty() => partitions.clone(),
             Request::List { query, .. } => {
                 let (mut partitions, has_others) = self.own.placement.below(&common_prefix(query));
                 partitions.extend(has_others.then_some(PartitionId::UNPLACED));
@@ -202,14 +210,16 @@ impl<S: Storage> PartitionedNode<S> {
                     Reply::Records { records, is_complete, .. } => Some((records, is_complete)),
                     _ => None,
                 });
-                merge_records(records.collect(), &query, unserved)
+                let (records, is_complete) = merge_records(records.collect(), &query);
+                Reply::Records { records, is_complete, unserved }
             }
-            Request::Changes { after, keys_max, .. } => {
+            Request::Changes { after, keys_max, bytes_max, .. } => {
+                let bounds = StepBounds { keys_max: keys_max as usize, bytes_max: bytes_max as usize };
                 let changes = replies.into_iter().filter_map(|reply| match reply {
                     Reply::Changes(changes) => Some(changes),
                     _ => None,
                 });
-                Reply::Changes(limit_changes(changes.flatten().collect(), &after, keys_max as usize))
+                Reply::Changes(limit_changes(changes.flatten().collect(), &after, bounds))
             }
             Request::Count { .. } => {
                 let keys = replies.iter().map(|reply| if let Reply::Count(keys) = reply { *keys } else { 0 });

@@ -4,9 +4,9 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use crate::model::{
-    Imported, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Reply, SyncReport, UnservedPartition,
-};
+use crate::model::{Imported, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Reply, SyncReport};
+use crate::node::scan::BYTES_MAX;
+use crate::protocol::changes::{StepBounds, weight};
 
 /// A prefix of all keys in the range of a query.
 pub(super) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
@@ -23,13 +23,12 @@ pub(super) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
     from[..common + usize::from(ends_after)].to_vec()
 }
 
-/// Merges records of several partitions. If a part is incomplete, the keys after its last one are left out, because others
-/// may lie between them.
+/// Merges records of several partitions, up to the limit of the query and the size of a reply. If a part is incomplete, the
+/// keys after its last one are left out, because others may lie between them. Also returns whether no record is left out.
 pub(super) fn merge_records(
     parts: Vec<(Vec<KeyRecord>, bool)>,
     query: &RecordQuery,
-    unserved: Vec<UnservedPartition>,
-) -> Reply {
+) -> (Vec<KeyRecord>, bool) {
     let incomplete = parts.iter().filter(|(_, is_complete)| !is_complete);
     let ends = incomplete.filter_map(|(records, _)| records.last().map(|record| record.key.clone()));
     let end = if query.reverse { ends.max() } else { ends.min() };
@@ -44,9 +43,15 @@ pub(super) fn merge_records(
     if query.reverse {
         records.reverse();
     }
-    let is_complete = end.is_none() && records.len() <= query.limit as usize;
-    records.truncate(query.limit as usize);
-    Reply::Records { records, is_complete, unserved }
+    let mut bytes = 0;
+    let fitting = records.iter().take_while(|record| {
+        bytes += bytes_of(record);
+        bytes <= BYTES_MAX
+    });
+    let count = fitting.count().max(1).min(query.limit as usize);
+    let is_complete = end.is_none() && records.len() <= count;
+    records.truncate(count);
+    (records, is_complete)
 }
 
 /// A partition whose changes were not read, because the reply is full.
@@ -58,12 +63,14 @@ pub(super) fn unread(partition: PartitionId, after: Bytes) -> PartitionChanges {
 pub(super) fn limit_changes(
     parts: Vec<PartitionChanges>,
     after: &[(PartitionId, Bytes)],
-    keys_max: usize,
+    bounds: StepBounds,
 ) -> Vec<PartitionChanges> {
-    let mut keys = 0;
+    let (mut keys, mut bytes) = (0, 0);
     let limit = |part: PartitionChanges| {
-        if keys + part.changes.len() <= keys_max {
-            keys += part.changes.len();
+        let size: usize = part.changes.iter().map(bytes_of).sum();
+        let fits = keys + part.changes.len() <= bounds.keys_max && bytes + size <= bounds.bytes_max;
+        if fits || keys == 0 || part.changes.is_empty() {
+            (keys, bytes) = (keys + part.changes.len(), bytes + size);
             return part;
         }
         let cursor = after.iter().find(|(partition, _)| *partition == part.partition);
@@ -74,8 +81,7 @@ pub(super) fn limit_changes(
 
 /// Size of a record in a reply.
 pub(super) fn bytes_of(record: &KeyRecord) -> usize {
-    let versions = record.versions.iter().flatten();
-    record.key.as_bytes().len() + versions.map(|version| version.value.len()).sum::<usize>()
+    weight(&record.key, record.versions.as_deref().unwrap_or_default())
 }
 
 pub(super) fn add_imported(mut sum: Imported, reply: &Reply) -> Imported {

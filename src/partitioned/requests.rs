@@ -5,6 +5,7 @@
 //! for each partition or node. If a part fails because replicas are moving, the whole request is tried again.
 
 use std::collections::BTreeSet;
+use std::ops::Bound;
 use std::time::Duration;
 
 use super::spreading::{
@@ -384,6 +385,20 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Carries out one part of a read of many keys.
     pub(super) fn read_here(&self, request: &Request) -> Result<Reply, StorageError> {
+        let partitions = match request {
+            Request::List { partitions, .. } | Request::Count { partitions } => partitions.clone(),
+            Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
+            _ => Vec::new(),
+        };
+        for partition in partitions {
+            // A replica that is still copying data may lack any key.
+            if !self.serves(partition) || rows::is_filling(&PartitionReader::new(self.store(), partition))? {
+                return Ok(Reply::Refused(match partition {
+                    PartitionId::UNPLACED => Refusal::Mode(Mode::Syncing),
+                    partition => Refusal::NotServing(partition),
+                }));
+            }
+        }
         match request {
             Request::List { partitions, query, .. } => self.list_here(partitions, query),
             Request::Changes { after, keys_max, bytes_max, .. } => {
@@ -397,9 +412,6 @@ impl<S: Storage> PartitionedNode<S> {
     fn count_here(&self, partitions: &[PartitionId]) -> Result<Reply, StorageError> {
         let mut keys = 0;
         for partition in partitions {
-            if !self.serves(*partition) {
-                return Ok(Reply::Refused(Refusal::NotServing(*partition)));
-            }
             let root = rows::root(&PartitionReader::new(self.store(), *partition))?;
             keys += root.map_or(0, |(_, root)| root.keys);
         }
@@ -408,16 +420,20 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Reads records of partitions that this node serves.
     fn list_here(&self, partitions: &[PartitionId], query: &RecordQuery) -> Result<Reply, StorageError> {
-        let mut replies = Vec::new();
+        let (mut merged, mut rest) = ((Vec::new(), true), query.clone());
         for partition in partitions {
-            if !self.serves(*partition) {
-                return Ok(Reply::Refused(Refusal::NotServing(*partition)));
+            let part = scan::records(&PartitionReader::new(self.store(), *partition), &rest)?;
+            merged = replies::merge_records(vec![merged, part], query);
+            // Keys beyond a full reply need not be read.
+            if let (records, false) = &merged
+                && let Some(last) = records.last()
+            {
+                *(if query.reverse { &mut rest.from } else { &mut rest.to }) =
+                    Bound::Included(last.key.clone().into());
             }
-            let rows = PartitionReader::new(self.store(), *partition);
-            let (records, is_complete) = scan::records(&rows, query)?;
-            replies.push((records, is_complete));
         }
-        Ok(replies::merge_records(replies, query, Vec::new()))
+        let (records, is_complete) = merged;
+        Ok(Reply::Records { records, is_complete, unserved: Vec::new() })
     }
 
     /// Reads changes of partitions that this node serves. Once the reply is full, the other partitions have no changes in it.
@@ -427,11 +443,8 @@ impl<S: Storage> PartitionedNode<S> {
         keys_max: usize,
         bytes_max: usize,
     ) -> Result<Reply, StorageError> {
-        let (mut keys, mut bytes, mut all) = (keys_max, bytes_max, Vec::new());
+        let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
         for (partition, after) in after {
-            if !self.serves(*partition) {
-                return Ok(Reply::Refused(Refusal::NotServing(*partition)));
-            }
             if keys_max > 0 && (keys == 0 || bytes == 0) {
                 all.push(replies::unread(*partition, after.clone()));
                 continue;
@@ -439,8 +452,15 @@ impl<S: Storage> PartitionedNode<S> {
             let rows = PartitionReader::new(self.store(), *partition);
             let step =
                 scan::changes(&rows, *partition, after, StepBounds { keys_max: keys, bytes_max: bytes })?;
+            let size: usize = step.changes.iter().map(replies::bytes_of).sum();
+            if size > bytes && keys < keys_max {
+                // Only the first change of a reply may exceed its size.
+                bytes = 0;
+                all.push(replies::unread(*partition, after.clone()));
+                continue;
+            }
             keys = keys.saturating_sub(step.changes.len());
-            bytes = bytes.saturating_sub(step.changes.iter().map(replies::bytes_of).sum());
+            bytes = bytes.saturating_sub(size);
             all.push(step);
         }
         Ok(Reply::Changes(all))

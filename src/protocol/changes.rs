@@ -8,10 +8,13 @@
 //! continues from a checkpoint, once it has seen everything that the previous node had seen. If these dots would make
 //! the cursor too long, they are left out. The client can then continue at the same node only. At any other node, it
 //! has to start from the beginning.
+//!
+//! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
+//! a delete, and has to start over, too.
 
 use std::collections::BTreeSet;
 
-use crate::model::{DotSet, Key, LogPosition};
+use crate::model::{DotSet, Key, LogPosition, Version};
 use crate::protocol::replication::checkpoints;
 use crate::storage::rows::{self, ChangeLog, Record};
 use crate::storage::{Read, StorageError, Table};
@@ -22,13 +25,17 @@ pub const CURSOR_BYTES_MAX: usize = 8 << 10;
 const PAGE: usize = 64;
 /// First byte of a cursor.
 const FORMAT: u8 = 2;
+/// First byte of a cursor with [`KnownChanges::first_seen`]. An ordinary cursor follows that set.
+const FORMAT_FIRST_PASS: u8 = 4;
+/// First byte of a cursor with [`ChangeCursor::collected`]. An ordinary cursor follows that number.
+const FORMAT_COLLECTED: u8 = 5;
 
 /// Maximum size of one step.
 #[derive(Clone, Copy, Debug)]
 pub struct StepBounds {
     /// Maximum number of keys.
     pub keys_max: usize,
-    /// A step takes no further key once it has this many bytes of values.
+    /// Maximum size of the keys and their versions, unless the first one alone is larger.
     pub bytes_max: usize,
 }
 
@@ -39,6 +46,8 @@ pub struct ChangeCursor {
     position: LogPosition,
     /// The dots that the client has received, for other nodes.
     known: Option<KnownChanges>,
+    /// Without `known`, the digest of the dots that the node had garbage-collected.
+    collected: Option<u64>,
 }
 
 /// The state of a client.
@@ -49,11 +58,26 @@ struct KnownChanges {
     /// The client may already have received these changes. A node that lacks one of these versions might show the
     /// client an older state of a key.
     maybe: DotSet,
+    /// Until the client first reaches the end of the log: the dots that the node had seen at its first step, unless they
+    /// equal `maybe`. The client has received no value that one of these replaces.
+    first_seen: Option<DotSet>,
+}
+
+impl KnownChanges {
+    /// The dots whose garbage collection cannot leave the client with a deleted value. `None` before its first step.
+    fn harmless(&self) -> Option<&DotSet> {
+        let first_seen = self.first_seen.as_ref().unwrap_or(&self.maybe);
+        Some(if self.told.is_empty() { first_seen } else { &self.told }).filter(|_| !self.maybe.is_empty())
+    }
 }
 
 impl Default for ChangeCursor {
     fn default() -> ChangeCursor {
-        ChangeCursor { position: LogPosition::default(), known: Some(KnownChanges::default()) }
+        ChangeCursor {
+            position: LogPosition::default(),
+            known: Some(KnownChanges::default()),
+            collected: None,
+        }
     }
 }
 
@@ -64,6 +88,8 @@ pub enum Look {
     Step(ChangeStep),
     /// This node has not seen everything that the client may know. It cannot go on yet.
     Behind,
+    /// This node has garbage-collected versions that the client has not received. The client has to start over.
+    Lost,
 }
 
 /// Some changes, and the cursor of a client that has received them.
@@ -92,7 +118,20 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         }
         _ => return Ok(Look::Behind),
     };
+    // A node may know of collected dots that it has not seen yet. They count once it has.
+    let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
+    let may_have_missed = match &cursor.known {
+        Some(known) => known.harmless().is_some_and(|harmless| !harmless.includes(&collected)),
+        None => at < log.end() && cursor.collected.is_some_and(|digest| digest != collected.digest()),
+    };
+    if may_have_missed {
+        return Ok(Look::Lost);
+    }
     let mut known = cursor.known.clone();
+    if let Some(known) = known.as_mut().filter(|known| known.told.is_empty()) {
+        known.first_seen = Some(known.harmless().unwrap_or(&seen).clone());
+    }
+    let after = |at, known, is_whole| after(&log, at, known, &seen, is_whole).with_collected(&collected);
     let mut step = ChangeStep::default();
     let (mut shown, mut bytes) = (BTreeSet::new(), 0);
     while !step.is_whole {
@@ -101,13 +140,13 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         for entry in page {
             let is_told = known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if !is_told && !shown.contains(&entry.key) {
-                if step.changes.len() >= bounds.keys_max || bytes >= bounds.bytes_max {
+                let record = rows::record(store, &entry.key)?;
+                bytes += weight(&entry.key, record.versions());
+                if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
                     step.is_whole = false;
-                    step.cursor = after(&log, at, known, &seen, false);
+                    step.cursor = after(at, known, false);
                     return Ok(Look::Step(step));
                 }
-                let record = rows::record(store, &entry.key)?;
-                bytes += weight(&entry.key, &record);
                 shown.insert(entry.key.clone());
                 step.changes.push((entry.key, record));
             }
@@ -118,7 +157,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
             at = entry.at;
         }
     }
-    step.cursor = after(&log, log.end(), known, &seen, true);
+    step.cursor = after(log.end(), known, true);
     Ok(Look::Step(step))
 }
 
@@ -135,10 +174,18 @@ fn after(
         if is_whole {
             known.told.clone_from(&known.maybe);
         }
+        known.first_seen.take_if(|first_seen| is_whole || *first_seen == known.maybe);
         known
     });
-    let is_short = |known: &KnownChanges| encode_known(known).len() < CURSOR_BYTES_MAX / 2;
-    ChangeCursor { position: log.position(at), known: known.filter(is_short) }
+    let cursor = ChangeCursor { position: log.position(at), known, collected: None };
+    let is_short = encode(&cursor).len() < CURSOR_BYTES_MAX / 2;
+    if is_short { cursor } else { ChangeCursor { known: None, ..cursor } }
+}
+
+impl ChangeCursor {
+    fn with_collected(self, collected: &DotSet) -> ChangeCursor {
+        ChangeCursor { collected: self.known.is_none().then(|| collected.digest()), ..self }
+    }
 }
 
 /// A cursor for a client that wants to receive only changes from now on.
@@ -147,30 +194,48 @@ fn after(
 /// Only when the disk is broken.
 pub fn now(store: &dyn Read) -> Result<ChangeCursor, StorageError> {
     let log = ChangeLog::load(store)?;
-    Ok(after(&log, log.end(), Some(KnownChanges::default()), &rows::dot_set(store, Table::Seen)?, true))
+    let seen = rows::dot_set(store, Table::Seen)?;
+    let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
+    Ok(after(&log, log.end(), Some(KnownChanges::default()), &seen, true).with_collected(&collected))
 }
 
 /// A cursor at a random place of the log, for a client that is at its end. It is valid at the same node only.
 pub fn at_random_place(end: &ChangeCursor, random: u64) -> ChangeCursor {
     let LogPosition { end: last, .. } = end.position;
-    ChangeCursor { position: LogPosition { at: random % last.max(1), ..end.position }, known: None }
+    ChangeCursor {
+        position: LogPosition { at: random % last.max(1), ..end.position },
+        known: None,
+        collected: None,
+    }
 }
 
-fn weight(key: &Key, record: &Record) -> usize {
-    let value = match record {
-        Record::Row(row) => row.size(),
-        Record::Absent | Record::Corrupt => 0,
-    };
-    key.as_bytes().len() + value
+/// An upper bound for the size of a key with its versions in a message.
+pub(crate) fn weight(key: &Key, versions: &[Version]) -> usize {
+    let of_version = |version: &Version| version.size() + version.content_type.len() + 96;
+    key.as_bytes().len() + 16 + versions.iter().map(of_version).sum::<usize>()
 }
 
 /// A cursor as bytes, at most [`CURSOR_BYTES_MAX`].
 pub fn encode(cursor: &ChangeCursor) -> Vec<u8> {
-    let mut out = vec![FORMAT];
-    let LogPosition { boot, at, end } = cursor.position;
-    out.extend([boot, at, end].into_iter().flat_map(u64::to_be_bytes));
+    let mut out = Vec::new();
+    if let Some(first_seen) = cursor.known.as_ref().and_then(|known| known.first_seen.as_ref()) {
+        let set = rows::encode_set(first_seen);
+        out.push(FORMAT_FIRST_PASS);
+        out.extend(u32::try_from(set.len()).expect("sets of dots are far below 4 GiB").to_be_bytes());
+        out.extend(set);
+    } else if let Some(collected) = cursor.collected {
+        out.push(FORMAT_COLLECTED);
+        out.extend(collected.to_be_bytes());
+    }
+    out.extend(encode_position(cursor));
     out.extend(cursor.known.as_ref().map(encode_known).unwrap_or_default());
     out
+}
+
+/// Encodes only the part of a cursor that is valid at the node that made it.
+pub(crate) fn encode_position(cursor: &ChangeCursor) -> Vec<u8> {
+    let LogPosition { boot, at, end } = cursor.position;
+    [FORMAT].into_iter().chain([boot, at, end].into_iter().flat_map(u64::to_be_bytes)).collect()
 }
 
 /// Encodes the length of `told`, then the sets `told` and `maybe`. `maybe` contains all dots of `told`, so these are
@@ -183,19 +248,41 @@ fn encode_known(known: &KnownChanges) -> Vec<u8> {
 
 /// Reads what [`encode`] wrote; `None` for anything else.
 pub fn decode(bytes: &[u8]) -> Option<ChangeCursor> {
-    let rest = bytes.strip_prefix(&[FORMAT]).filter(|_| bytes.len() <= CURSOR_BYTES_MAX)?;
+    match bytes.split_first().filter(|_| bytes.len() <= CURSOR_BYTES_MAX)? {
+        (&FORMAT_FIRST_PASS, rest) => {
+            let (len, rest) = rest.split_first_chunk::<4>()?;
+            let (set, rest) = rest.split_at_checked(usize::try_from(u32::from_be_bytes(*len)).ok()?)?;
+            let mut cursor = decode_ordinary(rest)?;
+            cursor.known.as_mut()?.first_seen = Some(rows::decode_set(set)?);
+            Some(cursor)
+        }
+        (&FORMAT_COLLECTED, rest) => {
+            let (digest, rest) = rest.split_first_chunk::<8>()?;
+            let cursor = decode_ordinary(rest).filter(|cursor| cursor.known.is_none())?;
+            Some(ChangeCursor { collected: Some(u64::from_be_bytes(*digest)), ..cursor })
+        }
+        _ => decode_ordinary(bytes),
+    }
+}
+
+fn decode_ordinary(bytes: &[u8]) -> Option<ChangeCursor> {
+    let rest = bytes.strip_prefix(&[FORMAT])?;
     let (numbers, known) = rest.split_first_chunk::<24>()?;
     let number = |at: usize| u64::from_be_bytes(numbers[at..at + 8].try_into().expect("eight bytes"));
     let position = LogPosition { boot: number(0), at: number(8), end: number(16) };
     if known.is_empty() {
-        return Some(ChangeCursor { position, known: None });
+        return Some(ChangeCursor { position, known: None, collected: None });
     }
     let (len, sets) = known.split_first_chunk::<4>()?;
     let (told, more) = sets.split_at_checked(usize::try_from(u32::from_be_bytes(*len)).ok()?)?;
     let told = rows::decode_set(told)?;
     let mut maybe = rows::decode_set(more)?;
     maybe.union(&told);
-    Some(ChangeCursor { position, known: Some(KnownChanges { told, maybe }) })
+    Some(ChangeCursor {
+        position,
+        known: Some(KnownChanges { told, maybe, first_seen: None }),
+        collected: None,
+    })
 }
 
 #[cfg(test)]

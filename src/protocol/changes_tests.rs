@@ -57,10 +57,19 @@ impl Disk {
         self.store.persist().unwrap();
     }
 
+    /// Garbage-collects at everything that the disk has seen.
+    fn collect(&mut self) {
+        let mut batch = Batch::default();
+        for origin in self.seen.origins() {
+            rows::put_runs(&mut batch, Table::Collected, origin, self.seen.runs(origin));
+        }
+        self.store.apply(batch).unwrap();
+    }
+
     fn step(&self, cursor: &ChangeCursor, bounds: StepBounds) -> ChangeStep {
         match look(&self.store, cursor, bounds).unwrap() {
             Look::Step(step) => step,
-            Look::Behind => panic!("the disk is behind {cursor:?}"),
+            other => panic!("{other:?} for {cursor:?}"),
         }
     }
 
@@ -120,6 +129,31 @@ fn a_cursor_of_a_node_with_thousands_of_origins_is_short_and_good_at_that_node_a
     assert!(encode(&cursor).len() < 100);
     assert_eq!(names(&one.step(&cursor, WIDE)), ["l"]);
     assert_eq!(look(&other.store, &cursor, WIDE).unwrap(), Look::Behind);
+    one.collect();
+    assert_eq!(look(&one.store, &decode(&encode(&cursor)).unwrap(), WIDE).unwrap(), Look::Lost);
+}
+
+#[test]
+fn only_a_client_that_may_have_missed_a_collected_version_starts_over() {
+    let one = StepBounds { keys_max: 1, ..WIDE };
+    let mut disk = Disk::new(1);
+    for seq in 1..=4 {
+        disk.take(&format!("k{seq}"), seq, dot(1, seq));
+    }
+    disk.collect();
+    let (early, paused) = (disk.step(&ChangeCursor::default(), one).cursor, now(&disk.store).unwrap());
+    disk.take("k1", 9, dot(1, 5));
+    // The node had seen the new version at this step, but the client has not received it.
+    let midway = decode(&encode(&disk.step(&early, one).cursor)).unwrap();
+    let (current, fresh) = (disk.step(&paused, WIDE).cursor, disk.step(&ChangeCursor::default(), one).cursor);
+
+    disk.collect();
+
+    for cursor in [early, paused, midway] {
+        assert_eq!(look(&disk.store, &cursor, WIDE).unwrap(), Look::Lost, "{cursor:?}");
+    }
+    assert!(disk.step(&current, WIDE).changes.is_empty());
+    assert_eq!(names(&disk.step(&fresh, WIDE)), ["k3", "k4", "k1"]);
 }
 
 #[test]

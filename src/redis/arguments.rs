@@ -6,8 +6,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::reply::ReplyError;
-use crate::api::{Grant, TTL_MAX};
 use crate::model::{Key, Lifetime, WallTime};
+use crate::store::{Grant, TTL_MAX};
 
 /// The arguments of a command that are not read yet.
 pub struct CommandArguments {
@@ -47,7 +47,7 @@ impl CommandArguments {
     /// There is none, it is no valid key, or the client has no right to it.
     pub fn key(&mut self) -> Result<Key, ReplyError> {
         let key = Key::new(self.bytes()?).map_err(|error| ReplyError(format!("ERR {error}")))?;
-        self.grant.check_keys(key.as_bytes())?;
+        self.grant.allow_keys(key.as_bytes())?;
         Ok(key)
     }
 
@@ -56,7 +56,7 @@ impl CommandArguments {
     /// # Errors
     /// The client does not have it.
     pub fn check_prefix(&self, prefix: &[u8]) -> Result<(), ReplyError> {
-        Ok(self.grant.check_keys(prefix)?)
+        Ok(self.grant.allow_keys(prefix)?)
     }
 
     /// All arguments that are left, as keys.

@@ -1,7 +1,7 @@
 //! The supported commands, with the number of their arguments and the rights that they need.
 
 use super::reply::{Reply, count, list, simple, text};
-use crate::api::TokenScope;
+use crate::store::TokenScope;
 
 /// A command.
 #[derive(Debug)]

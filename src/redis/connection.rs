@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 use tokio_io_timeout::TimeoutStream;
 
-use super::Server;
+use super::RedisServer;
 use super::reply::{Reply, ReplyError, encode, error};
 use super::request::{REQUEST_BYTES_MAX, RequestReader, SMALL_BYTES_MAX};
 use super::session::RedisSession;
@@ -33,7 +33,7 @@ const PIPELINED_MAX: usize = 512;
 ///
 /// # Errors
 /// The connection failed.
-pub async fn serve(server: &Arc<Server>, number: u64, stream: impl Io + 'static) -> io::Result<()> {
+pub async fn serve(server: &Arc<RedisServer>, number: u64, stream: impl Io + 'static) -> io::Result<()> {
     let mut stream = TimeoutStream::new(stream);
     stream.set_write_timeout(Some(WRITE_TIMEOUT));
     let mut stream = Box::pin(stream);
@@ -88,7 +88,7 @@ pub async fn serve(server: &Arc<Server>, number: u64, stream: impl Io + 'static)
 
 /// Runs all complete commands that have arrived.
 async fn run_commands(
-    server: &Server,
+    server: &RedisServer,
     session: &mut RedisSession,
     reader: &mut RequestReader,
     stream: &mut (impl AsyncWriteExt + Unpin),
@@ -112,7 +112,7 @@ async fn run_commands(
         let result = match session.plan(request) {
             Ok((command, mut arguments, plan)) => match plan {
                 Plan::Writes(writes) if writes.is_short() && pending.len() < PIPELINED_MAX => {
-                    match server.try_send(writes) {
+                    match server.try_send(writes).await {
                         Ok(sent) => {
                             pending.push(sent);
                             continue;
@@ -127,7 +127,7 @@ async fn run_commands(
                     finish(server, session, &mut pending, output).await;
                     match plan {
                         Plan::Writes(writes) => server.write(writes).await,
-                        Plan::Set(set) => server.set(set).await,
+                        Plan::Set(commands, outcome) => server.set(commands, outcome).await,
                         Plan::Other if command.name.ends_with("subscribe") => {
                             session.subscribe(command.name, &mut arguments).await.map(|mut replies| {
                                 let last = replies.pop().expect("every command has a reply");
@@ -156,7 +156,7 @@ async fn run_commands(
 
 /// Waits for all pending writes, and adds their replies.
 async fn finish(
-    server: &Server,
+    server: &RedisServer,
     session: &RedisSession,
     pending: &mut Vec<PendingWrites<'_>>,
     output: &mut BytesMut,

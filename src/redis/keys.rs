@@ -1,20 +1,17 @@
 //! Commands for keys: deleting, times to live, and listings.
 
-use std::ops::Bound;
 use std::time::Duration;
 
-use super::Server;
+use super::RedisServer;
 use super::arguments::CommandArguments;
 use super::glob::{literal_prefix, matches};
 use super::reply::{Reply, ReplyError, count, list, simple};
-use super::write::{Update, WriteOutcome, Writes, delete, remaining};
-use crate::api::{ApiState, Problem, prefix_range};
+use super::write::{WriteOutcome, Writes};
 use crate::model::{Condition, Key, Lifetime, Version};
+use crate::store::{Cause, KeyRow, KeySpan, StoreError, Update, Visit, delete, remaining};
 
 /// Maximum number of keys in the reply to `KEYS`.
 const KEYS_MAX: usize = 100_000;
-/// Rows read at a time.
-const BATCH: usize = 64;
 
 /// The conditions of `EXPIRE`.
 #[derive(Default)]
@@ -29,7 +26,7 @@ struct ExpireOptions {
     if_earlier: bool,
 }
 
-impl Server {
+impl RedisServer {
     /// Runs a command for keys. `None` if `name` is no such command.
     pub(super) async fn run_key_command(
         &self,
@@ -44,16 +41,16 @@ impl Server {
             "exists" => {
                 let mut found = 0;
                 for key in arguments.keys()? {
-                    found += usize::from(!self.api.live_values(&key).await?.is_empty());
+                    found += usize::from(!self.store.live_values(&key).await?.is_empty());
                 }
                 count(found)
             }
             "type" => {
-                let is_there = !self.api.live_values(&arguments.key()?).await?.is_empty();
+                let is_there = !self.store.live_values(&arguments.key()?).await?.is_empty();
                 simple(if is_there { "string" } else { "none" })
             }
             "expiretime" | "pexpiretime" => {
-                let version = self.api.read_single(&arguments.key()?).await?;
+                let version = self.store.read_single(&arguments.key()?).await?;
                 let unit = if name == "expiretime" { 1000 } else { 1 };
                 Reply::Integer(match version.map(|version| version.expires_at) {
                     None => -2,
@@ -64,7 +61,7 @@ impl Server {
             "ttl" | "pttl" => self.time_to_live(name, &arguments.key()?).await?,
             "expire" | "pexpire" | "expireat" | "pexpireat" => self.expire(name, arguments).await?,
             "persist" => {
-                let persist = |old: Option<&Version>, _| {
+                let persist = |old: Option<&Version>| {
                     let old = old.filter(|old| old.expires_at.is_some());
                     Ok(old.map_or(Update::Nothing, |_| Update::Touch(Lifetime::Forever)))
                 };
@@ -73,28 +70,43 @@ impl Server {
             "keys" => {
                 let pattern = arguments.bytes()?;
                 arguments.check_prefix(literal_prefix(&pattern))?;
-                self.api.scan(move |api| keys(api, &pattern)).await?.map_or_else(
-                    || Err(ReplyError::from("ERR more than 100000 keys match; use SCAN")),
-                    |keys| Ok(list(keys.iter().map(key_reply).collect())),
-                )?
+                list(self.keys(pattern).await?.iter().map(key_reply).collect())
             }
             "scan" => self.scan(arguments).await?,
             "dbsize" => {
                 arguments.check_prefix(b"")?;
-                count(usize::try_from(self.api.cluster_key_count().await?).unwrap_or(usize::MAX))
+                count(usize::try_from(self.store.cluster_key_count().await?).unwrap_or(usize::MAX))
             }
             "randomkey" => {
                 arguments.check_prefix(b"")?;
                 let random = getrandom::u64().unwrap_or_default();
-                self.api.random_key(random).await?.as_ref().map_or(Reply::Null, key_reply)
+                self.store.random_key(random).await?.as_ref().map_or(Reply::Null, key_reply)
             }
             _ => return Ok(None),
         }))
     }
 
+    /// All keys that match a pattern.
+    async fn keys(&self, pattern: bytes::Bytes) -> Result<Vec<Key>, StoreError> {
+        let span = KeySpan::prefix(literal_prefix(&pattern));
+        let add = move |keys: &mut Vec<Key>, row: KeyRow| {
+            if matches(&pattern, row.key.as_bytes()) && row.exists() {
+                keys.push(row.key);
+            }
+            if keys.len() > KEYS_MAX {
+                return Err(StoreError::new(
+                    Cause::TooLarge(KEYS_MAX),
+                    "more than 100000 keys match; use SCAN",
+                ));
+            }
+            Ok(Visit::default())
+        };
+        self.store.scan_all(span, Vec::new(), add).await
+    }
+
     async fn time_to_live(&self, name: &str, key: &Key) -> Result<Reply, ReplyError> {
-        let version = self.api.read_single(key).await?;
-        let now = self.api.now().0;
+        let version = self.store.read_single(key).await?;
+        let now = self.store.now();
         Ok(Reply::Integer(match version.map(|version| remaining(&version, now)) {
             None => -2,
             Some(None) => -1,
@@ -113,13 +125,13 @@ impl Server {
             "expireat" => "EXAT",
             _ => "PXAT",
         };
-        let Lifetime::For(time) = arguments.until(unit, time, self.api.now())? else {
+        let Lifetime::For(time) = arguments.until(unit, time, self.store.now())? else {
             return Err("ERR syntax error".into());
         };
         let options = ExpireOptions::read(arguments)?;
-        let expire = |old: Option<&Version>, now| {
+        let expire = |old: Option<&Version>| {
             let Some(old) = old else { return Ok(Update::Nothing) };
-            let applies = options.apply(time, remaining(old, now));
+            let applies = options.apply(time, remaining(old, self.store.now()));
             Ok(match applies {
                 false => Update::Nothing,
                 true if time.is_zero() => Update::Delete,
@@ -159,29 +171,6 @@ impl ExpireOptions {
             && (!self.if_later || left.is_some_and(|left| new > left))
             && (!self.if_earlier || left.is_none_or(|left| new < left))
     }
-}
-
-/// All keys that match a pattern; `None` if there are too many.
-fn keys(api: &ApiState, pattern: &[u8]) -> Result<Option<Vec<Key>>, Problem> {
-    let (now, prefix) = (api.now().0, literal_prefix(pattern));
-    api.with_records(|records, _| {
-        let mut found = Vec::new();
-        let (mut from, to) = prefix_range(prefix);
-        loop {
-            let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
-            let page = records.records(range, BATCH, false)?;
-            let Some((last, _)) = page.last() else { return Ok(Some(found)) };
-            from = Bound::Excluded(last.as_bytes().to_vec());
-            for (key, record) in page {
-                if matches(pattern, key.as_bytes()) && api.is_live(&key, &record, now) {
-                    found.push(key);
-                }
-            }
-            if found.len() > KEYS_MAX {
-                return Ok(None);
-            }
-        }
-    })
 }
 
 /// A key in a reply.

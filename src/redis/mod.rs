@@ -1,7 +1,7 @@
 //! The Redis protocol for clients: strings, keys and counters, over RESP2 and RESP3. `docs/redis.md` lists the commands
 //! and what differs from Redis.
 //!
-//! Commands use the same node, disk, tokens and certificates as the HTTP API. Each connection runs its commands in
+//! Commands use the same store, tokens and certificates as the HTTP API. Each connection runs its commands in
 //! order. Consecutive writes of a pipeline wait for the disk together.
 #![allow(clippy::disallowed_methods, reason = "a server needs clocks and tasks")]
 
@@ -33,8 +33,8 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::api::ApiState;
 use crate::driver::tokio_world::Tls;
+use crate::store::Store;
 use scan_cursors::ScanCursors;
 use subscriptions::Publisher;
 
@@ -44,16 +44,13 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(200);
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum time for commands in progress to finish after a shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
-/// Maximum number of writes of all connections that wait for the node.
-const WRITES_MAX: usize = 2048;
 /// Maximum number of connections that send a request larger than [`request::SMALL_BYTES_MAX`] at the same time.
 const LARGE_REQUESTS_MAX: usize = 64;
 
 /// The state that all connections share.
-struct Server {
-    api: Arc<ApiState>,
+struct RedisServer {
+    store: Store,
     connections: AtomicU64,
-    writes: Semaphore,
     large_requests: Semaphore,
     scans: Mutex<ScanCursors>,
     publisher: Arc<Publisher>,
@@ -63,12 +60,12 @@ struct Server {
 /// Serves Redis clients until `shutdown` is cancelled. With certificates, the port speaks TLS only.
 pub async fn serve(
     listener: TcpListener,
-    api: Arc<ApiState>,
+    store: impl Into<Store>,
     tls: Option<Tls>,
     connections_max: usize,
     shutdown: CancellationToken,
 ) {
-    let server = Arc::new(Server::new(api, shutdown.clone()));
+    let server = Arc::new(RedisServer::new(store.into(), shutdown.clone()));
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -100,12 +97,11 @@ async fn refuse(mut stream: TcpStream) {
     let _ = timeout(ACCEPT_RETRY, stream.write_all(b"-ERR max number of clients reached\r\n")).await;
 }
 
-impl Server {
-    fn new(api: Arc<ApiState>, shutdown: CancellationToken) -> Server {
-        Server {
-            api,
+impl RedisServer {
+    fn new(store: Store, shutdown: CancellationToken) -> RedisServer {
+        RedisServer {
+            store,
             connections: AtomicU64::new(0),
-            writes: Semaphore::new(WRITES_MAX),
             large_requests: Semaphore::new(LARGE_REQUESTS_MAX),
             scans: Mutex::new(ScanCursors::new(getrandom::u32().unwrap_or_default())),
             publisher: Arc::new(Publisher::new()),
@@ -113,7 +109,7 @@ impl Server {
         }
     }
 
-    async fn run(self: Arc<Server>, stream: TcpStream, tls: Option<Tls>) {
+    async fn run(self: Arc<RedisServer>, stream: TcpStream, tls: Option<Tls>) {
         // Replies are written whole, so Nagle's algorithm would only delay them.
         let _ = stream.set_nodelay(true);
         let number = self.connections.fetch_add(1, Ordering::Relaxed) + 1;

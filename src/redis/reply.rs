@@ -3,7 +3,8 @@
 use bytes::{Bytes, BytesMut};
 use resp_rs::{resp2, resp3};
 
-use crate::api::{Code, Problem};
+use crate::model::{Mode, Refusal};
+use crate::store::{Cause, StoreError};
 
 /// A reply to a command. Clients of RESP2 get the nearest type that it has.
 pub type Reply = resp3::Frame;
@@ -50,18 +51,18 @@ pub fn list(items: Vec<Reply>) -> Reply {
     Reply::Array(Some(items))
 }
 
-impl From<Problem> for ReplyError {
-    fn from(problem: Problem) -> ReplyError {
-        let kind = match problem.code() {
-            Code::ReadOnly => "READONLY",
-            Code::Syncing => "LOADING",
-            Code::Unauthorized => "NOAUTH",
-            Code::Forbidden => "NOPERM",
-            Code::DiskFull => "MISCONF",
-            Code::Busy | Code::TooManyPending => "TRYAGAIN",
+impl From<StoreError> for ReplyError {
+    fn from(error: StoreError) -> ReplyError {
+        let kind = match error.cause() {
+            Cause::Refused(Refusal::Mode(Mode::ReadOnly)) => "READONLY",
+            Cause::Refused(Refusal::Mode(Mode::Syncing)) => "LOADING",
+            Cause::Unauthorized => "NOAUTH",
+            Cause::Forbidden => "NOPERM",
+            Cause::Refused(Refusal::DiskFull) => "MISCONF",
+            Cause::Busy(_) | Cause::Refused(Refusal::TooManyPending { .. }) => "TRYAGAIN",
             _ => "ERR",
         };
-        ReplyError(format!("{kind} {}", problem.detail()))
+        ReplyError(format!("{kind} {error}"))
     }
 }
 

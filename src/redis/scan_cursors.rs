@@ -1,4 +1,4 @@
-//! The cursors of `SCAN` with placement rules. A number cannot contain a key, so the node remembers the last key of each step.
+//! The cursors of `SCAN`. A number cannot contain a key, so the node remembers the key that follows each step.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ pub struct ScanCursors {
     keys: BTreeMap<u64, ScannedKey>,
 }
 
-/// The last key of a step.
+/// The key that follows a step.
 struct ScannedKey {
     key: Key,
     /// The cursor with which the step began.
@@ -27,7 +27,7 @@ impl ScanCursors {
         ScanCursors { last: u64::from(random) << 20, keys: BTreeMap::new() }
     }
 
-    /// The key after which a scan continues. `None` for an unknown cursor. The cursor stays valid, so that a client can
+    /// The key at which a scan continues. `None` for an unknown cursor. The cursor stays valid, so that a client can
     /// repeat the step, and the one before it becomes invalid.
     pub fn key(&mut self, cursor: u64) -> Option<Key> {
         let ScannedKey { key, previous } = self.keys.get(&cursor)?;

@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::Server;
+use super::RedisServer;
 use super::arguments::CommandArguments;
 use super::catalogue::{self, CommandSpec};
 use super::reply::{Protocol, Reply, ReplyError, count, list, ok, simple, text};
 use super::settings;
 use super::strings::Plan;
 use super::subscriptions::Subscriptions;
-use crate::api::Grant;
+use crate::store::Grant;
 
 /// A client.
 pub struct RedisSession {
-    server: Arc<Server>,
+    server: Arc<RedisServer>,
     number: u64,
     /// The protocol of the replies.
     pub protocol: Protocol,
@@ -29,12 +29,12 @@ pub struct RedisSession {
 
 impl RedisSession {
     /// A client that has just connected. On a node without tokens, it has all rights.
-    pub fn new(server: &Arc<Server>, number: u64) -> RedisSession {
+    pub fn new(server: &Arc<RedisServer>, number: u64) -> RedisSession {
         RedisSession {
             server: Arc::clone(server),
             number,
             protocol: Protocol::default(),
-            grant: server.api.grant_token(None).ok().as_deref().map(own_copy),
+            grant: server.store.tokens().authenticate(None).ok().as_deref().map(own_copy),
             name: Bytes::new(),
             subscriptions: None,
             is_closing: false,
@@ -73,7 +73,7 @@ impl RedisSession {
                 return Err("NOAUTH the token was revoked".into());
             }
             (Some(scope), Some(grant)) => {
-                grant.check(scope)?;
+                grant.allow(scope)?;
                 grant.clone()
             }
         };
@@ -90,7 +90,7 @@ impl RedisSession {
     ) -> Result<Vec<Reply>, ReplyError> {
         let subscriptions = self.subscriptions.take();
         let mut subscriptions = subscriptions.unwrap_or_else(|| Subscriptions::new(&self.server.publisher));
-        let replies = subscriptions.change(&self.server.api, name, arguments).await;
+        let replies = subscriptions.change(&self.server.store, name, arguments).await;
         self.subscriptions = Some(subscriptions).filter(|subscriptions| !subscriptions.is_empty());
         replies
     }
@@ -109,7 +109,7 @@ impl RedisSession {
                 self.is_closing = true;
                 Err("NOAUTH the token was revoked".into())
             }
-            messages = subscriptions.next(&self.server.api, grant) => messages,
+            messages = subscriptions.next(grant) => messages,
         }
     }
 
@@ -158,17 +158,17 @@ impl RedisSession {
             "publish" => {
                 let (channel, message) = (arguments.bytes()?, arguments.bytes()?);
                 // The prefix of a token limits channels as it limits keys.
-                self.grant.iter().try_for_each(|grant| grant.check_keys(&channel))?;
+                self.grant.iter().try_for_each(|grant| grant.allow_keys(&channel))?;
                 Ok(count(self.server.publisher.publish(channel, message)))
             }
             "config" => settings::config(&mut arguments),
-            "time" => Ok(settings::time(self.server.api.now())),
-            _ => settings::info(&self.server.api).await,
+            "time" => Ok(settings::time(self.server.store.now())),
+            _ => settings::info(&self.server.store).await,
         }
     }
 
     fn authenticate(&mut self, token: &[u8]) -> Result<(), ReplyError> {
-        let grant = self.server.api.grant_token(Some(token));
+        let grant = self.server.store.tokens().authenticate(Some(token));
         let grant = grant.map_err(|_| ReplyError::from("WRONGPASS this node does not know the token"))?;
         self.grant = Some(own_copy(&grant));
         Ok(())

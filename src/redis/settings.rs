@@ -1,12 +1,11 @@
 //! `INFO`, `CONFIG` and `TIME`: what clients ask a server about itself.
 
-use std::sync::Arc;
-
 use super::arguments::CommandArguments;
 use super::glob::matches;
 use super::reply::{Reply, ReplyError, list, ok, text};
-use crate::api::ApiState;
+use crate::driver::tokio_world::resident_bytes;
 use crate::model::WallTime;
+use crate::store::Store;
 
 /// The version of Redis whose commands this server follows. Clients choose their commands by it.
 pub const REDIS_VERSION: &str = "7.2.0";
@@ -53,8 +52,9 @@ pub fn time(now: WallTime) -> Reply {
 ///
 /// # Errors
 /// The disk failed.
-pub async fn info(api: &Arc<ApiState>) -> Result<Reply, ReplyError> {
-    let usage = api.usage().await?;
+pub async fn info(store: &Store) -> Result<Reply, ReplyError> {
+    let (keys, memory) = store.blocking(|store| Ok((store.key_count().ok(), resident_bytes()))).await?;
+    let is_loading = store.is_filling().unwrap_or(true);
     let number = |number: Option<u64>| number.unwrap_or_default();
     let lines = [
         "# Server".to_owned(),
@@ -62,11 +62,11 @@ pub async fn info(api: &Arc<ApiState>) -> Result<Reply, ReplyError> {
         format!("reknit_version:{}", env!("CARGO_PKG_VERSION")),
         "redis_mode:standalone".to_owned(),
         "\r\n# Memory".to_owned(),
-        format!("used_memory:{}", number(usage.memory_bytes)),
-        "\r\n# Persistence\r\nloading:0\r\naof_enabled:1".to_owned(),
+        format!("used_memory:{}", number(memory)),
+        format!("\r\n# Persistence\r\nloading:{}\r\naof_enabled:1", u8::from(is_loading)),
         "\r\n# Replication\r\nrole:master\r\nconnected_slaves:0".to_owned(),
         "\r\n# Keyspace".to_owned(),
-        format!("db0:keys={},expires=0,avg_ttl=0", number(usage.keys)),
+        format!("db0:keys={},expires=0,avg_ttl=0", number(keys)),
         String::new(),
     ];
     Ok(text(lines.join("\r\n")))

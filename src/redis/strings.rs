@@ -2,11 +2,12 @@
 
 use bytes::{Bytes, BytesMut};
 
-use super::Server;
+use super::RedisServer;
 use super::arguments::CommandArguments;
 use super::reply::{Reply, ReplyError, count, list, ok};
-use super::write::{Update, WriteOutcome, Writes, put, ttl};
+use super::write::{WriteOutcome, Writes};
 use crate::model::{Condition, Key, Lifetime, Request, Version, WallTime};
+use crate::store::{BYTES_TYPE, Update, put};
 
 /// Maximum size of the values in one reply, in bytes.
 const REPLY_BYTES_MAX: usize = 32 << 20;
@@ -15,8 +16,8 @@ const REPLY_BYTES_MAX: usize = 32 << 20;
 pub enum Plan {
     /// Writes that need no old value.
     Writes(Writes),
-    /// A `SET` that needs the old value.
-    Set(SetCommand),
+    /// A `SET` or one of its relatives that needs old values.
+    Set(Vec<SetCommand>, WriteOutcome),
     /// Any other command. Its arguments are still unread.
     Other,
 }
@@ -30,13 +31,13 @@ pub struct SetCommand {
     returns_old: bool,
 }
 
-impl Server {
+impl RedisServer {
     /// Reads the arguments of a command that writes values and needs no old one.
     ///
     /// # Errors
     /// The arguments are invalid.
     pub(super) fn plan(&self, name: &str, arguments: &mut CommandArguments) -> Result<Plan, ReplyError> {
-        let now = || self.api.now();
+        let now = || self.store.now();
         let (commands, outcome) = match name {
             "set" => {
                 let mut command = SetCommand::new(arguments.key()?, arguments.bytes()?);
@@ -71,41 +72,48 @@ impl Server {
             "mset" => return Err("ERR wrong number of arguments for 'mset' command".into()),
             _ => return Ok(Plan::Other),
         };
-        commands.iter().try_for_each(|command| self.check_size(&command.value))?;
+        commands.iter().try_for_each(|command| self.store.check_size(&command.value))?;
         // A key with concurrent values keeps those that a write has not read.
         let needs_old = |command: &SetCommand| {
             let is_relative = command.returns_old || command.lifetime == Lifetime::Keep;
-            is_relative || self.api.policy(&command.key).has_causality_tokens()
+            is_relative || self.store.keeps_unread(&command.key)
         };
-        if commands.len() == 1 && commands.iter().any(needs_old) {
-            return Ok(commands.into_iter().next().map_or(Plan::Other, Plan::Set));
+        if commands.iter().any(needs_old) {
+            return Ok(Plan::Set(commands, outcome));
         }
         let requests = commands.into_iter().map(|command| {
             let SetCommand { key, value, lifetime, condition, .. } = command;
             let ttl = if let Lifetime::For(time) = lifetime { Some(time) } else { None };
-            put(key, value, ttl, condition)
+            put(key, value, BYTES_TYPE.to_owned(), ttl, condition)
         });
         Ok(Plan::Writes(Writes { requests: requests.collect(), outcome }))
     }
 
-    /// Runs a `SET` that needs the old value.
-    pub(super) async fn set(&self, command: SetCommand) -> Result<Reply, ReplyError> {
-        let SetCommand { key, value, lifetime, condition, returns_old } = command;
-        let set = |old: Option<&Version>, now| {
-            let holds = match condition {
-                Condition::Absent => old.is_none(),
-                Condition::Exists => old.is_some(),
-                _ => true,
+    /// Runs a `SET` or one of its relatives that needs old values. Only `MSET` has several, and none with a condition.
+    pub(super) async fn set(
+        &self,
+        commands: Vec<SetCommand>,
+        outcome: WriteOutcome,
+    ) -> Result<Reply, ReplyError> {
+        let mut reply = Reply::Null;
+        for SetCommand { key, value, lifetime, condition, returns_old } in commands {
+            let set = |old: Option<&Version>| {
+                let holds = match condition {
+                    Condition::Absent => old.is_none(),
+                    Condition::Exists => old.is_some(),
+                    _ => true,
+                };
+                Ok(if holds { Update::Put(value.clone(), lifetime) } else { Update::Nothing })
             };
-            let update = || Update::Put(value.clone(), ttl(lifetime, old, now));
-            Ok(if holds { update() } else { Update::Nothing })
-        };
-        let (old, is_set) = self.update(&key, set).await?;
-        Ok(match returns_old {
-            true => value_reply(old),
-            false if is_set => ok(),
-            false => Reply::Null,
-        })
+            let (old, is_set) = self.update(&key, set).await?;
+            reply = match outcome {
+                _ if returns_old => value_reply(old),
+                WriteOutcome::Count => count(usize::from(is_set)),
+                _ if is_set => ok(),
+                _ => Reply::Null,
+            };
+        }
+        Ok(reply)
     }
 
     /// Runs a command for values that is no blind write. `None` if `name` is no such command.
@@ -122,15 +130,15 @@ impl Server {
         }
         let key = arguments.key()?;
         let reply = match name {
-            "get" => value_reply(self.api.read_single(&key).await?),
-            "strlen" => count(self.api.read_single(&key).await?.map_or(0, |version| version.value.len())),
+            "get" => value_reply(self.store.read_single(&key).await?),
+            "strlen" => count(self.store.read_single(&key).await?.map_or(0, |version| version.value.len())),
             "getset" => {
                 let value = arguments.bytes()?;
-                self.check_size(&value)?;
-                value_reply(self.update(&key, |_, _| Ok(Update::Put(value.clone(), None))).await?.0)
+                self.store.check_size(&value)?;
+                value_reply(self.update(&key, |_| Ok(Update::Put(value.clone(), Lifetime::Forever))).await?.0)
             }
             "getdel" => {
-                let delete = |old: Option<&Version>, _| Ok(old.map_or(Update::Nothing, |_| Update::Delete));
+                let delete = |old: Option<&Version>| Ok(old.map_or(Update::Nothing, |_| Update::Delete));
                 value_reply(self.update(&key, delete).await?.0)
             }
             "getex" => self.getex(&key, arguments).await?,
@@ -142,7 +150,7 @@ impl Server {
     async fn mget(&self, keys: Vec<Key>) -> Result<Reply, ReplyError> {
         let (mut values, mut bytes) = (Vec::with_capacity(keys.len()), 0);
         for key in keys {
-            let version = self.api.read_single(&key).await?;
+            let version = self.store.read_single(&key).await?;
             bytes += version.as_ref().map_or(0, |version| version.value.len());
             if bytes > REPLY_BYTES_MAX {
                 return Err("ERR these values have more than 32 MiB together; ask for fewer keys".into());
@@ -154,13 +162,13 @@ impl Server {
 
     async fn getex(&self, key: &Key, arguments: &mut CommandArguments) -> Result<Reply, ReplyError> {
         let lifetime = match arguments.option().as_deref() {
-            None => return Ok(value_reply(self.api.read_single(key).await?)),
+            None => return Ok(value_reply(self.store.read_single(key).await?)),
             Some("PERSIST") => Lifetime::Forever,
-            Some(option @ ("EX" | "PX" | "EXAT" | "PXAT")) => arguments.lifetime(option, self.api.now())?,
+            Some(option @ ("EX" | "PX" | "EXAT" | "PXAT")) => arguments.lifetime(option, self.store.now())?,
             Some(_) => return Err("ERR syntax error".into()),
         };
         arguments.end()?;
-        let touch = |old: Option<&Version>, _| Ok(old.map_or(Update::Nothing, |_| Update::Touch(lifetime)));
+        let touch = |old: Option<&Version>| Ok(old.map_or(Update::Nothing, |_| Update::Touch(lifetime)));
         Ok(value_reply(self.update(key, touch).await?.0))
     }
 
@@ -172,22 +180,9 @@ impl Server {
             value.extend_from_slice(&end);
             value.freeze()
         };
-        let append = |old: Option<&Version>, now| {
-            let value = joined(old);
-            self.check_size(&value)?;
-            Ok(Update::Put(value, ttl(Lifetime::Keep, old, now)))
-        };
+        let append = |old: Option<&Version>| Ok(Update::Put(joined(old), Lifetime::Keep));
         let (old, _) = self.update(key, append).await?;
         Ok(count(joined(old.as_ref()).len()))
-    }
-
-    /// Refuses a value that is too large.
-    pub(super) fn check_size(&self, value: &Bytes) -> Result<(), ReplyError> {
-        let limit = self.api.value_bytes_max();
-        if value.len() <= limit {
-            return Ok(());
-        }
-        Err(ReplyError(format!("ERR the value has {} bytes; the limit is {limit}", value.len())))
     }
 }
 

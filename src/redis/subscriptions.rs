@@ -12,9 +12,7 @@ use tokio::sync::broadcast;
 use super::arguments::CommandArguments;
 use super::glob::matches;
 use super::reply::{Reply, ReplyError, count, text};
-use crate::api::{ApiState, Grant, KeyChanges};
-use crate::model::Key;
-use crate::storage::rows::Record;
+use crate::store::{Feed, Grant, KeyRow, Store};
 
 /// Messages that wait for a slow subscriber. Later ones replace the oldest.
 const MESSAGES_MAX: usize = 1024;
@@ -73,7 +71,7 @@ pub struct Subscriptions {
     patterns: BTreeSet<Bytes>,
     messages: broadcast::Receiver<Published>,
     /// The changed keys, if the client wants notifications.
-    changes: Option<KeyChanges>,
+    changes: Option<Feed>,
 }
 
 impl Subscriptions {
@@ -90,7 +88,7 @@ impl Subscriptions {
     /// The client would have too many subscriptions, or the changes cannot be read.
     pub async fn change(
         &mut self,
-        api: &Arc<ApiState>,
+        store: &Store,
         command: &str,
         arguments: &mut CommandArguments,
     ) -> Result<Vec<Reply>, ReplyError> {
@@ -102,7 +100,7 @@ impl Subscriptions {
             return Err("ERR a client has at most 1024 subscriptions".into());
         }
         if adds && self.changes.is_none() && names.iter().any(|name| name.starts_with(NOTIFICATIONS)) {
-            self.changes = Some(KeyChanges::from_now(api, b"").await?);
+            self.changes = Some(store.notifications(b"").await?);
         }
         if !adds && names.is_empty() {
             names = set.iter().cloned().collect();
@@ -151,36 +149,35 @@ impl Subscriptions {
     ///
     /// # Errors
     /// The disk failed.
-    pub async fn next(&mut self, api: &ApiState, grant: &Grant) -> Result<Vec<Reply>, ReplyError> {
+    pub async fn next(&mut self, grant: &Grant) -> Result<Vec<Reply>, ReplyError> {
         let Subscriptions { messages, changes, .. } = self;
         let changed = async {
             match changes {
-                Some(changes) => changes.next().await,
+                Some(changes) => changes.next_rows().await,
                 None => std::future::pending().await,
             }
         };
         tokio::select! {
             biased;
             message = messages.recv() => Ok(match message {
-                Ok((channel, message)) if grant.check_keys(&channel).is_ok() => self.deliver(&channel, &message),
+                Ok((channel, message)) if grant.allow_keys(&channel).is_ok() => self.deliver(&channel, &message),
                 // The oldest messages are lost if the client reads too slowly.
                 Ok(_) | Err(_) => Vec::new(),
             }),
-            changed = changed => Ok(self.notifications(api, grant, changed?)),
+            changed = changed => Ok(self.notifications(grant, changed?)),
         }
     }
 
     /// The notifications about changed keys.
-    fn notifications(&self, api: &ApiState, grant: &Grant, changed: Vec<(Key, Record)>) -> Vec<Reply> {
-        let now = api.now().0;
+    fn notifications(&self, grant: &Grant, changed: Vec<KeyRow>) -> Vec<Reply> {
         let mut replies = Vec::new();
-        for (key, record) in changed {
-            if grant.check_keys(key.as_bytes()).is_err() {
+        for row in changed {
+            if grant.allow_keys(row.key.as_bytes()).is_err() {
                 continue;
             }
-            let event: &[u8] = if api.is_live(&key, &record, now) { b"set" } else { b"del" };
+            let event: &[u8] = if row.exists() { b"set" } else { b"del" };
             let event = Bytes::from_static(event);
-            let key = Bytes::from(key);
+            let key = Bytes::from(row.key);
             replies.extend(self.deliver(&[KEYSPACE, &key].concat().into(), &event));
             replies.extend(self.deliver(&[KEYEVENT, &event].concat().into(), &key));
         }

@@ -15,10 +15,10 @@ struct Client(DuplexStream);
 
 impl Client {
     fn of(bed: &Bed) -> Client {
-        Client::at(&Arc::new(Server::new(Arc::clone(&bed.state), CancellationToken::new())))
+        Client::at(&Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new())))
     }
 
-    fn at(server: &Arc<Server>) -> Client {
+    fn at(server: &Arc<RedisServer>) -> Client {
         let (client, stream) = duplex(1 << 20);
         let server = Arc::clone(server);
         tokio::spawn(async move { connection::serve(&server, 1, stream).await });
@@ -204,7 +204,7 @@ async fn a_set_replaces_the_concurrent_values_that_the_node_has() {
 
 #[tokio::test]
 async fn publish_counts_the_subscriptions_that_receive_the_message() {
-    let server = Arc::new(Server::new(Arc::clone(&Bed::new().state), CancellationToken::new()));
+    let server = Arc::new(RedisServer::new(Bed::new().state.store.clone(), CancellationToken::new()));
     let (mut one, mut two) = (Client::at(&server), Client::at(&server));
     let replies = one.ask("SUBSCRIBE a b a | PSUBSCRIBE a* | PING").await;
     let channels = "*3 $9 subscribe $1 a :1 *3 $9 subscribe $1 b :2 *3 $9 subscribe $1 a :2";
@@ -308,7 +308,7 @@ async fn a_counter_with_a_time_to_live_limits_a_rate() {
 #[tokio::test]
 async fn a_subscriber_hears_messages_and_changed_keys() {
     let bed = Bed::new();
-    let server = Arc::new(Server::new(Arc::clone(&bed.state), CancellationToken::new()));
+    let server = Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new()));
     let (mut subscriber, mut client) = (Client::at(&server), Client::at(&server));
     let reply = subscriber.ask("SUBSCRIBE news | PSUBSCRIBE __keyspace@0__:app/*").await;
     assert_eq!(reply, "*3 $9 subscribe $4 news :1 *3 $10 psubscribe $20 __keyspace@0__:app/* :2");
@@ -333,7 +333,7 @@ async fn a_subscriber_hears_only_what_its_token_allows() {
     std::fs::write(&file, format!("{reader_line}\n{writer_line}\n")).unwrap();
     let tokens = Tokens::read(file.path()).unwrap();
     let bed = Bed::guarded(tokens.clone());
-    let server = Arc::new(Server::new(Arc::clone(&bed.state), CancellationToken::new()));
+    let server = Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new()));
     let (mut subscriber, mut client) = (Client::at(&server), Client::at(&server));
     subscriber.ask(&format!("AUTH {reader} | PSUBSCRIBE *")).await;
 
@@ -363,4 +363,19 @@ async fn the_body_of_an_http_request_is_not_executed() {
         assert!(replies.ends_with("not for HTTP\r\n"), "{replies}");
     }
     assert_eq!(Client::of(&bed).ask("GET a").await, "$-1");
+}
+
+#[tokio::test]
+async fn mset_replaces_values_as_set_does_and_expire_keeps_the_media_type() {
+    let mut setup = BedSetup::new();
+    setup.settings.policies = Policies::new([(b"cart/".to_vec(), Policy::Siblings)]).unwrap();
+    let bed = setup.start();
+    bed.put("json", "{}").await;
+
+    let replies = Client::of(&bed)
+        .ask("SET cart/1 a | MSET cart/1 b other c | GET cart/1 | SETNX cart/1 d | EXPIRE json 9")
+        .await;
+
+    assert_eq!(replies, "+OK +OK $1 b :0 :1");
+    assert_eq!(bed.ask("GET /kv/json").await.header("content-type"), "application/json");
 }

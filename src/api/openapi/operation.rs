@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 
-use crate::api::auth::{self, TokenScope};
 use crate::api::problem::{Code, ProblemDocument};
+use crate::api::{TokenScope, access as auth};
 use crate::model::Key;
 
 /// A header of every response.

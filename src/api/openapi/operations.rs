@@ -24,7 +24,7 @@ const BODIES: &[Code] = &[Code::ValueTooLarge, Code::BodyTimeout, Code::BadBody]
 const NODE: &[Code] = &[Code::Busy, Code::Unserved, Code::Stopped, Code::NoAnswer, Code::Internal];
 /// Errors of reads from disk.
 const DISK: &[Code] =
-    &[Code::Stopped, Code::Unserved, Code::StorageFailed, Code::CorruptRecord, Code::Internal];
+    &[Code::Stopped, Code::Syncing, Code::Unserved, Code::StorageFailed, Code::CorruptRecord, Code::Internal];
 const WRITES: &[Code] = &[
     Code::ReadOnly,
     Code::NotMember,
@@ -184,6 +184,21 @@ pub static OPERATIONS: &[ApiOperation] = &[
             },
         ],
         problems: READ_PROBLEMS,
+    },
+    ApiOperation {
+        method: "post",
+        path: "/kv/{*key}",
+        id: "add",
+        about: "Policy counter: adds to the value of a key",
+        parameters: &[&ADD, &TTL],
+        body: None,
+        responses: &[ResponseSpec {
+            status: 200,
+            about: "The new value",
+            content: &[(media::JSON, BodyShape::Json(of::<i64>))],
+            headers: &[VALUE_HEADERS[0], VALUE_HEADERS[1], VALUE_HEADERS[2]],
+        }],
+        problems: &[KEYS, PARAMETERS, HEADERS, BODIES, NODE, WRITES, &[Code::MethodNotAllowed]],
     },
     ApiOperation {
         method: "delete",

@@ -23,7 +23,7 @@ fn switch() -> Json {
 }
 
 fn duration() -> Json {
-    json!({ "type": "string", "pattern": "^[0-9]+(ms|s|m|h|d)$", "examples": ["20ms", "5s"] })
+    json!({ "type": "string", "pattern": "^([0-9.]+(ms|s|m|h|d))+$", "examples": ["20ms", "5s"] })
 }
 
 fn nodes() -> Json {
@@ -48,6 +48,8 @@ pub static JOIN_WAIT: Parameter = query(
     duration,
 );
 pub static TTL: Parameter = query("ttl", "Time to live: the value expires after this time", duration);
+pub static ADD: Parameter =
+    query("add", "The number to add; it is required", || json!({ "type": "integer" }));
 pub static OFFSET: Parameter =
     query("offset", "Policy history: replaces the value's bytes from this position on", offset);
 pub static HEADS: Parameter = query("heads", "Policy history: the transactions without a successor", switch);

@@ -17,6 +17,7 @@ mod connection;
 mod dial;
 mod network;
 pub mod peers;
+mod process;
 mod storage_metrics;
 mod thread;
 #[cfg(test)]
@@ -28,6 +29,7 @@ pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
+pub(crate) use process::{TokioTasks, resident_bytes};
 pub use storage_metrics::StorageMetrics;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;

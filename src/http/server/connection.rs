@@ -15,15 +15,16 @@ use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_io_timeout::TimeoutStream;
+use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
 use super::body::{DrainOnDrop, PermitBody};
+use super::connection_slot::ConnectionSlot;
 use super::handler::{ConnectionInfo, RequestHandler};
 use super::joined_writes::JoinedWrites;
 use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::polling::when_woken;
-use super::reaper::Registration;
 use super::request_slots::{RetryPacing, Shed};
 use crate::driver::tokio_world::Tls;
 use crate::driver::tokio_world::tls::{Io, PeerCertificate};
@@ -82,7 +83,9 @@ pub struct ClientConnection<H> {
     /// Delays the connection after a shed request.
     pub pacing: Arc<RetryPacing>,
     /// Tells when the connection has to close.
-    pub registration: Registration,
+    pub closing: CancellationToken,
+    /// Its place among the open connections.
+    pub(super) slot: ConnectionSlot,
     /// Counters of all connections.
     pub metrics: ConnectionMetrics,
 }
@@ -95,8 +98,7 @@ impl<H: RequestHandler> ClientConnection<H> {
         let _ = stream.set_nodelay(true);
         let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES);
         let Some(tls) = tls else { return self.serve_http(JoinedWrites(stream), None).await };
-        let must_close =
-            async { tokio::join!(self.registration.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
+        let must_close = async { tokio::join!(self.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
         let accepted = tokio::select! {
             biased;
             accepted = timeout(self.limits.head_timeout, tls.accept(stream)) => accepted,
@@ -116,11 +118,15 @@ impl<H: RequestHandler> ClientConnection<H> {
     }
 
     async fn serve_http(self, stream: impl Io + 'static, certificate: Option<PeerCertificate>) {
-        let ClientConnection { remote, router, limits, pacing, registration, metrics } = self;
-        let closing = registration.closing.clone();
+        let ClientConnection { remote, router, limits, pacing, closing, slot, metrics } = self;
         let activity = Activity::new();
         let last_shed = Mutex::new(None::<Shed>);
-        let info = ConnectionInfo { certificate, closing: closing.clone(), ..ConnectionInfo::new(remote) };
+        let info = ConnectionInfo {
+            certificate,
+            slot: Some(slot),
+            closing: closing.clone(),
+            ..ConnectionInfo::new(remote)
+        };
         let service = service_fn(|request: hyper::Request<Incoming>| {
             let mut request = DrainOnDrop::wrap(request);
             let active = activity.begin();

@@ -8,6 +8,7 @@ use axum::response::Response;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
+use super::connection_slot::ConnectionSlot;
 use super::reusable_timer::ReusableTimer;
 use crate::driver::tokio_world::tls::PeerCertificate;
 
@@ -26,6 +27,7 @@ pub trait RequestHandler: Clone + Send + Sync + 'static {
 pub struct ConnectionInfo {
     pub(super) remote: SocketAddr,
     pub(super) certificate: Option<PeerCertificate>,
+    pub(super) slot: Option<ConnectionSlot>,
     /// Cancelled once the connection has to close.
     pub closing: CancellationToken,
     /// A timer for the request in progress.
@@ -38,6 +40,7 @@ impl ConnectionInfo {
         ConnectionInfo {
             remote,
             certificate: None,
+            slot: None,
             closing: CancellationToken::new(),
             timer: ReusableTimer::default(),
         }
@@ -54,6 +57,9 @@ impl RequestHandler for Router {
         let extensions = request.extensions_mut();
         extensions.insert(ConnectInfo(connection.remote));
         extensions.insert(ConnectionClosing(connection.closing.clone()));
+        if let Some(slot) = &connection.slot {
+            extensions.insert(slot.clone());
+        }
         if let Some(certificate) = &connection.certificate {
             extensions.insert(certificate.clone());
         }

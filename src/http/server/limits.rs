@@ -15,6 +15,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::body::{self, MemoryBudget, PermitBody};
+use super::connection_slot::WatcherSlots;
 use super::handler::ConnectionClosing;
 use super::rejection::Rejection;
 use super::request_slots::{RequestSlots, Shed};
@@ -60,6 +61,7 @@ pub struct RequestLimiter(Arc<Limiter>);
 struct Limiter {
     limits: RequestLimits,
     slots: Arc<RequestSlots>,
+    watchers: WatcherSlots,
     request_memory: MemoryBudget,
     response_memory: MemoryBudget,
 }
@@ -69,6 +71,7 @@ impl RequestLimiter {
     pub fn new(limits: RequestLimits) -> RequestLimiter {
         RequestLimiter(Arc::new(Limiter {
             slots: Arc::new(RequestSlots::new(limits.requests_max)),
+            watchers: WatcherSlots::new(),
             request_memory: MemoryBudget::new(limits.request_memory_max),
             response_memory: MemoryBudget::new(limits.response_memory_max),
             limits,
@@ -81,11 +84,27 @@ impl RequestLimiter {
     where
         S: Clone + Send + Sync + 'static,
     {
+        self.limit_requests_and_watchers(routes, body_bytes_max, |_| false)
+    }
+
+    /// Like [`RequestLimiter::limit_requests`]. Requests that wait for changes take no slot, and have their own limit.
+    pub(crate) fn limit_requests_and_watchers<S>(
+        &self,
+        routes: Router<S>,
+        body_bytes_max: usize,
+        is_watcher: fn(&Request) -> bool,
+    ) -> Router<S>
+    where
+        S: Clone + Send + Sync + 'static,
+    {
         let limiter = self.clone();
         routes.route_layer(from_fn(move |mut request: Request, next: Next| {
             let limiter = limiter.clone();
             let closing = request.extensions().get().map(|ConnectionClosing(closing)| closing.clone());
             async move {
+                if is_watcher(&request) {
+                    return limiter.0.run_watcher(request, next).await;
+                }
                 limiter
                     .run(&mut request, &closing.unwrap_or_default(), body_bytes_max, |request, body| {
                         if !body.is_empty() {
@@ -157,9 +176,57 @@ impl RequestLimiter {
             async move { limiter.count_response(next.run(request).await) }
         }))
     }
+
+    /// Memory for a response that its handler counts while it builds it.
+    pub(crate) fn response_memory(&self) -> ResponseMemory {
+        ResponseMemory { budget: self.0.response_memory.clone(), bytes: 0, counted: 0, permits: Vec::new() }
+    }
+}
+
+/// The part of the memory for responses that one response has.
+pub(crate) struct ResponseMemory {
+    budget: MemoryBudget,
+    bytes: usize,
+    /// The bytes that `permits` stand for.
+    counted: usize,
+    permits: Vec<OwnedSemaphorePermit>,
+}
+
+impl ResponseMemory {
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// Adds bytes, unless the memory for responses is full.
+    pub fn grow(&mut self, bytes: usize) -> Result<(), Rejection> {
+        let uncounted = self.bytes + bytes - self.counted;
+        if uncounted as u64 >= COUNTED_RESPONSE_BYTES_MIN {
+            let full = Rejection::ResponseMemoryFull { bytes_max: self.budget.bytes_max };
+            self.permits.push(self.budget.reserve(uncounted).ok_or(full)?);
+            self.counted += uncounted;
+        }
+        self.bytes += bytes;
+        Ok(())
+    }
+
+    /// Keeps the memory until the client has read the response.
+    pub fn hold_for(self, response: Response) -> Response {
+        if self.permits.is_empty() {
+            response
+        } else {
+            response.map(|body| PermitBody::wrap(body, self.permits))
+        }
+    }
 }
 
 impl Limiter {
+    async fn run_watcher(&self, request: Request, next: Next) -> Response {
+        match self.watchers.admit(request.extensions().get()) {
+            Some(_permit) => self.count_response(next.run(request).await),
+            None => Rejection::TooManyStreams { streams_max: self.watchers.count }.into_response(),
+        }
+    }
+
     fn shed(&self) -> Response {
         let overloaded = Rejection::Overloaded { requests_max: self.limits.requests_max };
         (axum::Extension(Shed(Arc::clone(&self.slots))), overloaded).into_response()

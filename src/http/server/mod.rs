@@ -7,6 +7,7 @@
 mod activity;
 mod body;
 mod connection;
+mod connection_slot;
 mod handler;
 mod joined_writes;
 mod limits;
@@ -33,7 +34,9 @@ use tokio_util::sync::CancellationToken;
 use crate::driver::tokio_world::Tls;
 use connection::ClientConnection;
 pub use connection::ConnectionLimits;
+use connection_slot::ConnectionSlot;
 pub use handler::{ConnectionInfo, RequestHandler};
+pub(crate) use limits::ResponseMemory;
 pub use limits::{RequestLimiter, RequestLimits, run_to_completion};
 pub use metrics::ConnectionMetrics;
 use metrics::OpenConnection;
@@ -89,19 +92,21 @@ pub async fn serve(listener: TcpListener, router: impl RequestHandler, options: 
             Some(_) = connections.join_next() => {}
             accepted = accept(&listener, &mut waiting, &mut reaper) => match accepted {
                 Ok((slot, stream, remote)) => {
+                    let registration = reaper.register(&shutdown);
                     let connection = ClientConnection {
                         remote,
                         router: router.clone(),
                         limits: limits.clone(),
                         pacing: Arc::clone(&pacing),
-                        registration: reaper.register(&shutdown),
+                        closing: registration.closing.clone(),
+                        slot: ConnectionSlot::new(slot, registration),
                         metrics: metrics.clone(),
                     };
                     let open = OpenConnection::new(&metrics);
                     let tls = tls.clone();
                     connections.spawn(async move {
                         connection.serve(stream, tls).await;
-                        drop((open, slot));
+                        drop(open);
                     });
                 }
                 Err(error) => {

@@ -92,6 +92,7 @@ impl OpenConnections {
 }
 
 /// A connection that the reaper knows; dropping it unregisters the connection.
+#[derive(Debug)]
 pub struct Registration {
     connections: OpenConnections,
     number: u64,

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
 
-use super::problem::{Code, Problem};
-use crate::model::{DotSet, Version, WallTime};
+use super::error::{Cause, StoreError};
+use crate::model::{DotSet, PartitionId, Version, WallTime};
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::siblings;
 use crate::storage::engine::Reader;
+use crate::storage::partition::stored_partitions;
 use crate::storage::{Read, StorageError, Table, rows};
 
 /// A reader of the node's disk, replaced when the node reopens the disk. Clones share it.
@@ -28,19 +29,23 @@ impl SharedReader {
     }
 
     /// Runs `read` on a snapshot.
-    ///
-    /// # Errors
-    /// The disk failed, or is being reopened.
-    pub fn snapshot<T>(&self, read: impl FnOnce(&dyn Read) -> Result<T, StorageError>) -> Result<T, Problem> {
+    pub(crate) fn read<T>(
+        &self,
+        read: impl FnOnce(&dyn Read) -> Result<T, StorageError>,
+    ) -> Result<T, StoreError> {
         let reader = self.0.load();
         let Some(reader) = &*reader else {
-            return Err(Problem::new(
-                Code::StorageFailed,
-                "the node is reopening its disk; retry in a moment",
-            ));
+            return Err(StoreError::new(Cause::Storage, "the node is reopening its disk; retry in a moment"));
         };
         Ok(reader.snapshot(read)?)
     }
+}
+
+/// The partitions on this node's disk, with the one that every node holds.
+pub(super) fn partitions_here(store: &dyn Read) -> Result<Vec<PartitionId>, StorageError> {
+    let mut partitions = stored_partitions(store)?;
+    partitions.insert(0, PartitionId::UNPLACED);
+    Ok(partitions)
 }
 
 /// The hybrid logical time against which deadlines are checked. Unlike the wall clock, it never goes back.

@@ -1,31 +1,21 @@
-//! Authorization: bearer tokens with scopes, stored as hashes.
-//!
-//! Once a node has tokens, they guard every route except a few that reveal no data. [`required_scope`] lists
-//! what each route requires. A token can be limited to a key prefix. Members authenticate each other with the
-//! cluster's secret instead.
+//! Rights of clients: bearer tokens with scopes, stored as hashes. A token can be limited to a key prefix. Members
+//! authenticate each other with the cluster's secret instead.
 
 use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
 use arc_swap::ArcSwap;
-use axum::http::header::{AUTHORIZATION, HOST, ORIGIN};
-use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, Method};
 use subtle::ConstantTimeEq;
 use tokio_util::sync::CancellationToken;
 
-use super::problem::{Code, Problem};
+use super::error::{Cause, StoreError};
 use crate::model::key;
 
 /// Maximum number of tokens of a node.
 pub const TOKENS_MAX: usize = 1000;
 /// Maximum size of the tokens file, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 20;
-/// Longest accepted token, in bytes.
-const TOKEN_BYTES_MAX: usize = 256;
-/// The header in which clients of Consul send their token.
-const CONSUL_TOKEN: &str = "x-consul-token";
 
 /// A right of a token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -125,39 +115,16 @@ impl Tokens {
         self.0.load().is_empty()
     }
 
-    /// The rights of a request, from its `Authorization` header.
-    ///
-    /// # Errors
-    /// The header is missing or malformed, or the token is unknown.
-    pub fn grant(&self, headers: &HeaderMap) -> Result<Arc<Grant>, Problem> {
-        if self.is_empty() {
-            return Ok(Grant::everything());
-        }
-        let unknown = |detail: &str| Problem::new(Code::Unauthorized, detail);
-        if let Some(token) = headers.get(CONSUL_TOKEN).filter(|_| !headers.contains_key(AUTHORIZATION)) {
-            return self.grant_token(Some(token.as_bytes()));
-        }
-        let given = headers.get(AUTHORIZATION).ok_or_else(|| {
-            unknown("this node requires a token: send the header `Authorization: Bearer TOKEN`")
-        })?;
-        let given = given.as_bytes();
-        let token = given.get(..7).filter(|scheme| scheme.eq_ignore_ascii_case(b"bearer "));
-        let token = token.map(|_| given[7..].trim_ascii()).filter(|token| token.len() <= TOKEN_BYTES_MAX);
-        let token =
-            token.ok_or_else(|| unknown("the header Authorization must have the form `Bearer TOKEN`"))?;
-        self.grant_token(Some(token))
-    }
-
     /// The rights that a token gives. Without a token, a client has rights only on a node without tokens.
     ///
     /// # Errors
     /// The token is missing or unknown.
-    pub fn grant_token(&self, token: Option<&[u8]>) -> Result<Arc<Grant>, Problem> {
+    pub(crate) fn authenticate(&self, token: Option<&[u8]>) -> Result<Arc<Grant>, StoreError> {
         let tokens = self.0.load();
         if tokens.is_empty() {
             return Ok(Grant::everything());
         }
-        let unknown = |detail: &str| Problem::new(Code::Unauthorized, detail);
+        let unknown = |detail: &str| StoreError::new(Cause::Unauthorized, detail);
         let token = token.ok_or_else(|| unknown("this node requires a token"))?;
         let hash = hash(token);
         // All tokens are compared, each in constant time, so that the duration reveals nothing.
@@ -243,7 +210,7 @@ impl fmt::Display for TokenScope {
 }
 
 /// The hash of a token, for the file. Tokens are long and random, so they need no slow password hash.
-fn hash(token: &[u8]) -> [u8; 32] {
+pub(crate) fn hash(token: &[u8]) -> [u8; 32] {
     blake3::derive_key("reknit 2026-11 hash of a bearer token", token)
 }
 
@@ -270,45 +237,6 @@ pub fn new_token(
     Ok((token, line))
 }
 
-/// The scope that a route requires; `None` for a public route.
-pub fn required_scope(method: &Method, route: &str) -> Option<TokenScope> {
-    match route {
-        "/health" | "/livez" | "/readyz" | "/version" | "/openapi.json" | "/ui" | "/ui/" | "/" | "/peer"
-        | "/v1/status/leader" => None,
-        "/members/join" | "/members/leave" | "/members/remove" | "/members/mode" => Some(TokenScope::Admin),
-        "/backup" | "/export" | "/import" | "/sync" => Some(TokenScope::Admin),
-        "/batch" => Some(TokenScope::Write),
-        _ if *method == Method::GET || *method == Method::HEAD => Some(TokenScope::Read),
-        _ => Some(TokenScope::Write),
-    }
-}
-
-/// Refuses writes and transfers that a browser sends for a page of another site (cross-site request forgery).
-///
-/// # Errors
-/// The request is of this kind.
-pub fn check_origin(parts: &Parts, route: &str) -> Result<(), Problem> {
-    let site = || parts.headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
-    let is_foreign = || site().is_some_and(|site| site != b"same-origin" && site != b"none");
-    let is_costly = required_scope(&parts.method, route) == Some(TokenScope::Admin);
-    if is_costly && is_foreign() && !parts.headers.contains_key(AUTHORIZATION) {
-        return Err(Problem::new(Code::Forbidden, "web pages of other sites cannot use this route"));
-    }
-    if parts.method == Method::GET
-        || parts.method == Method::HEAD
-        || parts.headers.contains_key(AUTHORIZATION)
-    {
-        return Ok(());
-    }
-    let Some(origin) = parts.headers.get(ORIGIN) else { return Ok(()) };
-    let site = origin.to_str().ok().and_then(|origin| origin.split_once("://")).map(|(_, site)| site);
-    let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok());
-    if site.is_some() && site == host {
-        return Ok(());
-    }
-    Err(Problem::new(Code::Forbidden, "web pages of other sites cannot write to this node"))
-}
-
 impl Grant {
     /// All rights, which everybody has on a node without tokens.
     pub fn everything() -> Arc<Grant> {
@@ -328,60 +256,30 @@ impl Grant {
     ///
     /// # Errors
     /// The token does not have the scope.
-    pub fn check(&self, scope: TokenScope) -> Result<(), Problem> {
+    pub(crate) fn allow(&self, scope: TokenScope) -> Result<(), StoreError> {
         if self.scopes.contains(&scope) || self.scopes.contains(&TokenScope::Admin) {
             return Ok(());
         }
-        Err(Problem::new(Code::Forbidden, format!("this request requires a token with the scope `{scope}`")))
+        Err(StoreError::new(
+            Cause::Forbidden,
+            format!("this request requires a token with the scope `{scope}`"),
+        ))
     }
 
     /// Checks for access to all keys that start with `begin`.
     ///
     /// # Errors
     /// The token is limited to another prefix.
-    pub fn check_keys(&self, begin: &[u8]) -> Result<(), Problem> {
+    pub(crate) fn allow_keys(&self, begin: &[u8]) -> Result<(), StoreError> {
         if begin.starts_with(&self.prefix) {
             return Ok(());
         }
         let detail = format!("this token is limited to keys that start with {}", key::encode(&self.prefix));
-        Err(Problem::new(Code::Forbidden, detail))
+        Err(StoreError::new(Cause::Forbidden, detail))
     }
 
-    /// Checks scope and prefix for a request. The operations of a batch are checked one by one later.
-    ///
-    /// # Errors
-    /// The token does not allow the request.
-    pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
-        let Some(scope) = required_scope(&parts.method, route) else { return Ok(()) };
-        self.check(scope)?;
-        if self.prefix.is_empty() {
-            return Ok(());
-        }
-        match route {
-            "/kv/{*key}" | "/v1/kv/{*key}" | "/v1/kv/" => {
-                let path =
-                    parts.uri.path().trim_start_matches("/v1").strip_prefix("/kv/").unwrap_or_default();
-                // The handler decodes the key before it removes a leading slash. This check must do the same, because
-                // the slash can be encoded as `%2F`.
-                let key = key::decode(path).unwrap_or_default();
-                self.check_keys(key.strip_prefix(b"/").unwrap_or(&key))
-            }
-            "/kv" | "/kv/" | "/changes" | "/export" | "/conflicts" => {
-                let query = parts.uri.query().unwrap_or_default();
-                let prefix = query.split('&').find_map(|pair| pair.strip_prefix("prefix="));
-                let prefix = key::decode(&prefix.unwrap_or_default().replace('+', " ")).unwrap_or_default();
-                self.check_keys(prefix.strip_prefix(b"/").unwrap_or(&prefix))
-            }
-            "/batch" => Ok(()),
-            "/members" | "/members/" | "/metrics" => Ok(()),
-            _ => Err(Problem::new(
-                Code::Forbidden,
-                "a token that is limited to a key prefix cannot use this route",
-            )),
-        }
+    /// Whether the token is limited to some keys.
+    pub(crate) fn has_prefix(&self) -> bool {
+        !self.prefix.is_empty()
     }
 }
-
-#[cfg(test)]
-#[path = "auth_tests.rs"]
-mod tests;

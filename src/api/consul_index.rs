@@ -1,0 +1,79 @@
+//! The indexes of Consul. An index stands for the state of the keys that a request reads. Clients send the last one back
+//! to wait for the next change. It is computed from the versions of these keys, so it is valid at every node.
+//!
+//! The index of a version is its timestamp, and that of several keys is the latest of these. But a write from another
+//! node can arrive after a later one, and has to change the index too. If that can happen, a digest of all values is
+//! added. The sum stays within the same millisecond, so later writes have greater indexes.
+
+use xxhash_rust::xxh3::Xxh3Default;
+
+use crate::model::{Dot, DotSet, Version, WallTime};
+use crate::store::KeyRow;
+
+/// Low bits of an index: the counter of a timestamp. JavaScript can represent such numbers exactly.
+const COUNTER_BITS: u32 = 12;
+const COUNTER_MAX: u64 = (1 << COUNTER_BITS) - 1;
+
+/// The index of a version.
+pub fn modify_index(version: &Version) -> u64 {
+    version.stamp.millis << COUNTER_BITS | u64::from(version.stamp.counter) & COUNTER_MAX
+}
+
+/// Computes the index of some keys.
+#[derive(Default)]
+pub struct IndexBuilder {
+    latest: u64,
+    versions: usize,
+    /// The last dot, as long as all versions have the same origin.
+    last_dot: Option<Dot>,
+    has_several_origins: bool,
+    digest: u64,
+    /// The hybrid time of the read.
+    millis: u64,
+    /// The time at which the next of the values expires.
+    pub expires_at: Option<WallTime>,
+}
+
+impl IndexBuilder {
+    /// Adds a key. A delete and an expiry make the index greater, too.
+    pub fn add(&mut self, row: &KeyRow) {
+        self.millis = row.millis;
+        for version in row.versions() {
+            let is_live = version.is_live_at(row.millis);
+            let expired = version.expires_at.filter(|_| !is_live).map_or(0, |at| at.0 << COUNTER_BITS);
+            self.latest = self.latest.max(modify_index(version)).max(expired);
+            self.versions += 1;
+            self.has_several_origins |= self.last_dot.is_some_and(|last| last.origin != version.dot.origin);
+            self.last_dot = self.last_dot.max(Some(version.dot));
+            if is_live {
+                let mut hasher = Xxh3Default::new();
+                hasher.update(&version.dot.origin.0.to_be_bytes());
+                hasher.update(&version.dot.seq.to_be_bytes());
+                hasher.update(row.key.as_bytes());
+                self.digest = self.digest.wrapping_add(hasher.digest());
+                self.expires_at = self.expires_at.into_iter().chain(version.expires_at).min();
+            }
+        }
+    }
+
+    /// A digest of the live values.
+    pub fn digest(&self) -> u64 {
+        self.digest
+    }
+
+    /// Whether further writes can have the same millisecond as the latest one. The index then has no digest yet.
+    pub fn is_recent(&self) -> bool {
+        self.versions > 1 && self.latest >> COUNTER_BITS == self.millis
+    }
+
+    /// The index, which is above zero. `seen` has the dots that the node had seen before the read.
+    pub fn index(&self, seen: &DotSet) -> u64 {
+        let has_all_earlier = |dot: Dot| seen.contains(dot) && !seen.has_hole(dot.origin);
+        let is_in_order = !self.has_several_origins && self.last_dot.is_some_and(has_all_earlier);
+        let room = COUNTER_MAX - (self.latest & COUNTER_MAX);
+        if self.versions <= 1 || is_in_order || self.is_recent() || room == 0 {
+            return self.latest.max(1);
+        }
+        self.latest + 1 + self.digest % room
+    }
+}

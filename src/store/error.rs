@@ -1,0 +1,195 @@
+//! The errors of a store.
+
+use std::fmt;
+
+use crate::driver::{MAILBOX_MAX, NoAnswer};
+use crate::model::{Key, KeyError, Mode, Refusal, Reply};
+use crate::storage::StorageError;
+
+/// The reason why a store did not carry out a call. Its text says what happened, and what to do.
+#[derive(Clone, Debug)]
+pub struct StoreError(Box<ErrorDetails>);
+
+#[derive(Clone, Debug)]
+struct ErrorDetails {
+    cause: Cause,
+    text: String,
+}
+
+/// The kinds of [`StoreError`] that a program treats differently.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
+#[non_exhaustive]
+pub enum StoreErrorKind {
+    /// An argument is invalid or exceeds a limit, or the key's conflict policy does not allow the call. Nothing was
+    /// changed.
+    Invalid,
+    /// A condition is false on this node. Nothing was changed.
+    ConditionFailed,
+    /// The key has concurrent values, and a write has to replace them first. Nothing was changed.
+    Conflict,
+    /// The node cannot do this now, for example because it is still copying data. Nothing was changed; try again.
+    Unavailable,
+    /// The node stopped, or an answer did not arrive in time. A write may have been carried out.
+    Unconfirmed,
+    /// The disk failed, or a record fails its checksum.
+    Storage,
+    /// A bug.
+    Internal,
+}
+
+/// The exact cause of an error. Each protocol maps it to its own codes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Cause {
+    Refused(Refusal),
+    Key(KeyError),
+    /// A value or an answer exceeds this limit.
+    TooLarge(usize),
+    /// Another argument is invalid.
+    Argument,
+    Cursor,
+    Siblings,
+    /// This many calls of the same kind are in progress.
+    Busy(usize),
+    Stopped,
+    Timeout,
+    Storage,
+    Unauthorized,
+    Forbidden,
+    Internal,
+}
+
+impl StoreError {
+    /// The kind of error.
+    pub fn kind(&self) -> StoreErrorKind {
+        match self.cause() {
+            Cause::Refused(refusal) => kind_of(refusal),
+            Cause::Key(_)
+            | Cause::TooLarge(_)
+            | Cause::Argument
+            | Cause::Cursor
+            | Cause::Unauthorized
+            | Cause::Forbidden => StoreErrorKind::Invalid,
+            Cause::Siblings => StoreErrorKind::Conflict,
+            Cause::Busy(_) => StoreErrorKind::Unavailable,
+            Cause::Stopped | Cause::Timeout => StoreErrorKind::Unconfirmed,
+            Cause::Storage => StoreErrorKind::Storage,
+            Cause::Internal => StoreErrorKind::Internal,
+        }
+    }
+
+    pub(crate) fn new(cause: Cause, text: impl Into<String>) -> StoreError {
+        StoreError(Box::new(ErrorDetails { cause, text: text.into() }))
+    }
+
+    pub(crate) fn cause(&self) -> &Cause {
+        &self.0.cause
+    }
+
+    pub(crate) fn is_condition_failed(&self) -> bool {
+        self.kind() == StoreErrorKind::ConditionFailed
+    }
+
+    /// The error for a reply of the wrong kind, which is a bug.
+    pub(crate) fn unexpected(reply: &Reply) -> StoreError {
+        StoreError::new(Cause::Internal, format!("unexpected reply from the node: {reply:?}"))
+    }
+
+    pub(super) fn panicked() -> StoreError {
+        StoreError::new(Cause::Internal, "a thread panicked; the node's log has the details")
+    }
+
+    /// This node may lack some of the keys.
+    pub(super) fn filling() -> StoreError {
+        Refusal::Mode(Mode::Syncing).into()
+    }
+
+    pub(super) fn corrupt(key: &Key) -> StoreError {
+        StoreError::new(Cause::Refused(Refusal::Corrupt), format!("the record of {key} fails its checksum"))
+    }
+
+    pub(super) fn siblings(key: &Key, count: usize) -> StoreError {
+        StoreError::new(Cause::Siblings, format!("{key} has {count} concurrent values"))
+    }
+}
+
+fn kind_of(refusal: &Refusal) -> StoreErrorKind {
+    match refusal {
+        Refusal::Condition { .. } => StoreErrorKind::ConditionFailed,
+        Refusal::Heads { .. } | Refusal::HistoryFull { .. } | Refusal::TooManySiblings { .. } => {
+            StoreErrorKind::Conflict
+        }
+        Refusal::AckAboveMembers { .. }
+        | Refusal::Policy(_)
+        | Refusal::Member(_)
+        | Refusal::TooLargeToForward(_) => StoreErrorKind::Invalid,
+        Refusal::AckTimeout { .. } | Refusal::Silent(_) => StoreErrorKind::Unconfirmed,
+        Refusal::Corrupt => StoreErrorKind::Storage,
+        Refusal::Mode(_)
+        | Refusal::NotMember(_)
+        | Refusal::DiskFull
+        | Refusal::ReadTimeout { .. }
+        | Refusal::TooManyPending { .. }
+        | Refusal::TooManyOrigins { .. }
+        | Refusal::NotServing(_)
+        | Refusal::Unserved { .. } => StoreErrorKind::Unavailable,
+    }
+}
+
+impl fmt::Display for StoreError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0.text)
+    }
+}
+
+impl std::error::Error for StoreError {}
+
+#[doc(hidden)]
+impl From<Refusal> for StoreError {
+    fn from(refusal: Refusal) -> StoreError {
+        let text = match &refusal {
+            Refusal::NotMember(reason) => reason.clone(),
+            Refusal::DiskFull => "the disk of this node is full; write to another node".into(),
+            Refusal::Mode(Mode::ReadOnly) => "this node is read-only; write to another node".into(),
+            Refusal::Mode(Mode::Draining) => "this node is stopping; write to another node".into(),
+            Refusal::Mode(Mode::Syncing) => {
+                "this node is still doing its initial sync; retry soon or use another node".into()
+            }
+            Refusal::Condition { found: None } => "the key has no value on this node".into(),
+            Refusal::Condition { found: Some(id) } => {
+                format!("the key has version \"{}\" on this node", id.uuid)
+            }
+            Refusal::AckTimeout { acked, asked, .. } => {
+                format!("stored on this node; {acked} of {asked} nodes confirmed the write in time")
+            }
+            other => other.to_string(),
+        };
+        StoreError::new(Cause::Refused(refusal), text)
+    }
+}
+
+#[doc(hidden)]
+impl From<NoAnswer> for StoreError {
+    fn from(error: NoAnswer) -> StoreError {
+        match error {
+            NoAnswer::Busy => {
+                let text = format!("{MAILBOX_MAX} requests already wait for the node; nothing was changed");
+                StoreError::new(Cause::Busy(MAILBOX_MAX), text)
+            }
+            NoAnswer::Stopped => StoreError::new(Cause::Stopped, error.to_string()),
+        }
+    }
+}
+
+#[doc(hidden)]
+impl From<StorageError> for StoreError {
+    fn from(error: StorageError) -> StoreError {
+        StoreError::new(Cause::Storage, error.to_string())
+    }
+}
+
+#[doc(hidden)]
+impl From<KeyError> for StoreError {
+    fn from(error: KeyError) -> StoreError {
+        StoreError::new(Cause::Key(error.clone()), error.to_string())
+    }
+}

@@ -1,0 +1,224 @@
+//! Follows the changes of the keys with a prefix.
+//!
+//! [`crate::protocol::changes`] finds the changes after a cursor. The node keeps no queue for a client. A slow client gets
+//! the latest state of the keys that it missed. If the node cannot give it that, it tells the client to start over.
+
+use std::time::Duration;
+
+use tokio::sync::watch;
+
+use super::cursor::FeedCursor;
+use super::disk;
+use super::error::{StoreError, StoreErrorKind};
+use super::row::KeyRow;
+use super::state::Store;
+use crate::model::{PartitionChanges, PartitionId, Reply, Request};
+use crate::node::scan;
+pub(crate) use crate::protocol::changes::StepBounds;
+
+/// Maximum number of keys in one step.
+pub(crate) const KEYS_MAX: usize = 500;
+/// The size of a step that stays in memory while its client does not read.
+pub(crate) const SMALL_STEP: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 64 << 10 };
+/// Asks for a cursor only.
+pub(super) const NO_KEYS: StepBounds = StepBounds { keys_max: 0, bytes_max: 0 };
+/// Maximum interval between two reads of the disk, even if no notification about new data arrives.
+const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
+/// Interval between two looks at the partitions of other nodes.
+const PARTITIONS_INTERVAL: Duration = Duration::from_millis(100);
+/// Pause after a look for notifications has failed.
+pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// The changes that a client has not received yet.
+pub(crate) struct Feed {
+    store: Store,
+    cursor: FeedCursor,
+    prefix: Vec<u8>,
+    bounds: StepBounds,
+    /// Whether the client keeps no state, and only wants to hear of changes. Those of unreachable partitions then come
+    /// later than others, and a reset leads to the present instead of the beginning.
+    is_stateless: bool,
+    turns: watch::Receiver<u64>,
+    /// Whether the client has to discard its state. The next step says so.
+    is_reset: bool,
+}
+
+/// Some changes.
+pub(crate) struct FeedStep {
+    /// The changed keys with their current versions.
+    pub rows: Vec<KeyRow>,
+    /// Whether nothing is left.
+    pub is_whole: bool,
+    /// Whether the client has to discard its state before it applies these changes.
+    pub is_reset: bool,
+}
+
+impl Store {
+    /// The changes after a cursor of [`Feed::cursor`]. An empty cursor stands for the beginning.
+    pub(crate) async fn feed(
+        &self,
+        prefix: &[u8],
+        cursor: &[u8],
+        bounds: StepBounds,
+    ) -> Result<Feed, StoreError> {
+        let mut feed = self.new_feed(prefix, bounds);
+        match FeedCursor::decode(cursor, &self.partitions_below(prefix))? {
+            Some(cursor) => feed.cursor = cursor,
+            None => feed.is_reset = true,
+        }
+        Ok(feed)
+    }
+
+    /// The changes from now on.
+    pub(crate) async fn feed_from_now(&self, prefix: &[u8], bounds: StepBounds) -> Result<Feed, StoreError> {
+        let mut feed = self.new_feed(prefix, bounds);
+        feed.skip_to_now().await?;
+        Ok(feed)
+    }
+
+    /// The changes from now on, for a client that keeps no state.
+    pub(crate) async fn notifications(&self, prefix: &[u8]) -> Result<Feed, StoreError> {
+        Ok(Feed { is_stateless: true, ..self.feed_from_now(prefix, SMALL_STEP).await? })
+    }
+
+    /// Like [`Store::notifications`] for all keys, but it begins with a reset, and cannot fail to begin.
+    pub(super) fn all_notifications(&self) -> Feed {
+        let bounds = StepBounds { keys_max: 4096, bytes_max: 1 << 20 };
+        Feed { is_stateless: true, is_reset: true, ..self.new_feed(b"", bounds) }
+    }
+
+    /// Fails if this node is still copying keys with this prefix.
+    pub(crate) fn check_filled(&self, prefix: &[u8]) -> Result<(), StoreError> {
+        let is_concerned = self.partitions_below(prefix).contains(&PartitionId::UNPLACED);
+        if is_concerned && self.is_filling()? { Err(StoreError::filling()) } else { Ok(()) }
+    }
+
+    fn new_feed(&self, prefix: &[u8], bounds: StepBounds) -> Feed {
+        Feed {
+            store: self.clone(),
+            cursor: FeedCursor::for_all(&self.partitions_below(prefix), &[]),
+            prefix: prefix.to_vec(),
+            bounds,
+            is_stateless: false,
+            turns: self.0.notifier.listen(),
+            is_reset: false,
+        }
+    }
+
+    /// The changes of each partition after its cursor, and the hybrid time.
+    pub(super) async fn changes_after(
+        &self,
+        cursor: &FeedCursor,
+        bounds: StepBounds,
+        is_partial: bool,
+    ) -> Result<(Vec<PartitionChanges>, u64), StoreError> {
+        let after = cursor.0.clone();
+        if !self.is_partitioned() {
+            let look = move |store: &Store| {
+                store.snapshot_of_keys(|disk, is_filling| {
+                    if is_filling {
+                        return Ok(Err(StoreError::filling()));
+                    }
+                    let changes = scan::changes(disk, PartitionId::UNPLACED, &after[0].1, bounds)?;
+                    Ok(Ok((vec![changes], disk::read_millis(disk, store.now())?)))
+                })?
+            };
+            return self.heavy(look).await;
+        }
+        let small = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
+        let (keys_max, bytes_max) = (small(bounds.keys_max), small(bounds.bytes_max));
+        match self.ask(Request::Changes { after, keys_max, bytes_max, is_partial }, Duration::ZERO).await? {
+            Reply::Changes(changes) => Ok((changes, self.millis()?)),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+}
+
+/// If the caller of a method stops waiting, no change is lost.
+impl Feed {
+    /// The next changes, or `None` if this node has to catch up with the cursor first.
+    pub async fn look(&mut self) -> Result<Option<FeedStep>, StoreError> {
+        self.turns.mark_unchanged();
+        loop {
+            if self.is_reset && self.is_stateless {
+                self.skip_to_now().await?;
+                self.is_reset = false;
+                return Ok(Some(FeedStep { rows: Vec::new(), is_whole: false, is_reset: true }));
+            }
+            let (parts, millis) =
+                self.store.changes_after(&self.cursor, self.bounds, self.is_stateless).await?;
+            // A client cannot go on while one partition is behind. Otherwise, it would never start over while the others
+            // change all the time, and would miss the changes of this one.
+            let stuck = || parts.iter().filter(|part| part.cursor.is_none());
+            if stuck().next().is_none() {
+                return Ok(Some(self.step(parts, millis)));
+            }
+            let state = &self.store.0;
+            let is_overdue = || state.lagging.is_overdue(self.cursor.digest(), state.clock.now().mono);
+            if self.is_reset || !stuck().any(|part| part.is_whole) && !is_overdue() {
+                return Ok(None);
+            }
+            self.cursor.restart();
+            self.is_reset = true;
+        }
+    }
+
+    fn step(&mut self, parts: Vec<PartitionChanges>, millis: u64) -> FeedStep {
+        self.cursor.advance(&parts);
+        let is_whole = parts.iter().all(|part| part.is_whole);
+        let records = parts.into_iter().flat_map(|part| part.changes);
+        let wanted = records.filter(|record| record.key.as_bytes().starts_with(&self.prefix));
+        let rows = wanted.map(|record| KeyRow::of(record, &self.store.0.policies, millis)).collect();
+        FeedStep { rows, is_whole, is_reset: std::mem::take(&mut self.is_reset) }
+    }
+
+    async fn skip_to_now(&mut self) -> Result<(), StoreError> {
+        let (ends, _) = self.store.changes_after(&self.cursor, NO_KEYS, self.is_stateless).await?;
+        self.cursor.advance(&ends);
+        Ok(())
+    }
+
+    /// Waits until there may be new changes, for at most `time`. Fails if the store is closed.
+    pub async fn wait(&mut self, time: Duration) -> Result<(), StoreError> {
+        // Turns of this node say nothing about the partitions of others.
+        let is_local = !self.store.is_partitioned();
+        let time = time.min(if is_local { LOOK_INTERVAL_MAX } else { PARTITIONS_INTERVAL });
+        tokio::select! {
+            biased;
+            error = self.store.closed() => return Err(error),
+            _ = self.turns.changed(), if is_local => {}
+            () = self.store.sleep(time) => {}
+        }
+        Ok(())
+    }
+
+    /// Waits for the next changed keys of [`Store::notifications`]. Returns none if some may have been missed.
+    pub async fn next_rows(&mut self) -> Result<Vec<KeyRow>, StoreError> {
+        loop {
+            match self.look().await {
+                Ok(Some(step)) if step.is_reset || !step.rows.is_empty() => return Ok(step.rows),
+                Ok(Some(step)) if !step.is_whole => {}
+                Ok(_) => self.wait(Duration::MAX).await?,
+                Err(error) if error.kind() == StoreErrorKind::Unavailable => {
+                    self.store.sleep(RETRY_PAUSE).await
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// How far the client has come.
+    pub fn position(&self) -> &FeedCursor {
+        &self.cursor
+    }
+
+    /// The cursor from which a client continues after the steps so far, at any node.
+    pub async fn cursor(&self) -> Result<Vec<u8>, StoreError> {
+        Ok(if self.store.is_partitioned() { self.cursor.encode_short() } else { self.cursor.encode_whole() })
+    }
+
+    /// The cursor of a client that has discarded its state.
+    pub fn first_cursor(&self) -> Vec<u8> {
+        FeedCursor::default().encode_whole()
+    }
+}

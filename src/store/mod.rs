@@ -1,0 +1,61 @@
+//! The one store under every protocol. It reads, writes, scans and watches keys, with and without placement rules.
+//! HTTP, Redis and Consul parse requests, call a [`Store`], and format its answers.
+//!
+//! Writes go through the node's mailbox, and reads come from durable snapshots where that gives a true answer. Time,
+//! tasks and threads come from the driver, so a simulated cluster runs this code, too.
+#![cfg_attr(
+    not(feature = "server"),
+    allow(dead_code, unused_imports, reason = "some operations have callers only in the protocols")
+)]
+
+mod count;
+mod cursor;
+mod disk;
+mod error;
+mod feed;
+mod history;
+mod lagging;
+mod list;
+mod orphans;
+mod prefix_delete;
+mod random_key;
+mod read;
+mod row;
+mod scan;
+mod span;
+mod state;
+#[cfg(feature = "server")]
+mod tokens;
+mod transfer;
+mod waiter;
+mod waiter_table;
+mod write;
+
+pub(crate) use cursor::invalid as invalid_cursor;
+pub use disk::SharedReader;
+pub(crate) use disk::read_millis;
+pub(crate) use error::Cause;
+pub use error::{StoreError, StoreErrorKind};
+pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
+pub(crate) use history::{HistoryStep, KeyHistory};
+pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
+pub(crate) use orphans::OrphanPosition;
+pub(crate) use read::{LiveValues, QuorumRead, READ_PATIENCE};
+pub(crate) use row::{KeyRow, LatestState};
+pub(crate) use scan::{ScannedPage, Visit};
+pub use span::prefix_range;
+pub(crate) use span::{KeySpan, group_of};
+pub use state::{Store, StoreParts};
+#[cfg(all(test, feature = "server"))]
+pub(crate) use tokens::hash as token_hash;
+#[cfg(feature = "server")]
+pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
+pub(crate) use transfer::{BackupSize, decode_causality, encode_causality};
+pub(crate) use waiter_table::KeySelection;
+pub use write::TTL_MAX;
+pub(crate) use write::{ACK_TIMEOUT, BYTES_TYPE, Update, delete, put, remaining, written};
+
+// The protocols show these to operators.
+pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
+pub(crate) use crate::protocol::conflict::inspect::{Conflict, VersionRole};
+pub(crate) use crate::protocol::wire::codec::PROTOCOL_VERSION;

@@ -1,0 +1,75 @@
+//! Deletes all keys with a prefix. The work belongs to the store, so it goes on if its client leaves.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+
+use super::error::{Cause, StoreError};
+use super::row::KeyRow;
+use super::scan::Visit;
+use super::span::KeySpan;
+use super::state::{PREFIX_DELETES_MAX, Store};
+use super::write::delete;
+use crate::model::{Condition, Request};
+
+/// Number of keys that the node deletes in one step, with one sync of its disk.
+const STEP_KEYS_MAX: usize = 1024;
+
+impl Store {
+    /// Deletes the keys that start with `prefix`, and returns their number.
+    pub(crate) async fn delete_all(&self, prefix: &[u8]) -> Result<u64, StoreError> {
+        let permit = Arc::clone(&self.0.prefix_deletes).try_acquire_owned().map_err(|_| {
+            let text = "too many prefixes are being deleted, or this node is stopping; nothing was changed";
+            StoreError::new(Cause::Busy(PREFIX_DELETES_MAX as usize), text)
+        })?;
+        let (store, span, (sender, result)) = (self.clone(), KeySpan::prefix(prefix), oneshot::channel());
+        self.0.tasks.spawn(Box::pin(async move {
+            let mut deleted = 0;
+            let ended = store.delete_steps(span, &mut deleted).await.map_err(|error| match deleted {
+                0 => error,
+                _ => {
+                    let text = format!("deleted {deleted} keys, but not all: {error}; repeat the request");
+                    tracing::warn!(event = "prefix-not-deleted", "{text}");
+                    StoreError::new(Cause::Stopped, text)
+                }
+            });
+            drop((sender.send(ended.map(|()| deleted)), permit));
+        }));
+        result.await.unwrap_or_else(|_| Err(StoreError::panicked()))
+    }
+
+    async fn delete_steps(&self, mut span: KeySpan, deleted: &mut u64) -> Result<(), StoreError> {
+        let add = |deletes: &mut Vec<Request>, row: KeyRow| {
+            if row.exists() {
+                // Another client may delete the key first. A corrupt record has no value that a condition could find.
+                let condition = if row.is_corrupt() { Condition::None } else { Condition::Exists };
+                deletes.push(delete(row.key, condition));
+            }
+            Visit::until(deletes.len() >= STEP_KEYS_MAX)
+        };
+        loop {
+            let page = self.scan_page(span.clone(), false, Vec::new(), add).await?;
+            let _permit = self.reserve(page.found.len()).await;
+            let sent: Vec<_> = page.found.into_iter().map(|request| self.send(request)).collect();
+            let mut failure = None;
+            for reply in sent {
+                match async { self.finish(reply?, Duration::ZERO).await }.await {
+                    Ok(_) => *deleted += 1,
+                    Err(error) if error.is_condition_failed() => {}
+                    Err(error) => failure = Some(error),
+                }
+            }
+            failure.map_or(Ok(()), Err)?;
+            let Some((last, _)) = page.next else { return Ok(()) };
+            span = span.after(Some(&last));
+        }
+    }
+
+    /// Waits for the prefixes that are being deleted, and refuses further ones.
+    pub(crate) async fn finish_prefix_deletes(&self) {
+        if let Ok(all) = self.0.prefix_deletes.acquire_many(PREFIX_DELETES_MAX).await {
+            all.forget();
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Picks a key at random.
+
+use super::cursor::FeedCursor;
+use super::error::StoreError;
+use super::feed::{NO_KEYS, SMALL_STEP};
+use super::row::KeyRow;
+use super::state::Store;
+use crate::model::Key;
+use crate::protocol::changes;
+
+impl Store {
+    /// One of the live keys after a random place in the change log of a random partition.
+    pub(crate) async fn random_key(&self, random: u64) -> Result<Option<Key>, StoreError> {
+        let mut partitions = self.partitions_below(b"");
+        let first = random as usize % partitions.len();
+        partitions.rotate_left(first);
+        for partition in partitions {
+            let cursor = |cursor: Vec<u8>| FeedCursor::for_all(&[partition], &cursor);
+            let beginning = cursor(Vec::new());
+            let (end, _) = self.changes_after(&beginning, NO_KEYS, false).await?;
+            let end = end.first().and_then(|part| changes::decode(part.cursor.as_ref()?));
+            let middle = end.map(|end| changes::encode(&changes::at_random_place(&end, random >> 16)));
+            for start in [middle.map(cursor), Some(beginning)].into_iter().flatten() {
+                if let Some(key) = self.live_key_after(start, random >> 32).await? {
+                    return Ok(Some(key));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// One of the next live keys in a change log.
+    async fn live_key_after(&self, mut after: FeedCursor, random: u64) -> Result<Option<Key>, StoreError> {
+        loop {
+            let (parts, millis) = self.changes_after(&after, SMALL_STEP, false).await?;
+            after.advance(&parts);
+            let is_end = parts.iter().all(|part| part.is_whole || part.cursor.is_none());
+            let records = parts.into_iter().flat_map(|part| part.changes);
+            let rows = records.map(|record| KeyRow::of(record, &self.0.policies, millis));
+            let mut live: Vec<Key> = rows.filter(KeyRow::exists).map(|row| row.key).collect();
+            if !live.is_empty() {
+                return Ok(Some(live.swap_remove(random as usize % live.len())));
+            }
+            if is_end {
+                return Ok(None);
+            }
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! Reads of one key: from this node's disk if that gives a true answer, otherwise through the node.
+
+use std::ops::Bound;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::disk;
+use super::error::{Cause, StoreError};
+use super::row::KeyRow;
+use super::state::Store;
+use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
+use crate::protocol::conflict::siblings;
+pub(crate) use crate::protocol::replication::read_repair::READ_PATIENCE;
+use crate::storage::rows::{self, Record};
+
+/// The live values of a key.
+pub(crate) struct LiveValues {
+    /// Several only under policy `siblings`.
+    pub versions: Vec<Version>,
+    /// The causality token, under policy `siblings`.
+    pub token: Option<Token>,
+}
+
+/// A read that asks several nodes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct QuorumRead {
+    pub nodes: Ack,
+    pub timeout: Duration,
+}
+
+impl Store {
+    /// The live values of a key, on this node or merged from several. If the local record is corrupt, the node reads
+    /// the key from a peer and repairs the record. It does the same if the record is missing during the initial sync.
+    pub(crate) async fn read(&self, key: &Key, quorum: Option<QuorumRead>) -> Result<LiveValues, StoreError> {
+        if quorum.is_none() && !self.is_placed(key) {
+            // A long history takes time to read, and must not delay other clients.
+            let found = if self.policy(key).is_history() {
+                let key = key.clone();
+                Box::pin(self.heavy(move |store| store.read_disk(&key))).await?
+            } else {
+                self.read_disk(key)?
+            };
+            if let Some(found) = found {
+                return Ok(found);
+            }
+        }
+        Box::pin(self.read_through_node(key, quorum)).await
+    }
+
+    /// The live values of a key: several only under policy `siblings`.
+    pub(crate) async fn live_values(&self, key: &Key) -> Result<Vec<Version>, StoreError> {
+        Ok(self.read(key, None).await?.versions)
+    }
+
+    /// The only live value of a key, if there is one. Fails if it has several.
+    pub(crate) async fn read_single(&self, key: &Key) -> Result<Option<Version>, StoreError> {
+        let mut versions = self.live_values(key).await?;
+        if versions.len() > 1 {
+            return Err(StoreError::siblings(key, versions.len()));
+        }
+        Ok(versions.pop())
+    }
+
+    /// `None` if a peer has to be asked.
+    fn read_disk(&self, key: &Key) -> Result<Option<LiveValues>, StoreError> {
+        let has_token = self.policy(key).has_causality_tokens();
+        let (row, context, is_filling) = self.snapshot_of_keys(|disk, is_filling| {
+            let record = rows::record(disk, key)?;
+            // The causality context belongs to the same snapshot as the values.
+            let context = has_token.then(|| disk::context(disk, record.versions())).transpose()?;
+            // The time matters only for deadlines.
+            let may_expire = !matches!(record.versions(), [] | [Version { expires_at: None, .. }]);
+            let millis = if may_expire { disk::read_millis(disk, self.now())? } else { 0 };
+            Ok((KeyRow::new(key.clone(), record, &self.0.policies, millis), context, is_filling))
+        })?;
+        match row.record {
+            Record::Corrupt => (self.0.on_corrupt_read)(),
+            Record::Absent if is_filling => {}
+            Record::Absent | Record::Row(_) => {
+                let stamp = || row.versions().iter().map(|version| version.stamp).max().unwrap_or_default();
+                let token = context.map(|context| Token { context, stamp: stamp() });
+                return Ok(Some(LiveValues { versions: row.into_values()?, token }));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn read_through_node(
+        &self,
+        key: &Key,
+        quorum: Option<QuorumRead>,
+    ) -> Result<LiveValues, StoreError> {
+        let (request, timeout) = match quorum {
+            Some(QuorumRead { nodes, timeout }) => {
+                (Request::Read { key: key.clone(), asked: nodes, timeout }, timeout)
+            }
+            None => (Request::Get { key: key.clone() }, READ_PATIENCE),
+        };
+        match self.ask(request, timeout).await {
+            Ok(Reply::Value(version)) => {
+                Ok(LiveValues { versions: version.into_iter().collect(), token: None })
+            }
+            Ok(Reply::Siblings { live, token }) => Ok(LiveValues { versions: live, token: Some(token) }),
+            Ok(other) => Err(StoreError::unexpected(&other)),
+            Err(error) if *error.cause() == Cause::Refused(Refusal::Corrupt) && self.is_placed(key) => {
+                Err(self.corrupt_record(key))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Counts a read of a corrupt record, and describes it.
+    pub(crate) fn corrupt_record(&self, key: &Key) -> StoreError {
+        (self.0.on_corrupt_read)();
+        StoreError::corrupt(key)
+    }
+
+    /// All stored versions of a key. Like [`Store::read`], it lets the node repair a record that is corrupt or not
+    /// copied yet.
+    pub(crate) async fn row(&self, key: &Key) -> Result<KeyRow, StoreError> {
+        let (row, may_lack) = self.stored_row(key).await?;
+        if !may_lack && !row.is_corrupt() {
+            return Ok(row);
+        }
+        match self.read(key, None).await {
+            Err(error) if !matches!(error.cause(), Cause::Refused(Refusal::Heads { .. })) => {
+                return Err(error);
+            }
+            Ok(_) | Err(_) => {}
+        }
+        let (row, _) = self.stored_row(key).await?;
+        row.check()?;
+        Ok(row)
+    }
+
+    /// The row on a node that serves the key, and whether that node may not have copied it yet.
+    async fn stored_row(&self, key: &Key) -> Result<(KeyRow, bool), StoreError> {
+        let policies = &self.0.policies;
+        if !self.is_placed(key) {
+            return self.snapshot_of_keys(|disk, is_filling| {
+                let record = rows::record(disk, key)?;
+                let may_lack = is_filling && record == Record::Absent;
+                Ok((
+                    KeyRow::new(key.clone(), record, policies, disk::read_millis(disk, self.now())?),
+                    may_lack,
+                ))
+            });
+        }
+        let exactly = Bound::Included(Bytes::from(key.clone()));
+        let query = RecordQuery { from: exactly.clone(), to: exactly, limit: 1, reverse: false };
+        let partitions = vec![self.0.placement.partition_of(key.as_bytes())];
+        let found =
+            match self.ask(Request::List { partitions, query, is_partial: false }, Duration::ZERO).await? {
+                Reply::Records { mut records, .. } => records.pop(),
+                other => return Err(StoreError::unexpected(&other)),
+            };
+        let millis = self.millis()?;
+        let absent = || KeyRow::new(key.clone(), Record::Absent, policies, millis);
+        Ok((found.map_or_else(absent, |record| KeyRow::of(record, policies, millis)), false))
+    }
+
+    /// The hybrid time against which deadlines are checked.
+    pub(super) fn millis(&self) -> Result<u64, StoreError> {
+        self.snapshot(|disk| disk::read_millis(disk, self.now()))
+    }
+
+    /// The causality token that lets a client's next write replace its write `id`. `None` if another write has already
+    /// replaced it. The node then no longer knows which versions it replaced, and an incomplete token would let them
+    /// reappear.
+    pub(crate) async fn token_after(&self, key: &Key, id: VersionId) -> Result<Option<Token>, StoreError> {
+        let (row, _) = self.stored_row(key).await?;
+        Ok(row.versions().iter().find(|version| version.dot == id.dot).map(|version| {
+            let mut context = siblings::replaces(version);
+            context.insert(id.dot);
+            Token { context, stamp: id.stamp }
+        }))
+    }
+}

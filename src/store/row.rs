@@ -1,0 +1,127 @@
+//! The stored versions of a key, and what they mean under its conflict policy.
+
+use std::borrow::Cow;
+
+use bytes::Bytes;
+
+use super::error::StoreError;
+use crate::model::{Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
+use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
+use crate::protocol::conflict::{order, view};
+use crate::storage::rows::Record;
+
+/// A key with its versions at one moment. Reads, scans and changes all judge expiry here, by the hybrid clock.
+#[derive(Clone, Debug)]
+pub(crate) struct KeyRow {
+    pub key: Key,
+    pub policy: Policy,
+    pub record: Record,
+    /// The hybrid time of the read.
+    pub millis: u64,
+}
+
+/// The state of a key for a client that follows the changes.
+pub(crate) enum LatestState {
+    Value(Version),
+    /// Concurrent values, or the heads of a history.
+    Conflict(Vec<Version>),
+    /// The key is deleted or has expired. The version is a tombstone, if the node still has one of the key.
+    Gone(Option<Version>),
+    Corrupt,
+}
+
+impl KeyRow {
+    pub(super) fn new(key: Key, record: Record, policies: &Policies, millis: u64) -> KeyRow {
+        KeyRow { policy: policies.of(&key), key, record, millis }
+    }
+
+    /// The row in a reply of the node.
+    pub fn of(KeyRecord { key, versions }: KeyRecord, policies: &Policies, millis: u64) -> KeyRow {
+        let record = match versions {
+            None => Record::Corrupt,
+            Some(versions) if versions.is_empty() => Record::Absent,
+            Some(versions) => Record::Row(Row { versions }),
+        };
+        KeyRow::new(key, record, policies, millis)
+    }
+
+    /// All stored versions, also tombstones and expired ones.
+    pub fn versions(&self) -> &[Version] {
+        self.record.versions()
+    }
+
+    pub fn is_corrupt(&self) -> bool {
+        !self.record.is_sound()
+    }
+
+    /// Fails if the record is corrupt.
+    pub fn check(&self) -> Result<(), StoreError> {
+        if self.is_corrupt() { Err(StoreError::corrupt(&self.key)) } else { Ok(()) }
+    }
+
+    /// The live values: several only under policy `siblings`. Fails for a corrupt record or a forked history.
+    pub fn values(&self) -> Result<Vec<Version>, StoreError> {
+        self.check_readable()?;
+        Ok(view::values(self.policy, self.versions(), self.millis))
+    }
+
+    /// Like [`KeyRow::values`], but copies nothing in the most frequent case.
+    pub fn into_values(self) -> Result<Vec<Version>, StoreError> {
+        self.check_readable()?;
+        Ok(view::into_values(self.policy, self.record.row().unwrap_or_default().versions, self.millis))
+    }
+
+    fn check_readable(&self) -> Result<(), StoreError> {
+        self.check()?;
+        view::conflict(self.policy, self.versions())
+            .map_or(Ok(()), |heads| Err(Refusal::Heads { heads }.into()))
+    }
+
+    /// The one value for a client that knows no conflicts: the greatest of several.
+    pub fn shown(&self) -> Option<Version> {
+        view::shown(self.policy, self.versions(), self.millis).map(Cow::into_owned)
+    }
+
+    /// Whether a listing names the key. A key that cannot be read is listed, so that it does not look deleted.
+    pub fn exists(&self) -> bool {
+        self.check_readable().is_err() || view::shown(self.policy, self.versions(), self.millis).is_some()
+    }
+
+    pub fn latest_state(&self) -> LatestState {
+        let versions = self.versions();
+        if self.is_corrupt() {
+            return LatestState::Corrupt;
+        }
+        if let Some(heads) = view::conflict(self.policy, versions) {
+            let is_head = |version: &&Version| heads.iter().any(|head| head.dot == version.dot);
+            return LatestState::Conflict(versions.iter().filter(is_head).cloned().collect());
+        }
+        let mut values = view::values(self.policy, versions, self.millis);
+        match values.len() {
+            0 => {
+                let last = order::greatest(versions).cloned();
+                LatestState::Gone(last.map(|last| Version { tombstone: true, value: Bytes::new(), ..last }))
+            }
+            1 => LatestState::Value(values.remove(0)),
+            _ => LatestState::Conflict(values),
+        }
+    }
+
+    /// The conflict between the versions, if there is one.
+    pub fn conflict(&self) -> Option<Conflict> {
+        if self.is_corrupt() {
+            return Some(Conflict {
+                kind: "corrupt-record",
+                is_open: true,
+                versions: Vec::new(),
+                discarded: None,
+            });
+        }
+        inspect::conflict(self.policy, self.versions(), self.millis)
+    }
+
+    /// The role of each version, in the order of [`KeyRow::versions`].
+    pub fn roles(&self) -> Vec<VersionRole> {
+        inspect::roles(self.policy, self.versions(), self.millis)
+    }
+}

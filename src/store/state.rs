@@ -1,0 +1,308 @@
+//! The parts of a process on which a store runs, and the way to its node.
+
+use std::fmt;
+use std::ops::Bound;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use arc_swap::ArcSwapOption;
+use tokio::sync::{Semaphore, SemaphorePermit, oneshot, watch};
+
+use super::disk::SharedReader;
+use super::error::{Cause, StoreError};
+use super::lagging::LaggingCursors;
+use super::waiter_table::WaiterTable;
+use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
+use crate::model::{Key, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime};
+use crate::storage::{Read, StorageError, Table, rows};
+
+/// Maximum time to wait for the node's reply, in addition to what the request itself allows.
+const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum number of scans at once; further ones wait. A scan takes a thread and up to 32 MiB.
+const SCANS_MAX: usize = 4;
+/// Maximum number of prefixes that are being deleted at once.
+pub(super) const PREFIX_DELETES_MAX: u32 = 64;
+/// Maximum number of requests of batches, pipelines and embedding programs that wait for the node. The rest of its
+/// mailbox is left to single HTTP requests.
+const QUOTA_MAX: usize = MAILBOX_MAX * 3 / 4;
+
+/// The keys and values of a cluster, as one node serves them. Clones share the node.
+///
+/// Every answer is true for this node, or an error: a node that is still copying data does not report a key as absent,
+/// or a listing as complete. A write is durable on this node when it returns, and reaches the others soon after.
+#[derive(Clone)]
+pub struct Store(pub(super) Arc<StoreState>);
+
+/// The parts of a process on which a store runs.
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct StoreParts {
+    /// Sends requests to the node.
+    pub mailbox: Mailbox,
+    /// Reads durable data without a request to the node's loop.
+    pub reader: SharedReader,
+    /// The process's clock.
+    pub clock: Arc<dyn Clock>,
+    /// The process's tasks and threads.
+    pub tasks: Arc<dyn Tasks>,
+    /// Wakes watches after a turn has become durable.
+    pub notifier: DurableNotifier,
+    /// Conflict policies by key prefix.
+    pub policies: Policies,
+    /// Placement rules, which assign keys to nodes.
+    pub placement: Placement,
+    /// Largest value in bytes; at most [`Version::VALUE_BYTES_MAX`].
+    pub value_bytes_max: usize,
+    /// Called for each read of a record that fails its checksum.
+    pub on_corrupt_read: Box<dyn Fn() + Send + Sync>,
+    /// Bearer tokens of clients.
+    #[cfg(feature = "server")]
+    pub tokens: super::tokens::Tokens,
+}
+
+pub(super) struct StoreState {
+    /// `None` once the store is closed. The node's loop ends when no mailbox is left.
+    mailbox: ArcSwapOption<Mailbox>,
+    reader: SharedReader,
+    pub clock: Arc<dyn Clock>,
+    pub tasks: Arc<dyn Tasks>,
+    pub notifier: DurableNotifier,
+    pub policies: Policies,
+    pub placement: Placement,
+    pub value_bytes_max: usize,
+    pub on_corrupt_read: Box<dyn Fn() + Send + Sync>,
+    #[cfg(feature = "server")]
+    tokens: super::tokens::Tokens,
+    is_closed: watch::Sender<bool>,
+    /// Whether this node is known to have finished its first copy of the data. It never begins another one.
+    is_filled: AtomicBool,
+    scans: Arc<Semaphore>,
+    quota: Semaphore,
+    pub prefix_deletes: Arc<Semaphore>,
+    pub lagging: LaggingCursors,
+    pub waiters: WaiterTable,
+}
+
+/// Allows one scan. Clones share it, so that a thread keeps it after its client has left.
+pub(super) type ScanPermit = Arc<tokio::sync::OwnedSemaphorePermit>;
+
+impl StoreParts {
+    /// The parts of a node with the default policy, and without placement rules and tokens.
+    pub fn new(
+        mailbox: Mailbox,
+        reader: SharedReader,
+        clock: Arc<dyn Clock>,
+        tasks: Arc<dyn Tasks>,
+    ) -> StoreParts {
+        StoreParts {
+            mailbox,
+            reader,
+            clock,
+            tasks,
+            notifier: DurableNotifier::default(),
+            policies: Policies::default(),
+            placement: Placement::default(),
+            value_bytes_max: Version::VALUE_BYTES_MAX,
+            on_corrupt_read: Box::new(|| {}),
+            #[cfg(feature = "server")]
+            tokens: Default::default(),
+        }
+    }
+
+    /// The store on these parts.
+    pub fn into_store(self) -> Store {
+        assert!(self.value_bytes_max <= Version::VALUE_BYTES_MAX, "accepted values must fit into storage");
+        Store(Arc::new(StoreState {
+            mailbox: ArcSwapOption::from_pointee(self.mailbox),
+            reader: self.reader,
+            clock: self.clock,
+            tasks: self.tasks,
+            notifier: self.notifier,
+            policies: self.policies,
+            placement: self.placement,
+            value_bytes_max: self.value_bytes_max,
+            on_corrupt_read: self.on_corrupt_read,
+            #[cfg(feature = "server")]
+            tokens: self.tokens,
+            is_closed: watch::Sender::new(false),
+            is_filled: AtomicBool::new(false),
+            scans: Arc::new(Semaphore::new(SCANS_MAX)),
+            quota: Semaphore::new(QUOTA_MAX),
+            prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
+            lagging: LaggingCursors::default(),
+            waiters: WaiterTable::default(),
+        }))
+    }
+}
+
+impl fmt::Debug for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Store").finish_non_exhaustive()
+    }
+}
+
+impl Store {
+    /// Sends a request to the node and waits for its reply, for at most `allowed` plus [`REPLY_TIMEOUT`].
+    pub(crate) async fn ask(&self, request: Request, allowed: Duration) -> Result<Reply, StoreError> {
+        self.finish(self.send(request)?, allowed).await
+    }
+
+    /// Sends a request to the node, which handles requests in this order. Clients' writes go through [`Store::start`].
+    pub(crate) fn send(&self, request: Request) -> Result<PendingReply, StoreError> {
+        let mailbox = self.0.mailbox.load();
+        Ok(mailbox.as_ref().ok_or(NoAnswer::Stopped)?.send(request)?)
+    }
+
+    /// Waits for the reply to a request, for at most `allowed` plus [`REPLY_TIMEOUT`].
+    pub(crate) async fn finish(&self, reply: PendingReply, allowed: Duration) -> Result<Reply, StoreError> {
+        self.finish_with(reply, allowed, |limit| self.sleep(limit)).await
+    }
+
+    /// Like [`Store::finish`], but `timer` waits for the time limit.
+    pub(crate) async fn finish_with<F: Future<Output = ()>>(
+        &self,
+        mut reply: PendingReply,
+        allowed: Duration,
+        timer: impl FnOnce(Duration) -> F,
+    ) -> Result<Reply, StoreError> {
+        let limit = allowed.saturating_add(REPLY_TIMEOUT);
+        // The replies to a pipeline arrive together, so most of them need no timer.
+        let reply = match reply.try_take() {
+            Some(reply) => reply?,
+            None => tokio::select! {
+                biased;
+                reply = reply.wait() => reply?,
+                () = timer(limit) => {
+                    let detail = format!("the node did not reply within {} s", limit.as_secs());
+                    return Err(StoreError::new(Cause::Timeout, detail));
+                }
+            },
+        };
+        match reply {
+            Reply::Refused(refusal) => Err(refusal.into()),
+            reply => Ok(reply),
+        }
+    }
+
+    /// Waits until `count` more requests may wait for the node.
+    pub(crate) async fn reserve(&self, count: usize) -> SemaphorePermit<'_> {
+        self.0.quota.acquire_many(count.min(QUOTA_MAX) as u32).await.expect("it is never closed")
+    }
+
+    /// Like [`Store::reserve`], for a caller that must not wait because it holds a part of the quota.
+    pub(crate) fn try_reserve(&self, count: usize) -> Option<SemaphorePermit<'_>> {
+        self.0.quota.try_acquire_many(count.min(QUOTA_MAX) as u32).ok()
+    }
+
+    /// Reads from a durable snapshot.
+    pub(super) fn snapshot<T>(
+        &self,
+        read: impl FnOnce(&dyn Read) -> Result<T, StorageError>,
+    ) -> Result<T, StoreError> {
+        let is_closed = || *self.0.is_closed.borrow();
+        self.0.reader.read(read).map_err(|error| if is_closed() { NoAnswer::Stopped.into() } else { error })
+    }
+
+    /// Like [`Store::snapshot`]. `read` also learns whether the snapshot may lack keys, because this node is still
+    /// copying those that every member holds.
+    pub(super) fn snapshot_of_keys<T>(
+        &self,
+        read: impl FnOnce(&dyn Read, bool) -> Result<T, StorageError>,
+    ) -> Result<T, StoreError> {
+        // The flag says nothing about a snapshot that was taken before it was read.
+        let is_filled = self.0.is_filled.load(Ordering::Acquire);
+        self.snapshot(|disk| read(disk, !is_filled && self.check_filling(disk)?))
+    }
+
+    fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
+        let is_filling = rows::is_filling(disk)?;
+        // Only a node that has seen nothing can begin to copy.
+        if !is_filling && !disk.scan(Table::Seen, (Bound::Unbounded, Bound::Unbounded), 1, false)?.is_empty()
+        {
+            self.0.is_filled.store(true, Ordering::Release);
+        }
+        Ok(is_filling)
+    }
+
+    /// Whether this node is still copying the keys that every member holds.
+    pub(crate) fn is_filling(&self) -> Result<bool, StoreError> {
+        Ok(!self.0.is_filled.load(Ordering::Acquire) && self.snapshot(|disk| self.check_filling(disk))?)
+    }
+
+    /// Waits until fewer than [`SCANS_MAX`] scans run.
+    pub(super) async fn scan_permit(&self) -> ScanPermit {
+        Arc::new(Arc::clone(&self.0.scans).acquire_owned().await.expect("it is never closed"))
+    }
+
+    /// Runs a long read on a blocking thread, at most [`SCANS_MAX`] at once.
+    pub(crate) async fn heavy<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let permit = self.scan_permit().await;
+        // The permit stays with the result, so that results cannot pile up.
+        Ok(self.blocking(move |store| Ok((read(store)?, permit))).await?.0)
+    }
+
+    /// Runs `work` on a blocking thread.
+    pub(crate) async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Store) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let (store, (sender, result)) = (self.clone(), oneshot::channel());
+        // The caller may have stopped waiting.
+        self.0.tasks.spawn_blocking(Box::new(move || drop(sender.send(work(&store)))));
+        result.await.unwrap_or_else(|_| Err(StoreError::panicked()))
+    }
+
+    /// Ends all watches, and lets the node's loop end. Later calls fail.
+    pub(crate) fn close(&self) {
+        self.0.is_closed.send_replace(true);
+        self.0.mailbox.store(None);
+        self.0.reader.set(None);
+    }
+
+    /// Waits until the store is closed.
+    pub(super) async fn closed(&self) -> StoreError {
+        // The sender lives as long as `self`.
+        let _ = self.0.is_closed.subscribe().wait_for(|is_closed| *is_closed).await;
+        NoAnswer::Stopped.into()
+    }
+
+    pub(crate) fn sleep(&self, time: Duration) -> impl Future<Output = ()> + Send + '_ {
+        self.0.clock.sleep_until(Some(self.0.clock.now().mono + time))
+    }
+
+    /// The time of the wall clock.
+    pub(crate) fn now(&self) -> WallTime {
+        self.0.clock.now().wall
+    }
+
+    pub(crate) fn policy(&self, key: &Key) -> Policy {
+        self.0.policies.of(key)
+    }
+
+    /// Whether nodes hold only some of the keys.
+    pub(super) fn is_partitioned(&self) -> bool {
+        !self.0.placement.is_empty()
+    }
+
+    /// Whether this node may not hold a key.
+    pub(super) fn is_placed(&self, key: &Key) -> bool {
+        self.0.placement.partition_of(key.as_bytes()) != PartitionId::UNPLACED
+    }
+
+    /// The partitions that can contain keys with a prefix.
+    pub(super) fn partitions_below(&self, prefix: &[u8]) -> Vec<PartitionId> {
+        let (mut partitions, has_others) = self.0.placement.below(prefix);
+        partitions.extend(has_others.then_some(PartitionId::UNPLACED));
+        partitions
+    }
+
+    /// The bearer tokens of clients.
+    #[cfg(feature = "server")]
+    pub(crate) fn tokens(&self) -> &super::tokens::Tokens {
+        &self.0.tokens
+    }
+}

@@ -1,0 +1,242 @@
+//! Writes of one key: their limits, and those that depend on the old value.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::error::{Cause, StoreError};
+use super::state::Store;
+use crate::driver::PendingReply;
+use crate::model::{
+    Ack, Condition, Key, Lifetime, Policy, Reply, Request, Version, VersionId, WallTime, row,
+};
+
+/// Maximum time to live: ten years.
+pub const TTL_MAX: Duration = Duration::from_secs(3650 * 86_400);
+/// Default time to wait for confirmations.
+pub(crate) const ACK_TIMEOUT: Duration = Duration::from_secs(5);
+/// The media type of a value whose writer names none.
+pub(crate) const BYTES_TYPE: &str = "application/octet-stream";
+/// How often a write is tried again if another client changes the key between read and write.
+pub(crate) const ATTEMPTS_MAX: usize = 1000;
+
+/// The change of a key after its old value is known.
+pub(crate) enum Update {
+    /// The key stays as it is.
+    Nothing,
+    Put(Bytes, Lifetime),
+    /// Only the time at which the value expires changes.
+    Touch(Lifetime),
+    Delete,
+}
+
+impl Store {
+    /// Checks a write and gives it to the node, which handles writes in this order. [`Store::finish`] waits for it.
+    pub(crate) async fn start(&self, request: Request) -> Result<PendingReply, StoreError> {
+        self.check_limits(&request)?;
+        if let Some(key) = depends_on(&request)
+            && !self.is_placed(key)
+            && self.is_filling()?
+        {
+            // The node would take a key that it has not copied yet for absent.
+            Box::pin(self.row(key)).await?;
+        }
+        self.send(request)
+    }
+
+    /// Carries out a write within the quota. `timeout` is its time for confirmations.
+    pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
+        let _permit = self.reserve(1).await;
+        self.finish(self.start(request).await?, timeout).await
+    }
+
+    /// Like [`Store::write`], for clients without causality tokens: a value replaces all concurrent ones of this node.
+    pub(crate) async fn replace(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
+        let key = match &request {
+            Request::Put { key, condition: Condition::None, .. } if self.keeps_unread(key) => key,
+            _ => return self.write(request, timeout).await,
+        };
+        let with_condition = |_: &[Version], unchanged| {
+            let mut request = request.clone();
+            if let Request::Put { condition, .. } = &mut request {
+                *condition = unchanged;
+            }
+            Ok::<_, StoreError>(Some(request))
+        };
+        Ok(self.rewrite(key, timeout, with_condition).await?.1.expect("there was a request"))
+    }
+
+    /// Whether a write of this key leaves the values that its client has not read.
+    pub(crate) fn keeps_unread(&self, key: &Key) -> bool {
+        self.policy(key).has_causality_tokens()
+    }
+
+    /// Changes a key depending on its old value. Returns the old value, and whether the key was changed.
+    pub(crate) async fn update<E: From<StoreError>>(
+        &self,
+        key: &Key,
+        change: impl Fn(Option<&Version>) -> Result<Update, E>,
+    ) -> Result<(Option<Version>, bool), E> {
+        let request = |values: &[Version], unchanged| {
+            let old = values.first();
+            let ttl = |lifetime| match lifetime {
+                Lifetime::Forever => None,
+                Lifetime::For(time) => Some(time),
+                Lifetime::Keep => old.and_then(|old| remaining(old, self.now())),
+            };
+            Ok(match (change(old)?, old) {
+                (Update::Nothing, _) | (Update::Touch(_), None) => None,
+                (Update::Put(value, lifetime), _) => {
+                    Some(put(key.clone(), value, BYTES_TYPE.to_owned(), ttl(lifetime), unchanged))
+                }
+                (Update::Touch(_), _) if values.len() > 1 => {
+                    return Err(StoreError::siblings(key, values.len()).into());
+                }
+                (Update::Touch(lifetime), _) if self.policy(key) == Policy::Counter => {
+                    Some(Request::Add { key: key.clone(), delta: 0, lifetime, condition: Condition::Exists })
+                }
+                (Update::Touch(lifetime), Some(old)) => Some(put(
+                    key.clone(),
+                    old.value.clone(),
+                    old.content_type.clone(),
+                    ttl(lifetime),
+                    unchanged,
+                )),
+                (Update::Delete, _) => Some(delete(key.clone(), unchanged)),
+            })
+        };
+        let (values, reply) = self.rewrite::<E>(key, Duration::ZERO, request).await?;
+        Ok((values.into_iter().next(), reply.is_some()))
+    }
+
+    /// Reads a key, and writes it unless another client has changed it since; then it begins again. `request` gets the
+    /// values, and the condition that they are unchanged.
+    async fn rewrite<E: From<StoreError>>(
+        &self,
+        key: &Key,
+        timeout: Duration,
+        request: impl Fn(&[Version], Condition) -> Result<Option<Request>, E>,
+    ) -> Result<(Vec<Version>, Option<Reply>), E> {
+        for _ in 0..ATTEMPTS_MAX {
+            let values = self.live_values(key).await?;
+            let Some(request) = request(&values, unchanged(&values))? else { return Ok((values, None)) };
+            match self.write(request, timeout).await {
+                Ok(reply) => return Ok((values, Some(reply))),
+                Err(error) if error.is_condition_failed() => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Err(contended().into())
+    }
+
+    /// Adds to a counter, and returns its new version. Its value is the number as text.
+    pub(crate) async fn add(&self, key: Key, delta: i64, lifetime: Lifetime) -> Result<Version, StoreError> {
+        let request = Request::Add { key, delta, lifetime, condition: Condition::None };
+        match self.write(request, Duration::ZERO).await? {
+            Reply::Value(Some(version)) => Ok(version),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+
+    fn check_limits(&self, request: &Request) -> Result<(), StoreError> {
+        match request {
+            Request::Put { value, content_type, ttl, .. } => self.check_value(value, content_type, *ttl),
+            Request::Patch { offset, value, content_type, .. } => {
+                let (len, limit) = (value.len(), self.0.value_bytes_max);
+                if offset.checked_add(len as u64).is_none_or(|end| end > limit as u64) {
+                    let text = format!(
+                        "{len} bytes at offset {offset} exceed the maximum value size of {limit} bytes"
+                    );
+                    return Err(StoreError::new(Cause::TooLarge(limit), text));
+                }
+                self.check_value(value, content_type, None)
+            }
+            Request::Add { lifetime: Lifetime::For(time), .. } => check_ttl(*time),
+            _ => Ok(()),
+        }
+    }
+
+    pub(super) fn check_value(
+        &self,
+        value: &[u8],
+        content_type: &str,
+        ttl: Option<Duration>,
+    ) -> Result<(), StoreError> {
+        self.check_size(value)?;
+        if content_type.len() > Version::CONTENT_TYPE_BYTES_MAX {
+            let limit = Version::CONTENT_TYPE_BYTES_MAX;
+            let text = format!("the media type has {} bytes; the limit is {limit}", content_type.len());
+            return Err(StoreError::new(Cause::Argument, text));
+        }
+        ttl.map_or(Ok(()), check_ttl)
+    }
+
+    /// Refuses a value that is too large. Every write checks this; a caller can check earlier.
+    pub(crate) fn check_size(&self, value: &[u8]) -> Result<(), StoreError> {
+        let limit = self.0.value_bytes_max;
+        if value.len() <= limit {
+            return Ok(());
+        }
+        let text = format!("the value has {} bytes; the limit is {limit}", value.len());
+        Err(StoreError::new(Cause::TooLarge(limit), text))
+    }
+}
+
+fn check_ttl(ttl: Duration) -> Result<(), StoreError> {
+    if ttl <= TTL_MAX {
+        return Ok(());
+    }
+    Err(StoreError::new(Cause::Argument, "the time to live is longer than 3650 days"))
+}
+
+/// The key of a write whose outcome depends on the old value.
+fn depends_on(request: &Request) -> Option<&Key> {
+    match request {
+        Request::Put { condition: Condition::None | Condition::Saw(_), .. }
+        | Request::Delete { condition: Condition::None | Condition::Saw(_), .. } => None,
+        Request::Put { key, .. }
+        | Request::Delete { key, .. }
+        | Request::Patch { key, .. }
+        | Request::Add { key, .. } => Some(key),
+        _ => None,
+    }
+}
+
+/// The condition that a key still has these values.
+pub(crate) fn unchanged(values: &[Version]) -> Condition {
+    row::tag(values).map_or(Condition::Absent, |tag| Condition::Matches(vec![tag]))
+}
+
+/// The error after [`ATTEMPTS_MAX`] attempts.
+pub(crate) fn contended() -> StoreError {
+    StoreError::new(Cause::Busy(ATTEMPTS_MAX), "other clients change this key all the time")
+}
+
+/// A request that writes a value on one node.
+pub(crate) fn put(
+    key: Key,
+    value: Bytes,
+    content_type: String,
+    ttl: Option<Duration>,
+    condition: Condition,
+) -> Request {
+    Request::Put { key, value, content_type, ttl, condition, ack: Ack::Local, timeout: Duration::ZERO }
+}
+
+/// A request that deletes a value on one node.
+pub(crate) fn delete(key: Key, condition: Condition) -> Request {
+    Request::Delete { key, condition, ack: Ack::Local, timeout: Duration::ZERO }
+}
+
+/// The new version in the reply to a write, and the number of nodes that are known to have stored it.
+pub(crate) fn written(reply: Reply) -> Result<(VersionId, u16), StoreError> {
+    match reply {
+        Reply::Written { id, acked } => Ok((id, acked)),
+        other => Err(StoreError::unexpected(&other)),
+    }
+}
+
+/// The remaining time to live of a value, at least one millisecond.
+pub(crate) fn remaining(version: &Version, now: WallTime) -> Option<Duration> {
+    version.expires_at.map(|deadline| Duration::from_millis(deadline.0.saturating_sub(now.0).max(1)))
+}
