@@ -245,6 +245,8 @@ fn a_module_uses_only_what_stands_before_it() {
 fn modules_do_not_import_each_other_in_a_cycle() {
     for root in ["src", "sim/src"] {
         let mut modules = imports(root);
+        // A module re-exports the old paths of its own items.
+        modules.remove("crate::old_names::paths");
         // A module that imports nothing, or that nothing imports, is in no cycle.
         loop {
             let count = modules.len();

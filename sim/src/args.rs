@@ -294,6 +294,9 @@ and plan.yaml, which is itself a scenario. docs/runs.md describes them all.
   just mutant ID …      runs the simulator with a known bug in the node; docs/mutants.md lists them
 ";
 
+#[doc(hidden)]
+pub use crate::old_names::paths::args::*;
+
 #[cfg(test)]
 #[path = "args_tests.rs"]
 mod tests;

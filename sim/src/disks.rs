@@ -600,6 +600,9 @@ impl Storage for SimEngine {
     }
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::disks::*;
+
 #[cfg(test)]
 #[path = "disks_tests.rs"]
 mod tests;

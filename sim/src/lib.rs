@@ -39,6 +39,9 @@ pub mod world;
 
 mod old_names;
 
+#[doc(hidden)]
+pub use crate::old_names::paths::root::*;
+
 #[cfg(test)]
 mod hazards_tests;
 #[cfg(test)]

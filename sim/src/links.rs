@@ -331,6 +331,9 @@ fn flip_bits(frame: &Bytes, rng: &mut MomentRng) -> Bytes {
     damaged.freeze()
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::links::*;
+
 #[cfg(test)]
 #[path = "links_tests.rs"]
 mod tests;

@@ -46,6 +46,9 @@ fn keep_message(info: &PanicHookInfo<'_>) -> bool {
     })
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::panics::*;
+
 #[cfg(test)]
 mod tests {
     use super::catch_panic;

@@ -72,3 +72,6 @@ impl MomentRng {
 pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::random::*;

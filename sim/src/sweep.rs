@@ -370,6 +370,9 @@ fn table(title: &str, numbers: &BTreeMap<String, u64>) -> String {
     std::iter::once(format!("{title}:")).chain(rows).collect::<Vec<_>>().join("\n")
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::sweep::*;
+
 #[cfg(test)]
 #[path = "sweep_tests.rs"]
 mod tests;

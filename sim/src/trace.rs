@@ -364,6 +364,9 @@ fn append_texts(out: &mut Vec<u8>, tag: u8, texts: &[&str]) {
     }
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::trace::*;
+
 #[cfg(test)]
 #[path = "trace_tests.rs"]
 mod tests;

@@ -37,7 +37,7 @@ mod peer;
 mod placed_tests;
 pub(crate) mod problem;
 mod read;
-mod schemas;
+pub(crate) mod schemas;
 mod scrape;
 #[cfg(test)]
 mod server_tests;
@@ -180,6 +180,9 @@ async fn no_route(request: Request) -> Result<Response, Problem> {
     let reason = if path.starts_with("/v1/session/") { ": sessions and locks need a leader" } else { "" };
     Err(Problem::new(Code::NoRoute, format!("there is no route {path}{reason}")))
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::api::*;
 
 #[cfg(test)]
 mod tests;

@@ -231,3 +231,6 @@ impl PendingReply {
         self.0.await.map_err(|_| NoAnswer::Stopped)
     }
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::driver::*;

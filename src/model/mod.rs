@@ -43,3 +43,6 @@ pub use status::{LimitUse, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
 pub use version::{Entry, Version, VersionId};
+
+#[doc(hidden)]
+pub use crate::old_names::paths::model::*;

@@ -13,10 +13,13 @@ use super::key::Key;
 use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
 use super::placement::PartitionId;
-use super::status::{MemberView, Status, SyncReport};
 use super::time::Stamp;
 use super::timing::Timing;
 use super::version::{Entry, Version, VersionId};
+
+// These are also the old paths of the types.
+#[doc(hidden)]
+pub use super::status::{MemberView, PeerStatus, Status, SyncReport};
 
 /// Identifies one request since the start of the node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]

@@ -8,9 +8,14 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::causality::Causality;
-use super::dot::Dot;
 use super::key::Key;
-use super::time::{Stamp, WallTime};
+use super::time::WallTime;
+
+// These are also the old paths of the types.
+#[doc(hidden)]
+pub use super::dot::{Dot, Origin};
+#[doc(hidden)]
+pub use super::time::Stamp;
 
 /// The result of one write of a key: a value, or the tombstone of a delete.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

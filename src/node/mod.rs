@@ -505,6 +505,9 @@ fn start_run(
     Ok(identity)
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::node::*;
+
 #[cfg(test)]
 mod boot_count_tests;
 #[cfg(test)]

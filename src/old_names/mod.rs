@@ -11,5 +11,9 @@ pub(crate) mod counters;
 pub(crate) mod http;
 #[cfg(feature = "server")]
 pub(crate) mod kv;
+mod members;
+pub(crate) mod paths;
 #[cfg(feature = "server")]
 pub mod programs;
+#[cfg(feature = "server")]
+mod server;

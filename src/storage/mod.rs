@@ -106,5 +106,8 @@ pub trait Storage: Read {
     }
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::storage::*;
+
 #[cfg(test)]
 mod tests;

@@ -14,6 +14,7 @@ mod hostile;
 mod import;
 mod lifecycle;
 mod old_names;
+mod old_paths;
 mod partitions;
 mod releases;
 #[path = "../../examples/seed_conflict.rs"]

@@ -381,3 +381,6 @@ impl Floor {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::check_facts::*;

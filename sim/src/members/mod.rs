@@ -8,3 +8,6 @@
 pub mod figures;
 pub mod scenarios;
 pub mod world;
+
+#[doc(hidden)]
+pub use crate::old_names::paths::members::*;

@@ -189,3 +189,6 @@ fn some(rng: &mut Draws) -> BTreeSet<FaultKind> {
     }
     on
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::plan_kinds::*;

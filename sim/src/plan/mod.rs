@@ -66,6 +66,9 @@ pub fn random_run_with(seed: u64, faults: Faults) -> Scenario {
     scenario
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::plan::*;
+
 #[cfg(test)]
 #[path = "plan_tests.rs"]
 mod tests;

@@ -506,6 +506,9 @@ pub fn micros(at: Duration) -> u64 {
     nanos(at) / 1_000
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::report_recording::*;
+
 #[cfg(test)]
 #[path = "recording_tests.rs"]
 mod tests;

@@ -211,6 +211,9 @@ pub fn show_draw<T: PartialEq>(draw: &Draw<T>, one: impl Fn(&T) -> String) -> St
     }
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::scenario_figures::*;
+
 #[cfg(test)]
 #[path = "figures_tests.rs"]
 mod tests;

@@ -7,7 +7,7 @@ pub mod fields;
 pub mod figures;
 pub mod help;
 pub mod lexer;
-mod operands;
+pub(crate) mod operands;
 pub mod parse;
 pub mod points;
 pub mod schema;
@@ -468,3 +468,6 @@ impl Scenario {
         self.nodes.iter().chain(&self.later)
     }
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::scenario::*;

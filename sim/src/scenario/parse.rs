@@ -570,6 +570,9 @@ fn hours(text: &str) -> Result<Duration, String> {
     Ok(Duration::from_secs(u64::from(hours) * 3600))
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::scenario_parse::*;
+
 #[cfg(test)]
 #[path = "parse_tests.rs"]
 mod tests;

@@ -371,6 +371,9 @@ fn one_node(line: &mut LineReader<'_>, step: fn(String) -> Step) -> Result<Vec<S
     Ok(vec![step(line.node()?)])
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::scenario_verbs::*;
+
 #[cfg(test)]
 #[path = "verbs_tests.rs"]
 mod tests;

@@ -414,6 +414,9 @@ fn hash(tables: &Tables, table: Table) -> u64 {
     hasher.digest()
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::world_fast::*;
+
 #[cfg(test)]
 #[path = "fast_tests.rs"]
 mod tests;

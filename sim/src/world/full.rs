@@ -170,6 +170,9 @@ impl Conductor {
     }
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::world_full::*;
+
 #[cfg(test)]
 #[path = "full_tests.rs"]
 mod tests;

@@ -29,3 +29,6 @@ pub struct FinishedWorld {
     /// The final state of each node, in the order of the scenario.
     pub nodes: Vec<NodeSummary>,
 }
+
+#[doc(hidden)]
+pub use crate::old_names::paths::world::*;

@@ -91,5 +91,8 @@ fn configure(settings: &mut SchemaSettings) {
     settings.meta_schema = None;
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::api_openapi::*;
+
 #[cfg(test)]
 mod tests;

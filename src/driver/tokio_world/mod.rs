@@ -33,3 +33,6 @@ pub(crate) use process::{TokioTasks, resident_bytes};
 pub use storage_metrics::StorageMetrics;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;
+
+#[doc(hidden)]
+pub use crate::old_names::paths::driver_tokio_world::*;

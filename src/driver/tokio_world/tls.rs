@@ -193,6 +193,9 @@ fn failed(path: &Path, why: impl std::fmt::Display) -> TlsError {
     TlsError(path.display().to_string(), why.to_string())
 }
 
+#[doc(hidden)]
+pub use crate::old_names::paths::driver_tokio_world_tls::*;
+
 #[cfg(test)]
 #[path = "tls_tests.rs"]
 mod tests;

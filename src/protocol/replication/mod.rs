@@ -8,4 +8,4 @@ pub mod push;
 pub mod quorum_join;
 pub mod read_repair;
 pub mod serve;
-mod stream_state;
+pub(crate) mod stream_state;

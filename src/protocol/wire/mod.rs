@@ -3,3 +3,6 @@
 pub mod codec;
 mod compression;
 pub mod message;
+
+#[doc(hidden)]
+pub use crate::old_names::paths::protocol_wire::*;

@@ -107,7 +107,8 @@ pub fn knows(versions: &[Version], dot: Dot) -> bool {
 }
 
 /// Number of transactions that have no children.
-fn ends(versions: &[Version]) -> usize {
+#[doc(hidden)]
+pub fn ends(versions: &[Version]) -> usize {
     let parents = versions.iter().filter_map(edit).flat_map(|edit| &edit.parents);
     let parents: BTreeSet<Dot> = parents.map(|parent| parent.dot).collect();
     versions.iter().filter(|version| !parents.contains(&version.dot)).count()
