@@ -11,7 +11,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::problem::{Code, Problem, single_header};
-use crate::driver::tokio_world::ClusterIdentity;
+use crate::driver::tokio_world::cluster_identity::{ClusterIdentity, ConvertedCluster};
 use crate::model::{Dot, DotSet, Key, Origin, Stamp, Token};
 
 /// The header of a causality token, in responses and requests.
@@ -58,14 +58,29 @@ impl ContextKey {
         let Some((body, mac)) = bytes.split_last_chunk::<MAC_BYTES>() else {
             return Err(bad("the token is truncated"));
         };
+        if let Some(token) = self.read_format_1(key, body, mac) {
+            return Ok(Some(token));
+        }
         // The key is checked before the MAC, so that the error can name the cause.
         if body.len() > KEY_BYTES && body[0] == FORMAT && body[1..=KEY_BYTES] != self.key_hash(key) {
             return Err(bad("the token belongs to another key"));
         }
-        if self.mac(key, body) != constant_time_hash(*mac) {
+        if mac_of(&self.key(), key, body) != constant_time_hash(*mac) {
             return Err(bad("the token was not issued by this cluster"));
         }
         decode(body).map(Some).ok_or_else(|| bad("the token was not issued by this cluster"))
+    }
+
+    /// Reads a token that release 14b3d3a issued. Without a cluster secret, anybody can sign one. So it may name only
+    /// versions from before the conversion, which every writer may delete anyway.
+    fn read_format_1(&self, key: &Key, body: &[u8], mac: &[u8; MAC_BYTES]) -> Option<Token> {
+        let ConvertedCluster { secrets, state } = self.0.converted()?;
+        let signers =
+            secrets.iter().map(|secret| blake3::derive_key("reknit 2026-11 causality token", secret));
+        signers
+            .map(|signer| mac_of(&signer, key, body))
+            .find(|signed| *signed == constant_time_hash(*mac))?;
+        decode(body).filter(|token| token.stamp <= state.stamp && state.seen.includes(&token.context))
     }
 
     /// Encodes a token. `None` if it would be too long.
@@ -75,7 +90,7 @@ impl ContextKey {
         body.extend_from_slice(&token.stamp.millis.to_be_bytes());
         body.extend_from_slice(&token.stamp.counter.to_be_bytes());
         encode(&token.context, &mut body);
-        let mac = self.mac(key, &body);
+        let mac = mac_of(&self.key(), key, &body);
         body.extend_from_slice(&mac.as_bytes()[..MAC_BYTES]);
         let text = URL_SAFE_NO_PAD.encode(body);
         (text.len() <= TEXT_BYTES_MAX).then_some(text)
@@ -87,17 +102,17 @@ impl ContextKey {
         short.copy_from_slice(&hash.as_bytes()[..KEY_BYTES]);
         short
     }
+}
 
-    /// The keyed hash, truncated to [`MAC_BYTES`].
-    fn mac(&self, key: &Key, body: &[u8]) -> blake3::Hash {
-        let mut hasher = blake3::Hasher::new_keyed(&self.key());
-        hasher.update(&(key.as_bytes().len() as u64).to_be_bytes());
-        hasher.update(key.as_bytes());
-        hasher.update(body);
-        let mut short = [0; MAC_BYTES];
-        short.copy_from_slice(&hasher.finalize().as_bytes()[..MAC_BYTES]);
-        constant_time_hash(short)
-    }
+/// The keyed hash, truncated to [`MAC_BYTES`].
+fn mac_of(signer: &[u8; 32], key: &Key, body: &[u8]) -> blake3::Hash {
+    let mut hasher = blake3::Hasher::new_keyed(signer);
+    hasher.update(&(key.as_bytes().len() as u64).to_be_bytes());
+    hasher.update(key.as_bytes());
+    hasher.update(body);
+    let mut short = [0; MAC_BYTES];
+    short.copy_from_slice(&hasher.finalize().as_bytes()[..MAC_BYTES]);
+    constant_time_hash(short)
 }
 
 /// A truncated hash as a [`blake3::Hash`], whose comparison takes constant time.

@@ -81,3 +81,37 @@ fn the_largest_context_fits_into_a_token() {
 
     assert!(signer(1).header(&key("k"), &Token { context, stamp: Stamp::default() }).is_some());
 }
+
+#[test]
+fn a_token_of_format_1_counts_only_for_its_key_and_for_versions_from_before_the_conversion() {
+    let dots = |last| (1..=last).map(|seq| Dot { origin: Origin(7), seq }).collect::<DotSet>();
+    let stamp = |millis| Stamp { millis, counter: 0 };
+    let old_text = |secret: &str, token: &Token| {
+        let mut body = URL_SAFE_NO_PAD.decode(signer(2).text(&key("k"), token).unwrap()).unwrap();
+        body.truncate(body.len() - MAC_BYTES);
+        let mac = mac_of(
+            &blake3::derive_key("reknit 2026-11 causality token", secret.as_bytes()),
+            &key("k"),
+            &body,
+        );
+        URL_SAFE_NO_PAD.encode([&body[..], &mac.as_bytes()[..MAC_BYTES]].concat())
+    };
+    let converted = signer(1);
+    converted.0.set_converted(
+        crate::storage::format1::ConvertedState { seen: dots(5), stamp: stamp(9) },
+        &[b"ours".to_vec()],
+    );
+    let token = Token { context: dots(5), stamp: stamp(9) };
+
+    for secret in ["", "ours"] {
+        assert_eq!(
+            converted.read(&headers(&old_text(secret, &token)), &key("k")).unwrap().as_ref(),
+            Some(&token)
+        );
+    }
+    refused(&converted, &old_text("theirs", &token), "k");
+    refused(&converted, &old_text("", &token), "other");
+    refused(&converted, &old_text("", &Token { context: dots(6), stamp: stamp(9) }), "k");
+    refused(&converted, &old_text("", &Token { context: dots(5), stamp: stamp(10) }), "k");
+    refused(&signer(1), &old_text("", &token), "k");
+}

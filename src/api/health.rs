@@ -9,6 +9,7 @@ use axum::response::Response;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::level::LevelDocument;
 use super::media::json;
 use super::metrics;
 use super::problem::{Code, Problem};
@@ -125,6 +126,7 @@ pub struct NodeStatus {
     verdict: Verdict,
     /// The version of the program.
     version: &'static str,
+    level: LevelDocument,
     /// When the process started, in milliseconds since 1970.
     started: u64,
     /// Number of keys with a value. Expired values count until they are removed.
@@ -214,6 +216,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     let document = NodeStatus {
         verdict,
         version: state.app.info.version,
+        level: LevelDocument::of(&status.me, &members),
         started: state.started.0,
         keys,
         disk_bytes,

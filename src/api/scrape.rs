@@ -127,6 +127,7 @@ fn node_registry(node: Option<(Status, Vec<MemberView>, Vec<PartitionView>)>) ->
     let orphaned = "Keys with orphaned versions, up to the number listed in /status";
     for (name, help, value) in [
         ("origins", "Node runs whose versions this node has seen", status.origins as u64),
+        ("cluster_level", "The cluster level that this node has stored", status.me.protocol.min.into()),
         ("dots_seen", "Versions that this node has seen", status.dots_seen),
         ("peers_out_of_sync", "Peers that have seen other versions than this node", out_of_sync as u64),
         (

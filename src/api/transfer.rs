@@ -20,12 +20,16 @@ use http_body_util::BodyExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::export_format::{EXPORT_FORMAT, ImportFormats};
+use super::level::LevelDocument;
 use super::lines::{ExactBytes, NDJSON};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::{ApiState, unexpected};
-use crate::model::{Dot, DotSet, Entry, Imported, Key, Origin, Reply, Request, Stamp, Version, WallTime};
+use crate::model::{
+    ClusterLevel, Dot, DotSet, Entry, Imported, Key, Origin, Reply, Request, Stamp, Version, WallTime,
+};
 use crate::old_names;
 use crate::store::{self, KeyRow, KeySpan, OrphanPosition, Store, Visit};
 
@@ -59,6 +63,9 @@ pub struct ExportedVersion {
     origin: String,
     seq: u64,
     author_joined: u64,
+    /// The format of this version. The releases 14b3d3a and d5583f5 leave it out.
+    #[serde(default)]
+    format: Option<u16>,
     /// Base64 of the metadata that the conflict policies `siblings` and `history` need.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     causality: String,
@@ -66,6 +73,14 @@ pub struct ExportedVersion {
     votes: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     vote_winner: Option<(String, u64)>,
+    /// The name of `votes` in format 1.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    #[schemars(extend("deprecated" = true))]
+    ruling: u16,
+    /// The name of `vote_winner` in format 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("deprecated" = true))]
+    confirms: Option<(String, u64)>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     deleted: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -84,7 +99,9 @@ impl ExportedVersion {
     fn of(version: &Version) -> ExportedVersion {
         let mut causality = Vec::new();
         store::encode_causality(&mut causality, &version.causality);
+        let vote_winner = version.vote_winner.map(|dot| (dot.origin.to_string(), dot.seq));
         ExportedVersion {
+            format: Some(EXPORT_FORMAT),
             millis: version.stamp.millis,
             counter: version.stamp.counter,
             origin: version.dot.origin.to_string(),
@@ -92,7 +109,9 @@ impl ExportedVersion {
             author_joined: version.author_joined.0,
             causality: STANDARD.encode(causality),
             votes: version.votes,
-            vote_winner: version.vote_winner.map(|dot| (dot.origin.to_string(), dot.seq)),
+            vote_winner: vote_winner.clone(),
+            ruling: version.votes,
+            confirms: vote_winner,
             deleted: version.tombstone,
             expires_at: version.expires_at.map(|at| at.0),
             content_type: version.content_type.clone(),
@@ -101,7 +120,8 @@ impl ExportedVersion {
     }
 
     fn version(self) -> Result<Version, String> {
-        let vote_winner = self.vote_winner.map(|(origin, seq)| dot(&origin, seq)).transpose()?;
+        let vote_winner =
+            self.vote_winner.or(self.confirms).map(|(origin, seq)| dot(&origin, seq)).transpose()?;
         if !media::is_header(&self.content_type) {
             return Err(format!("{:?} is not a media type", self.content_type));
         }
@@ -113,7 +133,7 @@ impl ExportedVersion {
             dot: dot(&self.origin, self.seq)?,
             author_joined: WallTime(self.author_joined),
             causality,
-            votes: self.votes,
+            votes: self.votes.max(self.ruling),
             vote_winner,
             tombstone: self.deleted,
             expires_at: self.expires_at.map(WallTime),
@@ -230,6 +250,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
     let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
+    let (mut formats, mut level) = (ImportFormats::default(), ClusterLevel::FIRST);
     while let Some(line) = lines.next().await? {
         summary.lines += 1;
         let line = line.slice_ref(crate::text::without_mark(&line));
@@ -240,7 +261,16 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
         let key = Key::from_path(&line.key).map_err(|error| bad(error.to_string()))?;
         for exported in line.versions {
-            let version = exported.version().map_err(bad)?;
+            let (named, policy) = (exported.format, state.store.policy(&key));
+            ImportFormats::check(named).map_err(bad)?;
+            let (version, needed) =
+                formats.read(&key, policy, exported.version().map_err(bad)?, named).map_err(bad)?;
+            if needed > level {
+                state
+                    .require_level(&format!("line {}: a history of format 1", summary.lines), needed)
+                    .await?;
+                level = needed;
+            }
             if !origins.admit(version.dot.origin) {
                 let detail = format!(
                     "line {}: the node would know more than {ORIGINS_MAX} origins, and imports may not use up the rest",
@@ -289,6 +319,11 @@ struct ImportPart {
 }
 
 impl ApiState {
+    async fn require_level(&self, what: &str, needed: ClusterLevel) -> Result<(), Problem> {
+        let level = LevelDocument::of(&self.status().await?.me, &self.members().await?);
+        level.refuse(what, needed).map_or(Ok(()), |reason| Err(Problem::new(Code::PolicyRefused, reason)))
+    }
+
     async fn import(&self, part: &mut ImportPart, summary: &mut ImportSummary) -> Result<(), Problem> {
         let entries = std::mem::take(part).entries;
         if entries.is_empty() {

@@ -29,7 +29,7 @@ use crate::api::{self, ApiState, App, Info, SharedReader, Tokens};
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::{
     ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, StorageMetrics,
-    SystemClock, TcpNetwork, Tls, connect_engine, spawn_loop,
+    SystemClock, TcpNetwork, Tls, connect_engine, conversion, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, Mailbox, RequestEnvelope, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
@@ -39,6 +39,7 @@ use crate::partitioned::PartitionedNode;
 use crate::redis;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
+use crate::storage::format1::converted_state;
 use crate::storage::split::apply_rules;
 use logging::{LogHandle, announce, print_line, start_log, targets};
 
@@ -153,7 +154,8 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     config.warnings().iter().for_each(|warning| tracing::warn!(event = "configuration", "{warning}"));
     if let Some(backup) = arguments.get_one::<PathBuf>("restore") {
         let what = || format!("restore {} into {}", backup.display(), config.data_dir.display());
-        let restored = Engine::restore(&config.data_dir, backup);
+        let restored =
+            Engine::restore_with(&config.data_dir, backup, &config.policies, conversion::log_progress());
         let counted = restored.map_err(|error| NodeFailure::start(&what(), error))?;
         tracing::info!(event = "restored", rows = counted.rows, bytes = counted.bytes, "{}", what());
     }
@@ -448,10 +450,14 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
 }
 
 /// Reads the identity of the cluster, or creates one. If the node has seed nodes, a new identity is provisional: the
-/// node gives it up when it joins their cluster.
+/// node gives it up when it joins their cluster. Data of format 1 is converted first, and its members count like seed nodes.
 fn open_identity(config: &Config) -> Result<ClusterIdentity, NodeFailure> {
+    let has_members = conversion::convert(&config.data_dir, &config.policies).map_err(|error| {
+        NodeFailure::start(&format!("open the data in {}", config.data_dir.display()), error)
+    })?;
     let has_seeds = config.seed_nodes.iter().any(|seed| *seed != config.advertise_address);
-    let identity = ClusterIdentity::open(&config.data_dir, ClusterCredentials::new(rng(), has_seeds));
+    let identity =
+        ClusterIdentity::open(&config.data_dir, ClusterCredentials::new(rng(), has_seeds || has_members));
     identity.map_err(|error| NodeFailure::start("read the identity of the cluster", error))
 }
 
@@ -494,6 +500,9 @@ impl LoopParts {
             reader.set(None);
             let mut engine = open_engine(&config.data_dir, retries)?;
             connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
+            if let Some(state) = converted_state(&engine)? {
+                cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
+            }
             let disk = engine.reader();
             let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node = open(engine, settings, rng(), clock.now())?;

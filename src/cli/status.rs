@@ -20,6 +20,8 @@ const JOIN_WAIT_MAX: Duration = Duration::from_secs(15);
 struct Summary {
     verdict: StatusVerdict,
     version: String,
+    /// Missing at a node of release d5583f5.
+    level: Option<StatusLevel>,
     started: u64,
     keys: Option<u64>,
     disk_bytes: Option<u64>,
@@ -32,6 +34,14 @@ struct StatusVerdict {
     level: String,
     text: String,
     problems: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct StatusLevel {
+    current: u16,
+    supported: u16,
+    held_at: Option<u16>,
+    lagging: Vec<String>,
 }
 
 #[derive(Deserialize)]
@@ -69,7 +79,22 @@ impl Summary {
             format!("memory   {}", size(self.memory_bytes)),
             format!("version  {}, running since {}", self.version, show::time_text(Some(self.started))),
         ]);
+        lines.extend(self.level.as_ref().map(StatusLevel::text));
         lines.join("\n") + "\n"
+    }
+}
+
+impl StatusLevel {
+    fn text(&self) -> String {
+        let mut text = format!("level    {} of {}", self.current, self.supported);
+        if self.held_at.is_some() {
+            text += ", held by `max_cluster_level`";
+        }
+        if !self.lagging.is_empty() {
+            text +=
+                &format!("; waits for {} (earlier release, held, or not answering)", self.lagging.join(", "));
+        }
+        text
     }
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::error::{ConfigError, ValueSource};
 use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
-use crate::model::{Address, Labels, Mode, NodeId, Placement, Policies};
+use crate::model::{Address, ClusterLevel, Labels, Mode, NodeId, Placement, Policies};
 use crate::node::Settings;
 use crate::node::settings::{CollisionRule, Timing};
 use crate::partitioned::PlacementSettings;
@@ -28,6 +28,7 @@ pub struct Config {
     pub cluster_secret_file: Option<PathBuf>,
     pub insecure_peers: bool,
     pub peer_compression: bool,
+    pub max_cluster_level: Option<ClusterLevel>,
     pub tokens_file: Option<PathBuf>,
     pub insecure_clients: bool,
     pub host_names: Vec<String>,
@@ -135,6 +136,7 @@ impl Config {
             },
             clock_drift_max: self.max_clock_drift,
             collision: self.collision,
+            level_max: self.max_cluster_level.unwrap_or(ClusterLevel::LATEST),
             bootstrap_window: Duration::from_secs(self.bootstrap_max_age_hours.saturating_mul(3600)),
             policies: self.policies.clone(),
             ..settings
@@ -188,6 +190,7 @@ impl ConfigDraft {
             cluster_secret_file: None,
             insecure_peers: false,
             peer_compression: false,
+            max_cluster_level: None,
             tokens_file: None,
             insecure_clients: false,
             host_names: Vec::new(),

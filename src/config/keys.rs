@@ -143,6 +143,16 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.peer_compression.to_string()),
     },
     ConfigKey {
+        name: "max_cluster_level",
+        about: "Hold the cluster at this level, so that an upgrade can be rolled back [default: `latest`]",
+        list: false,
+        sets: &[],
+        set: |draft, given| {
+            given.one(values::cluster_level).map(|level| draft.config.max_cluster_level = level)
+        },
+        show: |config| Some(config.max_cluster_level.map_or("latest".into(), |level| level.to_string())),
+    },
+    ConfigKey {
         name: "tokens_file",
         about: "File with the bearer tokens of clients, one `name scopes hash [prefix]` per line; `reknit token` creates them",
         list: false,

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use crate::model::placement::CAPACITY_MAX;
-use crate::model::{Address, PlacementRule, Policy, key};
+use crate::model::{Address, ClusterLevel, PlacementRule, Policy, key};
 
 /// Minimum severity of logged events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -198,6 +198,18 @@ pub(super) fn capacity(text: &str) -> Result<u8, String> {
     match text.parse() {
         Ok(capacity @ 1..=CAPACITY_MAX) => Ok(capacity),
         _ => Err(format!("`{text}` is not a capacity (1 to {CAPACITY_MAX})")),
+    }
+}
+
+/// `None` stands for `latest`.
+pub(super) fn cluster_level(text: &str) -> Result<Option<ClusterLevel>, String> {
+    let level = text.parse().ok().and_then(ClusterLevel::new);
+    match level.is_some() || text == "latest" {
+        true => Ok(level),
+        false => Err(format!(
+            "`{text}` is no cluster level of this release: use 1 to {}, or `latest`",
+            ClusterLevel::LATEST
+        )),
     }
 }
 

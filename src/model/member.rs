@@ -180,17 +180,17 @@ impl fmt::Display for QuorumState {
     }
 }
 
-/// The range of peer protocol versions that a node supports.
+/// The range of [cluster levels](super::ClusterLevel) at which a node can work.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 pub struct ProtocolRange {
-    /// The oldest supported version.
+    /// The level that the node has stored.
     pub min: u16,
-    /// The newest supported version.
+    /// The highest level to which the node can rise.
     pub max: u16,
 }
 
 impl ProtocolRange {
-    /// Whether two nodes support a common version.
+    /// Whether two nodes can work at a common level.
     pub fn meets(self, other: ProtocolRange) -> bool {
         self.min <= other.max && other.min <= self.max
     }
@@ -235,7 +235,7 @@ pub struct Member {
     pub quorum: QuorumState,
     /// Digest of the member's conflict policies. Members with different policies exchange no data.
     pub policies: u64,
-    /// The peer protocol versions that the member supports.
+    /// The cluster levels at which the member can work.
     pub protocol: ProtocolRange,
     /// The partitions that the member holds, if its configuration has placement rules.
     pub placement: Option<Box<MemberPlacement>>,

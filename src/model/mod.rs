@@ -3,6 +3,7 @@
 
 pub mod bounds;
 pub mod causality;
+mod cluster_level;
 pub mod counter;
 pub mod dot;
 pub mod dots;
@@ -24,6 +25,7 @@ pub mod version;
 
 pub use bounds::Bounds;
 pub use causality::{Causality, Edit, EditKind, Parent, TransactionId, VersionVector};
+pub use cluster_level::ClusterLevel;
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};
 pub use dots::{DotSet, Retired};

@@ -108,7 +108,9 @@ impl Play {
         self.starts = self.starts.wrapping_add(1);
         let id = NodeId::new("a").expect("a letter is a node id");
         let address = |name| Address::new(name).expect("an address");
-        let settings = Settings::new(id, address("a:7000"), vec![address("b:7000")]);
+        let mut settings = Settings::new(id, address("a:7000"), vec![address("b:7000")]);
+        // The made-up handshakes are those of the first level.
+        settings.level_max = crate::model::ClusterLevel::FIRST;
         let node = Node::open(Memory::new(tables), settings, [self.starts; 32], self.now());
         self.node = Some(node.expect("a memory disk does not break"));
         self.waiting.clear();

@@ -8,6 +8,7 @@ mod bootstrap;
 pub mod buggify;
 mod clients;
 mod disk_full;
+mod level;
 mod partition;
 mod peers;
 pub mod scan;
@@ -39,7 +40,7 @@ use crate::protocol::replication::pull::Pulls;
 use crate::protocol::replication::push::Pushes;
 use crate::protocol::replication::quorum_join::QuorumJoin;
 use crate::protocol::replication::read_repair::Reads;
-use crate::protocol::wire::codec;
+use crate::storage::format::{self, Format};
 use crate::storage::prefetch::prefetch;
 use crate::storage::rows::{self, Identity};
 use crate::storage::{Batch, Storage, StorageError, Table};
@@ -55,6 +56,8 @@ pub struct Node<S> {
     settings: Settings,
     /// The node's identity as stored on disk.
     saved: Identity,
+    /// The format of the rows. The replica of a partition leaves it to the node that holds it.
+    format: Format,
     pushes: Pushes,
     acks: Acks,
     pulls: Pulls,
@@ -129,7 +132,8 @@ impl<S: Storage> Node<S> {
     pub fn open(mut store: S, settings: Settings, rng: [u8; 32], now: Now) -> Result<Node<S>, StorageError> {
         let mut rng = ChaCha8Rng::from_seed(rng);
         let mut out = Outbox::default();
-        let identity = start_run(&mut store, &settings, now, &mut out)?;
+        let format = format::of(&store)?;
+        let identity = start_run(&mut store, &settings, format, now, &mut out)?;
         let key = FingerprintKey::new(&settings.cluster_secret);
         let replica = Replica::load(&store, &identity, key, settings.clock_drift_max, now)?;
         let mut replica = replica.with_policies(settings.policies.clone()).with_bounds(settings.bounds);
@@ -150,7 +154,7 @@ impl<S: Storage> Node<S> {
             quorum: identity.quorum,
             origin: None,
             policies: settings.data_digest(),
-            protocol: codec::PROTOCOL,
+            protocol: settings.levels(format.level()),
             placement: None,
         };
         let known = rows::members(&store)?;
@@ -159,13 +163,15 @@ impl<S: Storage> Node<S> {
         let membership = Membership::load(me, known, settings.seeds.clone(), timing.clone(), now, &mut rng)
             .with_members_max(settings.bounds.members)
             .with_old_names(rows::old_names(&store)?);
-        let handshakes = Handshakes::new(timing.clone(), settings.data_digest(), &mut rng);
+        let handshakes =
+            Handshakes::new(timing.clone(), settings.data_digest(), &mut rng).at_level(format.level());
         let sessions = Sessions::new(timing.clone(), settings.stream_credit, now);
         let is_filling = rows::is_filling(&store)?;
         let has_been_filled = is_filling || !replica.seen().is_empty();
         let mut node = Node {
             cx: Context { now, store, replica, membership, rng, out },
             saved: identity,
+            format,
             pushes: Pushes::default(),
             acks: Acks::default(),
             resync: Resync::new(timing.clone()),
@@ -308,6 +314,7 @@ impl<S: Storage> Node<S> {
     /// Lets each state machine react to what the others have found in this turn. Runs after every input.
     fn follow_up(&mut self) -> Result<(), StorageError> {
         self.check_disk()?;
+        self.raise_level_if_due()?;
         // Sends membership changes in the same turn in which they happened.
         self.tick_membership();
         for peer in self.cx.membership.take_met() {
@@ -442,7 +449,7 @@ impl<S: Storage> Node<S> {
             && batch.is_empty()
             && identity == Identity { high_water: identity.high_water, ..self.saved.clone() };
         if identity != self.saved && !can_wait {
-            rows::put_identity(&mut batch, &identity);
+            rows::put_identity_in(&mut batch, &identity, self.format);
             self.saved = identity;
         }
         if batch.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
@@ -469,6 +476,7 @@ fn is_due(wakeup: Option<Instant>, now: Now) -> bool {
 fn start_run(
     store: &mut impl Storage,
     settings: &Settings,
+    format: Format,
     now: Now,
     out: &mut Outbox,
 ) -> Result<Identity, StorageError> {
@@ -500,7 +508,17 @@ fn start_run(
             }
         }
     };
-    rows::put_identity(&mut batch, &identity);
+    if settings.level_max < format.level() {
+        let (level, held) = (format.level(), settings.level_max);
+        let text = format!(
+            "`max_cluster_level` is {held}, but this node has reached level {level}, and a level never falls"
+        );
+        out.event(Level::Warn, "level-not-held", text);
+    }
+    if !settings.is_partition {
+        format::put(&mut batch, format);
+    }
+    rows::put_identity_in(&mut batch, &identity, format);
     store.apply(batch)?;
     Ok(identity)
 }
@@ -518,6 +536,8 @@ mod disk_full_tests;
 mod history_tests;
 #[cfg(test)]
 mod hostile_tests;
+#[cfg(test)]
+mod level_tests;
 #[cfg(test)]
 mod membership_tests;
 #[cfg(test)]

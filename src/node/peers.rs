@@ -16,6 +16,9 @@ use crate::storage::{Storage, StorageError};
 impl<S: Storage> Node<S> {
     pub(super) fn on_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
         let Some((message, quorum)) = self.admit(from, message) else { return Ok(()) };
+        if let Message::Handshake(handshake) = &message {
+            self.follow_level_in(handshake.policies)?;
+        }
         let Node { cx, handshakes, resync, sessions, votes, .. } = self;
         let now = cx.now;
         match message {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::buggify::Buggify;
-use crate::model::{Address, Bounds, Mode, NodeId, Policies};
+use crate::model::{Address, Bounds, ClusterLevel, Mode, NodeId, Policies, ProtocolRange};
 pub use crate::protocol::conflict::vote::CollisionRule;
 pub use crate::protocol::timing::Timing;
 
@@ -26,6 +26,8 @@ pub struct Settings {
     pub placement: u64,
     /// Whether the node is the replica of one partition, within the node that holds it.
     pub is_partition: bool,
+    /// The highest cluster level to which the node rises.
+    pub level_max: ClusterLevel,
     /// The timers.
     pub timing: Timing,
     /// Maximum accepted lead of a received timestamp over the wall clock.
@@ -48,6 +50,12 @@ impl Settings {
         self.policies.digest() ^ self.placement
     }
 
+    /// The range of cluster levels in the member record of a node that has stored `level`. The replica of a partition
+    /// never raises a level by itself.
+    pub(super) fn levels(&self, level: ClusterLevel) -> ProtocolRange {
+        level.up_to(if self.is_partition { level } else { self.level_max })
+    }
+
     /// Default settings.
     pub fn new(id: NodeId, address: Address, seeds: Vec<Address>) -> Settings {
         Settings {
@@ -59,6 +67,7 @@ impl Settings {
             policies: Policies::default(),
             placement: 0,
             is_partition: false,
+            level_max: ClusterLevel::LATEST,
             timing: Timing::default(),
             clock_drift_max: Duration::from_secs(60),
             collision: CollisionRule::Majority,

@@ -19,8 +19,8 @@ mod spreading;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState, ReplicaState, Reply,
-    Stamp,
+    ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
+    ReplicaState, Reply, Stamp,
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
 use crate::protocol::Message;
@@ -78,6 +78,8 @@ pub struct PartitionedNode<S> {
     spreading: Spreading,
     /// The latest timestamp of all partitions.
     clock: Stamp,
+    /// The cluster level that all replicas have reached.
+    replicas_level: ClusterLevel,
     outputs: Vec<Output>,
 }
 
@@ -113,6 +115,7 @@ impl<S: Storage> PartitionedNode<S> {
         let disk = main.store().whole();
         let (stored, dropped) = (partition::stored_partitions(disk)?, partition::dropped(disk)?);
         let mut node = PartitionedNode {
+            replicas_level: main.cluster_level(),
             main,
             settings,
             own,
@@ -166,6 +169,22 @@ impl<S: Storage> PartitionedNode<S> {
     /// The state of this node's replica of a partition.
     pub fn replica_state(&self, partition: PartitionId) -> ReplicaState {
         self.held.get(&partition).map_or(ReplicaState::Absent, |held| held.node.replica_state())
+    }
+
+    /// The cluster level that this node has stored.
+    pub fn cluster_level(&self) -> ClusterLevel {
+        self.main.cluster_level()
+    }
+
+    /// Brings all replicas to the cluster level of this node.
+    fn spread_level(&mut self, now: Now) -> Result<(), StorageError> {
+        let level = self.cluster_level();
+        if std::mem::replace(&mut self.replicas_level, level) != level {
+            for partition in self.held.keys().copied().collect::<Vec<_>>() {
+                self.run(partition, |node| node.follow_level(now, level))?;
+            }
+        }
+        Ok(())
     }
 
     /// Lets a replica run with the store of the node. Returns `None` if this node has no replica of the partition.
@@ -274,6 +293,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
                 self.continue_requests(now)?;
             }
         }
+        self.spread_level(now)?;
         self.look(now)
     }
 

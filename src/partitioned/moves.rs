@@ -183,6 +183,7 @@ impl<S: Storage> PartitionedNode<S> {
             store.apply(batch)?;
         }
         let mut node = Node::open(store, settings, rng, now)?;
+        node.follow_level(now, self.cluster_level())?;
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);

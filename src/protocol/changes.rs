@@ -29,6 +29,8 @@ const FORMAT: u8 = 2;
 const FORMAT_FIRST_PASS: u8 = 4;
 /// First byte of a cursor with [`ChangeCursor::collected`]. An ordinary cursor follows that number.
 const FORMAT_COLLECTED: u8 = 5;
+/// First byte of a cursor of release 14b3d3a. The dots that the client has received follow, none of them retired.
+const FORMAT_DOTS: u8 = 1;
 
 /// Maximum size of one step.
 #[derive(Clone, Copy, Debug)]
@@ -260,6 +262,11 @@ pub fn decode(bytes: &[u8]) -> Option<ChangeCursor> {
             let (digest, rest) = rest.split_first_chunk::<8>()?;
             let cursor = decode_ordinary(rest).filter(|cursor| cursor.known.is_none())?;
             Some(ChangeCursor { collected: Some(u64::from_be_bytes(*digest)), ..cursor })
+        }
+        (&FORMAT_DOTS, dots) => {
+            let told = rows::decode_set(&[&[0], dots].concat())?;
+            let known = KnownChanges { maybe: told.clone(), told, first_seen: None };
+            Some(ChangeCursor { known: Some(known), ..ChangeCursor::default() })
         }
         _ => decode_ordinary(bytes),
     }

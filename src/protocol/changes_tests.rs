@@ -160,7 +160,9 @@ fn only_a_client_that_may_have_missed_a_collected_version_starts_over() {
 fn what_is_no_cursor_is_not_read() {
     assert_eq!(decode(&[]), None);
     assert_eq!(decode(&[FORMAT, 1]), None);
-    assert_eq!(decode(&[1]), None);
+    assert_eq!(decode(&[FORMAT + 1]), None);
+    assert_eq!(decode(&[FORMAT_DOTS, 1]), None);
+    assert_eq!(decode(&[FORMAT_DOTS]), Some(ChangeCursor::default()), "it names no dots");
     let cursor = encode(&ChangeCursor::default());
     assert_eq!(decode(&cursor), Some(ChangeCursor::default()));
     assert_eq!(decode(&[&cursor[..], &[0, 0, 0, 0, 0, 0, 0, 1, 1][..], &[0xff; 30]].concat()), None);

@@ -8,10 +8,15 @@
 use std::io::{self, Read as _, Write};
 use std::ops::Bound;
 
+use super::format::{self, Format};
 use super::{Batch, Read, Storage, StorageError, Table, rows};
 
-/// The first bytes of a backup. The number is the version of the format.
+/// A backup begins with these words, the number of its format, and the end of a line.
+const TITLE: &str = "reknit backup ";
+/// The first line of backups of the formats 1 and 2. Release d5583f5 reads no other, so their rows tell them apart.
 const MAGIC: &[u8; 16] = b"reknit backup 1\n";
+/// Maximum number of digits in the first line.
+const DIGITS_MAX: usize = 5;
 /// Marks the end of the rows. It stands where a row would have its table number.
 const END: u8 = 0xff;
 /// Number of rows read from the disk at a time.
@@ -53,7 +58,10 @@ pub struct BackupSize {
 /// Fails if the store or the stream fails.
 pub fn write(store: &dyn Read, out: &mut dyn Write) -> Result<BackupSize, BackupError> {
     let mut out = Hashed { inner: out, hasher: blake3::Hasher::new(), bytes: 0 };
-    out.put(MAGIC)?;
+    match format::of(store)? {
+        Format::SECOND => out.put(MAGIC)?,
+        format => out.put(format!("{TITLE}{format}\n").as_bytes())?,
+    }
     let mut count: u64 = 0;
     for table in Table::ALL {
         let mut after: Option<Vec<u8>> = None;
@@ -102,8 +110,19 @@ impl Hashed<'_> {
 /// Checks that a backup is complete and intact. Stores nothing.
 ///
 /// # Errors
-/// Fails if the backup is damaged or cannot be read.
+/// Fails if the backup is damaged, has a later format, or cannot be read.
 pub fn check(source: &mut dyn io::Read) -> Result<BackupSize, BackupError> {
+    Ok(inspect(source)?.size)
+}
+
+/// The size and the kind of an intact backup.
+pub(super) struct BackupContent {
+    pub(super) size: BackupSize,
+    pub(super) is_format_1: bool,
+}
+
+/// Like [`check`], but also tells whether the backup has to be converted.
+pub(super) fn inspect(source: &mut dyn io::Read) -> Result<BackupContent, BackupError> {
     read(source, |_, _, _| Ok(()))
 }
 
@@ -111,8 +130,24 @@ pub fn check(source: &mut dyn io::Read) -> Result<BackupSize, BackupError> {
 /// rows before the damage.
 ///
 /// # Errors
-/// Fails if the backup is damaged or the store fails.
+/// Fails if the backup is damaged or the store fails. It also fails after a backup of format 1, which only
+/// [`Engine::restore_with`](super::engine::Engine::restore_with) converts.
 pub fn restore(source: &mut dyn io::Read, store: &mut impl Storage) -> Result<BackupSize, BackupError> {
+    let BackupContent { size, is_format_1 } = copy_rows(source, store)?;
+    if is_format_1 {
+        return Err(StorageError::Format(
+            "the backup has format 1; `Engine::restore_with` converts it".into(),
+        )
+        .into());
+    }
+    Ok(size)
+}
+
+/// Stores the rows of a backup as they are, apart from the identity and the members.
+pub(super) fn copy_rows(
+    source: &mut dyn io::Read,
+    store: &mut impl Storage,
+) -> Result<BackupContent, BackupError> {
     let mut batch = Batch::default();
     let mut bytes = 0;
     let counted = read(source, |table, key, value| {
@@ -138,11 +173,9 @@ type Take<'a> = dyn FnMut(Table, Vec<u8>, Vec<u8>) -> Result<(), BackupError> + 
 fn read(
     source: &mut dyn io::Read,
     mut take: impl FnMut(Table, Vec<u8>, Vec<u8>) -> Result<(), BackupError>,
-) -> Result<BackupSize, BackupError> {
+) -> Result<BackupContent, BackupError> {
     let mut source = HashedSource { inner: source, hasher: blake3::Hasher::new(), bytes: 0 };
-    if source.array::<16>()? != *MAGIC {
-        return Err(BackupError::Damaged("it does not begin like a Reknit backup"));
-    }
+    let mut signs = FormatSigns { is_later: source.title()? != 1, ..FormatSigns::default() };
     let take: &mut Take<'_> = &mut take;
     let mut count: u64 = 0;
     loop {
@@ -156,6 +189,7 @@ fn read(
         let key = source.part()?;
         let value = source.part()?;
         count += 1;
+        signs.note(table, &key, &value);
         take(table, key, value)?;
     }
     if u64::from_be_bytes(source.array()?) != count {
@@ -165,7 +199,35 @@ fn read(
     if source.array::<32>()? != hash {
         return Err(BackupError::Damaged("the checksum is wrong"));
     }
-    Ok(BackupSize { rows: count, bytes: source.bytes })
+    signs.named.take().transpose()?;
+    Ok(BackupContent {
+        size: BackupSize { rows: count, bytes: source.bytes },
+        is_format_1: signs.is_format_1(),
+    })
+}
+
+/// The signs of a format in the first line and the rows of a backup.
+#[derive(Default)]
+struct FormatSigns {
+    /// Whether the backup has something that format 1 has not.
+    is_later: bool,
+    /// Whether it has an identity or versions. Every later format marks the one and logs the others.
+    has_content: bool,
+    /// The content of the row with the format.
+    named: Option<Result<Format, StorageError>>,
+}
+
+impl FormatSigns {
+    fn note(&mut self, table: Table, key: &[u8], value: &[u8]) {
+        let (named, is_identity) = (format::in_row(table, key, value), rows::is_identity(table, key));
+        self.is_later |= named.is_some() || table >= Table::Log || is_identity && value.first() != Some(&1);
+        self.has_content |= is_identity || table == Table::Dots;
+        self.named = self.named.take().or(named);
+    }
+
+    fn is_format_1(&self) -> bool {
+        self.has_content && !self.is_later
+    }
 }
 
 struct HashedSource<'a> {
@@ -175,6 +237,27 @@ struct HashedSource<'a> {
 }
 
 impl HashedSource<'_> {
+    /// Reads the first line, and returns its number.
+    fn title(&mut self) -> Result<u16, BackupError> {
+        let other = || BackupError::Damaged("it does not begin like a Reknit backup");
+        if self.array::<{ TITLE.len() }>()? != *TITLE.as_bytes() {
+            return Err(other());
+        }
+        let mut digits = String::new();
+        loop {
+            match self.array()? {
+                [b'\n'] => break,
+                [digit @ b'0'..=b'9'] if digits.len() < DIGITS_MAX => digits.push(digit.into()),
+                _ => return Err(other()),
+            }
+        }
+        match digits.parse() {
+            Ok(1) => Ok(1),
+            Ok(number @ 2..) => Ok(Format::new(number)?.number()),
+            Ok(0) | Err(_) => Err(other()),
+        }
+    }
+
     fn array<const N: usize>(&mut self) -> Result<[u8; N], BackupError> {
         let mut bytes = [0; N];
         self.inner.read_exact(&mut bytes).map_err(cut_short)?;

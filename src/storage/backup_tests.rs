@@ -79,3 +79,24 @@ fn a_declared_length_reserves_nothing() {
 
     assert_eq!(error.to_string(), "the backup is damaged: it is incomplete");
 }
+
+#[test]
+fn a_backup_names_its_format_and_a_later_one_is_refused() {
+    let in_format = |format| {
+        let (mut store, mut batch) = (disk(), Batch::default());
+        format::put(&mut batch, format);
+        store.apply(batch).unwrap();
+        backup(&store)
+    };
+    assert!(in_format(Format::SECOND).starts_with(MAGIC), "release d5583f5 restores it");
+    let mut latest = in_format(Format::LATEST);
+    assert!(latest.starts_with(b"reknit backup 3\n"));
+    let mut restored = Memory::default();
+    restore(&mut latest.as_slice(), &mut restored).unwrap();
+    assert_eq!(format::of(&restored).unwrap(), Format::LATEST);
+
+    latest.splice(..MAGIC.len(), *b"reknit backup 12\n");
+
+    let error = check(&mut latest.as_slice()).unwrap_err().to_string();
+    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 3"), "{error}");
+}

@@ -14,10 +14,13 @@ mod database;
 mod deferred_syncs;
 mod directory;
 mod errors;
+mod format1_tables;
 mod hash_index;
+mod held_writes;
 mod key_filter;
 mod layer;
 mod log;
+mod open;
 mod place;
 mod row_cache;
 #[cfg(test)]
@@ -33,34 +36,26 @@ mod write_ahead;
 mod write_rate;
 
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
-use redb::{Database, DatabaseError, StorageBackend};
 
-use super::backup::{self, BackupError, BackupSize};
+pub use super::format1::ConversionProgress;
 use super::memory::is_empty;
 use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
-use database::OpenDatabase;
-use deferred_syncs::DeferredSyncs;
 pub use deferred_syncs::{PendingSync, SyncRunner};
 use directory::Directory;
-use errors::{broken, caught, name_it, open_error, panic_text};
+use errors::{broken, caught};
+use held_writes::HeldWrites;
 use layer::overlay;
 pub use place::Place;
 use snapshot::{DurableState, Snapshot};
-use thin_file::{ThinFile, is_thin};
 use turn::Turn;
 use write_ahead::WriteAhead;
 pub use write_ahead::{
     Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver,
 };
-
-/// Maximum memory for cached pages. The default of redb is 1 GiB.
-const CACHE_BYTES_MAX: usize = 64 << 20;
 
 /// Storage in a redb file behind a write-ahead log.
 #[derive(Debug)]
@@ -72,6 +67,8 @@ pub struct Engine {
     write_ahead: Option<WriteAhead>,
     store: Arc<DurableState>,
     reader: Reader,
+    /// The file of redb, until the first turn lets its changes through.
+    held: Option<HeldWrites>,
     broken: Cell<bool>,
     _place: Option<Directory>,
 }
@@ -83,110 +80,6 @@ impl Drop for Engine {
 }
 
 impl Engine {
-    /// Opens the store in `data_dir`, or creates a new one. Never overwrites existing data.
-    ///
-    /// # Errors
-    /// [`StorageError::Locked`] if another process uses the directory, [`StorageError::Damaged`] if the file
-    /// is not a valid store, and [`StorageError::Disk`] if the system refuses access.
-    pub fn open(data_dir: &Path) -> Result<Engine, StorageError> {
-        let directory = Directory::lock(data_dir)?;
-        let mut engine = Engine::open_in(&directory)?;
-        engine._place = Some(directory);
-        Ok(engine)
-    }
-
-    /// Creates a store in `data_dir` from a backup. The store appears only once it is complete.
-    ///
-    /// # Errors
-    /// Fails if a store exists already, if the backup is damaged, or if the system refuses access.
-    pub fn restore(data_dir: &Path, backup: &Path) -> Result<BackupSize, BackupError> {
-        let open = || std::fs::File::open(backup).map(std::io::BufReader::new);
-        backup::check(&mut open()?)?;
-        let directory = Directory::lock(data_dir)?;
-        if directory.holds_store()? {
-            return Err(BackupError::NotEmpty);
-        }
-        let mut engine = Engine::open_file(directory.begin()?, &directory.name())?;
-        let counted = backup::restore(&mut open()?, &mut engine)?;
-        drop(engine);
-        directory.finish()?;
-        Ok(counted)
-    }
-
-    /// Opens the store at `place`, or creates a new one. The caller must ensure that nobody else uses the
-    /// place.
-    ///
-    /// # Errors
-    /// Returns the same errors as [`Engine::open`].
-    pub fn open_in(place: &impl Place) -> Result<Engine, StorageError> {
-        let name = place.name();
-        let failed = |error: std::io::Error| StorageError::Disk(format!("{name}: {error}"));
-        if !place.holds_store().map_err(failed)? {
-            let file = place.begin().map_err(failed)?;
-            drop(Engine::open_file(file, &name)?);
-            place.finish().map_err(failed)?;
-        }
-        let file = place.file().map_err(failed)?;
-        if file.len().map_err(failed)? == 0 {
-            return Err(StorageError::Damaged(format!("{name}: the file is empty")));
-        }
-        let mut engine = Engine::open_file(file, &name)?;
-        let log =
-            [Box::new(place.log(0).map_err(failed)?) as _, Box::new(place.log(1).map_err(failed)?) as _];
-        let write_ahead = caught(|| WriteAhead::open(&engine.store, log, place.log_file_bytes_max()));
-        engine.write_ahead = Some(write_ahead.map_err(|error| name_it(&name, error))?);
-        Ok(engine)
-    }
-
-    /// Opens the store in `backend`, or creates one if `backend` is empty. The store has no write-ahead log.
-    ///
-    /// # Errors
-    /// Returns the same errors as [`Engine::open`].
-    pub fn open_with(backend: impl StorageBackend) -> Result<Engine, StorageError> {
-        Engine::open_database(backend, "the store")
-    }
-
-    fn open_file(file: impl StorageBackend, name: &str) -> Result<Engine, StorageError> {
-        let failed = |error| name_it(name, broken(error));
-        match is_thin(&file).map_err(failed)? {
-            true => Engine::open_database(ThinFile::open(file).map_err(failed)?, name),
-            false => Engine::open_database(file, name),
-        }
-    }
-
-    fn open_database(file: impl StorageBackend, name: &str) -> Result<Engine, StorageError> {
-        let file = DeferredSyncs::new(file);
-        // redb may panic on a damaged file.
-        let opened = catch_unwind(AssertUnwindSafe(|| {
-            let is_new = file.len().map_err(DatabaseError::from)? == 0;
-            let mut builder = Database::builder();
-            builder.set_cache_size(CACHE_BYTES_MAX);
-            Ok((builder.create_with_backend(file.clone())?, is_new))
-        }));
-        let opened = opened.unwrap_or_else(|panic| {
-            let reason = format!("the database panicked: {}", panic_text(&*panic));
-            Err(DatabaseError::Storage(redb::StorageError::Corrupted(reason)))
-        });
-        let (database, is_new) = opened.map_err(|error| name_it(name, open_error(error)))?;
-        let database = OpenDatabase::new(database);
-        let store = caught(|| {
-            if is_new {
-                database.lay_out()?;
-            }
-            database.upgrade()?;
-            DurableState::new(database, file)
-        });
-        let store = Arc::new(store.map_err(|error| name_it(name, error))?);
-        Ok(Engine {
-            turn: Turn::default(),
-            write_ahead: None,
-            reader: Reader { store: Arc::new(Some(store.clone()).into()) },
-            store,
-            broken: Cell::new(false),
-            _place: None,
-        })
-    }
-
     /// Hands all later flushes to `runner`, so that turns do not wait for them.
     pub fn set_flush_runner(&mut self, runner: FlushRunner) {
         if let Some(write_ahead) = &mut self.write_ahead {
@@ -220,7 +113,13 @@ impl Engine {
         }
     }
 
+    /// Lets the changes of the file through. Until then, the caller may still refuse the store and leave it unchanged.
+    fn release(&mut self) -> Result<(), StorageError> {
+        self.held.take().map_or(Ok(()), |held| held.release().map_err(broken))
+    }
+
     fn write_turn(&mut self) -> Result<Duration, StorageError> {
+        self.release()?;
         let pause = match &mut self.write_ahead {
             _ if !self.turn.is_begun() => Duration::ZERO,
             Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take())?,
@@ -304,6 +203,7 @@ impl Storage for Engine {
 
     fn regain_space(&mut self) -> Result<bool, StorageError> {
         self.guard(|_| Ok(()))?;
+        self.release().inspect_err(|_| self.broken.set(true))?;
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(true) };
         let result = caught(|| write_ahead.regain_space());
         self.broken.set(result.is_err());

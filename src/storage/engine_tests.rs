@@ -1,10 +1,11 @@
 use std::ops::Bound;
 use std::path::Path;
 
-use redb::TableDefinition;
+use redb::{Database, TableDefinition};
 
 use super::shared_file::{SharedDisk, SharedFile};
 use super::*;
+use crate::storage::backup::{self, BackupError};
 
 fn batch(key: &str, value: &str) -> Batch {
     let mut batch = Batch::default();

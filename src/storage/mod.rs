@@ -7,6 +7,12 @@
 pub mod backup;
 mod batch;
 pub mod engine;
+pub(crate) mod format;
+#[cfg_attr(
+    not(feature = "server"),
+    allow(dead_code, unused_imports, reason = "the API reads exports and tokens")
+)]
+pub(crate) mod format1;
 pub mod memory;
 pub mod partition;
 pub(crate) mod prefetch;
@@ -39,6 +45,9 @@ pub enum StorageError {
     /// Another process uses the data directory.
     #[error("the data directory is in use by another process")]
     Locked,
+    /// The data is intact, but this release cannot use its format. The files are unchanged.
+    #[error("{0}")]
+    Format(String),
 }
 
 /// A range of row keys.

@@ -4,7 +4,7 @@
 //! bytes, because the engine does not detect corrupt rows in ordinary reads.
 
 mod causality;
-mod cursor;
+pub(super) mod cursor;
 mod identity;
 mod log;
 mod member;
@@ -25,12 +25,14 @@ use crate::model::{Causality, Dot, Entry, Key, Row, Stamp, Version, WallTime};
 pub use causality::{decode_causality, encode_causality};
 use cursor::Cursor;
 pub(super) use identity::is_identity;
+pub(crate) use identity::put_identity_in;
 pub use identity::{Identity, identity, is_filling, old_names, put_filling, put_identity, put_old_names};
 pub use log::{
     ChangeLog, LogEntry, checkpoint, checkpoints, dots, log_entries, place, positions, put_checkpoint,
     put_position, remove_checkpoint,
 };
 pub use member::{MemberRow, members, put_member, remove_member};
+pub(super) use quarantine::put_quarantined;
 pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
     quarantined_stamp,
@@ -85,7 +87,7 @@ const FORMAT_INDEX: u8 = 2;
 const FORMAT_BODILESS: u8 = 3;
 /// Minimum size of a transaction's value to be stored by its hash, so that equal values are stored once.
 pub const BODY_BYTES_MIN: usize = 64;
-const BODY_HASH_BYTES: usize = 16;
+pub(super) const BODY_HASH_BYTES: usize = 16;
 /// Size of an encoded dot.
 pub const DOT_BYTES: usize = 16;
 /// Format and checksum.
@@ -96,6 +98,8 @@ const COPIED_BYTES_MAX: usize = 1024;
 
 /// Position of the dot in a record of one version: after the flags and the timestamp.
 const DOT_AT: usize = HEAD_BYTES + 1 + 10;
+/// End of the fields that every version has: the dot, the author's age and the votes follow the timestamp.
+const VOTES_END: usize = DOT_AT + DOT_BYTES + 8 + 2;
 
 const FLAG_TOMBSTONE: u8 = 1;
 const FLAG_VOTE_WINNER: u8 = 2;
@@ -204,7 +208,7 @@ fn lie_apart(versions: &[Version]) -> bool {
 
 /// The row key of a version in [`Table::Versions`]. It begins with the key, so versions of a key are
 /// neighbours.
-fn place_apart(key: &Key, dot: Dot) -> Vec<u8> {
+pub(super) fn place_apart(key: &Key, dot: Dot) -> Vec<u8> {
     [key.as_bytes(), &encode_dot(dot)].concat()
 }
 
@@ -245,14 +249,14 @@ fn body(version: &Version) -> Option<&[u8]> {
     (is_transaction && version.value.len() >= BODY_BYTES_MIN).then_some(&version.value)
 }
 
-fn hash_of_body(body: &[u8]) -> [u8; BODY_HASH_BYTES] {
+pub(super) fn hash_of_body(body: &[u8]) -> [u8; BODY_HASH_BYTES] {
     let hash = blake3::hash(body);
     hash.as_bytes()[..BODY_HASH_BYTES].try_into().expect("a hash has thirty-two bytes")
 }
 
 /// The row key begins with the length of the key. Otherwise, rows of the key `ab` could be between those of the key
 /// `a`.
-fn place_of_body(key: &Key, hash: &[u8]) -> Vec<u8> {
+pub(super) fn place_of_body(key: &Key, hash: &[u8]) -> Vec<u8> {
     let len = u16::try_from(key.as_bytes().len()).expect("keys are bounded").to_be_bytes();
     [&len, key.as_bytes(), hash].concat()
 }
@@ -290,7 +294,7 @@ fn count(count: usize) -> [u8; 4] {
 /// Decodes a stored record. Reads its versions from [`Table::Versions`] if it has several.
 fn decode_stored(store: &(impl Read + ?Sized), key: &Key, bytes: Bytes) -> Result<Record, StorageError> {
     if bytes.first() != Some(&FORMAT_INDEX) {
-        return Ok(decode_record(key, bytes));
+        return decode_known(key, bytes);
     }
     let Some(dots) = decode_index(key, &bytes) else { return Ok(Record::Corrupt) };
     let mut row = Row { versions: Vec::with_capacity(dots.len()) };
@@ -309,7 +313,7 @@ fn version_apart(store: &(impl Read + ?Sized), key: &Key, dot: Dot) -> Result<Op
     if bytes.first() == Some(&FORMAT_BODILESS) {
         return Ok(with_body(store, key, &bytes.into())?.filter(|version| version.dot == dot));
     }
-    let row = decode_record(key, bytes.into()).row();
+    let row = decode_known(key, bytes.into())?.row();
     Ok(row.and_then(|row| row.versions.into_iter().find(|version| version.dot == dot)))
 }
 
@@ -399,6 +403,34 @@ pub fn decode_record(key: &Key, bytes: Bytes) -> Record {
     decode_single(key, bytes).map_or(Record::Corrupt, |version| Record::Row(Row::one(version)))
 }
 
+/// Like [`decode_record`], but fails if a later release wrote the record. It must not go to quarantine.
+fn decode_known(key: &Key, bytes: Bytes) -> Result<Record, StorageError> {
+    let is_known = match bytes.get(..=HEAD_BYTES) {
+        Some(&[FORMAT_ONE_VERSION, .., flags]) => flags & !FLAGS == 0 && has_known_causality(flags, &bytes),
+        Some(&[format, ..]) => format <= FORMAT_BODILESS,
+        _ => true,
+    };
+    if !is_known && sealed(key, &bytes).is_some() {
+        return Err(super::format::too_new(&format!("the record of {key} is of an unknown kind")));
+    }
+    Ok(decode_record(key, bytes))
+}
+
+/// Whether a record of one version with these flags has no causal metadata, or some of a known kind.
+fn has_known_causality(flags: u8, record: &[u8]) -> bool {
+    let size = |flag, bytes| if flags & flag == 0 { 0 } else { bytes };
+    let at = VOTES_END + size(FLAG_VOTE_WINNER, DOT_BYTES) + size(FLAG_EXPIRES, 8);
+    flags & FLAG_CAUSALITY == 0 || record.get(at).is_none_or(|kind| causality::is_known(*kind))
+}
+
+/// The first byte of a record and the bytes after its checksum, if that checksum is right.
+pub(super) fn sealed(key: &Key, record: &Bytes) -> Option<(u8, Bytes)> {
+    let mut head = Cursor { bytes: record, at: 0 };
+    let (format, sum) = (head.u8()?, head.u64()?);
+    let rest = record.slice(HEAD_BYTES..);
+    (sum == checksum(key, format, &rest)).then_some((format, rest))
+}
+
 fn decode_single(key: &Key, mut bytes: Bytes) -> Option<Version> {
     let mut head = Cursor { bytes: &bytes, at: 0 };
     let (format, sum) = (head.u8()?, head.u64()?);
@@ -407,7 +439,7 @@ fn decode_single(key: &Key, mut bytes: Bytes) -> Option<Version> {
     if is_sound { decode_version(bytes) } else { None }
 }
 
-fn decode_version(mut bytes: Bytes) -> Option<Version> {
+pub(super) fn decode_version(mut bytes: Bytes) -> Option<Version> {
     let mut at = Cursor { bytes: &bytes, at: 0 };
     // Unknown flags are an error, because their meaning is not defined yet.
     let flags = at.u8().filter(|flags| flags & !FLAGS == 0)?;
@@ -464,7 +496,7 @@ pub fn encode_dot(dot: Dot) -> [u8; 16] {
     out
 }
 
-fn decode_dot(bytes: &[u8]) -> Option<Dot> {
+pub(super) fn decode_dot(bytes: &[u8]) -> Option<Dot> {
     let mut at = Cursor { bytes, at: 0 };
     let dot = at.dot()?;
     at.is_done().then_some(dot)

@@ -385,3 +385,26 @@ fn a_row_under_what_is_no_key_is_damage() {
     assert!(matches!(records(&store, all, 1, false), Err(StorageError::Damaged(_))));
     assert!(matches!(dots(&store, dot(&first), dot(&last), 1), Err(StorageError::Damaged(_))));
 }
+
+#[test]
+fn an_intact_record_of_an_unknown_kind_is_an_error_and_not_corrupt() {
+    let key = Key::from_path("k").unwrap();
+    let header = |flags: u8, causality: u8| {
+        [&[0; HEAD_BYTES][..], &[flags], &[1; 36], &[causality, 0, 0, 0, 0, 0]].concat()
+    };
+    let read = |record: Vec<u8>| {
+        let mut tables = crate::storage::memory::Tables::default();
+        tables.rows_mut(Table::Records).insert(key.as_bytes().to_vec(), record);
+        super::record(&tables, &key)
+    };
+    assert!(matches!(read(seal(FORMAT_ONE_VERSION, &key, header(FLAG_CAUSALITY, 1))), Ok(Record::Row(_))));
+
+    for (format, flags, causality) in
+        [(9, 0, 0), (FORMAT_ONE_VERSION, 0x10, 0), (FORMAT_ONE_VERSION, FLAG_CAUSALITY, 9)]
+    {
+        let mut record = seal(format, &key, header(flags, causality));
+        assert!(matches!(read(record.clone()), Err(StorageError::Format(_))), "{format} {flags} {causality}");
+        record[1] ^= 1;
+        assert_eq!(read(record).unwrap(), Record::Corrupt);
+    }
+}

@@ -102,14 +102,14 @@ impl KeyHistory {
             kind: transaction.kind,
             size: transaction.bytes.len(),
             fate: self.view.fate(&self.dag, at).word(),
-            parents: transaction.parents.iter().map(|parent| parent.id).collect(),
+            parents: transaction.parents.iter().map(|parent| self.dag.id_of(parent)).collect(),
         }
     }
 
     /// The value right after a transaction, as a version with the transaction's dot.
     pub fn at(&self, id: TransactionId) -> Option<Version> {
         let shown = self.dag.shown().iter().copied();
-        let at = shown.into_iter().find(|at| self.dag.transaction(*at).id == id)?;
+        let at = shown.into_iter().find(|at| self.dag.transaction(*at).has_id(id))?;
         let state = history::state_at(&self.dag, at)?;
         let transaction = self.dag.transaction(at);
         Some(Version {

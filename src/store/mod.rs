@@ -50,7 +50,7 @@ pub use state::{Store, StoreParts};
 pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
-pub(crate) use transfer::{BackupSize, decode_causality, encode_causality};
+pub(crate) use transfer::{BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1};
 pub(crate) use waiter_table::KeySelection;
 pub use write::TTL_MAX;
 pub(crate) use write::{ACK_TIMEOUT, BYTES_TYPE, Update, delete, put, remaining, written};

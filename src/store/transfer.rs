@@ -7,6 +7,7 @@ use super::state::Store;
 use crate::model::{DotSet, PartitionId};
 pub(crate) use crate::storage::backup::BackupSize;
 use crate::storage::backup::{self, BackupError};
+pub(crate) use crate::storage::format1::{Unpacked, unpack as unpack_format_1};
 pub(crate) use crate::storage::rows::{decode_causality, encode_causality};
 use crate::storage::{Table, rows};
 

@@ -8,6 +8,8 @@
 pub mod arbitrary;
 pub mod cluster;
 mod copies;
+#[doc(hidden)]
+pub mod golden;
 mod notation;
 pub mod partitions;
 pub mod transcript;

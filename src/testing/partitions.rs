@@ -83,6 +83,8 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     crossed: Option<(char, char)>,
     /// The conflict policies of nodes that start from now on.
     pub policies: Policies,
+    /// Nodes that start as a release of the first cluster level.
+    pub earlier_release: BTreeSet<char>,
     /// Share of the messages that are lost.
     pub loss: f64,
     /// Maximum time that a message takes. Each message takes another time, so they overtake each other.
@@ -163,6 +165,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
             apart: BTreeSet::new(),
             crossed: None,
             policies: Policies::default(),
+            earlier_release: BTreeSet::new(),
             loss: 0.0,
             delay: Duration::from_millis(3),
             rate: None,
@@ -198,6 +201,9 @@ impl<D: TestDisk> PartitionedCluster<D> {
         settings.timing.gossip_interval_max = Duration::from_secs(2);
         settings.timing.tombstone_grace = Duration::from_secs(4);
         settings.timing.scrub_interval = None;
+        if self.earlier_release.contains(&name) {
+            settings.level_max = crate::model::ClusterLevel::FIRST;
+        }
         let own = self.own[&name].clone();
         let node = PartitionedNode::open(disk.start(), settings, own, self.rng.random(), self.time());
         let node = node.expect("the disk does not break");

@@ -54,6 +54,8 @@ const NEVER: Duration = Duration::from_secs(1_000_000);
 pub fn transcript(script: &str) -> String {
     let mut lines = script.lines().map(str::trim).filter(|line| !line.is_empty()).peekable();
     let mut settings = Settings::new(id("a"), address("a"), Vec::new());
+    // The peers of a script stay at the first level.
+    settings.level_max = crate::model::ClusterLevel::FIRST;
     settings.timing.probe_interval = NEVER;
     settings.timing.gossip_interval_min = NEVER;
     settings.timing.gossip_interval_max = NEVER;

@@ -328,7 +328,14 @@ pub static OPERATIONS: &[ApiOperation] = &[
             PARAMETERS,
             BODIES,
             NODE,
-            &[Code::ReadOnly, Code::NotMember, Code::DiskFull, Code::Draining, Code::Syncing],
+            &[
+                Code::ReadOnly,
+                Code::NotMember,
+                Code::DiskFull,
+                Code::Draining,
+                Code::Syncing,
+                Code::PolicyRefused,
+            ],
         ],
     },
     ApiOperation {

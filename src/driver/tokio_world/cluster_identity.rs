@@ -9,10 +9,12 @@
 use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, RwLock};
+use std::sync::{Arc, OnceLock, RwLock};
 
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
+
+use crate::storage::format1::ConvertedState;
 
 /// The file name of the identity in the data directory.
 const FILE: &str = "reknit.cluster";
@@ -114,12 +116,46 @@ impl ClusterCredentials {
 pub struct ClusterIdentity {
     current: Arc<RwLock<ClusterCredentials>>,
     directory: Option<PathBuf>,
+    converted: Arc<OnceLock<ConvertedCluster>>,
+}
+
+/// The past of a cluster whose data was converted from format 1. It had no identity, and signed with its secret.
+pub(crate) struct ConvertedCluster {
+    /// The secrets that it may have had. The empty one stands for none.
+    pub(crate) secrets: Vec<Vec<u8>>,
+    pub(crate) state: ConvertedState,
+}
+
+impl std::fmt::Debug for ConvertedCluster {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("ConvertedCluster").field(&self.state).finish()
+    }
 }
 
 impl ClusterIdentity {
     /// An identity that is not stored.
     pub fn unstored(cluster: ClusterCredentials) -> ClusterIdentity {
-        ClusterIdentity { current: Arc::new(RwLock::new(cluster)), directory: None }
+        ClusterIdentity {
+            current: Arc::new(RwLock::new(cluster)),
+            directory: None,
+            converted: Arc::default(),
+        }
+    }
+
+    /// Whether a data directory has an identity.
+    pub(crate) fn is_stored_in(directory: &Path) -> bool {
+        directory.join(FILE).exists()
+    }
+
+    /// Records that the node's data was converted from format 1. Only the first call counts.
+    pub(crate) fn set_converted(&self, state: ConvertedState, secrets: &[Vec<u8>]) {
+        let secrets = secrets.iter().cloned().chain([Vec::new()]).collect();
+        self.converted.get_or_init(|| ConvertedCluster { secrets, state });
+    }
+
+    /// The past of the cluster, if the node's data was converted from format 1.
+    pub(crate) fn converted(&self) -> Option<&ConvertedCluster> {
+        self.converted.get()
     }
 
     /// Reads the identity from a data directory. Stores `new` if there is none.
@@ -137,7 +173,8 @@ impl ClusterIdentity {
         let is_new = stored.is_none();
         let cluster: ClusterCredentials = stored.unwrap_or(new);
         let current = Arc::new(RwLock::new(cluster.clone()));
-        let identity = ClusterIdentity { current, directory: Some(directory.to_owned()) };
+        let identity =
+            ClusterIdentity { current, directory: Some(directory.to_owned()), converted: Arc::default() };
         if is_new {
             identity.replace(cluster).map_err(named)?;
         }

@@ -6,6 +6,7 @@
 mod clock;
 mod counters;
 pub mod cluster_identity;
+pub(crate) mod conversion;
 pub mod authentication;
 mod queue;
 mod registry;

@@ -6,7 +6,7 @@
 //! - Each node knows which dots the other has seen and garbage-collected.
 //! - Each node has seen everything that the other has garbage-collected, or has resynced from a node that
 //!   did.
-//! - Both nodes have the same policies.
+//! - Both nodes have the same policies and the same cluster level.
 //!
 //! Messages of an earlier handshake are discarded. A delayed message therefore cannot restore a version that
 //! was deleted and garbage-collected in the meantime. The stable cut is also computed from the states that
@@ -14,6 +14,7 @@
 //!
 //! Related modules: `collector` removes versions, and `resync` brings a stale member up to date.
 
+mod level;
 mod queries;
 
 use std::collections::BTreeMap;
@@ -21,7 +22,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{DotSet, Instant, NodeId, Origin, Retired};
+use crate::model::{ClusterLevel, DotSet, Instant, NodeId, Origin, Retired};
 use crate::protocol::backoff::backoff;
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::{DotAssembly, DotDigest, DotSetKind, RANGES, part_of};
@@ -38,7 +39,9 @@ pub const STALE_PATIENCE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub struct Handshakes {
     timing: Timing,
+    /// Digest of this node's policies and of `level`.
     policies: u64,
+    level: ClusterLevel,
     run: u64,
     handshake_id: u64,
     draws: u32,
@@ -109,6 +112,7 @@ impl Handshakes {
         Handshakes {
             timing,
             policies,
+            level: ClusterLevel::FIRST,
             run: rng.next_u64(),
             handshake_id: rng.next_u64(),
             draws: 0,
@@ -204,7 +208,7 @@ impl Handshakes {
         handshake.failures = 0;
         if is_new {
             handshake.asking = None;
-            if policies != self.policies {
+            if self.level_in(policies).is_none() {
                 let text =
                     format!("{from} has other policies or placement rules, so no data is replicated with it");
                 cx.out.event(Level::Warn, "policies-differ", text);

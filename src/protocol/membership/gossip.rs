@@ -214,7 +214,7 @@ impl Membership {
         }
         let own = rumours.first().filter(|own| own.id == *from).cloned();
         if let Some(own) = &own
-            && !self.accepts(now, own, own_seen, out)
+            && !self.accepts(now, own, &rumours, own_seen, out)
         {
             return false;
         }

@@ -69,6 +69,11 @@ impl Joining {
         self.claims.values().map(|claim| claim.next_ask.min(claim.until)).chain(self.next).min()
     }
 
+    /// Contacts the seed nodes at this time at the latest.
+    pub(super) fn try_by(&mut self, at: Instant) {
+        self.next = Some(self.next.map_or(at, |next| next.min(at)));
+    }
+
     /// Whether this node has no seed nodes to join.
     pub(super) fn is_alone(&self) -> bool {
         self.seeds.is_empty()
@@ -139,7 +144,7 @@ impl Membership {
     }
 
     /// Seed addresses that belong to no known member.
-    fn unknown_seeds(&self) -> Vec<Address> {
+    pub(super) fn unknown_seeds(&self) -> Vec<Address> {
         let is_known = |seed: &Address| {
             self.others().any(|member| member.address == *seed && member.state != MemberState::Forgotten)
         };
@@ -163,7 +168,7 @@ impl Membership {
             // The seed address belongs to this node itself.
             return;
         }
-        if !self.accepts(now, &sender, own_seen, out) {
+        if !self.accepts(now, &sender, &members, own_seen, out) {
             return;
         }
         for member in members {
@@ -186,18 +191,21 @@ impl Membership {
     }
 
     /// Whether the sender may be a member. If not, it is refused with a reason, or its claim to the id is
-    /// checked first.
-    pub(super) fn accepts(&mut self, now: Now, sender: &Member, own_seen: u64, out: &mut Outbox) -> bool {
+    /// checked first. `records` are those in its message.
+    pub(super) fn accepts(
+        &mut self,
+        now: Now,
+        sender: &Member,
+        records: &[Member],
+        own_seen: u64,
+        out: &mut Outbox,
+    ) -> bool {
         if sender.id == self.me.id {
             let reason = format!("node id {} is already in use at {}", sender.id, self.me.address);
             self.refuse(sender, "name-conflict", reason, out);
             return false;
         }
-        if !sender.protocol.meets(self.me.protocol) {
-            let reason = format!(
-                "{} uses protocol {}, but {} uses {}",
-                sender.id, sender.protocol, self.me.id, self.me.protocol
-            );
+        if let Some(reason) = self.level_conflict(sender, records) {
             self.refuse(sender, "protocol-conflict", reason, out);
             return false;
         }

@@ -7,10 +7,12 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
+//! `level` raises the cluster level.
 
 mod downtime;
 mod gossip;
 mod join;
+mod level;
 mod merge;
 mod probe;
 mod quorum;
@@ -64,6 +66,8 @@ pub struct Membership {
     has_unsaved_names: bool,
     /// Members that joined or returned since the last call of [`Membership::take_met`].
     met: Vec<NodeId>,
+    /// The time since which the records of all members support a higher cluster level.
+    supported_since: Option<Instant>,
 }
 
 /// This node's knowledge of another member.
@@ -104,6 +108,7 @@ impl Membership {
             members_max: MEMBERS_MAX,
             peers: BTreeMap::new(),
             met: Vec::new(),
+            supported_since: None,
             me,
             timing,
         };

@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use bytes::{BufMut, Bytes, BytesMut};
 use xxhash_rust::xxh3::Xxh3Default;
 
-use crate::model::ProtocolRange;
+use crate::model::{ClusterLevel, ProtocolRange};
 use crate::protocol::wire::compression;
 use crate::protocol::wire::message::{Data, Message, PartitionMessage};
 
@@ -28,10 +28,11 @@ pub const FRAME_BYTES_MAX: usize = 64 * 1024;
 pub const MESSAGE_BYTES_MAX: usize = 5 * FRAME_BYTES_MAX / 4 * 16;
 /// Maximum number of incomplete messages per peer. The oldest is dropped first.
 pub const UNFINISHED_MAX: usize = 4;
-/// The protocol version of this build.
+/// The version of the frame header and of the upgrade token. It never changes: new messages need a [`ClusterLevel`].
 pub const PROTOCOL_VERSION: u16 = 1;
-/// The protocol versions that this build's member record announces.
-pub const PROTOCOL: ProtocolRange = ProtocolRange { min: PROTOCOL_VERSION, max: PROTOCOL_VERSION };
+/// The cluster levels that this build supports.
+pub const PROTOCOL: ProtocolRange =
+    ProtocolRange { min: ClusterLevel::FIRST.number(), max: ClusterLevel::LATEST.number() };
 
 const MAGIC: [u8; 4] = *b"RKNT";
 const CODEC_BINCODE_FIXED: u8 = 1;

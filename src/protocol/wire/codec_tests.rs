@@ -634,3 +634,20 @@ fn the_encoding_of_every_message_matches_its_golden_bytes() {
     "#]];
     expected.assert_eq(&text);
 }
+
+/// The file has a frame for each variant of each enum in a message, as release d5583f5 encodes it. No tool rewrites it.
+#[test]
+fn the_frames_of_the_first_cluster_level_keep_their_meaning_and_their_bytes() {
+    let lines: Vec<&str> = include_str!("../../../tests/golden/frames-level-1.txt").lines().collect();
+    assert_eq!(lines.len(), 2 * 87);
+
+    for pair in lines.chunks(2) {
+        let byte = |at| u8::from_str_radix(&pair[1][at..at + 2], 16).unwrap();
+        let frame: Bytes = (0..pair[1].len()).step_by(2).map(byte).collect();
+
+        let message = open_alone(frame.clone()).unwrap().unwrap();
+
+        assert_eq!(format!("{message:?}"), pair[0]);
+        assert_eq!(encode(&message, 0).unwrap(), [frame], "{}", pair[0]);
+    }
+}

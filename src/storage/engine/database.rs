@@ -6,12 +6,12 @@ use std::sync::OnceLock;
 
 use redb::{
     Database, ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, ReadableTableMetadata,
-    TableDefinition, TableError,
+    StorageBackend, TableDefinition, TableError, TableHandle,
 };
 
 use super::block::Block;
 use super::block_writer::write_changes;
-use super::errors::{broken, quietly};
+use super::errors::{broken, caught, open_error, quietly};
 use super::layer::Rows;
 use super::sorted_changes::SortedChanges;
 use crate::storage::{Batch, Range, RawRow, StorageError, Table};
@@ -22,6 +22,8 @@ type Bytes = &'static [u8];
 /// write-ahead log.
 const FLUSHED: TableDefinition<'static, (), u64> = TableDefinition::new("flushed");
 
+/// Maximum memory for cached pages. The default of redb is 1 GiB.
+const CACHE_BYTES_MAX: usize = 64 << 20;
 /// Number of rows of an earlier format that one transaction moves into blocks.
 const UPGRADED_ROWS_MAX: usize = 8192;
 /// Such a transaction takes no further rows once they have this size.
@@ -47,9 +49,13 @@ impl Drop for OpenDatabase {
 }
 
 impl OpenDatabase {
-    /// Takes over an open database.
-    pub fn new(database: Database) -> OpenDatabase {
-        OpenDatabase(Some(database))
+    /// Opens the database in `file`, or creates one without tables if `file` is empty.
+    pub fn open(file: impl StorageBackend) -> Result<OpenDatabase, StorageError> {
+        // redb may panic on a damaged file.
+        caught(|| {
+            let opened = Database::builder().set_cache_size(CACHE_BYTES_MAX).create_with_backend(file);
+            Ok(OpenDatabase(Some(opened.map_err(open_error)?)))
+        })
     }
 
     /// Creates all tables.
@@ -101,12 +107,26 @@ impl OpenDatabase {
         Ok(is_complete)
     }
 
+    /// The names of all tables in the file.
+    pub fn table_names(&self) -> Result<Vec<String>, StorageError> {
+        let read = self.begin_read().map_err(broken)?;
+        Ok(read.list_tables().map_err(broken)?.map(|table| table.name().to_owned()).collect())
+    }
+
+    /// Whether [`OpenDatabase::upgrade`] has rows to move, and ends with all tables of a store.
+    pub fn needs_upgrade(&self) -> Result<bool, StorageError> {
+        let names = self.table_names()?;
+        let has = |name: &str| names.iter().any(|found| found == name);
+        let is_complete =
+            Table::ALL.into_iter().all(|table| has(blocks_name(table)) || has(unblocked_name(table)));
+        Ok(is_complete && Table::ALL.into_iter().any(|table| has(unblocked_name(table))))
+    }
+
     /// Moves the rows of an earlier version into blocks. That version stored each row as one value of redb. After a
     /// crash, the next call continues.
     pub fn upgrade(&self) -> Result<(), StorageError> {
         for table in Table::ALL {
-            let name = name(table).trim_end_matches(".blocks");
-            let old = TableDefinition::<Bytes, Bytes>::new(name);
+            let old = TableDefinition::<Bytes, Bytes>::new(unblocked_name(table));
             loop {
                 match self.begin_read().map_err(broken)?.open_table(old) {
                     Err(TableError::TableDoesNotExist(_)) => break,
@@ -265,11 +285,16 @@ impl BlockScan<'_> {
 }
 
 fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
-    TableDefinition::new(name(table))
+    TableDefinition::new(blocks_name(table))
+}
+
+/// The name of a table whose rows are not in blocks.
+pub fn unblocked_name(table: Table) -> &'static str {
+    blocks_name(table).trim_end_matches(".blocks")
 }
 
 /// The table names are part of the disk format.
-fn name(table: Table) -> &'static str {
+pub fn blocks_name(table: Table) -> &'static str {
     match table {
         Table::Records => "records.blocks",
         Table::Dots => "dots.blocks",

@@ -14,6 +14,8 @@ use crate::storage::StorageError;
 const FILE: &str = "reknit.redb";
 /// The file name of the store during its creation.
 const TEMPORARY: &str = "reknit.redb.new";
+/// The name that a scratch file has for a moment.
+const SCRATCH: &str = "reknit.scratch";
 /// The file names of the write-ahead log.
 const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
@@ -40,6 +42,14 @@ impl Directory {
             Err(TryLockError::WouldBlock) => Err(StorageError::Locked),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         }
+    }
+
+    /// Creates an empty file without a name. The system frees its space when it is closed, also by a crash.
+    pub(super) fn scratch(&self) -> io::Result<FileBackend> {
+        let path = self.path.join(SCRATCH);
+        let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&path)?;
+        std::fs::remove_file(path)?;
+        backend(file)
     }
 }
 
@@ -72,6 +82,11 @@ impl Place for Directory {
         File::open(&temporary)?.sync_all()?;
         std::fs::rename(temporary, self.path.join(FILE))?;
         sync(&self.path)
+    }
+
+    fn abandon(&self) {
+        // If this fails, the next attempt deletes it.
+        let _ = std::fs::remove_file(self.path.join(TEMPORARY));
     }
 
     fn file(&self) -> io::Result<FileBackend> {

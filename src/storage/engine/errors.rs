@@ -18,7 +18,7 @@ pub fn quietly(work: impl FnOnce()) {
     let _ = catch_unwind(AssertUnwindSafe(work));
 }
 
-pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> &str {
+fn panic_text(panic: &(dyn std::any::Any + Send)) -> &str {
     let text = panic.downcast_ref::<String>().map(String::as_str);
     text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("no reason given")
 }
@@ -67,6 +67,7 @@ pub fn name_it(name: &str, error: StorageError) -> StorageError {
         StorageError::Disk(reason) => StorageError::Disk(format!("{name}: {reason}")),
         StorageError::Full(reason) => StorageError::Full(format!("{name}: {reason}")),
         StorageError::Damaged(reason) => StorageError::Damaged(format!("{name}: {reason}")),
+        StorageError::Format(reason) => StorageError::Format(format!("{name}: {reason}")),
         StorageError::Locked => StorageError::Locked,
         StorageError::Rules(error) => StorageError::Rules(error.clone()),
     }

@@ -1,6 +1,5 @@
 use std::ops::Range;
 
-use redb::Database;
 use redb::backends::InMemoryBackend;
 
 use super::super::database::OpenDatabase;
@@ -13,8 +12,7 @@ fn keys(numbers: Range<u32>) -> impl Iterator<Item = [u8; 4]> {
 }
 
 fn new_database() -> OpenDatabase {
-    let database =
-        OpenDatabase::new(Database::builder().create_with_backend(InMemoryBackend::new()).unwrap());
+    let database = OpenDatabase::open(InMemoryBackend::new()).unwrap();
     database.lay_out().unwrap();
     database
 }

@@ -36,6 +36,9 @@ pub trait Place {
     /// Fails if the disk is full, broken or read-only.
     fn finish(&self) -> std::io::Result<()>;
 
+    /// Deletes the temporary file if that is possible, because it will not be finished. The file must be closed.
+    fn abandon(&self) {}
+
     /// Opens the complete store.
     ///
     /// # Errors

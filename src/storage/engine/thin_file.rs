@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use redb::{BackendError, StorageBackend};
 
+/// The last two bytes are the number of the layout of the files. A release that changes the layout raises it.
 const MAGIC: &[u8; 8] = b"reknit\x00\x01";
 /// Position of the length that redb has set.
 const LENGTH_AT: u64 = 8;
@@ -46,6 +47,12 @@ pub struct ThinFile<F> {
 /// Whether a file is empty or has the header. Earlier versions wrote plain files of redb.
 pub fn is_thin(file: &impl StorageBackend) -> io::Result<bool> {
     Ok(file.len()? == 0 || read_number(file, 0)?.to_be_bytes() == *MAGIC)
+}
+
+/// The number of the layout, if the file has the header of a later release.
+pub fn later_layout(file: &impl StorageBackend) -> io::Result<Option<u16>> {
+    let (found, known) = (read_number(file, 0)?, u64::from_be_bytes(*MAGIC));
+    Ok((found >> u16::BITS == known >> u16::BITS && found > known).then_some(found as u16))
 }
 
 impl<F: StorageBackend> ThinFile<F> {

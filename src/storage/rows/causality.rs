@@ -53,6 +53,11 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
     at.is_done().then_some(causality)
 }
 
+/// Whether this release knows the kind of metadata that begins with this byte.
+pub(super) fn is_known(kind: u8) -> bool {
+    [REPLACES, TRANSACTION, COUNTER].contains(&kind)
+}
+
 /// Reads metadata that is not [`Causality::None`].
 pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
     match at.u8()? {

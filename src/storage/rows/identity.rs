@@ -4,6 +4,7 @@ use super::cursor::Cursor;
 use super::damaged;
 use super::member::{put_quorum_state, quorum_state};
 use crate::model::{NodeId, QuorumState, Stamp, WallTime};
+use crate::storage::format::Format;
 use crate::storage::{Batch, Read, StorageError, Table};
 
 /// The owner of a disk and the state of its clock.
@@ -29,16 +30,21 @@ impl Identity {
 }
 
 const IDENTITY: &str = "identity";
-const FORMAT_IDENTITY: u8 = 2;
 
 /// Whether a row stores the identity of the disk.
 pub(in crate::storage) fn is_identity(table: Table, key: &[u8]) -> bool {
     table == Table::Meta && key == IDENTITY.as_bytes()
 }
 
-/// Adds the identity to `batch`.
+/// Adds the identity to `batch`, in format 2.
 pub fn put_identity(batch: &mut Batch, identity: &Identity) {
-    let mut value = vec![FORMAT_IDENTITY];
+    put_identity_in(batch, identity, Format::SECOND);
+}
+
+/// Adds the identity to `batch`. Its first byte is the format of the store. Release d5583f5 reads no other number of a
+/// format, so this byte makes it refuse later ones.
+pub(crate) fn put_identity_in(batch: &mut Batch, identity: &Identity, format: Format) {
+    let mut value = vec![u8::try_from(format.number()).expect("there are few formats")];
     value.extend_from_slice(&identity.boot_count.to_be_bytes());
     value.extend_from_slice(&identity.joined.0.to_be_bytes());
     value.extend_from_slice(&identity.high_water.millis.to_be_bytes());
@@ -60,9 +66,7 @@ pub fn identity(store: &(impl Read + ?Sized)) -> Result<Option<Identity>, Storag
 
 fn decode_identity(value: &[u8]) -> Option<Identity> {
     let mut at = Cursor { bytes: value, at: 0 };
-    if at.u8()? != FORMAT_IDENTITY {
-        return None;
-    }
+    Format::new(at.u8()?.into()).ok()?;
     let boot_count = at.u64()?;
     let joined = WallTime(at.u64()?);
     let high_water = Stamp { millis: at.u64()?, counter: at.u16()? };

@@ -19,7 +19,7 @@ pub fn put_in_quarantine(
     log: &mut ChangeLog,
     batch: &mut Batch,
     key: &Key,
-    mut record: Vec<u8>,
+    record: Vec<u8>,
     dots: &[Dot],
 ) -> Result<Vec<Dot>, StorageError> {
     let (mut saved, mut lost) = (Vec::new(), Vec::new());
@@ -43,13 +43,18 @@ pub fn put_in_quarantine(
     }
     put_row(store, log, batch, key, &Row { versions: saved }, &[])?;
     if !lost.is_empty() || dots.is_empty() {
-        for dot in &lost {
-            record.extend_from_slice(&encode_dot(*dot));
-        }
-        record.extend_from_slice(&(lost.len() as u32).to_be_bytes());
-        batch.put(Table::Quarantine, key.as_bytes(), record);
+        put_quarantined(batch, key, record, &lost);
     }
     Ok(lost)
+}
+
+/// Adds the bytes of a corrupt record to `batch`, with the dots of the versions that were lost.
+pub(in crate::storage) fn put_quarantined(batch: &mut Batch, key: &Key, mut record: Vec<u8>, lost: &[Dot]) {
+    for dot in lost {
+        record.extend_from_slice(&encode_dot(*dot));
+    }
+    record.extend_from_slice(&(lost.len() as u32).to_be_bytes());
+    batch.put(Table::Quarantine, key.as_bytes(), record);
 }
 
 /// Returns at most `limit` keys in quarantine, starting at `from`.

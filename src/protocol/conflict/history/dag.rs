@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
 use super::transaction::Transaction;
-use crate::model::{Dot, Parent, VersionVector, WallTime};
+use crate::model::{Dot, Parent, TransactionId, VersionVector, WallTime};
 
 /// The reason why a transaction is not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -162,9 +162,14 @@ impl Dag {
         std::iter::successors(dominators.common(&self.heads()), |&at| dominators.next[at]).collect()
     }
 
+    /// The id under which a parent is listed. A converted transaction names its parents by their ids of format 1.
+    pub(crate) fn id_of(&self, parent: &Parent) -> TransactionId {
+        self.held(parent).map_or(parent.id, |at| self.transactions[at].id)
+    }
+
     /// The index of a parent, if the transaction with its dot is here and has the right hash.
     pub(super) fn held(&self, parent: &Parent) -> Option<usize> {
-        self.by_dot.get(&parent.dot).copied().filter(|&at| self.transactions[at].id == parent.id)
+        self.by_dot.get(&parent.dot).copied().filter(|&at| self.transactions[at].has_id(parent.id))
     }
 
     /// Sorts roots and children by rank, once all transactions are linked.

@@ -3,7 +3,7 @@
 use crate::model::{
     Causality, Dot, Edit, EditKind, Parent, Stamp, TransactionId, Version, VersionVector, WallTime,
 };
-use crate::storage::rows;
+use crate::storage::{format1, rows};
 
 use bytes::Bytes;
 
@@ -31,6 +31,8 @@ pub struct Transaction {
     pub expires_at: Option<WallTime>,
     /// The client's bytes.
     pub bytes: Bytes,
+    /// The causal metadata of a version that was written before the key had this policy.
+    of_other_policy: Option<Causality>,
 }
 
 impl Transaction {
@@ -53,7 +55,33 @@ impl Transaction {
             content_type: version.content_type.clone(),
             expires_at: version.expires_at,
             bytes: version.value.clone(),
+            of_other_policy: (!matches!(version.causality, Causality::Transaction(_)))
+                .then(|| version.causality.clone()),
         }
+    }
+
+    /// Whether this is the transaction with this id. One that was converted from format 1 also has its id of then.
+    pub(crate) fn has_id(&self, id: TransactionId) -> bool {
+        self.id == id || self.id_in_format_1() == id
+    }
+
+    fn id_in_format_1(&self) -> TransactionId {
+        let edit = || Edit { kind: self.kind, parents: self.parents.clone(), vector: self.vector.clone() };
+        format1::transaction_id(&Version {
+            stamp: self.stamp,
+            dot: self.dot,
+            author_joined: self.author_joined,
+            causality: self
+                .of_other_policy
+                .clone()
+                .unwrap_or_else(|| Causality::Transaction(Box::new(edit()))),
+            votes: 0,
+            vote_winner: None,
+            tombstone: self.of_other_policy.is_some() && self.kind == EditKind::Delete,
+            expires_at: self.expires_at,
+            content_type: self.content_type.clone(),
+            value: self.bytes.clone(),
+        })
     }
 
     /// The reference that a child stores.

@@ -1,0 +1,57 @@
+//! Cluster levels: which messages and kinds of data the members of a cluster may use.
+
+use std::fmt;
+
+use super::member::{Member, MemberState, ProtocolRange};
+
+/// The set of messages and kinds of data that all members of a cluster understand. A level includes all lower ones.
+///
+/// A member announces two levels in its [`ProtocolRange`]: the one that it has stored, and the highest one that it
+/// supports.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ClusterLevel(u16);
+
+impl ClusterLevel {
+    /// Level 1. Release d5583f5 knows no other.
+    pub const FIRST: ClusterLevel = ClusterLevel(1);
+    /// Level 2: histories that were converted from format 1.
+    pub const SECOND: ClusterLevel = ClusterLevel(2);
+    /// The highest level that this release supports.
+    pub const LATEST: ClusterLevel = ClusterLevel::SECOND;
+
+    /// The level with this number, if this release supports it.
+    pub fn new(number: u16) -> Option<ClusterLevel> {
+        ClusterLevel::all().find(|level| level.0 == number)
+    }
+
+    /// The number of the level, from 1.
+    pub const fn number(self) -> u16 {
+        self.0
+    }
+
+    /// All levels that this release supports, in ascending order.
+    pub(crate) fn all() -> impl Iterator<Item = ClusterLevel> {
+        (ClusterLevel::FIRST.0..=ClusterLevel::LATEST.0).map(ClusterLevel)
+    }
+
+    /// The range that a node at this level announces if it may rise to `max`. A level never falls.
+    pub(crate) fn up_to(self, max: ClusterLevel) -> ProtocolRange {
+        ProtocolRange { min: self.0, max: self.max(max).0 }
+    }
+
+    /// Whether the cluster has to wait for this member before it rises to this level. A member that does not answer may
+    /// come back as an earlier release.
+    pub(crate) fn waits_for(self, member: &Member) -> bool {
+        match member.state {
+            MemberState::Alive => member.protocol.max < self.0,
+            MemberState::Suspect | MemberState::Down => member.protocol.min < self.0,
+            MemberState::Left | MemberState::Forgotten => false,
+        }
+    }
+}
+
+impl fmt::Display for ClusterLevel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
