@@ -10,6 +10,7 @@ mod client;
 mod cluster;
 mod conflict;
 mod examples;
+mod golden;
 mod hostile;
 mod import;
 mod lifecycle;
