@@ -36,6 +36,14 @@ impl Failure {
         Failure::Fault(DiskFault::SyncsFail),
         Failure::Fault(DiskFault::SyncsFull),
     ];
+
+    /// Lets this failure happen at the `call`-th write or sync from now on.
+    fn arm(self, disk: &SimDisk, call: u64) {
+        match self {
+            Failure::Power(when) => disk.crash_at_call(call, when),
+            Failure::Fault(fault) => disk.fail_at_call(call, fault),
+        }
+    }
 }
 
 /// Repeats the same run. The disk fails at its first call in the first run, and `step` calls later in each further
@@ -52,10 +60,7 @@ fn fail_at(call: u64, failure: Failure, on_crash: OnCrash, seed: u64) -> bool {
     let name = format!("call {call}, {failure:?}, {on_crash:?}, seed {seed}");
     // Each point needs a seed of its own. Otherwise, the same sectors would survive every time.
     let disk = SimDisk::new(seed << 32 | call, "a", on_crash);
-    match failure {
-        Failure::Power(when) => disk.crash_at_call(call, when),
-        Failure::Fault(fault) => disk.fail_at_call(call, fault),
-    }
+    failure.arm(&disk, call);
     let mut written = write_turns(&disk, 0, TURNS);
     let has_failed = disk.calls() >= call;
     if matches!(failure, Failure::Fault(DiskFault::Full)) && written.acknowledged > 0 {

@@ -219,6 +219,18 @@ impl SimDisk {
 }
 
 impl DiskImage {
+    /// A disk with this file of a store, and without a log.
+    #[cfg(test)]
+    pub(crate) fn of_store(store: Vec<u8>) -> DiskImage {
+        DiskImage { store: Some(store), ..DiskImage::default() }
+    }
+
+    /// Whether the file of the store has exactly these bytes.
+    #[cfg(test)]
+    pub(crate) fn has_store(&self, store: &[u8]) -> bool {
+        self.store.as_deref() == Some(store)
+    }
+
     /// Opens a copy of the store as a restart would. Returns `None` if there is no store.
     ///
     /// # Errors

@@ -35,6 +35,7 @@ promises! {
     MEM_MONO = "MEM-MONO": "a node sent a member record that is older than one it had sent before";
     MEM_ACC = "MEM-ACC": "a node that was running and reachable was declared down";
     MEM_COMP = "MEM-COMP": "a crash was not detected, or a running member is missing from a member table";
+    LEVEL = "LEVEL": "the cluster level rose although a member had never supported it, or a node lost a level that it had stored";
     NOGHOST = "NOGHOST": "a node that left, was removed or never existed is believed to be running";
     L_REJOIN = "L-REJOIN": "a member that restarted is still believed to be down or in an earlier boot";
     L_REPL = "L-REPL": "all records are equal, but a node has not seen all writes: a pull stream never ended";

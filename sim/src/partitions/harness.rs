@@ -173,6 +173,7 @@ impl<D: TestDisk> PartitionHarness<D> {
         let capacity = self.cluster.own_mut(name).capacity;
         self.tell(&format!("{name} starts with capacity {capacity}"));
         self.checks_majorities &= !self.removed.remove(&name);
+        self.cluster.earlier_release.remove(&name);
         self.cluster.start(name);
     }
 

@@ -1,5 +1,5 @@
 //! Random runs: clients write, delete and read while nodes crash, join and leave, change their capacity, and lose contact.
-//! In some runs, nodes that are down are removed.
+//! In some runs, nodes that are down are removed. In some, the first nodes run an earlier release until they restart.
 
 use std::time::Duration;
 
@@ -41,7 +41,9 @@ pub fn play<D: TestDisk>(run: &mut PartitionHarness<D>) {
     let has_removals = run.rng.random_bool(0.4);
     let mut steps =
         RandomSteps { next_name: 'a', leaving: Vec::new(), meets_until: Duration::ZERO, has_removals };
+    let is_upgraded = run.rng.random_bool(0.25);
     for _ in 0..run.rng.random_range(2..6) {
+        run.cluster.earlier_release.extend(is_upgraded.then_some(steps.next_name));
         steps.join(run);
     }
     run.wait(Duration::from_secs(10));

@@ -56,6 +56,8 @@ const fn never(group: &'static str, name: &'static str, why: &'static str) -> Fa
 pub const DISK_LOSS_PERCENT: u32 = 40;
 /// Percentage of random runs in which nodes join late, leave and are removed.
 pub const MEMBERSHIP_PERCENT: u32 = 30;
+/// Percentage of the random runs with rolling restarts whose nodes begin as an earlier release.
+pub(super) const UPGRADE_PERCENT: u32 = 25;
 /// Percentage of random runs in which a given tuning parameter has an unusual value.
 pub const KNOB_PERCENT: u32 = 25;
 
@@ -278,10 +280,12 @@ pub const CATALOGUE: &[Fault] = &[
         "of runs: a resolution of 100 ms in 75 %, of 10 ms and 1 s in 12 % each",
     ),
     fault(CLOCK, "frozen clock", FaultKind::Freeze, 30, "of nodes, one per 15 s: for 0.2 s to 8 s"),
-    never(
+    always(
         OPERATOR,
         "rolling upgrade",
-        "only one version of the wire and disk formats exists; golden files guard both",
+        UPGRADE_PERCENT,
+        "of runs with rolling restarts: all nodes begin at cluster level 1 and are upgraded at random times; \
+         a third of them is rolled back once",
     ),
     always(
         OPERATOR,

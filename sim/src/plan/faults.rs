@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::catalogue::percent;
+use super::catalogue::{UPGRADE_PERCENT, percent};
 use super::draws::{Draws, readable};
 use super::kinds::{FaultKind, Kinds};
 use super::surroundings::{TIMERS, millis, signed};
@@ -37,6 +37,7 @@ pub fn draw(seed: u64, kinds: &Kinds, faults: Faults, scenario: &Scenario) -> Ve
     clogs(seed, kinds, scenario, &mut steps);
     corrupt_records(seed, kinds, scenario, &mut steps);
     let rolling = rolling(seed, kinds, scenario, &mut steps);
+    upgrades(seed, kinds, scenario, &mut steps);
     for node in &scenario.nodes {
         power(seed, kinds, faults, scenario, node, &rolling, &mut steps);
     }
@@ -196,6 +197,24 @@ fn rolling(seed: u64, kinds: &Kinds, scenario: &Scenario, steps: &mut Steps) -> 
         at = back + rng.log_between(ms(10), ms(2_000));
     }
     Some((begin, at))
+}
+
+/// All nodes begin as a release of the first cluster level. Each is upgraded, and some are rolled back in between.
+fn upgrades(seed: u64, kinds: &Kinds, scenario: &Scenario, steps: &mut Steps) {
+    if !kinds.has(FaultKind::Rolling) || !Draws::of(seed, "upgrades").chance(UPGRADE_PERCENT) {
+        return;
+    }
+    for node in scenario.all_nodes() {
+        let mut rng = Draws::of(seed, &format!("upgrade/{node}"));
+        steps.at(Duration::ZERO, Step::Downgrade(node.clone()));
+        let mut at = rng.between(CALM, RUN_TIME / 2);
+        steps.at(at, Step::Upgrade(node.clone()));
+        if rng.chance(33) {
+            at += rng.log_between(ms(10), ms(15_000));
+            steps.at(at, Step::Downgrade(node.clone()));
+            steps.at(at + rng.log_between(ms(10), ms(15_000)), Step::Upgrade(node.clone()));
+        }
+    }
 }
 
 fn boundary(rng: &mut Draws, kinds: &Kinds) -> Boundary {

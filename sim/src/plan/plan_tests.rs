@@ -86,6 +86,8 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::Slow(..) => "slow",
         Step::Corrupt(..) => "corrupt",
         Step::Configure(..) => "configure",
+        Step::Upgrade(_) => "upgrade",
+        Step::Downgrade(_) => "downgrade",
         Step::SetBandwidth(_) => "set bandwidth",
         Step::Restart(_) => "restart",
         Step::Pause(_) => "pause",

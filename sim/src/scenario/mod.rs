@@ -311,6 +311,10 @@ pub enum Step {
     Configure(String, Setting),
     /// `stop workload`: ends the background load.
     StopWorkload,
+    /// `upgrade N`: N runs this release from now on.
+    Upgrade(String),
+    /// `downgrade N`: N runs a release that knows only the first cluster level from now on.
+    Downgrade(String),
 }
 
 /// The moment within a turn at which a node fails.

@@ -107,6 +107,8 @@ impl PowerStates {
             | Step::Corrupt(..)
             | Step::IsolateOn(..)
             | Step::Configure(..)
+            | Step::Upgrade(_)
+            | Step::Downgrade(_)
             | Step::StopWorkload => Ok(()),
         }
     }

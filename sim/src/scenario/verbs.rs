@@ -223,6 +223,21 @@ pub const VERBS: &[Verb] = &[
         },
     },
     Verb {
+        word: "downgrade",
+        forms: &["downgrade N"],
+        meaning: "lets N run a release that knows only cluster level 1, and restarts N if it runs. A node that has \
+                  stored a higher level keeps it. When the faults end, all nodes are upgraded",
+        examples: &["downgrade b"],
+        read: |_, line| one_node(line, Step::Downgrade),
+    },
+    Verb {
+        word: "upgrade",
+        forms: &["upgrade N"],
+        meaning: "lets N run this release again, and restarts N if it runs",
+        examples: &["upgrade b"],
+        read: |_, line| one_node(line, Step::Upgrade),
+    },
+    Verb {
         word: "configure",
         forms: &["configure N TIMER TIME"],
         meaning: "changes one of the timers of N from its next start on",

@@ -222,6 +222,8 @@ impl fmt::Display for Step {
             Step::Pause(node) => write!(f, "pause {node}"),
             Step::Resume(node) => write!(f, "resume {node}"),
             Step::Wipe(node) => write!(f, "wipe {node}"),
+            Step::Upgrade(node) => write!(f, "upgrade {node}"),
+            Step::Downgrade(node) => write!(f, "downgrade {node}"),
             Step::Backup(node) => write!(f, "backup {node}"),
             Step::Restore(node) => write!(f, "restore {node}"),
             Step::Clone { from, to } => write!(f, "clone {from} {to}"),

@@ -90,6 +90,8 @@ fn step() -> impl Strategy<Value = Step> {
         Step::Resume,
         Step::Wipe,
         Step::Backup,
+        Step::Upgrade,
+        Step::Downgrade,
         Step::Restore,
         Step::Join,
         Step::Leave,

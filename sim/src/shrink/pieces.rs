@@ -97,7 +97,9 @@ impl Kind {
             Step::Pause(_) | Step::Resume(_) => Some(Kind::Pauses),
             Step::Skew(..) | Step::Jump(..) | Step::Freeze(_) | Step::Thaw(_) => Some(Kind::Clocks),
             Step::Wipe(_) | Step::Backup(_) | Step::Restore(_) | Step::Clone { .. } => Some(Kind::Disks),
-            Step::Join(_) | Step::Leave(_) | Step::Remove(_) => Some(Kind::Members),
+            Step::Join(_) | Step::Leave(_) | Step::Remove(_) | Step::Upgrade(_) | Step::Downgrade(_) => {
+                Some(Kind::Members)
+            }
         }
     }
 }
@@ -152,6 +154,8 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Backup(_)
             | Step::Corrupt(..)
             | Step::Configure(..)
+            | Step::Upgrade(_)
+            | Step::Downgrade(_)
             | Step::Join(_)
             | Step::Leave(_)
             | Step::Remove(_) => {
@@ -272,6 +276,8 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Resume(node)
         | Step::Wipe(node)
         | Step::Backup(node)
+        | Step::Upgrade(node)
+        | Step::Downgrade(node)
         | Step::Restore(node)
         | Step::Join(node)
         | Step::Leave(node)

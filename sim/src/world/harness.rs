@@ -6,6 +6,7 @@ mod clients;
 mod clock_bounds;
 mod details;
 mod judge;
+mod levels;
 mod monitors;
 mod nodes;
 mod observations;
@@ -30,7 +31,7 @@ use crate::links::SimLinks;
 use crate::oracle::{Oracle, VIOLATIONS_MAX};
 use crate::scenario::{OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
-use monitors::{Clients, CollectionMonitor, DetailMonitor, MembershipMonitor, Traffic};
+use monitors::{Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, Traffic};
 use nodes::{NodePower, SimNode};
 use progress::{Inspection, RunState};
 use script::Script;
@@ -59,6 +60,7 @@ pub struct Harness {
     traffic: Traffic,
     membership: MembershipMonitor,
     collections: CollectionMonitor,
+    levels: LevelMonitor,
     /// The sizes of disks and messages.
     pub sizes: Sizes,
     /// Collects details for trace observers that want them.
@@ -109,6 +111,7 @@ impl Harness {
             traffic: Traffic::default(),
             membership: MembershipMonitor::default(),
             collections: CollectionMonitor::default(),
+            levels: LevelMonitor::default(),
             sizes: Sizes::new(scenario.end()),
             oracle,
             violations: Vec::new(),

@@ -236,3 +236,26 @@ fn a_timestamp_must_not_be_far_ahead_of_its_nodes_clock() {
     assert_eq!(judge(0), ["DUR"]);
     assert_eq!(judge(1_000_000), ["DUR", "HLC"]);
 }
+
+#[test]
+fn a_level_that_rises_past_a_member_or_rises_twice_is_detected() {
+    let violations = |upgrades: bool, rises: usize| {
+        let mut scenario = scenario();
+        let step = |secs, step| Timed { at: Duration::from_secs(secs), step };
+        scenario.timeline = vec![step(0, Step::Downgrade("b".into())), step(3, Step::Heal)];
+        if upgrades {
+            scenario.timeline.insert(1, step(1, Step::Upgrade("b".into())));
+        }
+        violations(&scenario, |harness, at, order| {
+            if matches!(order, Order::Until(until) if *until == Duration::from_secs(3)) {
+                log(harness, at, "member-joined", "b at b:7000");
+                (0..rises).for_each(|_| log(harness, at, "level-raised", "the cluster is at level 2"));
+            }
+            false
+        })
+    };
+
+    assert_eq!(violations(true, 1), [""; 0]);
+    assert_eq!(violations(false, 1), ["LEVEL"]);
+    assert_eq!(violations(true, 2), ["LEVEL"]);
+}

@@ -1,6 +1,6 @@
 //! Figures and facts that the harness gathers during a run, by topic.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::model::{DotSet, Key, NodeId, Retired, Token, WallTime};
@@ -32,6 +32,23 @@ pub struct MembershipMonitor {
     pub tables: BTreeMap<NodeId, StoredMembers>,
     /// Time since which all nodes can reach each other. `None` until the faults are over.
     pub calm_since: Option<Duration>,
+}
+
+/// Facts about cluster levels, by the numbers of the nodes.
+#[derive(Debug, Default)]
+pub struct LevelMonitor {
+    /// Nodes that have run the latest release after the beginning of the run.
+    pub upgraded: BTreeSet<usize>,
+    /// Nodes whose last start was that of an earlier release.
+    pub held: BTreeSet<usize>,
+    /// Nodes whose present disk has the latest level.
+    pub raised: BTreeSet<usize>,
+    /// Whether any node has reached the latest level.
+    pub has_risen: bool,
+    /// Nodes that any other has ever removed from its members.
+    pub departed: BTreeSet<usize>,
+    /// Each node with each member that it has added to its table.
+    pub known: BTreeSet<(usize, usize)>,
 }
 
 /// Facts about garbage collection.

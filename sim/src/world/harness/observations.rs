@@ -29,6 +29,7 @@ const HANDSHAKE_PROBES: u32 = 5;
 impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
+        self.follow_release(at, node);
         let sim_node = &mut self.nodes[node];
         sim_node.starts += 1;
         sim_node.started_at = at;
@@ -174,6 +175,7 @@ impl Harness {
             self.collections.last = at;
         }
         self.follow_member(at, node, event);
+        self.follow_level(at, node, event, self.member_in(event));
         let level = level_word(event.level);
         let line = TraceEvent::Log { level, name: event.name, text: &event.text };
         self.trace.record(at, Some(node), &line);
@@ -279,6 +281,7 @@ impl Harness {
     /// of its node.
     pub fn disk_replaced(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
         self.nodes[node].was_disk_replaced = true;
+        self.levels.raised.remove(&node);
         self.show_records(at, node, records);
         self.membership.claims.forget(node);
         let others: Vec<(&str, Dump)> =

@@ -139,6 +139,7 @@ impl Harness {
             }
         }
         self.start_all();
+        self.finish_upgrade(at);
         let until = self.nodes.iter().map(|node| node.busy_until).max().unwrap_or_default();
         self.progress = RunState::Settling { until };
     }

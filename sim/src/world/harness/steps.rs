@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Key, NodeId, Policy, Request};
+use reknit::model::{ClusterLevel, Key, NodeId, Policy, Request};
 use reknit::node::settings::Timing;
 
 use super::Harness;
@@ -95,6 +95,8 @@ impl Harness {
                 let node = self.record_disk_action(at, node, "configure");
                 configure(&mut self.nodes[node].settings.timing, *setting);
             }
+            Step::Upgrade(node) => self.change_release(at, self.number(node), ClusterLevel::LATEST),
+            Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::FIRST),
             Step::Skew(node, millis) => self.change_clock(at, node, ClockChange::Skew(*millis)),
             Step::Jump(node, millis) => self.change_clock(at, node, ClockChange::Jump(*millis)),
             Step::Freeze(node) => self.change_clock(at, node, ClockChange::Freeze),

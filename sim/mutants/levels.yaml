@@ -1,0 +1,22 @@
+# Cluster levels: when they rise, and that they stay.
+
+- id: level-rises-while-down
+  class: medium
+  effect: The cluster level rises although a member of an earlier release is down.
+  edits:
+    - file: src/protocol/membership/level.rs
+      find: |
+        let members = || self.peers.values().filter(|peer| peer.member.state <= MemberState::Down);
+      replace: |
+        let last = if IS_ON { MemberState::Suspect } else { MemberState::Down };
+        let members = || self.peers.values().filter(|peer| peer.member.state <= last);
+
+- id: level-not-stored
+  class: easy
+  effect: A node announces a higher cluster level, but its disk keeps the old format.
+  edits:
+    - file: src/node/level.rs
+      find: |
+        self.format = Format::of(level);
+      replace: |
+        self.format = if IS_ON { self.format } else { Format::of(level) };

@@ -1,0 +1,86 @@
+//! Upgrades and rollbacks of nodes, and the check `LEVEL`.
+//!
+//! A node that is held at the first cluster level stands for release d5583f5: it sends the same messages.
+
+use std::time::Duration;
+
+use reknit::model::ClusterLevel;
+use reknit::node::Event;
+
+use super::Harness;
+use super::nodes::NodePower;
+use crate::check::promises::LEVEL;
+use crate::check::{Finding, Site};
+use crate::scenario::Boundary;
+use crate::trace::TraceEvent;
+use crate::world::order::Order;
+
+impl Harness {
+    /// Lets a node run the release that supports this level. Restarts it, unless it is off, paused or about to crash.
+    pub(super) fn change_release(&mut self, at: Duration, number: usize, level: ClusterLevel) {
+        let action = if level == ClusterLevel::LATEST { "upgrade" } else { "downgrade" };
+        self.trace.record(at, Some(number), &TraceEvent::Disk { action });
+        let node = &mut self.nodes[number];
+        node.settings.level_max = level;
+        if node.power == NodePower::On && !node.is_paused && !node.is_crash_armed {
+            self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
+        }
+    }
+
+    /// Upgrades all nodes. Once the level has risen, the others refuse a node of an earlier release.
+    pub(super) fn finish_upgrade(&mut self, at: Duration) {
+        for number in 0..self.nodes.len() {
+            self.nodes[number].settings.level_max = ClusterLevel::LATEST;
+            if self.levels.held.contains(&number) && !self.nodes[number].is_removed {
+                self.change_release(at, number, ClusterLevel::LATEST);
+            }
+        }
+    }
+
+    /// Notes the release with which a node starts.
+    pub(super) fn follow_release(&mut self, at: Duration, node: usize) {
+        if self.nodes[node].settings.level_max < ClusterLevel::LATEST {
+            self.levels.held.insert(node);
+            if at.is_zero() {
+                // The first node starts before the steps of that moment, and has met nobody.
+                self.levels.upgraded.remove(&node);
+            }
+        } else {
+            self.levels.held.remove(&node);
+            self.levels.upgraded.insert(node);
+        }
+    }
+
+    /// Judges a node that logs a higher level. `member` is the node that the event is about.
+    pub(super) fn follow_level(&mut self, at: Duration, node: usize, event: &Event, member: Option<usize>) {
+        match (event.name, member) {
+            ("member-joined", Some(member)) => drop(self.levels.known.insert((node, member))),
+            ("member-left" | "member-forgotten", Some(member)) => drop(self.levels.departed.insert(member)),
+            ("level-raised", _) => {
+                if let Some(text) = self.judge_rise(node) {
+                    self.report(at, Site::Log, Some(node), Finding::new(LEVEL, text));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn judge_rise(&mut self, node: usize) -> Option<String> {
+        if !self.levels.raised.insert(node) {
+            return Some("raised its cluster level a second time, so its disk had lost it".into());
+        }
+        // Only the first node decides. The others follow it.
+        if std::mem::replace(&mut self.levels.has_risen, true) || self.nodes[node].was_disk_replaced {
+            return None;
+        }
+        let lags = |member: &usize| {
+            let is_member =
+                self.nodes[*member].power != NodePower::Left && !self.levels.departed.contains(member);
+            is_member
+                && self.levels.known.contains(&(node, *member))
+                && !self.levels.upgraded.contains(member)
+        };
+        let member = &self.nodes[(0..self.nodes.len()).find(lags)?].name;
+        Some(format!("raised the cluster level although {member} has only run an earlier release"))
+    }
+}
