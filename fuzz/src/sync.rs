@@ -1,7 +1,7 @@
 //! Sync sessions between two or three different stores. Messages are lost, repeated, damaged or cut off.
 //!
-//! Each session must end within its limits, and no version may be invented or lost. After sessions without
-//! faults, all stores must hold the greatest version of each key.
+//! Each session must end within its limits, and no version may be invented or lost. One session without faults must make its
+//! two stores agree, however small its messages are. In the end, all stores must hold the greatest version of each key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -20,12 +20,22 @@ use reknit::storage::memory::Memory;
 use reknit::storage::rows::{self, Identity};
 
 const NOW: Now = Now { mono: Instant(Duration::ZERO), wall: WallTime(1_000_000) };
-/// Maximum number of keys.
-const KEYS_MAX: usize = 600;
+/// Maximum number of keys. From about 1,000 on, ranges are split at the borders of chunks, too.
+const KEYS_MAX: usize = 2400;
 /// Maximum number of messages in a session with so few keys.
 const MESSAGES_MAX: usize = 200;
-/// Maximum number of rounds without faults until all stores are equal.
-const ROUNDS_MAX: usize = 4;
+/// Maximum number of messages if each one has room for one row or range only.
+const SMALL_MESSAGES_MAX: usize = 8 * KEYS_MAX;
+/// The limits of a message when nothing else is chosen.
+const AMPLE: Budget = Budget { bytes: 1 << 20, ranges: 256 };
+
+/// The network between the two ends of a session.
+enum Link<'a, 'b> {
+    /// Delivers each message once. All messages have these limits.
+    Good(Budget),
+    /// Draws the limits and the fault of each message from the input.
+    Faulty(&'a mut Unstructured<'b>),
+}
 
 struct Store {
     memory: Memory,
@@ -39,21 +49,27 @@ pub fn run(bytes: &[u8]) {
 
 fn play(input: &mut Unstructured<'_>) -> Result<()> {
     let mut stores: Vec<Store> = (0..input.int_in_range(2..=3)?).map(|_| Store::new()).collect();
+    let budget = Budget { bytes: 1 << input.int_in_range(0..=13)?, ranges: 1 << input.int_in_range(0..=8)? };
+    let (with_tombstones, faulty_sessions) = (input.arbitrary()?, input.int_in_range(0..=4)?);
     fill(&mut stores, input)?;
     let known: BTreeSet<(Key, Dot)> = stores.iter().flat_map(Store::dots).collect();
     let wanted = winners(&stores);
 
-    for _ in 0..input.int_in_range(0..=4)? {
+    for _ in 0..faulty_sessions {
         let (a, b) = pair(&mut stores, input.int_in_range(0..=2)?);
         // If the fuzz input ends during a session, the session is cut off.
-        let _ = converse(a, b, Some(input));
+        let _ = converse(a, b, with_tombstones, Link::Faulty(input));
         check_invented(&stores, &known);
     }
-    for _ in 0..ROUNDS_MAX {
-        for number in 0..stores.len() {
-            let (a, b) = pair(&mut stores, number);
-            converse(a, b, None)?;
-        }
+    let (a, b) = pair(&mut stores, 0);
+    converse(a, b, with_tombstones, Link::Good(budget))?;
+    let (of_a, of_b) = (a.compared(with_tombstones), b.compared(with_tombstones));
+    let differing: Vec<_> = of_a.symmetric_difference(&of_b).collect();
+    assert!(differing.is_empty(), "a session over a good link with {budget:?} left {differing:?}");
+    // One round brings each version to each store.
+    for number in 0..stores.len() {
+        let (a, b) = pair(&mut stores, number);
+        converse(a, b, true, Link::Good(AMPLE))?;
     }
     check_invented(&stores, &known);
     for store in &stores {
@@ -64,9 +80,17 @@ fn play(input: &mut Unstructured<'_>) -> Result<()> {
 }
 
 fn fill(stores: &mut [Store], input: &mut Unstructured<'_>) -> Result<()> {
-    let keys = input.int_in_range(1..=KEYS_MAX)?;
-    for number in 0..keys {
-        for store in &mut *stores {
+    // Most stores are small, because filling them takes most of the time.
+    let keys = match input.int_in_range(0..=15)? {
+        0..=12 => input.int_in_range(1..=100)?,
+        13..=14 => input.int_in_range(100..=600)?,
+        _ => input.int_in_range(1000..=KEYS_MAX)?,
+    };
+    for store in &mut *stores {
+        // A store lacks up to three of the seven folders, so that whole ranges are missing.
+        let folders = input.int_in_range(0..=6_usize)?.saturating_sub(3);
+        let first = input.int_in_range(0..=6)?;
+        for number in (0..keys).filter(|number| (number + first) % 7 >= folders) {
             store.put(number, 0);
         }
     }
@@ -116,6 +140,13 @@ impl Store {
         rows.into_iter().filter_map(|(key, record)| Some((key, record.row()?))).collect()
     }
 
+    /// The versions about which two stores must agree after a session.
+    fn compared(&self, with_tombstones: bool) -> BTreeSet<(Key, Dot)> {
+        let versions = self.rows().into_iter().map(|(key, mut row)| (key, row.versions.swap_remove(0)));
+        let versions = versions.filter(|(_, version)| with_tombstones || !version.tombstone);
+        versions.map(|(key, version)| (key, version.dot)).collect()
+    }
+
     fn dots(&self) -> Vec<(Key, Dot)> {
         let all = self.rows().into_iter();
         all.flat_map(|(key, row)| row.versions.into_iter().map(move |version| (key.clone(), version.dot)))
@@ -149,9 +180,9 @@ fn pair(stores: &mut [Store], number: usize) -> (&mut Store, &mut Store) {
     (a, b)
 }
 
-/// Runs one session. With `input`, the link has random faults.
-fn converse(a: &mut Store, b: &mut Store, mut input: Option<&mut Unstructured<'_>>) -> Result<()> {
-    let (mut first, mut second) = (Reconciler::new(true, false), Reconciler::new(true, false));
+/// Runs one session.
+fn converse(a: &mut Store, b: &mut Store, with_tombstones: bool, mut link: Link<'_, '_>) -> Result<()> {
+    let [mut first, mut second] = [(); 2].map(|()| Reconciler::new(with_tombstones, false));
     let fingerprint =
         first.fingerprint(&a.memory, a.replica.chunks(), &KeyRange::all()).expect("a memory disk");
     if second.fingerprint(&b.memory, b.replica.chunks(), &KeyRange::all()).expect("a memory disk")
@@ -162,19 +193,23 @@ fn converse(a: &mut Store, b: &mut Store, mut input: Option<&mut Unstructured<'_
     second.receive_fingerprint(KeyRange::all(), fingerprint);
     let (mut speaker, mut listener) = ((b, &mut second), (a, &mut first));
     let mut was_idle = false;
-    for _ in 0..MESSAGES_MAX {
-        let budget = match input.as_mut() {
-            Some(input) => {
+    let messages_max = match link {
+        Link::Good(budget) if budget.bytes < AMPLE.bytes => SMALL_MESSAGES_MAX,
+        _ => MESSAGES_MAX,
+    };
+    for _ in 0..messages_max {
+        let budget = match &mut link {
+            Link::Faulty(input) => {
                 Budget { bytes: input.int_in_range(1..=5000)?, ranges: input.int_in_range(1..=256)? }
             }
-            None => Budget { bytes: 1 << 20, ranges: 256 },
+            Link::Good(budget) => *budget,
         };
         let (store, end) = (&mut *speaker.0, &mut *speaker.1);
         let mut answer =
             end.answer(&store.memory, store.replica.chunks(), budget).expect("a memory disk does not break");
         let is_idle = answer.is_idle();
         let mut times = 1;
-        if let Some(input) = input.as_mut() {
+        if let Link::Faulty(input) = &mut link {
             match input.int_in_range(0..=15_u8)? {
                 0 => return Ok(()),
                 1 => times = 2,
@@ -195,7 +230,10 @@ fn converse(a: &mut Store, b: &mut Store, mut input: Option<&mut Unstructured<'_
         std::mem::swap(&mut speaker, &mut listener);
     }
     // Both ends may wait for each other only if messages were lost. The node has a timeout for this.
-    assert!(input.is_some(), "a session over a good link did not end within {MESSAGES_MAX} messages");
+    assert!(
+        matches!(link, Link::Faulty(_)),
+        "a session over a good link did not end within {messages_max} messages"
+    );
     Ok(())
 }
 
