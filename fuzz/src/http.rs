@@ -1,26 +1,17 @@
 //! Any requests to the router of a real node. Each request must get an answer that is not an internal error. Each
 //! refusal must be a problem document with a code.
 
-use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use arbitrary::{Result, Unstructured};
-use async_trait::async_trait;
 use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri};
 use bytes::Bytes;
 use http_body_util::BodyExt;
-use redb::backends::InMemoryBackend;
-use reknit::api::{self, App, Info, SharedReader, Tokens};
-use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
-use reknit::driver::{self, Clock, DurableNotifier, Network};
-use reknit::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
-use reknit::model::{Address, Instant, NodeId, Now, Version, WallTime};
-use reknit::node::{Node, Settings};
-use reknit::storage::engine::Engine;
-use tokio::time::Instant as TokioInstant;
-use tokio_util::sync::CancellationToken;
+use reknit::api;
+use reknit::http::server::{ConnectionInfo, RequestHandler};
+
+use crate::node::{self, Time, app};
 
 /// Maximum number of requests per input.
 const REQUESTS_MAX: usize = 6;
@@ -115,10 +106,8 @@ const BODIES: [&str; 8] = [
 ];
 
 pub fn run(bytes: &[u8]) {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();
-    let runtime = runtime.expect("a runtime");
     // The input may end early.
-    let _ = runtime.block_on(play(&mut Unstructured::new(bytes)));
+    let _ = node::block_on(Time::Simulated, play(&mut Unstructured::new(bytes)));
 }
 
 async fn play(input: &mut Unstructured<'_>) -> Result<()> {
@@ -183,77 +172,5 @@ async fn check(asked: &str, is_head: bool, answer: Response<Body>) {
         assert_eq!(of_type.as_deref(), Some("application/problem+json"), "{status} to {asked}");
         let has_code = String::from_utf8_lossy(&body).contains("\"code\":");
         assert!(is_head || has_code, "{status} without a code to {asked}");
-    }
-}
-
-fn app() -> App {
-    let engine = Engine::open_with(InMemoryBackend::new()).expect("a new store");
-    let id = NodeId::new("node1").expect("a word is a node id");
-    let address = Address::new("127.0.0.1:9").expect("an address");
-    let clock = Arc::new(FuzzClock(TokioInstant::now()));
-    let reader = SharedReader::new(engine.reader());
-    let settings = Settings::new(id.clone(), address, Vec::new());
-    let node = Node::open(engine, settings, [7; 32], clock.now());
-    let mut node = node.expect("a store in memory does not break");
-    let (mailbox, mut envelopes) = driver::mailbox();
-    let ticking = Arc::clone(&clock);
-    tokio::spawn(async move {
-        driver::run(&mut node, ticking.as_ref(), &mut NoNetwork, &mut envelopes).await.map(drop)
-    });
-    App {
-        mailbox,
-        reader,
-        clock,
-        info: Info {
-            id,
-            host_names: Vec::new(),
-            version: "0",
-            cluster: ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false)),
-            policies: Default::default(),
-            placement: Default::default(),
-        },
-        value_bytes_max: Version::VALUE_BYTES_MAX,
-        limits: RequestLimits::default(),
-        notifier: DurableNotifier::default(),
-        shutdown: CancellationToken::new(),
-        tokens: Tokens::default(),
-        connections: ConnectionMetrics::default(),
-        storage_metrics: StorageMetrics::default(),
-        spool_dir: PathBuf::from("/nonexistent"),
-    }
-}
-
-struct FuzzClock(TokioInstant);
-
-#[async_trait]
-impl Clock for FuzzClock {
-    fn now(&self) -> Now {
-        let mono = self.0.elapsed();
-        Now { mono: Instant(mono), wall: WallTime(1_800_000_000_000).after(mono) }
-    }
-
-    async fn sleep_until(&self, deadline: Option<Instant>) {
-        match deadline {
-            Some(deadline) => tokio::time::sleep_until(self.0 + deadline.0).await,
-            None => std::future::pending().await,
-        }
-    }
-
-    async fn wait(&self, _duration: Duration) {}
-}
-
-/// A network without other nodes.
-struct NoNetwork;
-
-#[async_trait]
-impl Network for NoNetwork {
-    fn send(&mut self, _to: &Address, _frame: Bytes) {}
-
-    async fn recv(&mut self) -> Option<(NodeId, Bytes)> {
-        std::future::pending().await
-    }
-
-    fn try_recv(&mut self) -> Option<(NodeId, Bytes)> {
-        None
     }
 }

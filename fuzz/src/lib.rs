@@ -3,12 +3,24 @@
 //! They are plain functions, so `replay` can run them with stable Rust. `fuzz_targets/` passes them to the
 //! fuzzer. Each target derives its operations from the bytes, so a small change of the input changes little.
 
+#[cfg(feature = "server")]
 pub mod config;
+#[cfg(feature = "server")]
 pub mod frames;
+#[cfg(feature = "server")]
 pub mod handshake;
+#[cfg(feature = "server")]
 pub mod http;
+#[cfg(feature = "server")]
+pub mod import;
 pub mod membership;
+#[cfg(feature = "server")]
+mod node;
+#[cfg(feature = "server")]
+pub mod redis;
+#[cfg(feature = "server")]
 pub mod scenario;
+#[cfg(feature = "server")]
 pub mod store;
 pub mod sync;
 pub mod wire;
@@ -16,15 +28,25 @@ pub mod wire;
 /// The name and the function of a target.
 pub type Target = (&'static str, fn(&[u8]));
 
-/// All targets.
-pub const TARGETS: [Target; 9] = [
-    ("wire", wire::run),
-    ("frames", frames::run),
-    ("handshake", handshake::run),
+/// All targets of this build.
+pub const TARGETS: &[Target] = &[
     ("sync", sync::run),
+    ("wire", wire::run),
     ("membership", membership::run),
+    #[cfg(feature = "server")]
+    ("frames", frames::run),
+    #[cfg(feature = "server")]
+    ("handshake", handshake::run),
+    #[cfg(feature = "server")]
     ("scenario", scenario::run),
+    #[cfg(feature = "server")]
     ("config", config::run),
+    #[cfg(feature = "server")]
     ("store", store::run),
+    #[cfg(feature = "server")]
     ("http", http::run),
+    #[cfg(feature = "server")]
+    ("redis", redis::run),
+    #[cfg(feature = "server")]
+    ("import", import::run),
 ];
