@@ -82,20 +82,16 @@ faults:
 diff one other:
     @cargo run --quiet --release -p reknit-sim --bin sim -- diff {{ quote(one) }} {{ quote(other) }}
 
-# New inputs go to fuzz/found. cargo-fuzz replaces the flags of .cargo/config.toml, so they are set here again.
-# Fuzz one target for some minutes; needs nightly Rust: just fuzz wire | just fuzz store 30
+# Fuzz one target for some minutes, with libFuzzer if nightly Rust is installed: just fuzz wire | just fuzz store 30
+[no-exit-message]
 fuzz target minutes="1":
-    mkdir -p "fuzz/found/$1"
-    RUSTFLAGS="--cfg madsim" cargo +nightly fuzz run --sanitizer none --features libfuzzer "$1" "fuzz/found/$1" "fuzz/corpus/$1" -- -max_total_time=$(( $2 * 60 )) -max_len=4096 -timeout=20 -rss_limit_mb=2048
+    @.ci/fuzz.py "$1" --seconds $(( $2 * 60 ))
 
 # Fuzz all targets in turn: just fuzz-all | just fuzz-all 60
+[no-exit-message]
 fuzz-all minutes="30":
-    #!/usr/bin/env bash
-    set -euo pipefail
-    for target in fuzz/fuzz_targets/*.rs; do
-        just fuzz "$(basename "$target" .rs)" "$1"
-    done
+    @.ci/fuzz.py $(basename -s .rs fuzz/fuzz_targets/*.rs) --seconds $(( $1 * 60 ))
 
 # Replay the committed fuzz inputs and variations of them, with stable Rust: just replay | just replay sync runs=10000
 replay *args:
-    @CARGO_TARGET_DIR=target cargo run --quiet --release --manifest-path fuzz/Cargo.toml --bin replay -- "$@"
+    @cargo run --quiet --profile fuzz --manifest-path fuzz/Cargo.toml --target-dir target --bin replay -- "$@"
