@@ -65,7 +65,7 @@ fn converted(old: &Memory, policies: Option<&Policies>) -> Result<Memory, Storag
 fn a_head_counts_by_the_policy_of_its_key_or_by_the_writes_that_it_names() {
     let (siblings, history) = (Some(Policy::Siblings), Some(Policy::History(View::Fail)));
     let (own, foreign) = (replacing(ORIGIN, b"v"), replacing(Origin(8), b"v"));
-    let table: [(&[u8], Option<Policy>, Option<&[u8]>); 10] = [
+    let table: [(&[u8], _, Option<&[u8]>); 10] = [
         (b"\xe2\0\0v", siblings, Some(b"v")),
         (b"\xe2\0\0v", Some(Policy::Lww), Some(b"\xe2\0\0v")),
         (b"\xe2\0\0v", history, Some(b"\xe2\0\0v")),
