@@ -222,10 +222,10 @@ def use(browser, nodes):
     browser.see("location.hash = 'key/settings'")
     eventually("the value", lambda: text("#detail h3") == "settings")
     click("#detail", "Edit")
-    browser.see(f"{area}.value = {area}.value.replace('a', 'a\\nnew')")
+    browser.see(f"{area}.value = {area}.value.replace('c', 'new\\nc')")
     click("#detail", "Save")
     eventually("the new value", lambda: listed()["uuid"] != before["uuid"])
-    check(http("GET", f"{at[0]}/kv/settings").decode() == "\ufeffa\r\nnew\r\nb\nc\r\n", "an edit changed other bytes")
+    check(http("GET", f"{at[0]}/kv/settings").decode() == "\ufeffa\r\nb\nnew\r\nc\r\n", "an edit changed other bytes")
     check(listed()["content_type"] == "text/plain", "an edit changed the media type")
     check(abs(listed().get("expires_at", 0) - before["expires_at"]) < PATIENCE * 1000, "an edit changed the deadline")
 
