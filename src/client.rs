@@ -22,6 +22,9 @@ pub const ANSWER_BYTES_MAX: u64 = 256 << 20;
 /// Maximum time for one endpoint to accept a connection.
 pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The end of the message about a write whose outcome is unknown.
+const MAY_BE_STORED: &str = "the write may have been stored";
+
 /// An HTTP client that keeps its connections open.
 #[derive(Debug)]
 pub struct HttpClient {
@@ -62,6 +65,14 @@ pub enum ClientError {
     /// The response does not have the form of the API.
     #[error("unexpected response (is this a reknit node?): {0}")]
     Answer(String),
+}
+
+impl ClientError {
+    /// Whether a node may have carried out the [`HttpClient::post`] that ended with this error.
+    pub(crate) fn is_outcome_unknown(&self) -> bool {
+        matches!(self, ClientError::Unreachable(reason) if reason.ends_with(MAY_BE_STORED))
+            || matches!(self, ClientError::Answer(_))
+    }
 }
 
 /// An error in the form `application/problem+json`.
@@ -315,7 +326,13 @@ impl HttpClient {
     ) -> Result<Vec<u8>, ClientError> {
         let headers = [("Content-Type".to_owned(), "application/json".to_owned())];
         let path = format!("{path}{}", query(parameters));
-        bytes_of(self.call(&Call { method: Method::Post, path, headers: &headers, body })?)
+        let response = self.first_response(&Call { method: Method::Post, path, headers: &headers, body })?;
+        accepted(response).and_then(bytes_of).map_err(|error| match error {
+            ClientError::Unreachable(reason) => {
+                ClientError::Unreachable(format!("{reason}; {MAY_BE_STORED}"))
+            }
+            other => other,
+        })
     }
 
     /// Posts a stream of any length to the first endpoint that accepts a connection.
@@ -382,7 +399,7 @@ impl HttpClient {
                 Err(error) => {
                     reasons.push(failure_text(endpoint, &error));
                     if !matches!(call.method, Method::Get) && !never_arrived(&error) {
-                        reasons.push("the write may have been stored".into());
+                        reasons.push(MAY_BE_STORED.into());
                         break;
                     }
                 }

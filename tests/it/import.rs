@@ -131,3 +131,15 @@ fn a_value_past_the_limit_is_refused_without_a_node() {
             .contains("/dev/zero: the value is larger than the limit of 1 MiB")
     );
 }
+
+#[test]
+fn an_import_without_an_answer_says_whether_keys_may_be_stored() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let ports = [free_port(), silent.local_addr().unwrap().port()];
+
+    let [refused, unanswered] =
+        ports.map(|port| import(&Client::of(&[port]), &["--timeout", "2s"], "key,value\na,1\n"));
+
+    assert!(refused.0 == 5 && refused.1.contains("0 keys were stored. Continue"), "{refused:?}");
+    assert!(unanswered.1.contains("0 keys were stored, and perhaps up to 1 more"), "{unanswered:?}");
+}

@@ -51,8 +51,10 @@ impl<R: BufRead> JsonObjects<R> {
                 (Some(b']'), Some((kind, _))) => {
                     self.text.consume(1);
                     if kind == JsonArray::Kvs && compact(&self.object(place, 1)?).contains("\"more\":true") {
-                        remarks
-                            .add(place, "etcd has more keys than this dump; make it without --limit".into());
+                        remarks.add(
+                            FilePlace::line(place.line),
+                            "etcd has more keys than this dump; make it without --limit".into(),
+                        );
                     }
                     self.array = None;
                 }

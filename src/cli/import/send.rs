@@ -9,7 +9,7 @@ use super::check::ImportCounts;
 use super::record::{FilePlace, ImportAction, ImportError, ImportRecord};
 use crate::cli::failure::CliFailure;
 use crate::cli::many::{BatchWriter, Operation};
-use crate::client::{ClientError, HttpClient};
+use crate::client::HttpClient;
 
 /// A valid record, with the number of records before it in the file.
 pub(super) type NumberedRecord = Result<(usize, ImportRecord), ImportError>;
@@ -71,8 +71,7 @@ fn operation(ImportRecord { key, action, .. }: ImportRecord, now: u64) -> Option
 
 fn stopped(failure: CliFailure, batch: &BatchWriter<'_>, waiting: &[(usize, FilePlace)]) -> CliFailure {
     let (number, place) = waiting[batch.first_failed.unwrap_or(0)];
-    let is_unknown =
-        matches!(failure, CliFailure::Client(ClientError::Unreachable(_) | ClientError::Answer(_)));
+    let is_unknown = matches!(&failure, CliFailure::Client(error) if error.is_outcome_unknown());
     let perhaps =
         if is_unknown { format!(", and perhaps up to {} more", waiting.len()) } else { String::new() };
     let outcome = format!(
