@@ -196,8 +196,10 @@ pub mod protocol_membership {
 pub mod protocol_wire {
     pub use crate::protocol::wire::codec::{
         Assembler, FRAME_BYTES_MAX, MESSAGE_BYTES_MAX, PROTOCOL, PROTOCOL_VERSION, UNFINISHED_MAX, WireError,
-        compressed, encode, frame_around, frame_around_compressed, is_data, is_frame, kind, name, name_of,
+        compressed, encode, is_data, is_frame, kind, name, name_of,
     };
+    #[cfg(feature = "testing")]
+    pub use crate::protocol::wire::codec::{frame_around, frame_around_compressed};
 }
 
 pub mod storage {
