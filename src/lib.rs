@@ -1,7 +1,7 @@
 //! Reknit: a leaderless, eventually consistent key-value store, tested by deterministic simulation.
 //!
 //! The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
-//! Everything before [`driver`] is pure: time, randomness and disk are arguments.
+//! Before [`driver`], time, randomness and disk are arguments. Only the storage engine and `text` open files.
 
 pub mod model;
 pub mod storage;

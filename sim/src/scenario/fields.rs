@@ -75,7 +75,7 @@ pub const FIELDS: &[Field] = &[
         "catchup_interval",
         "1s",
         "1s",
-        "time between two comparisons with a peer that has more data",
+        "time between two checks for peers to pull missed writes from",
     ),
     field(
         "config",
