@@ -38,13 +38,9 @@ impl Harness {
     }
 
     /// Notes the release with which a node starts.
-    pub(super) fn follow_release(&mut self, at: Duration, node: usize) {
+    pub(super) fn follow_release(&mut self, node: usize) {
         if self.nodes[node].settings.level_max < ClusterLevel::LATEST {
             self.levels.held.insert(node);
-            if at.is_zero() {
-                // The first node starts before the steps of that moment, and has met nobody.
-                self.levels.upgraded.remove(&node);
-            }
         } else {
             self.levels.held.remove(&node);
             self.levels.upgraded.insert(node);

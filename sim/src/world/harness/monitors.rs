@@ -37,7 +37,7 @@ pub struct MembershipMonitor {
 /// Facts about cluster levels, by the numbers of the nodes.
 #[derive(Debug, Default)]
 pub struct LevelMonitor {
-    /// Nodes that have run the latest release after the beginning of the run.
+    /// Nodes that have ever run the latest release.
     pub upgraded: BTreeSet<usize>,
     /// Nodes whose last start was that of an earlier release.
     pub held: BTreeSet<usize>,

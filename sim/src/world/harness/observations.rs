@@ -29,7 +29,7 @@ const HANDSHAKE_PROBES: u32 = 5;
 impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
-        self.follow_release(at, node);
+        self.follow_release(node);
         let sim_node = &mut self.nodes[node];
         sim_node.starts += 1;
         sim_node.started_at = at;
