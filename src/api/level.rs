@@ -15,7 +15,7 @@ pub(super) struct LevelDocument {
     supported: u16,
     /// The level at which `max_cluster_level` holds this node, if it does.
     held_at: Option<u16>,
-    /// The members that keep the cluster from the next level. They run an earlier release, are held, or do not answer.
+    /// The members that keep the cluster from the next level. They run an earlier release, are held, are syncing or do not answer.
     #[schemars(with = "Vec<String>")]
     lagging: Vec<NodeId>,
 }

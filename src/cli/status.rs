@@ -91,8 +91,10 @@ impl StatusLevel {
             text += ", held by `max_cluster_level`";
         }
         if !self.lagging.is_empty() {
-            text +=
-                &format!("; waits for {} (earlier release, held, or not answering)", self.lagging.join(", "));
+            text += &format!(
+                "; waits for {} (earlier release, held, syncing or not answering)",
+                self.lagging.join(", ")
+            );
         }
         text
     }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::member::{Member, MemberState, ProtocolRange};
+use super::member::{Member, MemberState, Mode, ProtocolRange};
 
 /// The set of messages and kinds of data that all members of a cluster understand. A level includes all lower ones.
 ///
@@ -40,10 +40,10 @@ impl ClusterLevel {
     }
 
     /// Whether the cluster has to wait for this member before it rises to this level. A member that does not answer may
-    /// come back as an earlier release.
+    /// come back as an earlier release. A new level would interrupt the streams of one that still copies its first data.
     pub(crate) fn waits_for(self, member: &Member) -> bool {
         match member.state {
-            MemberState::Alive => member.protocol.max < self.0,
+            MemberState::Alive => member.protocol.max < self.0 || member.mode == Mode::Syncing,
             MemberState::Suspect | MemberState::Down => member.protocol.min < self.0,
             MemberState::Left | MemberState::Forgotten => false,
         }
