@@ -62,7 +62,7 @@ pub struct CollectionMonitor {
     collected: DotSet,
     /// The latest retirement of any node. `collected` lacks it if it held all dots of these origins already.
     retired: Retired,
-    /// Members that a node has removed from its table, by node and member, with the time at which they came back.
+    /// By node and member, when the member last entered the node's table. `None` if the node has removed it.
     pub gone: BTreeMap<(usize, usize), Option<Duration>>,
     /// A garbage collection that has not been judged yet, because the world must first read all disks.
     pub new: Option<NewCollection>,

@@ -191,7 +191,7 @@ impl Harness {
         event.text.split(' ').next().and_then(|name| self.node_called(name))
     }
 
-    /// Notes which members a node has removed from its table, and when they come back.
+    /// Notes which members a node has removed from its table, and when they enter it.
     fn follow_member(&mut self, at: Duration, node: usize, event: &Event) {
         let back = match event.name {
             "member-left" | "member-forgotten" => {
@@ -203,7 +203,7 @@ impl Harness {
         };
         let Some(member) = self.member_in(event) else { return };
         let pair = (node, member);
-        if back.is_none() || self.collections.gone.get(&pair) == Some(&None) {
+        if back.is_none() || self.collections.gone.get(&pair).is_none_or(Option::is_none) {
             self.collections.gone.insert(pair, back);
         }
     }
@@ -233,8 +233,8 @@ impl Harness {
     /// Judges whether all members had seen the deletes that a node has collected.
     ///
     /// `known` are the members in the collecting node's table after the turn, `seen` the dots on each disk. Members that
-    /// joined later, came back in the same turn, or whose disks were replaced are excluded. They may lack the deletes,
-    /// and their handshakes detect that.
+    /// joined later, joined or came back in the same turn, or whose disks were replaced are excluded. They may lack the
+    /// deletes, and their handshakes detect that.
     pub fn judge_collection(
         &mut self,
         at: Duration,
