@@ -1,33 +1,103 @@
-//! Reknit: a leaderless, eventually consistent key-value store, tested by deterministic simulation.
+//! Reknit is a key-value store without a leader. Every node takes reads and writes, even while it is cut off from the
+//! others, and all nodes agree again once they can talk. This crate runs such a node inside your program.
 //!
-//! The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
-//! Before [`driver`], time, randomness and disk are arguments. Only the storage engine and `text` open files.
+//! ```
+//! use reknit::{Config, ListOptions, Mutation, Server};
+//!
+//! # #[tokio::main]
+//! # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+//! # let folder = tempfile::tempdir()?;
+//! # let data_dir = folder.path().to_str().unwrap();
+//! # let port = &std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port().to_string();
+//! // Further nodes join with the setting `seed_nodes`.
+//! let config = Config::from_settings([("node_id", "a"), ("port", port), ("data_dir", data_dir)])?;
+//! let server = Server::start(config).await?;
+//! server.caught_up().await?;
+//!
+//! let store = server.store();
+//! let tag = store.put("users/anna", "Berlin").await?;
+//! assert_eq!(store.get("users/anna").await?.unwrap().value, "Berlin");
+//!
+//! // Renames the key, unless it has changed on this node.
+//! store.apply([Mutation::delete("users/anna").if_tag(tag), Mutation::put("users/anne", "Berlin")]).await?;
+//! assert_eq!(store.list(ListOptions::prefix("users/")).await?.values.len(), 1);
+//!
+//! server.shut_down().await?;
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! | to do this | start with |
+//! |---|---|
+//! | run a node | [`Server`], [`Config`] |
+//! | read, write and list keys | [`Store`] |
+//! | follow changes | [`Store::watch`] |
+//! | test a program under partitions and crashes | [`TestCluster`] |
+//! | use a node in another process | [`client`] |
+//!
+//! The store is eventually consistent. A condition holds on one node, not in the cluster, so it cannot serve as a lock.
+//! The *policy* of a key decides about concurrent writes: by default the last writer wins, and `siblings`, `counter` and
+//! `history` keep all. The folder `docs/` of the repository describes these, and all settings.
 
+// The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
+// Before `driver`, time, randomness and disk are arguments. Only the storage engine and `text` open files.
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod model;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod storage;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod protocol;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod node;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod partitioned;
 #[cfg(any(test, feature = "testing"))]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod testing;
 #[doc(hidden)]
 pub mod text;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod driver;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod store;
 #[cfg(feature = "server")]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod http;
 #[cfg(feature = "server")]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod api;
 #[cfg(feature = "server")]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod redis;
 #[cfg(feature = "server")]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod config;
+#[cfg(feature = "server")]
+mod server;
+#[cfg(feature = "server")]
+mod test_cluster;
 #[cfg(feature = "server")]
 pub mod client;
 #[cfg(feature = "server")]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod cli;
 
 mod old_names;
 #[cfg(feature = "server")]
 #[doc(hidden)]
 pub use old_names::programs as old_programs;
+
+#[cfg(feature = "server")]
+#[doc(inline)]
+pub use config::{Config, ConfigError};
+#[doc(inline)]
+pub use model::{Key, MemberState};
+#[cfg(feature = "server")]
+pub use server::{Server, ServerError};
+#[doc(inline)]
+pub use store::{
+    Changes, ClusterMember, KeyValue, ListOptions, Mutation, NodeEvent, NodeEvents, Page, ReadOptions, Store,
+    StoreError, StoreErrorKind, Tag, Watch,
+};
+#[cfg(feature = "server")]
+pub use test_cluster::TestCluster;

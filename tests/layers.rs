@@ -22,6 +22,8 @@ const LAYERS: &[&str] = &[
     "api",
     "redis",
     "config",
+    "server",
+    "test_cluster",
     "client",
     "cli",
 ];
@@ -222,7 +224,11 @@ fn a_word_is_found_only_if_it_ends_there() {
 
 #[test]
 fn the_library_lists_its_modules_in_reading_order() {
-    let declared = |line: &Line| Some(line.code.strip_prefix("pub mod ")?.strip_suffix(';')?.to_owned());
+    let declared = |line: &Line| {
+        let name = line.code.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')?;
+        // The old names stand outside the order.
+        (name != "old_names").then(|| name.to_owned())
+    };
     let modules: Vec<_> = lines_of(&root().join("src/lib.rs")).iter().filter_map(declared).collect();
     assert_eq!(modules, LAYERS);
 }
@@ -279,7 +285,8 @@ fn nothing_before_the_driver_knows_clocks_threads_sockets_or_locks() {
 
 #[test]
 fn the_protocols_are_siblings_over_the_store() {
-    let rules: [(&str, &[&str]); 3] = [
+    let rules: [(&str, &[&str]); 4] = [
+        ("src/server", &["clap", "signal", "umask", "setrlimit", "tracing_subscriber"]),
         (
             "src/store",
             &[

@@ -435,6 +435,9 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::List { .. }
         | Request::Changes { .. }
         | Request::Count { .. }
+        | Request::Atomic { .. }
+        | Request::Cursor { .. }
+        | Request::KeepCursor { .. }
         | Request::Partitions { .. } => None,
     }
 }

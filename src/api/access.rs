@@ -107,12 +107,14 @@ impl Grant {
         Ok(self.allow_keys(begin)?)
     }
 
-    /// Checks scope and prefix for a request. The operations of a batch are checked one by one later.
+    /// Checks scope and prefix for a request. The operations of a batch or a transaction are checked one by one later.
     ///
     /// # Errors
     /// The token does not allow the request.
     pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
-        let Some(scope) = required_scope(&parts.method, route) else { return Ok(()) };
+        let Some(scope) = required_scope(&parts.method, route).filter(|_| route != "/v1/txn") else {
+            return Ok(());
+        };
         self.check(scope)?;
         if !self.has_prefix() {
             return Ok(());

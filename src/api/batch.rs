@@ -1,6 +1,6 @@
 //! `POST /batch`: up to 1,000 operations in one request, one JSON object per line, with one outcome per line.
 //!
-//! Operations on the same key run in order. Each succeeds or fails on its own: a batch is not a transaction.
+//! Operations on the same key run in order. Each succeeds or fails on its own, unless the batch is atomic.
 //! A batch runs to its end even if its client disconnects, and with an `Idempotency-Key` the client can fetch
 //! the answer later.
 
@@ -31,8 +31,9 @@ use super::write::{read_ack, read_timeout};
 use super::written::WrittenVersion;
 use crate::driver::PendingReply;
 use crate::http::server::ResponseMemory;
-use crate::model::{Ack, Condition, Key, Request, Version};
-use crate::store::{Grant, TTL_MAX, TokenScope, written};
+use crate::model::steps::{AtomicStep, StepAction, StepCondition};
+use crate::model::{Ack, Key, Request, Version};
+use crate::store::{Grant, StoreErrorKind, TTL_MAX, TokenScope, written};
 
 /// Maximum number of operations in a batch.
 const OPERATIONS_MAX: usize = 1000;
@@ -110,8 +111,12 @@ struct Confirmations {
 /// `POST /batch`
 pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    let params = Params::parse(parts.uri.query(), &["ack", "timeout"])?;
+    let params = Params::parse(parts.uri.query(), &["ack", "timeout", "atomic"])?;
     let confirmations = Confirmations { ack: read_ack(&params)?, timeout: read_timeout(&params)? };
+    let is_atomic = params.switch("atomic")?;
+    if is_atomic && confirmations.ack != Ack::Local {
+        return Err(params::bad("an atomic batch is confirmed by one node; leave out ack".into()));
+    }
     let key = single_header(&parts.headers, &IDEMPOTENCY_KEY)?.map(str::to_owned);
     if key.as_ref().is_some_and(|key| key.is_empty() || key.len() > KEY_BYTES_MAX) {
         let detail = format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} characters");
@@ -121,10 +126,10 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let bytes = media::whole_body(body).await?;
     let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
     let operations = parse(text.as_bytes())?;
-    let run = BatchRun { state: &state, confirmations, grant: &grant };
+    let run = BatchRun { state: &state, is_atomic, confirmations, grant: &grant };
     let mut memory = state.limiter.response_memory();
     let Some(key) = key else {
-        let answer = run.all(operations, &mut memory).await;
+        let answer = run.all(operations, &mut memory).await?;
         return Ok(memory.hold_for(response(answer, false)));
     };
     let fingerprint = fingerprint(&grant, &parts, &bytes);
@@ -132,7 +137,7 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     match state.batches.start(id, fingerprint, state.app.clock.now().mono)? {
         BatchStart::Answered(answer) => Ok(response(answer, true)),
         BatchStart::New(running) => {
-            let answer = run.all(operations, &mut memory).await;
+            let answer = run.all(operations, &mut memory).await?;
             running.finish(&answer);
             Ok(memory.hold_for(response(answer, false)))
         }
@@ -212,13 +217,21 @@ enum BatchResult {
 #[derive(Clone, Copy)]
 struct BatchRun<'a> {
     state: &'a ApiState,
+    is_atomic: bool,
     confirmations: Confirmations,
     grant: &'a Grant,
 }
 
 impl BatchRun<'_> {
     /// Executes the operations and returns their outcomes as lines, in the same order.
-    async fn all(self, operations: Vec<BatchOperation>, memory: &mut ResponseMemory) -> Bytes {
+    async fn all(
+        self,
+        operations: Vec<BatchOperation>,
+        memory: &mut ResponseMemory,
+    ) -> Result<Bytes, Problem> {
+        if self.is_atomic {
+            return self.atomically(operations).await;
+        }
         let mut lines = Vec::new();
         let mut index = 0;
         for part in split(operations) {
@@ -228,14 +241,53 @@ impl BatchRun<'_> {
             let mut writes = self.writes(&part).await.into_iter();
             for operation in part {
                 let result = if operation.is_read() { reads.next() } else { writes.next() };
-                let outcome = BatchOutcome::new(index, operation.key, result.expect("each has a result"));
-                serde_json::to_writer(&mut lines, &outcome).expect("our structs serialize");
-                lines.push(b'\n');
+                BatchOutcome::new(index, operation.key, result.expect("each has a result")).write(&mut lines);
                 index += 1;
             }
         }
         lines.shrink_to_fit();
-        lines.into()
+        Ok(lines.into())
+    }
+
+    /// Executes all operations or none. It fails only if nothing was changed, so that any other outcome is remembered
+    /// for the batch's `Idempotency-Key`.
+    async fn atomically(self, operations: Vec<BatchOperation>) -> Result<Bytes, Problem> {
+        let step = |(index, operation)| self.step(operation).map_err(|problem| problem.of_operation(index));
+        let steps = operations.iter().enumerate().map(step).collect::<Result<_, _>>()?;
+        let outcomes: Vec<Result<_, Problem>> = match self.state.store.atomic(steps).await {
+            Ok(outcomes) => outcomes.into_iter().map(Ok).collect(),
+            Err(error) if error.kind() == StoreErrorKind::Unconfirmed => {
+                vec![Err(error.into()); operations.len()]
+            }
+            Err(error) => return Err(error.into()),
+        };
+        let mut lines = Vec::new();
+        for (index, (operation, outcome)) in operations.into_iter().zip(outcomes).enumerate() {
+            let key = &operation.key;
+            let result = outcome.and_then(|outcome| match (outcome.written, outcome.values.as_slice()) {
+                (Some(id), _) => Ok(BatchResult::Written(WrittenVersion::of(id), operation.status())),
+                (None, [version]) => Ok(BatchResult::Found(Box::new(VersionLine::of(version)))),
+                (None, []) => Err(Problem::new(Code::NotFound, format!("{key} has no value on this node"))),
+                (None, _) => Err(Problem::new(Code::Siblings, format!("{key} has concurrent values"))),
+            });
+            BatchOutcome::new(index, operation.key, result).write(&mut lines);
+        }
+        Ok(lines.into())
+    }
+
+    fn step(self, operation: &BatchOperation) -> Result<AtomicStep, Problem> {
+        let action = match operation.is_read() {
+            true => self
+                .grant
+                .check(TokenScope::Read)
+                .and(operation.check_has_no_value())
+                .map(|()| StepAction::Read)?,
+            false => match self.request(operation)? {
+                Request::Put { value, content_type, ttl, .. } => StepAction::Put { value, content_type, ttl },
+                _ => StepAction::Delete,
+            },
+        };
+        Ok(AtomicStep { key: self.key(operation)?, condition: operation.condition()?, action })
     }
 
     async fn reads(
@@ -291,7 +343,7 @@ impl BatchRun<'_> {
         let (key, Confirmations { ack, timeout }) = (self.key(operation)?, self.confirmations);
         if operation.op == BatchOperationName::Delete {
             operation.check_has_no_value()?;
-            return Ok(Request::Delete { key, condition: operation.condition()?, ack, timeout });
+            return Ok(Request::Delete { key, condition: operation.condition()?.into(), ack, timeout });
         }
         let (value, content_type) = operation.value()?;
         self.state.store.check_size(&value)?;
@@ -300,7 +352,7 @@ impl BatchRun<'_> {
             media::check_json(&value)?;
         }
         let ttl = operation.ttl.as_ref().map(|ttl| params::duration_within("ttl", ttl, TTL_MAX));
-        let (ttl, condition) = (ttl.transpose()?, operation.condition()?);
+        let (ttl, condition) = (ttl.transpose()?, operation.condition()?.into());
         Ok(Request::Put { key, value, content_type, ttl, condition, ack, timeout })
     }
 }
@@ -319,6 +371,11 @@ fn found(version: &Version, memory: &mut ResponseMemory) -> Result<BatchResult, 
 }
 
 impl BatchOutcome {
+    fn write(&self, lines: &mut Vec<u8>) {
+        serde_json::to_writer(&mut *lines, self).expect("our structs serialize");
+        lines.push(b'\n');
+    }
+
     fn new(index: usize, key: String, result: Result<BatchResult, Problem>) -> BatchOutcome {
         let success = BatchOutcome {
             index,
@@ -386,14 +443,14 @@ impl BatchOperation {
         Err(Problem::new(Code::BadBody, detail))
     }
 
-    fn condition(&self) -> Result<Condition, Problem> {
+    fn condition(&self) -> Result<StepCondition, Problem> {
         match (self.if_match, self.if_none_match.as_deref()) {
-            (None, None) => Ok(Condition::None),
-            (Some(uuid), None) => Ok(Condition::Matches(vec![uuid])),
-            (None, Some("*")) => Ok(Condition::Absent),
+            (None, None) => Ok(StepCondition::None),
+            (Some(uuid), None) => Ok(StepCondition::Matches(uuid)),
+            (None, Some("*")) => Ok(StepCondition::Absent),
             (None, Some(text)) => {
                 let bad = |_| Problem::new(Code::BadBody, "`if_none_match` must be `*` or a uuid");
-                Ok(Condition::Differs(vec![text.parse().map_err(bad)?]))
+                Ok(StepCondition::Differs(text.parse().map_err(bad)?))
             }
             (Some(_), Some(_)) => {
                 Err(Problem::new(Code::BadBody, "use either `if_match` or `if_none_match`, not both"))

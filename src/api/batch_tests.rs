@@ -192,3 +192,30 @@ async fn the_values_in_an_answer_are_bounded() {
     let status = |line| serde_json::from_str::<serde_json::Value>(line).unwrap()["status"].as_u64().unwrap();
     assert_eq!(answer.text().lines().map(status).collect::<Vec<_>>(), [200, 200, 503, 503, 204]);
 }
+
+#[tokio::test]
+async fn an_atomic_batch_writes_all_keys_or_none() {
+    let bed = Bed::new();
+    let uuid = bed.put("a", "1").await.json()["uuid"].clone();
+    let lines = format!(
+        "{}\n{{\"op\":\"get\",\"key\":\"a\",\"if_match\":{uuid}}}\n{}",
+        r#"{"op":"put","key":"b","value":2}"#, r#"{"op":"delete","key":"a"}"#
+    );
+
+    let answer = bed.send("POST /batch?atomic=true", &[], lines.clone()).await;
+    let outcomes: Vec<serde_json::Value> =
+        answer.text().lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    assert_eq!(
+        (&outcomes[0]["status"], &outcomes[1]["value"], &outcomes[2]["status"]),
+        (&200.into(), &1.into(), &204.into())
+    );
+
+    bed.put("b", "3").await;
+    let failed = bed.send("POST /batch?atomic=true", &[], lines.clone()).await;
+    assert_eq!(failed.problem(), (412, "condition-failed".into()));
+    assert!(failed.text().contains("operation 1 on a"), "{}", failed.text());
+    let invalid = format!("{}\n{}", r#"{"op":"delete","key":"b"}"#, r#"{"op":"delete","key":"a//b"}"#);
+    assert_eq!(bed.send("POST /batch?atomic=true", &[], invalid).await.problem(), (400, "bad-key".into()));
+    assert_eq!(bed.send("POST /batch?atomic=true&ack=2", &[], lines).await.status, 400);
+    assert_eq!(bed.ask("GET /kv/b").await.text(), "3");
+}

@@ -62,16 +62,20 @@ pub struct ConsulEntry {
 
 impl ConsulEntry {
     /// The entry of a value. An empty value is `null`.
-    pub fn of(key: &Key, version: &Version) -> ConsulEntry {
-        let flags = version.content_type.split_once(FLAGS).and_then(|(_, flags)| flags.parse().ok());
+    pub fn new(key: &Key, value: &[u8], content_type: &str, index: u64) -> ConsulEntry {
+        let flags = content_type.split_once(FLAGS).and_then(|(_, flags)| flags.parse().ok());
         ConsulEntry {
             lock_index: 0,
             key: String::from_utf8_lossy(key.as_bytes()).into_owned(),
             flags: flags.unwrap_or(0),
-            value: Some(STANDARD.encode(&version.value)).filter(|value| !value.is_empty()),
-            create_index: modify_index(version),
-            modify_index: modify_index(version),
+            value: Some(STANDARD.encode(value)).filter(|value| !value.is_empty()),
+            create_index: index,
+            modify_index: index,
         }
+    }
+
+    fn of(key: &Key, version: &Version) -> ConsulEntry {
+        ConsulEntry::new(key, &version.value, &version.content_type, modify_index(version))
     }
 }
 
@@ -242,12 +246,16 @@ impl ApiState {
         } else {
             json(&values.iter().map(|(key, version)| ConsulEntry::of(key, version)).collect::<Vec<_>>())
         };
-        let headers = response.headers_mut();
-        headers.insert(INDEX, HeaderValue::from(index));
-        headers.insert(LAST_CONTACT, HeaderValue::from_static("0"));
-        headers.insert(KNOWN_LEADER, HeaderValue::from_static("true"));
-        Ok(response)
+        response.headers_mut().insert(INDEX, HeaderValue::from(index));
+        Ok(with_leader_headers(response))
     }
+}
+
+/// Adds the headers that clients of Consul require of a read.
+pub fn with_leader_headers(mut response: Response) -> Response {
+    response.headers_mut().insert(LAST_CONTACT, HeaderValue::from_static("0"));
+    response.headers_mut().insert(KNOWN_LEADER, HeaderValue::from_static("true"));
+    response
 }
 
 impl ConsulRead {

@@ -7,7 +7,7 @@
 
 use xxhash_rust::xxh3::Xxh3Default;
 
-use crate::model::{Dot, DotSet, Version, WallTime};
+use crate::model::{Dot, DotSet, Stamp, Version, WallTime};
 use crate::store::KeyRow;
 
 /// Low bits of an index: the counter of a timestamp. JavaScript can represent such numbers exactly.
@@ -16,7 +16,12 @@ const COUNTER_MAX: u64 = (1 << COUNTER_BITS) - 1;
 
 /// The index of a version.
 pub fn modify_index(version: &Version) -> u64 {
-    version.stamp.millis << COUNTER_BITS | u64::from(version.stamp.counter) & COUNTER_MAX
+    stamp_index(version.stamp)
+}
+
+/// The index of the version with this timestamp.
+pub fn stamp_index(stamp: Stamp) -> u64 {
+    stamp.millis << COUNTER_BITS | u64::from(stamp.counter) & COUNTER_MAX
 }
 
 /// Computes the index of some keys.

@@ -18,7 +18,7 @@ use crate::http::server::ConnectionMetrics;
 use crate::model::NodeId;
 
 /// All routes, as labels.
-pub const ROUTES: [&str; 33] = [
+pub const ROUTES: [&str; 34] = [
     "/kv",
     "/kv/",
     "/kv/{*key}",
@@ -50,6 +50,7 @@ pub const ROUTES: [&str; 33] = [
     "/peer",
     "/v1/kv/",
     "/v1/kv/{*key}",
+    "/v1/txn",
     "/v1/status/leader",
     "/v1/agent/self",
 ];

@@ -16,6 +16,7 @@ mod cluster;
 mod conflicts;
 mod consul;
 mod consul_index;
+mod consul_txn;
 mod context;
 mod events;
 mod explain;
@@ -64,7 +65,7 @@ use axum::extract::Request;
 use axum::http::Method;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::{get, post};
+use axum::routing::{get, post, put};
 
 use crate::driver::tokio_world::{Peers, peers};
 use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
@@ -122,8 +123,9 @@ fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
         .route("/kv", get(list::list))
         .route("/kv/", get(list::list).put(kv::put).post(kv::add).delete(kv::delete))
         .route("/kv/{*key}", get(kv::get).put(kv::put).post(kv::add).delete(kv::delete))
-        .route("/v1/kv/", get(consul::kv).delete(consul::kv))
+        .route("/v1/kv/", get(consul::kv).put(consul::kv).delete(consul::kv))
         .route("/v1/kv/{*key}", get(consul::kv).put(consul::kv).delete(consul::kv))
+        .route("/v1/txn", put(consul_txn::txn))
         .route("/conflicts", get(conflicts::conflicts))
         .route("/merkle_tree/root", get(merkle::root))
         .route("/partitions", get(partitions::partitions))

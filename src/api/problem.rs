@@ -315,6 +315,11 @@ impl Problem {
         self
     }
 
+    /// Names the operation of an atomic batch that is invalid.
+    pub(super) fn of_operation(self, index: usize) -> Problem {
+        Problem { detail: format!("operation {index}: {}; nothing was changed", self.detail), ..self }
+    }
+
     /// An error of the peer protocol, which has its own codes.
     pub fn foreign(status: StatusCode, code: &'static str, detail: String, headers: HeaderMap) -> Problem {
         let foreign = Some(Box::new(ForeignCode { status, code, headers }));

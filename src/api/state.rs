@@ -125,13 +125,9 @@ impl ApiState {
     /// # Errors
     /// See [`ApiState::ask`].
     pub async fn status(&self) -> Result<Box<Status>, Problem> {
-        match self.ask(Request::Status, Duration::ZERO).await? {
-            Reply::Status(mut status) => {
-                status.counters.extend(self.peers.iter().flat_map(Peers::counters));
-                Ok(status)
-            }
-            other => Err(unexpected(&other)),
-        }
+        let mut status = self.store.status().await?;
+        status.counters.extend(self.peers.iter().flat_map(Peers::counters));
+        Ok(status)
     }
 
     /// The member table.
@@ -139,10 +135,7 @@ impl ApiState {
     /// # Errors
     /// See [`ApiState::ask`].
     pub async fn members(&self) -> Result<Vec<MemberView>, Problem> {
-        match self.ask(Request::Members, Duration::ZERO).await? {
-            Reply::Members(members) => Ok(members),
-            other => Err(unexpected(&other)),
-        }
+        Ok(self.store.member_table().await?)
     }
 
     /// Seed nodes that this node cannot reach, and whose address belongs to no known member.

@@ -294,11 +294,22 @@ impl Bed {
         Bed::of(app(mailbox, SharedReader::default(), clock.clone()), clock)
     }
 
+    /// A router over a store that exists already.
+    pub fn over(store: crate::store::Store) -> Bed {
+        let clock = WallTestClock::new(Duration::ZERO);
+        let state = ApiState::new(app(driver::mailbox().0, SharedReader::default(), clock.clone()), None);
+        let state = ApiState { store, ..Arc::into_inner(state).unwrap() };
+        Bed::with_state(Arc::new(state), driver::mailbox().0, clock)
+    }
+
     fn of(app: App, clock: Arc<WallTestClock>) -> Bed {
-        let (mailbox, reader) = (app.mailbox.clone(), app.reader.clone());
-        let state = ApiState::new(app, None);
+        let mailbox = app.mailbox.clone();
+        Bed::with_state(ApiState::new(app, None), mailbox, clock)
+    }
+
+    fn with_state(state: Arc<ApiState>, mailbox: Mailbox, clock: Arc<WallTestClock>) -> Bed {
         let router = super::with_middleware(super::routes(&state), state.clone());
-        Bed { router, state, clock, reader, mailbox }
+        Bed { router, reader: state.app.reader.clone(), state, clock, mailbox }
     }
 
     /// Sends a request from this host, and does not wait for the body of the response.

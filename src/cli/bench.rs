@@ -14,10 +14,10 @@ use serde_json::{Value as Json, json};
 use super::failure::CliFailure;
 use super::many::{self, BatchWriter, Operation};
 use super::options::{OutputFormat, duration};
-use super::serve::rng;
 use super::show::{print_json, status_table};
 use crate::client::{ClientError, HttpClient, RequestOptions};
 use crate::model::Key;
+use crate::server::rng;
 
 /// Maximum number of connections.
 const CONNECTIONS_MAX: u16 = 4096;

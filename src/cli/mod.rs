@@ -66,7 +66,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
     match &arguments.command {
         CliCommand::Token(token) => make_token(token),
         CliCommand::Secret => {
-            println!("{}", api::random_text(serve::rng()));
+            println!("{}", api::random_text(crate::server::rng()));
             Ok(())
         }
         CliCommand::Cert { command: CertCommand::Dev { nodes, hosts, out } } => {
@@ -90,7 +90,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
 
 fn make_token(arguments: &TokenArguments) -> Result<(), CliFailure> {
     let TokenArguments { name, scopes, prefix } = arguments;
-    let (token, line) = api::new_token(name, scopes, prefix, serve::rng())
+    let (token, line) = api::new_token(name, scopes, prefix, crate::server::rng())
         .map_err(|why| CliFailure::Argument(why.to_string()))?;
     eprintln!("{token}");
     show::print(format!("{line}\n").as_bytes())

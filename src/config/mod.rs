@@ -51,6 +51,17 @@ impl Config {
         draft.finish()
     }
 
+    /// A configuration from pairs of a key's name and its value, such as `("port", "8080")`. Values are written as after
+    /// a flag of `reknit serve`. It reads no file and no variable.
+    ///
+    /// # Errors
+    /// A key is unknown, a value is invalid, or two settings contradict each other.
+    pub fn from_settings<'a>(
+        settings: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> Result<Config, ConfigError> {
+        Config::load(None, [], settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())))
+    }
+
     /// Parses the text of a configuration file. Error messages use `path` as the name of the file.
     ///
     /// # Errors

@@ -218,6 +218,7 @@ impl TurnInputs {
     fn take_envelope(&mut self, envelope: RequestEnvelope) {
         self.envelope_bytes += match &envelope.request {
             Request::Put { value, .. } => value.len(),
+            Request::Atomic { steps } => steps.iter().map(crate::model::steps::AtomicStep::size).sum(),
             Request::Import { entries } => entries.iter().map(|entry| entry.version.value.len()).sum(),
             _ => 0,
         };

@@ -131,6 +131,12 @@ impl TryFrom<Bytes> for Key {
     }
 }
 
+impl AsRef<[u8]> for Key {
+    fn as_ref(&self) -> &[u8] {
+        &self.0
+    }
+}
+
 impl From<Key> for Bytes {
     fn from(key: Key) -> Bytes {
         key.0

@@ -19,6 +19,7 @@ pub mod request;
 pub mod row;
 mod status;
 pub mod range_digest;
+pub mod steps;
 pub mod time;
 pub mod timing;
 pub mod version;
@@ -37,8 +38,8 @@ pub use placement::{Candidate, PartitionId, Placement, PlacementError, Placement
 pub use policy::{Policies, Policy, Strategy};
 pub use range_digest::{Fingerprint, RangeDigest};
 pub use request::{
-    Ack, Condition, Decision, Imported, KeyRecord, Lifetime, PartitionChanges, PartitionView, RecordQuery,
-    Refusal, Reply, Request, RequestId, Token, UnservedPartition,
+    Ack, Condition, CursorId, Decision, Imported, KeyRecord, Lifetime, PartitionChanges, PartitionView,
+    RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
 pub use row::Row;
 pub use status::{LimitUse, MemberView, PeerStatus, Status, SyncReport};

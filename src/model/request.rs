@@ -13,6 +13,7 @@ use super::key::Key;
 use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
 use super::placement::PartitionId;
+use super::steps::{AtomicStep, StepCondition, StepOutcome};
 use super::time::Stamp;
 use super::timing::Timing;
 use super::version::{Entry, Version, VersionId};
@@ -62,6 +63,17 @@ pub enum Condition {
     Saw(Token),
 }
 
+impl From<StepCondition> for Condition {
+    fn from(condition: StepCondition) -> Condition {
+        match condition {
+            StepCondition::None => Condition::None,
+            StepCondition::Absent => Condition::Absent,
+            StepCondition::Matches(tag) => Condition::Matches(vec![tag]),
+            StepCondition::Differs(tag) => Condition::Differs(vec![tag]),
+        }
+    }
+}
+
 /// The time at which a value expires after a change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Lifetime {
@@ -80,6 +92,17 @@ pub struct Token {
     pub context: DotSet,
     /// The latest timestamp of the row.
     pub stamp: Stamp,
+}
+
+/// The hash of a cursor that a node keeps for a client.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct CursorId(pub [u8; 16]);
+
+impl CursorId {
+    /// The id of an encoded cursor.
+    pub fn of(cursor: &[u8]) -> CursorId {
+        CursorId(*blake3::hash(cursor).as_bytes().first_chunk().expect("a hash has 32 bytes"))
+    }
 }
 
 /// A request from a client or an operator. Nodes forward requests about keys that they do not hold, but never those of an
@@ -192,6 +215,27 @@ pub enum Request {
     Count {
         /// The partitions; empty for all.
         partitions: Vec<PartitionId>,
+    },
+    /// Carries out all steps on one node, or none. Forwarded from cluster level 2 on.
+    Atomic {
+        /// The steps.
+        steps: Vec<AtomicStep>,
+    },
+    /// Returns a cursor that a node keeps. Forwarded from cluster level 2 on.
+    Cursor {
+        /// The node.
+        keeper: NodeId,
+        /// The cursor.
+        id: CursorId,
+    },
+    // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
+    /// Keeps a cursor of changes that is too long for its client.
+    #[serde(skip)]
+    KeepCursor {
+        /// The encoded cursor.
+        cursor: Bytes,
+        /// The client's previous cursor, which is dropped before others.
+        replaces: Option<CursorId>,
     },
     /// Returns the member table.
     #[serde(skip)]
@@ -384,6 +428,20 @@ pub enum Reply {
     Changes(Vec<PartitionChanges>),
     /// The result of a [`Request::Count`].
     Count(u64),
+    /// The outcome of each atomic step.
+    Applied(Vec<StepOutcome>),
+    /// One of the atomic steps was refused, so none was carried out.
+    StepRefused {
+        /// The place of the step.
+        index: u32,
+        /// The reason.
+        refusal: Refusal,
+    },
+    /// The cursor with this id, unless the node has dropped it.
+    Cursor(Option<Bytes>),
+    /// The node that keeps the cursor; `None` if other nodes could not fetch it from there.
+    #[serde(skip)]
+    CursorKept(Option<NodeId>),
     /// The member table, including this node, ordered by id.
     #[serde(skip)]
     Members(Vec<MemberView>),

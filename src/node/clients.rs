@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::model::{
     Ack, Condition, Entry, Imported, Instant, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
-    PeerStatus, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -18,6 +18,7 @@ use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
+use super::steps::StepReplicas;
 use super::{Level, Node, scan};
 
 /// Maximum time that a leaving node waits for another member to have all of its data.
@@ -108,10 +109,7 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, Reply::Done);
             }
             Request::Import { entries } => self.on_import(id, &entries)?,
-            Request::List { query, .. } => {
-                let (records, is_complete) = scan::records(&self.cx.store, &query)?;
-                self.cx.out.reply(id, Reply::Records { records, is_complete, unserved: Vec::new() });
-            }
+            Request::List { query, .. } => self.on_list(id, &query)?,
             Request::Changes { after, keys_max, bytes_max, .. } => {
                 let bounds = StepBounds { keys_max: keys_max as usize, bytes_max: bytes_max as usize };
                 self.on_changes(id, &after, bounds)?;
@@ -120,8 +118,21 @@ impl<S: Storage> Node<S> {
                 let root = rows::root(&self.cx.store)?;
                 self.cx.out.reply(id, Reply::Count(root.map_or(0, |(_, root)| root.keys)));
             }
+            Request::Atomic { steps } => {
+                let reply = self.run_steps(self.cx.now, steps)?;
+                self.cx.out.reply(id, reply);
+            }
+            // The cursors of a node without partitions are short.
+            Request::Cursor { .. } => self.cx.out.reply(id, Reply::Cursor(None)),
+            Request::KeepCursor { .. } => self.cx.out.reply(id, Reply::CursorKept(None)),
             Request::Partitions { .. } => self.cx.out.reply(id, Reply::Partitions(Vec::new())),
         }
+        Ok(())
+    }
+
+    fn on_list(&mut self, id: RequestId, query: &RecordQuery) -> Result<(), StorageError> {
+        let (records, is_complete) = scan::records(&self.cx.store, query)?;
+        self.cx.out.reply(id, Reply::Records { records, is_complete, unserved: Vec::new() });
         Ok(())
     }
 
@@ -286,14 +297,8 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, Reply::Refused(refusal));
             return Ok(());
         }
-        let (saw, is_increment) = (Saw::of(condition, &change), matches!(change, Change::Add { .. }));
-        let cx = &mut self.cx;
-        let author_joined = cx.membership.me().joined;
-        let write = ClientWrite { key, current: &current, change, saw: &saw, author_joined };
-        let entry = cx.replica.write(cx.now, &mut cx.store, &mut cx.rng, write)?;
-        if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
-            cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
-        }
+        let is_increment = matches!(change, Change::Add { .. });
+        let entry = self.write(key, &current, condition, change)?;
         if is_increment {
             self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
         } else {
@@ -303,8 +308,27 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Stores a change that has been admitted.
+    pub(super) fn write(
+        &mut self,
+        key: Key,
+        current: &Record,
+        condition: &Condition,
+        change: Change,
+    ) -> Result<Entry, StorageError> {
+        let cx = &mut self.cx;
+        let (saw, policy) = (Saw::of(condition, &change), cx.replica.policy(&key));
+        let author_joined = cx.membership.me().joined;
+        let write = ClientWrite { key, current, change, saw: &saw, author_joined };
+        let entry = cx.replica.write(cx.now, &mut cx.store, &mut cx.rng, write)?;
+        if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
+            cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
+        }
+        Ok(entry)
+    }
+
     /// The reason why this node takes no write, if there is one.
-    fn refuses(&self, needed: Copies) -> Option<Refusal> {
+    pub(super) fn refuses(&self, needed: Copies) -> Option<Refusal> {
         if !self.disk.is_enough() {
             return Some(Refusal::DiskFull);
         }

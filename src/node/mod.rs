@@ -14,6 +14,7 @@ mod peers;
 pub mod scan;
 pub mod settings;
 mod state_machine;
+pub(crate) mod steps;
 mod sync;
 
 use rand::{Rng, SeedableRng};

@@ -10,10 +10,12 @@
 mod boundary;
 mod combine;
 mod copies;
+mod kept_cursors;
 mod moves;
 mod reasons;
 mod replies;
 mod requests;
+mod servers;
 mod spreading;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,6 +31,7 @@ use crate::storage::partition::{self, PartitionStore};
 use crate::storage::split::apply_rules;
 use crate::storage::{Storage, StorageError};
 use copies::CopyTurns;
+use kept_cursors::KeptCursors;
 use spreading::{Recipient, Spreading};
 
 /// Maximum number of bytes in flight on one stream to a replica. A node can receive many streams at once.
@@ -75,6 +78,7 @@ pub struct PartitionedNode<S> {
     alone_from: Instant,
     leaving: Option<moves::LeavingCluster>,
     copies: CopyTurns,
+    cursors: KeptCursors,
     spreading: Spreading,
     /// The latest timestamp of all partitions.
     clock: Stamp,
@@ -114,6 +118,7 @@ impl<S: Storage> PartitionedNode<S> {
         let main = Node::open(store, of_main, rng, now)?;
         let disk = main.store().whole();
         let (stored, dropped) = (partition::stored_partitions(disk)?, partition::dropped(disk)?);
+        let cursors = KeptCursors::load(disk)?;
         let mut node = PartitionedNode {
             replicas_level: main.cluster_level(),
             main,
@@ -132,6 +137,7 @@ impl<S: Storage> PartitionedNode<S> {
             alone_from: now.mono + moves::ALONE_AFTER,
             leaving: None,
             copies: CopyTurns::default(),
+            cursors,
             spreading: Spreading::new(&rng),
             clock: Stamp::default(),
             outputs: Vec::new(),

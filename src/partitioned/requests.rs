@@ -13,10 +13,12 @@ use super::spreading::{
     SEARCH_PAUSE,
 };
 use super::{PartitionedNode, replies};
+use crate::model::steps::AtomicStep;
 use crate::model::{
     Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, RecordQuery, Refusal, Reply, Request,
     RequestId, Timing,
 };
+use crate::node::steps::StepReplicas;
 use crate::node::{Input, Output, scan};
 use crate::protocol::Message;
 use crate::protocol::changes::StepBounds;
@@ -39,14 +41,21 @@ fn key_of(request: &Request) -> Option<&Key> {
     }
 }
 
-/// Whether a request reads one key. Any node that serves the partition can carry it out again.
+/// Whether a request has one part and only reads. Any node that can serve it can carry it out again.
 fn is_read(request: &Request) -> bool {
-    matches!(request, Request::Get { .. } | Request::Read { .. } | Request::Explain { .. })
+    match request {
+        Request::Atomic { steps } => !steps.iter().any(AtomicStep::is_write),
+        _ => matches!(
+            request,
+            Request::Get { .. } | Request::Read { .. } | Request::Explain { .. } | Request::Cursor { .. }
+        ),
+    }
 }
 
 /// Whether a request writes values.
 fn is_write(request: &Request) -> bool {
-    key_of(request).is_some() && !is_read(request) || matches!(request, Request::Import { .. })
+    (key_of(request).is_some() || matches!(request, Request::Atomic { .. })) && !is_read(request)
+        || matches!(request, Request::Import { .. })
 }
 
 /// Whether a request is one part of a read of many keys. If it fails, all parts are sent again.
@@ -93,6 +102,21 @@ impl<S: Storage> PartitionedNode<S> {
             | Request::Count { .. }
             | Request::Import { .. }
             | Request::Sync { .. } => self.combine(now, recipient, request),
+            Request::Atomic { .. } | Request::Cursor { .. } => {
+                let partitions = self.placed_partitions(&request);
+                let partition = partitions.into_iter().find(|id| !self.serves(*id)).unwrap_or_default();
+                self.deliver(now, partition, request, recipient)
+            }
+            Request::KeepCursor { cursor, replaces } => {
+                let keeper = self.has_second_level().then(|| self.settings.id.clone());
+                if keeper.is_some() {
+                    self.cursors.keep(cursor, replaces);
+                    if mode == Mode::Draining {
+                        self.cursors.save(self.main.store_mut())?;
+                    }
+                }
+                self.answer(now, recipient, Reply::CursorKept(keeper))
+            }
             Request::Partitions { without } => {
                 let views = self.views(without.as_ref())?;
                 self.answer(now, recipient, Reply::Partitions(views))
@@ -104,7 +128,7 @@ impl<S: Storage> PartitionedNode<S> {
                     Request::Retime { timing } => self.settings.timing = Timing::clone(timing),
                     Request::SetMode { mode } => self.settings.mode = *mode,
                     Request::Rekey { secret } => self.settings.cluster_secret.clone_from(secret),
-                    _ => {}
+                    _ => self.cursors.save(self.main.store_mut())?,
                 }
                 let held: Vec<PartitionId> = self.held.keys().copied().collect();
                 for partition in held {
@@ -130,7 +154,7 @@ impl<S: Storage> PartitionedNode<S> {
         request: Request,
         recipient: Recipient,
     ) -> Result<(), StorageError> {
-        if self.serves(partition) {
+        if self.can_serve(partition, &request) {
             return self.deliver_here(now, partition, request, recipient);
         }
         if matches!(recipient, Recipient::Peer { .. }) {
@@ -165,6 +189,18 @@ impl<S: Storage> PartitionedNode<S> {
         request: Request,
         recipient: Recipient,
     ) -> Result<(), StorageError> {
+        let partitions = self.placed_partitions(&request);
+        let request = match request {
+            Request::Cursor { id, .. } => {
+                return self.answer(now, recipient, Reply::Cursor(self.cursors.get(id)));
+            }
+            Request::Atomic { steps } => {
+                let reply = self.run_steps(now, steps)?;
+                self.follow_steps(now, partitions)?;
+                return self.answer(now, recipient, reply);
+            }
+            request => request,
+        };
         let id = match (recipient, partition) {
             (Recipient::Client(id), PartitionId::UNPLACED) => id,
             (recipient, _) => {
@@ -191,10 +227,13 @@ impl<S: Storage> PartitionedNode<S> {
             }
             forwarded.tried.insert(silent);
         }
-        if self.serves(partition) {
+        if self.can_serve(partition, &forwarded.request) {
             return self.deliver_here(now, partition, forwarded.request, forwarded.recipient);
         }
-        let serving = self.serving_members(partition);
+        let serving = match self.servers(partition, &forwarded.request) {
+            Ok(serving) => serving,
+            Err(refusal) => return self.answer(now, forwarded.recipient, Reply::Refused(refusal)),
+        };
         let Some(node) = serving.iter().find(|node| !forwarded.tried.contains(node)) else {
             if now.mono >= forwarded.search_ends {
                 let reason = self.why_unserved(partition);
@@ -241,7 +280,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         let is_valid = key_of(&request).is_some()
             || is_read_part(&request)
-            || matches!(&*request, Request::Import { .. });
+            || matches!(&*request, Request::Import { .. } | Request::Atomic { .. } | Request::Cursor { .. });
         if !is_valid {
             self.main.count("messages_malformed");
             return Ok(());

@@ -19,7 +19,7 @@ mod settings;
 mod strings;
 mod subscriptions;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod write;
 
 use std::sync::Arc;

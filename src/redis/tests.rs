@@ -45,6 +45,18 @@ impl Client {
     }
 }
 
+/// Runs commands without a task of their own.
+pub(crate) async fn ask_store(store: &Store, lines: &str) -> String {
+    let (client, stream) = duplex(1 << 20);
+    let (server, mut client) =
+        (Arc::new(RedisServer::new(store.clone(), CancellationToken::new())), Client(client));
+    tokio::select! {
+        biased;
+        replies = client.ask(lines) => replies,
+        ended = connection::serve(&server, 1, stream) => panic!("{ended:?}"),
+    }
+}
+
 async fn ask(lines: &str) -> String {
     Client::of(&Bed::new()).ask(lines).await
 }

@@ -7,11 +7,15 @@ use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::{Cause, StoreError};
-use crate::model::{PartitionChanges, PartitionId};
+use crate::model::{CursorId, NodeId, PartitionChanges, PartitionId};
 use crate::protocol::changes::{self, CURSOR_BYTES_MAX};
 
 /// First byte of the cursor for several partitions. Cursors for a whole node begin with another one.
 const FORMAT: u8 = 3;
+/// First byte of the reference to a cursor that a node keeps.
+const FORMAT_KEPT: u8 = 6;
+/// Maximum length of a cursor that a client gets itself. In base64, it has less than 4 KiB.
+pub(super) const INLINE_BYTES_MAX: usize = 3000;
 
 /// An encoded cursor for each partition; an empty one stands for the beginning.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -33,6 +37,11 @@ impl FeedCursor {
                 *cursor = Bytes::clone(after);
             }
         }
+    }
+
+    /// An encoded cursor that is valid for no partition, so that its client has to start over.
+    pub(super) fn lost() -> Vec<u8> {
+        FeedCursor::for_all(&[PartitionId(u64::MAX)], &[0]).encode()
     }
 
     pub(super) fn restart(&mut self) {
@@ -91,6 +100,17 @@ impl FeedCursor {
         let cursors = partitions.iter().map(|partition| known.remove_entry(partition));
         Ok(cursors.collect::<Option<_>>().map(FeedCursor))
     }
+}
+
+/// The reference to a cursor that a node keeps.
+pub(super) fn encode_kept(keeper: &NodeId, id: CursorId) -> Vec<u8> {
+    [&[FORMAT_KEPT][..], &id.0, keeper.as_str().as_bytes()].concat()
+}
+
+/// Reads what [`encode_kept`] wrote; `None` for anything else.
+pub(super) fn decode_kept(bytes: &[u8]) -> Option<(NodeId, CursorId)> {
+    let (id, keeper) = bytes.strip_prefix(&[FORMAT_KEPT])?.split_first_chunk()?;
+    Some((NodeId::new(std::str::from_utf8(keeper).ok()?).ok()?, CursorId(*id)))
 }
 
 fn split(bytes: &[u8]) -> Option<BTreeMap<PartitionId, Bytes>> {

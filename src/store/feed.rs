@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 
-use super::cursor::FeedCursor;
+use super::cursor::{self, FeedCursor, INLINE_BYTES_MAX};
 use super::disk;
-use super::error::{StoreError, StoreErrorKind};
+use super::error::{Cause, StoreError, StoreErrorKind};
 use super::row::KeyRow;
 use super::state::Store;
-use crate::model::{PartitionChanges, PartitionId, Reply, Request};
+use crate::model::{CursorId, PartitionChanges, PartitionId, Reply, Request};
 use crate::node::scan;
 pub(crate) use crate::protocol::changes::StepBounds;
 
@@ -41,6 +41,8 @@ pub(crate) struct Feed {
     turns: watch::Receiver<u64>,
     /// Whether the client has to discard its state. The next step says so.
     is_reset: bool,
+    /// The client's last cursor, if a node keeps it.
+    kept: Option<CursorId>,
 }
 
 /// Some changes.
@@ -56,6 +58,29 @@ pub(crate) struct FeedStep {
 impl Store {
     /// The changes after a cursor of [`Feed::cursor`]. An empty cursor stands for the beginning.
     pub(crate) async fn feed(
+        &self,
+        prefix: &[u8],
+        cursor: &[u8],
+        bounds: StepBounds,
+    ) -> Result<Feed, StoreError> {
+        let Some((keeper, id)) = cursor::decode_kept(cursor) else {
+            return self.feed_after(prefix, cursor, bounds);
+        };
+        let found = match self.ask(Request::Cursor { keeper, id }, Duration::ZERO).await {
+            Ok(Reply::Cursor(found)) => found.filter(|found| CursorId::of(found) == id),
+            Ok(other) => return Err(StoreError::unexpected(&other)),
+            // The client must not depend on the return of that node.
+            Err(error) if matches!(error.cause(), Cause::Refused(_)) => None,
+            Err(error) => return Err(error),
+        };
+        Ok(match found {
+            Some(cursor) => Feed { kept: Some(id), ..self.feed_after(prefix, &cursor, bounds)? },
+            None => Feed { is_reset: true, ..self.new_feed(prefix, bounds) },
+        })
+    }
+
+    /// The changes after a cursor of [`Feed::full_cursor`].
+    pub(super) fn feed_after(
         &self,
         prefix: &[u8],
         cursor: &[u8],
@@ -93,7 +118,7 @@ impl Store {
         if is_concerned && self.is_filling()? { Err(StoreError::filling()) } else { Ok(()) }
     }
 
-    fn new_feed(&self, prefix: &[u8], bounds: StepBounds) -> Feed {
+    pub(super) fn new_feed(&self, prefix: &[u8], bounds: StepBounds) -> Feed {
         Feed {
             store: self.clone(),
             cursor: FeedCursor::for_all(&self.partitions_below(prefix), &[]),
@@ -102,6 +127,7 @@ impl Store {
             is_stateless: false,
             turns: self.0.notifier.listen(),
             is_reset: false,
+            kept: None,
         }
     }
 
@@ -212,9 +238,28 @@ impl Feed {
         &self.cursor
     }
 
-    /// The cursor from which a client continues after the steps so far, at any node.
-    pub async fn cursor(&self) -> Result<Vec<u8>, StoreError> {
-        Ok(if self.store.is_partitioned() { self.cursor.encode_short() } else { self.cursor.encode_whole() })
+    /// The cursor from which a client continues after the steps so far, at any node. If it is long, this node keeps it.
+    pub async fn cursor(&mut self) -> Result<Vec<u8>, StoreError> {
+        let full = self.full_cursor();
+        if full.len() <= INLINE_BYTES_MAX || !self.store.is_partitioned() {
+            return Ok(full);
+        }
+        let id = CursorId::of(&full);
+        let request = Request::KeepCursor { cursor: full.into(), replaces: self.kept.replace(id) };
+        match self.store.ask(request, Duration::ZERO).await? {
+            Reply::CursorKept(Some(keeper)) => Ok(cursor::encode_kept(&keeper, id)),
+            Reply::CursorKept(None) => Ok(self.cursor.encode_short()),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+
+    /// Like [`Feed::cursor`], for a client that can store any number of bytes.
+    pub fn full_cursor(&self) -> Vec<u8> {
+        if self.is_reset {
+            // The client has not heard of the reset yet, and must hear of it when it continues.
+            return FeedCursor::lost();
+        }
+        if self.store.is_partitioned() { self.cursor.encode() } else { self.cursor.encode_whole() }
     }
 
     /// The cursor of a client that has discarded its state.

@@ -8,6 +8,8 @@
     allow(dead_code, unused_imports, reason = "some operations have callers only in the protocols")
 )]
 
+mod calls;
+mod cluster;
 mod count;
 mod cursor;
 mod disk;
@@ -16,6 +18,7 @@ mod feed;
 mod history;
 mod lagging;
 mod list;
+mod options;
 mod orphans;
 mod prefix_delete;
 mod random_key;
@@ -24,13 +27,18 @@ mod row;
 mod scan;
 mod span;
 mod state;
+mod steps;
 #[cfg(feature = "server")]
 mod tokens;
 mod transfer;
+mod value;
 mod waiter;
 mod waiter_table;
+mod watch;
 mod write;
 
+pub use calls::Page;
+pub use cluster::{ClusterMember, NodeEvent, NodeEvents};
 pub(crate) use cursor::invalid as invalid_cursor;
 pub use disk::SharedReader;
 pub(crate) use disk::read_millis;
@@ -39,6 +47,7 @@ pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
 pub(crate) use history::{HistoryStep, KeyHistory};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
+pub use options::{ListOptions, Mutation, ReadOptions};
 pub(crate) use orphans::OrphanPosition;
 pub(crate) use read::{LiveValues, QuorumRead, READ_PATIENCE};
 pub(crate) use row::{KeyRow, LatestState};
@@ -51,9 +60,13 @@ pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub(crate) use transfer::{BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1};
+pub use value::{KeyValue, Tag};
 pub(crate) use waiter_table::KeySelection;
+pub use watch::{Changes, Watch};
 pub use write::TTL_MAX;
-pub(crate) use write::{ACK_TIMEOUT, BYTES_TYPE, Update, delete, put, remaining, written};
+pub(crate) use write::{
+    ACK_TIMEOUT, ATTEMPTS_MAX, BYTES_TYPE, Update, contended, delete, put, remaining, written,
+};
 
 // The protocols show these to operators.
 pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;

@@ -203,7 +203,7 @@ fn depends_on(request: &Request) -> Option<&Key> {
 }
 
 /// The condition that a key still has these values.
-pub(crate) fn unchanged(values: &[Version]) -> Condition {
+fn unchanged(values: &[Version]) -> Condition {
     row::tag(values).map_or(Condition::Absent, |tag| Condition::Matches(vec![tag]))
 }
 

@@ -495,7 +495,14 @@ impl Play {
             }
             Reply::Members(_) | Reply::Done => "done".into(),
             Reply::Imported(imported) => format!("{imported:?}"),
-            Reply::Records { .. } | Reply::Changes(_) | Reply::Count(_) | Reply::Partitions(_) => {
+            Reply::Records { .. }
+            | Reply::Changes(_)
+            | Reply::Count(_)
+            | Reply::Applied(_)
+            | Reply::StepRefused { .. }
+            | Reply::Cursor(_)
+            | Reply::CursorKept(_)
+            | Reply::Partitions(_) => {
                 format!("{reply:?}")
             }
         }

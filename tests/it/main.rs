@@ -9,6 +9,7 @@ mod bad_input;
 mod client;
 mod cluster;
 mod conflict;
+mod embedding;
 mod examples;
 mod golden;
 mod hostile;

@@ -96,6 +96,10 @@ impl Oracle {
             | Reply::Records { .. }
             | Reply::Changes(_)
             | Reply::Count(_)
+            | Reply::Applied(_)
+            | Reply::StepRefused { .. }
+            | Reply::Cursor(_)
+            | Reply::CursorKept(_)
             | Reply::Partitions(_)
             | Reply::Done => {
                 let text = "got the reply to another kind of request";

@@ -69,6 +69,10 @@ pub fn status(reply: &Reply) -> u16 {
         | Reply::Records { .. }
         | Reply::Changes(_)
         | Reply::Count(_)
+        | Reply::Applied(_)
+        | Reply::StepRefused { .. }
+        | Reply::Cursor(_)
+        | Reply::CursorKept(_)
         | Reply::Partitions(_)
         | Reply::Done => 200,
         Reply::Value(Some(_)) => 200,

@@ -255,8 +255,8 @@ pub static OPERATIONS: &[ApiOperation] = &[
         method: "post",
         path: "/batch",
         id: "batch",
-        about: "Executes up to 1000 operations, each on its own (not a transaction)",
-        parameters: &[&ACK, &TIMEOUT, &IDEMPOTENCY_KEY],
+        about: "Executes up to 1000 operations, each on its own, or all or none",
+        parameters: &[&ACK, &TIMEOUT, &ATOMIC, &IDEMPOTENCY_KEY],
         body: Some(RequestBody {
             media_type: NDJSON,
             about: "One operation per line",
@@ -269,7 +269,16 @@ pub static OPERATIONS: &[ApiOperation] = &[
             content: &[(NDJSON, BodyShape::JsonStream(of::<batch::BatchOutcome>))],
             headers: &[("Idempotency-Replayed", "`true` if the batch was executed by an earlier request")],
         }],
-        problems: &[PARAMETERS, HEADERS, BODIES, &[Code::IdempotencyKeyReused, Code::Internal]],
+        problems: &[
+            KEYS,
+            PARAMETERS,
+            HEADERS,
+            CONDITIONS,
+            BODIES,
+            NODE,
+            WRITES,
+            &[Code::IdempotencyKeyReused, Code::InvalidJson],
+        ],
     },
     ApiOperation {
         method: "get",

@@ -50,6 +50,7 @@ pub static JOIN_WAIT: Parameter = query(
 pub static TTL: Parameter = query("ttl", "Time to live: the value expires after this time", duration);
 pub static ADD: Parameter =
     query("add", "The number to add; it is required", || json!({ "type": "integer" }));
+pub static ATOMIC: Parameter = query("atomic", "Executes all operations on one node, or none", switch);
 pub static OFFSET: Parameter =
     query("offset", "Policy history: replaces the value's bytes from this position on", offset);
 pub static HEADS: Parameter = query("heads", "Policy history: the transactions without a successor", switch);

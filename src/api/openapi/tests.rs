@@ -20,8 +20,17 @@ use crate::api::testbed::{Bed, BedSetup, placed};
 use crate::model::{Key, MemberState, Policies, Policy, Strategy};
 
 /// Routes that the document leaves out: aliases, and the route for peers.
-const UNDESCRIBED: [&str; 8] =
-    ["/", "/kv/", "/members", "/peer", "/v1/kv/", "/v1/kv/{*key}", "/v1/status/leader", "/v1/agent/self"];
+const UNDESCRIBED: [&str; 9] = [
+    "/",
+    "/kv/",
+    "/members",
+    "/peer",
+    "/v1/kv/",
+    "/v1/kv/{*key}",
+    "/v1/txn",
+    "/v1/status/leader",
+    "/v1/agent/self",
+];
 
 #[test]
 fn the_document_in_docs_is_up_to_date() {

@@ -5,8 +5,7 @@ use std::time::Duration;
 use sd_notify::NotifyState;
 use tokio::time::{sleep, timeout};
 
-use crate::driver::Mailbox;
-use crate::model::Request;
+use crate::store::Store;
 
 /// Reports that the node accepts requests.
 pub fn ready() {
@@ -19,16 +18,13 @@ pub fn stopping() {
 }
 
 /// Reports to the watchdog, if there is one, as long as the node's loop answers.
-pub async fn run_watchdog(mailbox: Mailbox) {
+pub async fn run_watchdog(store: Store) {
     let Some(limit) = sd_notify::watchdog_enabled() else { return };
     let pause = limit / 3;
     loop {
-        match timeout(pause.max(Duration::from_millis(1)), mailbox.ask(Request::Status)).await {
-            Ok(Ok(_)) => notify(NotifyState::Watchdog),
-            // The node is busy or stuck. Sends no notification, and asks again after the pause.
-            Err(_) => {}
-            Ok(Err(crate::driver::NoAnswer::Stopped)) => return,
-            Ok(Err(crate::driver::NoAnswer::Busy)) => {}
+        // A node that is busy or stuck sends no notification. It is asked again after the pause.
+        if let Ok(Ok(_)) = timeout(pause.max(Duration::from_millis(1)), store.status()).await {
+            notify(NotifyState::Watchdog);
         }
         sleep(pause).await;
     }

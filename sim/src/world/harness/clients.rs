@@ -160,6 +160,10 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         | Reply::Records { .. }
         | Reply::Changes(_)
         | Reply::Count(_)
+        | Reply::Applied(_)
+        | Reply::StepRefused { .. }
+        | Reply::Cursor(_)
+        | Reply::CursorKept(_)
         | Reply::Partitions(_)
         | Reply::Done
         | Reply::Refused(_) => None,

@@ -1,0 +1,148 @@
+//! Atomic steps. The node checks all of them before it writes the first. They are one input, so they share a storage
+//! transaction: readers of this node and a restart see all writes or none. Peers receive them as separate versions.
+
+use super::Node;
+use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
+use crate::model::{Ack, Condition, Key, Lifetime, Mode, Now, Refusal, Reply};
+use crate::protocol::changes::weight;
+use crate::protocol::conflict::{admission, view};
+use crate::protocol::replica::Change;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Storage, StorageError};
+
+/// The replicas that hold the keys of some steps.
+pub(crate) trait StepReplicas {
+    /// The type of their stores.
+    type Disk: Storage;
+
+    /// Lets the replica of a key do some work.
+    fn with_replica<T>(
+        &mut self,
+        now: Now,
+        key: &Key,
+        work: impl FnOnce(&mut Node<Self::Disk>) -> Result<T, StorageError>,
+    ) -> Result<T, StorageError>;
+
+    /// Carries out all steps, or none.
+    fn run_steps(&mut self, now: Now, steps: Vec<AtomicStep>) -> Result<Reply, StorageError> {
+        if !AtomicStep::are_valid(&steps) {
+            return Ok(Reply::Refused(Refusal::Policy("the atomic steps exceed their limits".into())));
+        }
+        let (mut checked, mut bytes) = (Vec::new(), 0);
+        for (index, step) in (0..).zip(&steps) {
+            let found = match self.with_replica(now, &step.key, |node| node.check_step(now, step))? {
+                Ok(found) => found,
+                // Another node may carry out the steps.
+                Err(refusal @ (Refusal::Mode(_) | Refusal::DiskFull)) => return Ok(Reply::Refused(refusal)),
+                Err(refusal) => return Ok(Reply::StepRefused { index, refusal }),
+            };
+            bytes +=
+                if found.outcome.values.is_empty() { 0 } else { weight(&step.key, &found.outcome.values) };
+            if bytes > STEPS_BYTES_MAX {
+                let refusal = Refusal::Policy("atomic steps can read at most 1 MiB together".into());
+                return Ok(Reply::StepRefused { index, refusal });
+            }
+            checked.push(found);
+        }
+        let mut outcomes = Vec::with_capacity(steps.len());
+        for (step, CheckedStep { condition, outcome }) in steps.into_iter().zip(checked) {
+            outcomes.push(match change_of(step.action) {
+                None => outcome,
+                Some(change) => {
+                    self.with_replica(now, &step.key, |node| node.write_step(&step.key, &condition, change))?
+                }
+            });
+        }
+        Ok(Reply::Applied(outcomes))
+    }
+}
+
+impl<S: Storage> StepReplicas for Node<S> {
+    type Disk = S;
+
+    fn with_replica<T>(
+        &mut self,
+        _now: Now,
+        _key: &Key,
+        work: impl FnOnce(&mut Node<S>) -> Result<T, StorageError>,
+    ) -> Result<T, StorageError> {
+        work(self)
+    }
+}
+
+/// A step that may be carried out.
+struct CheckedStep {
+    /// The condition for its write.
+    condition: Condition,
+    /// Its result, if it writes nothing.
+    outcome: StepOutcome,
+}
+
+impl<S: Storage> Node<S> {
+    fn check_step(
+        &mut self,
+        now: Now,
+        step: &AtomicStep,
+    ) -> Result<Result<CheckedStep, Refusal>, StorageError> {
+        self.cx.now = now;
+        self.cx.replica.correct_clock(now);
+        self.check_disk()?;
+        if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| step.is_write()) {
+            return Ok(Err(refusal));
+        }
+        let is_blind = step.condition == StepCondition::None
+            && matches!(step.action, StepAction::Put { .. } | StepAction::Delete);
+        let record = rows::record(&self.cx.store, &step.key)?;
+        match record {
+            Record::Corrupt if !is_blind => return Ok(Err(Refusal::Corrupt)),
+            Record::Absent if !is_blind && self.bootstrap.is_some() => {
+                return Ok(Err(Refusal::Mode(Mode::Syncing)));
+            }
+            _ => {}
+        }
+        let policy = self.cx.replica.policy(&step.key);
+        let state = self.cx.replica.key_state(now, record.versions());
+        let given = Condition::from(step.condition);
+        // No limit of a policy refuses a delete, so this checks the condition alone.
+        if let Some(refusal) = admission::refuse(policy, state, &given, &Change::Tombstone) {
+            return Ok(Err(refusal));
+        }
+        // A write that names the tag of concurrent values replaces them.
+        let tag = policy.has_causality_tokens().then(|| view::tag(policy, state.versions, state.millis));
+        let condition = tag.flatten().map_or(given, |tag| Condition::Matches(vec![tag]));
+        let change = change_of(step.action.clone());
+        if let Some(refusal) = change.and_then(|change| admission::refuse(policy, state, &condition, &change))
+        {
+            return Ok(Err(refusal));
+        }
+        let is_read = step.action == StepAction::Read;
+        let values = if is_read { view::values(policy, state.versions, state.millis) } else { Vec::new() };
+        Ok(Ok(CheckedStep { condition, outcome: StepOutcome { written: None, values } }))
+    }
+
+    fn write_step(
+        &mut self,
+        key: &Key,
+        condition: &Condition,
+        change: Change,
+    ) -> Result<StepOutcome, StorageError> {
+        let (current, is_increment) =
+            (rows::record(&self.cx.store, key)?, matches!(change, Change::Add { .. }));
+        let entry = self.write(key.clone(), &current, condition, change)?;
+        // The parts of a counter can be large, and clients need only its sum.
+        let sum = || crate::model::Version { causality: Default::default(), ..entry.version.clone() };
+        let outcome =
+            StepOutcome { written: Some(entry.version.id()), values: Vec::from_iter(is_increment.then(sum)) };
+        self.pushes.add(entry);
+        Ok(outcome)
+    }
+}
+
+fn change_of(action: StepAction) -> Option<Change> {
+    match action {
+        StepAction::Check | StepAction::Read => None,
+        StepAction::Put { value, content_type, ttl } => Some(Change::Value { value, content_type, ttl }),
+        StepAction::Delete => Some(Change::Tombstone),
+        StepAction::Add(delta) => Some(Change::Add { delta, lifetime: Lifetime::Keep }),
+    }
+}

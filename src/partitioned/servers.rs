@@ -1,0 +1,101 @@
+//! Finds the nodes that can carry out a request. Most requests need one partition. Atomic steps need a node that serves
+//! all of theirs, and a kept cursor is on one node.
+
+use std::collections::BTreeSet;
+
+use super::PartitionedNode;
+use crate::model::{ClusterLevel, Key, MemberState, NodeId, Now, PartitionId, Refusal, Request};
+use crate::node::steps::StepReplicas;
+use crate::node::{Input, Node};
+use crate::storage::partition::PartitionStore;
+use crate::storage::{Storage, StorageError};
+
+impl<S: Storage> PartitionedNode<S> {
+    /// Whether this node can carry out a request of a partition.
+    pub(super) fn can_serve(&self, partition: PartitionId, request: &Request) -> bool {
+        match request {
+            Request::Atomic { .. } => self.placed_partitions(request).into_iter().all(|id| self.serves(id)),
+            Request::Cursor { keeper, .. } => *keeper == self.settings.id,
+            _ => self.serves(partition),
+        }
+    }
+
+    /// The other nodes that can carry out a request of a partition, the best first. Fails if waiting would not help.
+    pub(super) fn servers(&self, partition: PartitionId, request: &Request) -> Result<Vec<NodeId>, Refusal> {
+        let is_understood = self.has_second_level();
+        match request {
+            Request::Atomic { .. } => {
+                let partitions = self.placed_partitions(request);
+                let serving: Vec<_> = partitions.iter().map(|id| self.serving_members(*id)).collect();
+                let mut common = serving.first().cloned().unwrap_or_default();
+                common.retain(|node| serving.iter().all(|nodes| nodes.contains(node)));
+                let is_served =
+                    |(id, nodes): (&PartitionId, &Vec<NodeId>)| self.serves(*id) || !nodes.is_empty();
+                let text = match common.first() {
+                    None if partitions.iter().zip(&serving).all(is_served) => {
+                        "no reachable node holds all of these keys, so they cannot be changed atomically"
+                            .to_owned()
+                    }
+                    Some(node) if !is_understood => {
+                        format!("atomic steps are forwarded from cluster level 2 on; send them to {node}")
+                    }
+                    _ => return Ok(common),
+                };
+                Err(Refusal::Policy(text.into()))
+            }
+            Request::Cursor { keeper, .. } => match self.main.membership().member(keeper) {
+                Some(member) if is_understood && member.state <= MemberState::Suspect => {
+                    Ok(vec![keeper.clone()])
+                }
+                _ => Err(Refusal::Silent(keeper.clone())),
+            },
+            _ => Ok(self.serving_members(partition)),
+        }
+    }
+
+    /// Whether all members understand atomic steps and kept cursors.
+    pub(super) fn has_second_level(&self) -> bool {
+        self.cluster_level() >= ClusterLevel::SECOND
+    }
+
+    /// The partitions of atomic steps, without the one that every node holds.
+    pub(super) fn placed_partitions(&self, request: &Request) -> BTreeSet<PartitionId> {
+        let Request::Atomic { steps } = request else { return BTreeSet::new() };
+        let partitions = steps.iter().map(|step| self.own.placement.partition_of(step.key.as_bytes()));
+        partitions.filter(|partition| *partition != PartitionId::UNPLACED).collect()
+    }
+
+    /// Lets the replicas of some partitions, and that of the whole cluster, react to atomic steps.
+    pub(super) fn follow_steps(
+        &mut self,
+        now: Now,
+        partitions: BTreeSet<PartitionId>,
+    ) -> Result<(), StorageError> {
+        partitions.into_iter().try_for_each(|partition| self.input(now, partition, Input::Tick))?;
+        self.main.handle(now, Input::Tick)
+    }
+}
+
+/// All replicas of a node write to the same storage transaction.
+impl<S: Storage> StepReplicas for PartitionedNode<S> {
+    type Disk = PartitionStore<S>;
+
+    fn with_replica<T>(
+        &mut self,
+        now: Now,
+        key: &Key,
+        work: impl FnOnce(&mut Node<PartitionStore<S>>) -> Result<T, StorageError>,
+    ) -> Result<T, StorageError> {
+        let (partition, clock) = (self.own.placement.partition_of(key.as_bytes()), self.clock);
+        if partition == PartitionId::UNPLACED {
+            return work(&mut self.main);
+        }
+        let done = self.run(partition, |node| {
+            node.observe_clock(now, clock);
+            Ok((work(node)?, node.clock()))
+        })?;
+        let (result, after) = done.expect("this node serves the partitions of the steps");
+        self.clock = self.clock.max(after);
+        Ok(result)
+    }
+}

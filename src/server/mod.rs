@@ -1,0 +1,116 @@
+//! Runs a node inside a program: it assembles disk, node, peers and protocols, and shuts them down in order. Signals,
+//! the log and the process's limits belong to the program.
+#![allow(clippy::disallowed_methods, reason = "a server starts its own tasks")]
+
+mod error;
+mod node_loop;
+mod process;
+
+use std::fmt;
+
+use tokio::task::JoinHandle;
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+use crate::config::Config;
+use crate::store::{ClusterMember, NodeEvents, Store, StoreError};
+pub use error::ServerError;
+pub(crate) use node_loop::rng;
+use process::{NodeCredentials, NodeProcess};
+
+/// A running node. It serves peers, HTTP and Redis clients like `reknit serve`, and gives its program a [`Store`].
+///
+/// It needs a tokio runtime with I/O and timers, and starts threads for its disk. It logs through `tracing`, handles no
+/// signals, and changes no setting of the process. Dropping it stops the node in the background;
+/// [`Server::shut_down`] waits for that.
+pub struct Server {
+    store: Store,
+    credentials: NodeCredentials,
+    /// Whether the node has seed nodes other than itself.
+    has_seeds: bool,
+    /// Cancelled once the node has begun to stop.
+    stopping: CancellationToken,
+    stop: DropGuard,
+    task: JoinHandle<Result<(), ServerError>>,
+}
+
+impl Server {
+    /// Opens `data_dir`, listens on the ports, and begins to join the seed nodes. A new `data_dir` is private to the
+    /// process's user.
+    ///
+    /// # Errors
+    /// A port or the directory is in use, or a file cannot be read.
+    pub async fn start(config: Config) -> Result<Server, ServerError> {
+        let start = move || {
+            let process = NodeProcess::start(&config)?;
+            let (stop, stopping) = (CancellationToken::new(), CancellationToken::new());
+            Ok(Server {
+                store: process.store.clone(),
+                credentials: process.credentials.clone(),
+                has_seeds: process::has_seeds(&config),
+                stopping: stopping.clone(),
+                stop: stop.clone().drop_guard(),
+                task: tokio::spawn(process.run(stop, stopping)),
+            })
+        };
+        // Opening a disk can take seconds.
+        tokio::task::spawn_blocking(start)
+            .await
+            .map_err(|error| ServerError::start("start the node", error))?
+    }
+
+    /// The keys and values. A clone can go to other tasks; its calls fail once the node has stopped.
+    pub fn store(&self) -> &Store {
+        &self.store
+    }
+
+    /// The members of the cluster, including this node, ordered by id.
+    ///
+    /// # Errors
+    /// The node is overloaded, or has stopped.
+    pub async fn members(&self) -> Result<Vec<ClusterMember>, StoreError> {
+        self.store.members().await
+    }
+
+    /// The events since the start of the node, and all later ones.
+    pub fn events(&self) -> NodeEvents {
+        self.store.events()
+    }
+
+    /// Waits until this node has the data of the members that answer, and can reach all keys. A node with seed nodes or
+    /// other members waits for at least one of them, however long that takes.
+    ///
+    /// Call it after the start: until a new node has met its cluster, it answers from its own empty disk.
+    ///
+    /// # Errors
+    /// The node has stopped.
+    pub async fn caught_up(&self) -> Result<(), StoreError> {
+        self.store.caught_up(self.has_seeds).await
+    }
+
+    /// Waits until the node stops by itself, because an operator made it leave its cluster or its disk failed.
+    /// [`Server::shut_down`] then returns the failure, if there is one.
+    pub async fn stopping(&self) {
+        self.stopping.cancelled().await;
+    }
+
+    /// Refuses new writes, finishes the requests in progress, and closes the ports and the disk. The node stays a member
+    /// of its cluster, and can be started again.
+    ///
+    /// # Errors
+    /// The node has failed before. All confirmed writes are durable nevertheless.
+    pub async fn shut_down(self) -> Result<(), ServerError> {
+        drop(self.stop);
+        self.task.await.map_err(|error| ServerError::start("finish the shutdown", error))?
+    }
+
+    /// Reloads tokens, secrets and certificates from their files. After an error, the old ones stay in use.
+    pub(crate) fn reload(&self, config: &Config) {
+        self.credentials.reload(config);
+    }
+}
+
+impl fmt::Debug for Server {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Server").field("is_stopping", &self.stopping.is_cancelled()).finish_non_exhaustive()
+    }
+}

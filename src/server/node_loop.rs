@@ -1,0 +1,98 @@
+//! Opens the disk and the node on it, and starts the thread of its loop.
+
+use std::path::Path;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+
+use super::error::ServerError;
+use crate::config::Config;
+use crate::driver::tokio_world::{
+    ClusterIdentity, LoopThread, StorageMetrics, SystemClock, TcpNetwork, connect_engine, spawn_loop,
+};
+use crate::driver::{Clock, DurableNotifier, RequestEnvelope};
+use crate::model::{Now, Placement};
+use crate::node::{Node, Settings, StateMachine};
+use crate::partitioned::PartitionedNode;
+use crate::storage::StorageError;
+use crate::storage::engine::Engine;
+use crate::storage::format1::converted_state;
+use crate::storage::split::apply_rules;
+use crate::store::SharedReader;
+
+/// Maximum number of attempts to reopen a disk while its last readers still use it.
+const LOCKED_RETRIES: u32 = 50;
+/// Pause between two such attempts.
+const LOCKED_PAUSE: Duration = Duration::from_millis(100);
+
+/// Parts from which the loop of a node is built.
+pub(super) struct LoopParts {
+    pub cluster: ClusterIdentity,
+    pub reader: SharedReader,
+    pub metrics: StorageMetrics,
+    pub clock: SystemClock,
+    pub network: TcpNetwork,
+    pub envelopes: mpsc::Receiver<RequestEnvelope>,
+}
+
+impl LoopParts {
+    /// Starts the loop of a node with or without partitions.
+    pub fn start(self, config: &Config, notifier: DurableNotifier) -> Result<LoopThread, ServerError> {
+        match config.placement_settings() {
+            None => self.start_with(config, notifier, |mut engine, settings, rng, now| {
+                // Refuses data that belongs to placement rules.
+                apply_rules(&mut engine, &Placement::default())?;
+                Node::open(engine, settings, rng, now)
+            }),
+            Some(own) => self.start_with(config, notifier, move |engine, settings, rng, now| {
+                PartitionedNode::open(engine, settings, own.clone(), rng, now)
+            }),
+        }
+    }
+
+    /// Opens the disk and the node on it, and starts the loop. After a disk failure, both are opened again.
+    fn start_with<N: StateMachine + Send + 'static>(
+        self,
+        config: &Config,
+        notifier: DurableNotifier,
+        open: impl Fn(Engine, Settings, [u8; 32], Now) -> Result<N, StorageError> + Send + 'static,
+    ) -> Result<LoopThread, ServerError> {
+        let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
+        let step = format!("open the data in {}", config.data_dir.display());
+        let config = config.clone();
+        let open_node = move |retries| {
+            reader.set(None);
+            let mut engine = open_engine(&config.data_dir, retries)?;
+            connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
+            if let Some(state) = converted_state(&engine)? {
+                cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
+            }
+            let disk = engine.reader();
+            let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
+            let node = open(engine, settings, rng(), clock.now())?;
+            reader.set(Some(disk));
+            Ok(node)
+        };
+        let node = open_node(0).map_err(|error: StorageError| ServerError::start(&step, error))?;
+        let reopen = move || open_node(LOCKED_RETRIES);
+        spawn_loop(node, clock, network, envelopes, notifier, reopen).map_err(ServerError::of_loop)
+    }
+}
+
+/// Opens the disk, with retries while a reader still uses it.
+fn open_engine(data_dir: &Path, retries: u32) -> Result<Engine, StorageError> {
+    for _ in 0..retries {
+        match Engine::open(data_dir) {
+            Err(StorageError::Locked) => std::thread::sleep(LOCKED_PAUSE),
+            other => return other,
+        }
+    }
+    Engine::open(data_dir)
+}
+
+/// Random bytes from the operating system.
+pub(crate) fn rng() -> [u8; 32] {
+    let mut rng = [0; 32];
+    getrandom::fill(&mut rng).expect("the operating system provides random bytes");
+    rng
+}

@@ -1,0 +1,277 @@
+//! The parts of a running node, in the order of their start and their shutdown.
+
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::OptionFuture;
+use rustix::process::{Resource, getrlimit};
+use tokio::net::TcpListener;
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+use super::error::ServerError;
+use super::node_loop::{LoopParts, rng};
+use crate::api::{self, ApiState, App, Info};
+use crate::config::Config;
+use crate::driver::tokio_world::{
+    ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, StorageMetrics,
+    SystemClock, Tls, conversion,
+};
+use crate::driver::{DurableNotifier, mailbox};
+use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
+use crate::model::{Request, Version};
+use crate::redis;
+use crate::store::{SharedReader, Store, Tokens};
+
+/// Maximum time for each step of a shutdown: to finish the deletes of prefixes, to start draining, to close peer
+/// connections, and to end the loop.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
+/// Number of open files that are not available to client connections: 256 for peers, and 64 for the store.
+const FILES_RESERVED: u64 = 256 + 64;
+
+/// The parts of a running node.
+pub(super) struct NodeProcess {
+    running: LoopThread,
+    pub store: Store,
+    pub credentials: NodeCredentials,
+    serving: JoinHandle<()>,
+    /// Stops `serving`.
+    stop: CancellationToken,
+}
+
+/// The parts of a node that a reload of its files changes.
+#[derive(Clone)]
+pub(super) struct NodeCredentials {
+    peers: Peers,
+    tokens: Tokens,
+    tls: Option<Tls>,
+}
+
+impl NodeProcess {
+    pub fn start(config: &Config) -> Result<NodeProcess, ServerError> {
+        // Binds the ports before it opens the data. If the node is already running, the second start then fails before
+        // it touches the data.
+        let (listener, redis_listener) = listen(config)?;
+        let tokens = match &config.tokens_file {
+            Some(path) => Tokens::read(path).map_err(|error| ServerError::start("read the tokens", error))?,
+            None => Tokens::default(),
+        };
+        let tls = config.read_tls().map_err(|error| ServerError::start("read the certificates", error))?;
+        let secrets = config.cluster_secrets();
+        let secrets = secrets.map_err(|error| ServerError::start("read the cluster secret", error))?;
+        let is_new = !config.data_dir.exists();
+        let cluster = open_identity(config)?;
+        if is_new {
+            keep_private(&config.data_dir)?;
+        }
+        let clock = SystemClock::start();
+        let reader = SharedReader::default();
+        let notifier = DurableNotifier::default();
+        let (peers, network) = Peers::start(PeersSettings {
+            id: config.node_id.clone(),
+            address: config.advertise_address.clone(),
+            secrets,
+            cluster: cluster.clone(),
+            notifier: notifier.clone(),
+            insecure_peers: config.insecure_peers,
+            has_tokens: config.tokens_file.is_some(),
+            compression: config.peer_compression,
+            tls: tls.clone(),
+            rng: rng(),
+        });
+        let (mailbox, envelopes) = mailbox();
+        let storage_metrics = StorageMetrics::default();
+        let parts = LoopParts {
+            cluster: cluster.clone(),
+            reader: reader.clone(),
+            metrics: storage_metrics.clone(),
+            clock,
+            network,
+            envelopes,
+        };
+        let running = parts.start(config, notifier.clone())?;
+        let stop = CancellationToken::new();
+        let metrics = ConnectionMetrics::default();
+        let app = App {
+            mailbox,
+            reader,
+            clock: Arc::new(clock),
+            info: info(config, cluster),
+            value_bytes_max: Version::VALUE_BYTES_MAX,
+            limits: RequestLimits::default(),
+            notifier,
+            connections: metrics.clone(),
+            storage_metrics,
+            shutdown: stop.clone(),
+            tokens: tokens.clone(),
+            spool_dir: config.data_dir.clone(),
+        };
+        let api = ApiState::new(app, Some(peers.clone()));
+        let store = api.store.clone();
+        let router = api::router_with_peers(Arc::clone(&api), peers.clone());
+        let limits = connection_limits(getrlimit(Resource::Nofile).current);
+        let redis = redis_listener
+            .map(|listener| redis::serve(listener, api, tls.clone(), limits.connections_max, stop.clone()));
+        let options = ServeOptions { limits, tls: tls.clone(), metrics, shutdown: stop.clone() };
+        let serving = tokio::spawn(async {
+            tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
+        });
+        Ok(NodeProcess { running, store, credentials: NodeCredentials { peers, tokens, tls }, serving, stop })
+    }
+
+    /// Runs until `stop` is cancelled or the loop ends. Then it cancels `stopping`, and shuts down.
+    pub async fn run(
+        mut self,
+        stop: CancellationToken,
+        stopping: CancellationToken,
+    ) -> Result<(), ServerError> {
+        let ended = loop {
+            tokio::select! {
+                biased;
+                result = self.running.ended() => break Some(result.map(drop)),
+                () = stop.cancelled() => break None,
+                key = self.credentials.peers.new_key() => {
+                    let request = Request::Rekey { secret: key.to_vec() };
+                    // After a timeout, the loop still carries out the request.
+                    let _ = timeout(SHUTDOWN_TIMEOUT, self.store.ask(request, Duration::ZERO)).await;
+                }
+            }
+        };
+        stopping.cancel();
+        self.shut_down(ended).await.map_err(ServerError::of_loop)
+    }
+
+    /// Finishes requests in progress and stops. `ended` is the result of the loop, if it has ended already.
+    async fn shut_down(mut self, ended: Option<Result<(), LoopFailure>>) -> Result<(), LoopFailure> {
+        if ended.is_none() {
+            // A delete that takes longer fails, and says so.
+            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.finish_prefix_deletes()).await;
+            drain(&self.store).await;
+        }
+        self.stop.cancel();
+        // Ignores a panic of the server task, because the node is stopping anyway.
+        let _ = self.serving.await;
+        self.store.close();
+        self.credentials.peers.stop(SHUTDOWN_TIMEOUT).await;
+        match ended {
+            Some(result) => result,
+            None => end(&mut self.running).await,
+        }
+    }
+}
+
+impl NodeCredentials {
+    /// Reloads tokens, secrets and certificates. After an error, the old ones stay in use.
+    pub fn reload(&self, config: &Config) {
+        let tokens = config.tokens_file.as_deref().map(|path| self.tokens.reload(path));
+        if let Some(Err(error)) = tokens {
+            tracing::error!(event = "tokens-not-reloaded", "{error}; the old tokens stay in use");
+        }
+        match config.cluster_secrets() {
+            Ok(secrets) => self.peers.replace_secrets(&secrets),
+            Err(error) => {
+                tracing::error!(event = "secrets-not-reloaded", "{error}; the old secrets stay in use");
+            }
+        }
+        let tls = self.tls.as_ref().zip(config.tls());
+        let tls = tls.map(|(tls, [certificate, key, authority])| tls.reload(certificate, key, authority));
+        match tls {
+            None => {}
+            // New connections use the new certificates.
+            Some(Ok(())) => self.peers.reconnect(),
+            Some(Err(error)) => {
+                tracing::error!(
+                    event = "certificates-not-reloaded",
+                    "{error}; the old certificates stay in use"
+                );
+            }
+        }
+        tracing::info!(event = "reloaded", "reloaded tokens, secrets and certificates");
+    }
+}
+
+/// The ports for HTTP and for Redis.
+fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerError> {
+    let listen = |address, clients: &str| {
+        server::listen(address)
+            .map_err(|error| ServerError::start(&format!("listen on {address}{clients}"), error))
+    };
+    let listener = listen(config.listen(), "")?;
+    Ok((listener, config.redis_listen().map(|address| listen(address, " for Redis clients")).transpose()?))
+}
+
+/// Hides a directory from the other users of this host.
+fn keep_private(directory: &Path) -> Result<(), ServerError> {
+    std::fs::set_permissions(directory, Permissions::from_mode(0o700))
+        .map_err(|error| ServerError::start(&format!("hide {} from other users", directory.display()), error))
+}
+
+pub(super) fn has_seeds(config: &Config) -> bool {
+    config.seed_nodes.iter().any(|seed| *seed != config.advertise_address)
+}
+
+/// Limits the number of client connections according to the maximum number of open files. At the limit, the server
+/// closes idle connections to accept new ones. Without any free file, the node could neither accept a peer nor write
+/// a backup.
+fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
+    let defaults = ConnectionLimits::default();
+    let free = files_max.map_or(u64::MAX, |files| files.saturating_sub(FILES_RESERVED));
+    let free = usize::try_from(free).unwrap_or(usize::MAX).max(1);
+    let connections_max = defaults.connections_max.min(free);
+    if connections_max < defaults.connections_max {
+        tracing::warn!(
+            event = "few-files",
+            connections_max,
+            "the limit of open files allows few clients; raise it"
+        );
+    }
+    ConnectionLimits { connections_max, ..defaults }
+}
+
+fn info(config: &Config, cluster: ClusterIdentity) -> Info {
+    Info {
+        id: config.node_id.clone(),
+        host_names: config.known_host_names(),
+        version: env!("CARGO_PKG_VERSION"),
+        cluster,
+        policies: config.policies.clone(),
+        placement: config.placement.clone(),
+    }
+}
+
+/// Reads the identity of the cluster, or creates one. If the node has seed nodes, a new identity is provisional: the
+/// node gives it up when it joins their cluster. Data of format 1 is converted first, and its members count like seed nodes.
+fn open_identity(config: &Config) -> Result<ClusterIdentity, ServerError> {
+    let has_members = conversion::convert(&config.data_dir, &config.policies).map_err(|error| {
+        ServerError::start(&format!("open the data in {}", config.data_dir.display()), error)
+    })?;
+    let credentials = ClusterCredentials::new(rng(), has_seeds(config) || has_members);
+    let identity = ClusterIdentity::open(&config.data_dir, credentials);
+    identity.map_err(|error| ServerError::start("read the identity of the cluster", error))
+}
+
+/// Makes the node refuse new writes and tell its peers that it is stopping.
+async fn drain(store: &Store) {
+    tracing::info!(event = "draining", "stopping: refusing new writes and finishing requests in progress");
+    if !matches!(timeout(SHUTDOWN_TIMEOUT, store.ask(Request::Drain, Duration::ZERO)).await, Ok(Ok(_))) {
+        tracing::warn!(event = "not-drained", "the node did not answer within 5 s; stopping anyway");
+    }
+}
+
+/// Waits for the end of the loop.
+async fn end(running: &mut LoopThread) -> Result<(), LoopFailure> {
+    match timeout(SHUTDOWN_TIMEOUT, running.ended()).await {
+        Ok(result) => result.map(drop),
+        Err(_) => {
+            tracing::warn!(
+                event = "loop-still-busy",
+                "the loop did not end within 5 s; all acknowledged writes are durable"
+            );
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! The changes of keys, for an embedding program.
+
+use std::fmt;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::error::StoreError;
+use super::feed::{Feed, FeedStep, KEYS_MAX, StepBounds};
+use super::options::key_part;
+use super::state::Store;
+use super::value::KeyValue;
+use crate::model::Key;
+
+const BOUNDS: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 2 << 20 };
+
+/// Follows the keys with a prefix. A program that applies all [`Changes`] has a copy of these keys.
+///
+/// The latest state of each key always arrives; states in between may be left out. Expiry is no change: a value says
+/// when it expires. The node keeps no queue, so a slow program costs it nothing.
+pub struct Watch {
+    feed: Feed,
+    /// Whether the last changes were current.
+    is_current: bool,
+}
+
+/// Some changes of a [`Watch`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Changes {
+    /// Whether the program has to discard its copy first, because it may have missed a delete. All keys follow again.
+    pub is_reset: bool,
+    /// The changed keys with their values: none if a key is deleted, and several if it has concurrent ones.
+    pub keys: Vec<(Key, Vec<KeyValue>)>,
+    /// Changed keys that cannot be read now. They arrive again once they are repaired or resolved.
+    pub unreadable: Vec<Key>,
+    /// Whether the program has all changes that the node had.
+    pub is_current: bool,
+}
+
+impl Store {
+    /// Follows the keys that start with `prefix`: first all that exist, then their changes.
+    pub fn watch(&self, prefix: impl AsRef<[u8]>) -> Watch {
+        Watch { feed: self.new_feed(key_part(&prefix), BOUNDS), is_current: false }
+    }
+
+    /// Continues after a [`Watch::cursor`] for the same prefix. It may come from another node or process.
+    ///
+    /// # Errors
+    /// `Invalid` if the bytes are no cursor.
+    pub fn watch_after(&self, prefix: impl AsRef<[u8]>, cursor: &[u8]) -> Result<Watch, StoreError> {
+        Ok(Watch { feed: self.feed_after(key_part(&prefix), cursor, BOUNDS)?, is_current: false })
+    }
+}
+
+impl Watch {
+    /// Waits for changes. It also returns when the program becomes current, even without any. Dropping the future loses
+    /// nothing.
+    ///
+    /// # Errors
+    /// `Unavailable` while the node is copying data or cannot reach some keys; call it again later. `Unconfirmed` once
+    /// the node has stopped.
+    pub async fn next(&mut self) -> Result<Changes, StoreError> {
+        loop {
+            let Some(FeedStep { rows, is_whole, is_reset }) = self.feed.look().await? else {
+                self.feed.wait(Duration::MAX).await?;
+                continue;
+            };
+            if rows.is_empty() && !is_reset && (!is_whole || self.is_current) {
+                if is_whole {
+                    self.feed.wait(Duration::MAX).await?;
+                }
+                continue;
+            }
+            self.is_current = is_whole;
+            let mut changes =
+                Changes { is_reset, keys: Vec::new(), unreadable: Vec::new(), is_current: is_whole };
+            for row in rows {
+                let key = row.key.clone();
+                match row.into_values() {
+                    Ok(versions) => changes.keys.push((key.clone(), KeyValue::all(&key, versions))),
+                    Err(_) => changes.unreadable.push(key),
+                }
+            }
+            return Ok(changes);
+        }
+    }
+
+    /// The place after the changes so far. Store it together with the copy.
+    pub fn cursor(&self) -> Bytes {
+        self.feed.full_cursor().into()
+    }
+}
+
+impl fmt::Debug for Watch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Watch").field("is_current", &self.is_current).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,114 @@
+//! One node of a test cluster: its disk, and the process that runs on it.
+
+use std::io;
+use std::sync::Arc;
+
+use redb::StorageBackend;
+use redb::backends::InMemoryBackend;
+
+use super::executor::{Executor, NodeTasks};
+use super::network::{VirtualLinks, VirtualSocket};
+use crate::driver::{self, Clock, DurableNotifier, TurnObserver};
+use crate::model::Now;
+use crate::node::{Node, Output, Settings, StateMachine};
+use crate::partitioned::{PartitionedNode, PlacementSettings};
+use crate::storage::StorageError;
+use crate::storage::engine::Engine;
+use crate::store::{SharedReader, Store, StoreParts};
+
+/// A node, which runs or has crashed.
+pub(super) struct TestMachine {
+    pub settings: Settings,
+    pub placement: Option<PlacementSettings>,
+    pub disk: MemoryFile,
+    /// The store of its last process. It is closed after a crash.
+    pub store: Option<Store>,
+    pub is_running: bool,
+}
+
+impl TestMachine {
+    /// Starts a process on the disk.
+    pub fn start(
+        &mut self,
+        node: usize,
+        executor: &Executor,
+        links: &VirtualLinks,
+    ) -> Result<(), StorageError> {
+        let engine = Engine::open_with(self.disk.clone())?;
+        let (mailbox, envelopes) = driver::mailbox();
+        let tasks = Arc::new(NodeTasks { executor: executor.clone(), node });
+        let mut parts =
+            StoreParts::new(mailbox, SharedReader::new(engine.reader()), Arc::new(executor.clone()), tasks);
+        parts.policies = self.settings.policies.clone();
+        parts.placement = self.placement.as_ref().map(|own| own.placement.clone()).unwrap_or_default();
+        let socket = links.connect(executor, node, self.settings.id.clone(), self.settings.address.clone());
+        let process =
+            TestProcess { clock: executor.clone(), socket, envelopes, notifier: parts.notifier.clone() };
+        let (settings, rng) = (self.settings.clone(), std::array::from_fn(|_| executor.random() as u8));
+        let task: std::pin::Pin<Box<dyn Future<Output = ()> + Send>> = match self.placement.clone() {
+            None => Box::pin(process.run(Node::open(engine, settings, rng, executor.now())?)),
+            Some(own) => {
+                Box::pin(process.run(PartitionedNode::open(engine, settings, own, rng, executor.now())?))
+            }
+        };
+        executor.spawn(Some(node), task);
+        (self.store, self.is_running) = (Some(parts.into_store()), true);
+        Ok(())
+    }
+}
+
+struct TestProcess {
+    clock: Executor,
+    socket: VirtualSocket,
+    envelopes: tokio::sync::mpsc::Receiver<driver::RequestEnvelope>,
+    notifier: DurableNotifier,
+}
+
+impl TestProcess {
+    async fn run(mut self, mut node: impl StateMachine) {
+        let observer = &mut DurableTurns(self.notifier);
+        let ended =
+            driver::run_observed(&mut node, &self.clock, &mut self.socket, &mut self.envelopes, observer);
+        ended.await.expect("a disk in memory does not fail");
+    }
+}
+
+/// Wakes watches after each durable turn.
+struct DurableTurns(DurableNotifier);
+
+impl TurnObserver for DurableTurns {
+    fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
+        self.0.turn_persisted(now, outputs);
+        None
+    }
+}
+
+/// A file in memory that outlives its process.
+#[derive(Clone, Debug, Default)]
+pub(super) struct MemoryFile(Arc<InMemoryBackend>);
+
+impl StorageBackend for MemoryFile {
+    fn len(&self) -> io::Result<u64> {
+        self.0.len()
+    }
+
+    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        self.0.read(offset, out)
+    }
+
+    fn set_len(&self, len: u64) -> io::Result<()> {
+        self.0.set_len(len)
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        Ok(())
+    }
+
+    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let end = offset + data.len() as u64;
+        if end > self.0.len()? {
+            self.0.set_len(end)?;
+        }
+        self.0.write(offset, data)
+    }
+}
