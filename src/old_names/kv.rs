@@ -1,5 +1,6 @@
 //! The ways in which the program `kv` differs from `reknit`. Above all, it reads and prints keys percent-encoded.
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::Value as Json;
@@ -28,6 +29,12 @@ pub(crate) fn program() -> &'static str {
 pub(crate) fn notice() -> clap::builder::Resettable<clap::builder::StyledStr> {
     let text = "`kv` is the old name of `reknit`. It writes keys as in a URL instead: %25 is a percent sign, %XX any byte.";
     is_running().then(|| text.into()).into()
+}
+
+/// Whether `kv import` takes this file, if it is empty, as the export of no keys. Any other empty file is a mistake.
+pub(crate) fn may_be_empty_export(file: &Path) -> bool {
+    is_running()
+        && (file == Path::new("-") || file.extension().is_some_and(|end| end == "ndjson" || end == "jsonl"))
 }
 
 /// Repeats the renamed fields of an exported version, for `kv explain`.

@@ -67,6 +67,10 @@ fn kv_keeps_its_commands_and_their_output() {
     assert!(kv(&node, "status").lines().any(|line| line.split_whitespace().eq(["node.life", "1"])));
     // Nobody listens there, and `kv` does not wait for the outcome.
     assert_eq!(kv_json(&node, &format!("members join 127.0.0.1:{}", free_port()))["status"], "joining");
+    let empty = folder.path().join("empty.ndjson");
+    kv(&node, &format!("export --aside -f {}", empty.display()));
+    assert_eq!(kv_json(&node, &format!("import {}", empty.display()))["taken"], 0);
+    assert_eq!(kv_json(&node, "import -")["taken"], 0);
     assert!(kv(&node, "--version").starts_with("kv "));
     assert!(kv(&node, "completions bash").contains("_kv()"));
 }

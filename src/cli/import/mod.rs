@@ -23,6 +23,7 @@ use super::options::OutputFormat;
 use super::progress::ProgressLine;
 use super::show::{print, print_rows, show, status_table, warn};
 use crate::client::HttpClient;
+use crate::old_names;
 use check::ImportCheck;
 use send::NumberedRecord;
 use source::ImportSource;
@@ -34,7 +35,14 @@ impl ImportArguments {
     /// Imports the file, or shows what that would do.
     pub(super) fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
         let source = ImportSource::open(&self.file).map_err(|error| self.failure(error.into()))?;
-        let mut records = self.records(&source)?;
+        let mut records = match ImportRecords::new(ProgressLine::new(&source), self.format, self.encoding) {
+            Err(ImportError::File(why))
+                if why == reader::EMPTY && old_names::kv::may_be_empty_export(&self.file) =>
+            {
+                return self.send_versions(client, output, std::iter::empty());
+            }
+            records => records.map_err(|error| self.refused(error))?,
+        };
         let mut rest =
             records.by_ref().enumerate().filter(|(number, read)| !self.skips(*number, read)).peekable();
         let is_export = |read: &Result<ImportRecord, _>| {
