@@ -4,7 +4,7 @@
 //! older ones. The state is durable, so a bootstrap continues after a restart, and the streams switch to
 //! another peer if one fails.
 //!
-//! A bootstrap ends when a peer has nothing more to send, or when this node is the only member. Until then, a key
+//! A bootstrap ends when a member of the quorum has nothing more to send, or when this node is the only member. Until then, a key
 //! that is missing here may exist elsewhere, so the node never answers 404 on its own. If no data arrives for 30
 //! seconds and no member is reachable, the node accepts writes again. An empty node that has not met a peer with data
 //! serves clients normally.
@@ -82,10 +82,12 @@ impl<S: Storage> Node<S> {
     /// Accepts writes once all recent versions are here, or if this node is cut off. Ends the bootstrap when a peer has
     /// nothing more to send.
     pub(super) fn end_bootstrap_if_done(&mut self) -> Result<(), StorageError> {
+        let has_enough = self.bootstrap.is_some() && self.has_all_of_a_counted_peer();
         let Some(bootstrap) = &mut self.bootstrap else { return Ok(()) };
         let progress = self.pulls.progress();
         let is_equal = self.pulls.has_peer_with(self.cx.replica.seen_digest());
         let is_through = progress.closed > bootstrap.closed || is_equal && !self.cx.replica.seen().is_empty();
+        let is_through = is_through && has_enough;
         let is_recent_in = progress.recent > bootstrap.recent;
         if progress.moved != bootstrap.moved {
             bootstrap.moved = progress.moved;
@@ -129,6 +131,14 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Whether this node has everything of one member of the quorum, if there is one. Any other peer may be new, too, and
+    /// have only a part of the data.
+    fn has_all_of_a_counted_peer(&self) -> bool {
+        let (counted, seen) = (self.counted_peers(), self.cx.replica.seen());
+        let has_all = |peer| self.handshakes.is_open(peer) && self.handshakes.apart(peer, seen).1 == 0;
+        counted.is_empty() || counted.iter().any(has_all)
+    }
+
     /// Handles a read. If the record is corrupt, or missing during the bootstrap, a peer is asked.
     pub(super) fn on_get(&mut self, id: RequestId, key: Key) -> Result<(), StorageError> {
         let instead = match rows::record(&self.cx.store, &key)? {
@@ -143,8 +153,11 @@ impl<S: Storage> Node<S> {
         if instead == Refusal::Corrupt {
             self.quarantine(&key)?;
         }
-        let peers: Vec<NodeId> =
-            self.cx.membership.reachable().into_iter().filter(|peer| self.handshakes.is_open(peer)).collect();
+        // A member outside the quorum may still be copying data itself, and would answer that the key is absent.
+        let counted = self.counted_peers();
+        let may_answer =
+            |peer: &NodeId| self.handshakes.is_open(peer) && (counted.is_empty() || counted.contains(peer));
+        let peers: Vec<NodeId> = self.cx.membership.reachable().into_iter().filter(may_answer).collect();
         if peers.is_empty() || !self.reads.has_space() {
             self.cx.out.reply(id, Reply::Refused(instead));
             return Ok(());

@@ -174,6 +174,25 @@ fn a_prefix_delete_ends_although_its_caller_leaves() {
 }
 
 #[test]
+fn two_new_nodes_do_not_tell_each_other_that_a_key_is_absent() {
+    let config = config(&[("throttle_delay_ms", "5000")]);
+    let mut settings = config.settings();
+    settings.bounds.step_entries = 2;
+    let mut cluster = TestCluster::with_settings(1, 1, settings, None);
+    cluster.advance(Duration::from_secs(3));
+    cluster.run(cluster.store(0).apply((0..30).map(|n| Mutation::put(format!("k{n}"), "v")))).unwrap();
+    let new = [cluster.add_node(), cluster.add_node()];
+    cluster.advance(Duration::from_secs(3));
+    cluster.partition(new);
+
+    assert!(new.iter().all(|node| cluster.store(*node).is_filling().unwrap()));
+    assert_eq!(
+        cluster.run(cluster.store(new[0]).get("k29")).unwrap_err().kind(),
+        StoreErrorKind::Unavailable
+    );
+}
+
+#[test]
 fn at_the_first_level_no_node_gets_steps_or_a_question_for_a_cursor() {
     let mut cluster = TestCluster::new(1, 1, &config(&[("placement", "=64"), ("max_cluster_level", "1")]));
     cluster.placement.as_mut().unwrap().capacity = 0;
