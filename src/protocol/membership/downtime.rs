@@ -7,7 +7,8 @@
 //!
 //! Nodes that live briefly and die without leaving could outnumber the others, and then nobody would see a majority
 //! again. Therefore, a member that ran only briefly and has been down for `forget_after` no longer counts for the
-//! majority, provided that a much older member is alive.
+//! majority, provided that a member is alive that joined `forget_after` earlier. Without this condition, a node that is cut
+//! off from a young cluster would take all others for such nodes.
 //!
 //! All times are measured by the monotonic clock while this node runs. Neither a jump of the wall clock nor this
 //! node's own downtime can therefore remove a member.
@@ -54,11 +55,10 @@ impl Membership {
         let forget_after = self.timing.forget_after;
         let age = |member: &Member| Duration::from_millis(now.wall.0.saturating_sub(member.joined.0));
         let alive = self.peers.values().map(|peer| &peer.member).filter(|it| it.state == MemberState::Alive);
-        if !alive.chain([&self.me]).any(|member| age(member) >= forget_after * 2) {
-            return 0;
-        }
+        let oldest = alive.chain([&self.me]).map(age).max().unwrap_or_default();
         let is_short_lived = |peer: &&Peer| {
             peer.member.state == MemberState::Down
+                && oldest >= age(&peer.member) + forget_after
                 && peer.away >= forget_after
                 && age(&peer.member).saturating_sub(peer.away) < forget_after
         };

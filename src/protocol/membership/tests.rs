@@ -419,6 +419,17 @@ fn short_lived_members_that_died_do_not_block_the_majority_for_ever() {
 }
 
 #[test]
+fn a_node_that_is_cut_off_from_a_young_cluster_forgets_nobody() {
+    let mut table =
+        table_of_age(0, ["b", "c", "d"].map(|name| record(name, 1, 0, MemberState::Down)).to_vec());
+
+    let_downtime_pass(&mut table, 0, 600_000);
+
+    assert!(!table.sees_majority(at(600_000)));
+    assert_eq!(table.in_states(&[MemberState::Forgotten]).len(), 0);
+}
+
+#[test]
 fn a_node_beyond_the_limit_is_refused_with_the_reason() {
     let mut table = load(vec![record("b", 1, 0, MemberState::Alive), record("c", 1, 0, MemberState::Left)])
         .with_members_max(2);
