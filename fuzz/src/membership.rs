@@ -19,6 +19,17 @@ const INPUTS_MAX: usize = 60;
 /// Maximum number of outputs per turn. It is far more than a table of this size needs.
 const OUTPUTS_MAX: usize = 1_000;
 const IDS: [&str; 5] = ["self", "a", "b", "c", "d"];
+/// The cluster levels of members: of this release, of earlier and later ones, and impossible ones.
+const LEVELS: [ProtocolRange; 8] = [
+    ProtocolRange { min: 1, max: 2 },
+    ProtocolRange { min: 2, max: 2 },
+    ProtocolRange { min: 2, max: 3 },
+    ProtocolRange { min: 1, max: 1 },
+    ProtocolRange { min: 1, max: 3 },
+    ProtocolRange { min: 3, max: 3 },
+    ProtocolRange { min: 0, max: u16::MAX },
+    ProtocolRange { min: 2, max: 1 },
+];
 
 pub fn run(bytes: &[u8]) {
     // The input may end early.
@@ -29,7 +40,10 @@ pub fn run(bytes: &[u8]) {
 type Rank = (u64, u32, MemberState);
 
 fn play(input: &mut Unstructured<'_>) -> Result<()> {
-    let settings = Settings::new(id("self"), Address::new("self:1").expect("an address"), Vec::new());
+    // Without seed nodes, the node starts at the highest cluster level. With them, it starts at the lowest.
+    let seeds = input.arbitrary::<bool>()?.then(|| Address::new("a:1").expect("an address"));
+    let settings =
+        Settings::new(id("self"), Address::new("self:1").expect("an address"), Vec::from_iter(seeds));
     let mut at = Instant(Duration::ZERO);
     let mut node =
         Node::open(Memory::default(), settings, [7; 32], time(at)).expect("a memory disk does not break");
@@ -123,7 +137,7 @@ fn member(input: &mut Unstructured<'_>) -> Result<Member> {
         quorum: Default::default(),
         origin: input.arbitrary::<Option<u8>>()?.map(|origin| Origin(u64::from(origin))),
         policies: number(input)?,
-        protocol: ProtocolRange { min: 1, max: input.int_in_range(1..=2)? },
+        protocol: *input.choose(&LEVELS)?,
         placement: None,
     })
 }
