@@ -50,6 +50,11 @@ soak minutes="30":
     @cargo build --quiet --release --bin reknit
     @.ci/soak.py {{ quote(trim_start_match(minutes, "minutes=")) }} target/release/reknit serve
 
+# Run the last release beside this source under load: upgrade, roll back, upgrade, raise the level: just upgrade-test --help
+[no-exit-message]
+upgrade-test *args:
+    @.ci/upgrade/main.py "$@"
+
 # Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts
 bench *args:
     #!/usr/bin/env bash
