@@ -36,21 +36,21 @@ pub async fn list(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
     let params = Params::parse(request.uri().query(), &known)?;
     let query = read_query(&params)?;
     let in_lines = accepts(request.headers(), NDJSON);
-    let ScannedPage { found, next, unserved } = state.store.list_page(query.clone()).await?;
-    let next = next.map(|(last, _)| URL_SAFE_NO_PAD.encode(query.cursor(&last)));
-    let missing = |partition| MissingPartition::of(partition, &state.app.info.placement);
-    let unserved = unserved.into_iter().map(missing).collect();
-    let format = move || match in_lines {
-        true => lines(in_order(found, &query, ListingLine::Next { next, unserved })),
-        false => {
-            let items = found.items.into_iter();
-            let items =
-                items.map(|(key, values)| ListedItem::of(&key, values, &query, media::raw_json)).collect();
-            let prefixes = found.groups.iter().map(|prefix| key::encode(prefix)).collect();
-            json(&Listing { items, prefixes, next, unserved })
+    let (store, asked) = (state.store.clone(), query.clone());
+    let format = move |ScannedPage { found, next, unserved }: ScannedPage<ListPage>| {
+        let next = next.map(|(last, _)| URL_SAFE_NO_PAD.encode(query.cursor(&last)));
+        let missing = |partition| MissingPartition::of(partition, &state.app.info.placement);
+        let unserved = unserved.into_iter().map(missing).collect();
+        if in_lines {
+            return lines(in_order(found, &query, ListingLine::Next { next, unserved }));
         }
+        let items = found.items.into_iter();
+        let items =
+            items.map(|(key, values)| ListedItem::of(&key, values, &query, media::raw_json)).collect();
+        let prefixes = found.groups.iter().map(|prefix| key::encode(prefix)).collect();
+        json(&Listing { items, prefixes, next, unserved })
     };
-    Ok(state.store.blocking(|_| Ok(format())).await?)
+    Ok(store.list_page_as(asked, format).await?)
 }
 
 fn lines(lines: Vec<ListingLine>) -> Response {

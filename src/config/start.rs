@@ -1,4 +1,4 @@
-//! What a start needs besides valid settings: files, a data directory and ports. Also what a reload cannot change.
+//! The needs of a start besides valid settings: files, a data directory and ports. Also the settings that a reload cannot change.
 
 use std::io::ErrorKind;
 use std::net::TcpListener;

@@ -5,7 +5,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::{Cause, StoreError};
 use super::row::KeyRow;
-use super::scan::{ScannedPage, Visit};
+use super::scan::{RowVisitor, ScannedPage, Visit};
 use super::span::{KeySpan, Position, group_of};
 use super::state::Store;
 use crate::model::{Key, Version};
@@ -45,14 +45,27 @@ pub(crate) struct ListPage {
 impl Store {
     /// One page of a listing.
     pub(crate) async fn list_page(&self, query: ListQuery) -> Result<ScannedPage<ListPage>, StoreError> {
-        let (span, is_partial, store) = (query.span(), query.is_partial, self.clone());
-        let add = move |page: &mut ListPage, row: KeyRow| {
+        self.scan_page(query.span(), query.is_partial, ListPage::default(), self.lister(query)).await
+    }
+
+    /// One page of a listing, as `format` writes it on a blocking thread.
+    pub(crate) async fn list_page_as<A: Send + 'static>(
+        &self,
+        query: ListQuery,
+        format: impl FnOnce(ScannedPage<ListPage>) -> A + Send + 'static,
+    ) -> Result<A, StoreError> {
+        self.scan_page_as(query.span(), query.is_partial, ListPage::default(), self.lister(query), format)
+            .await
+    }
+
+    fn lister(&self, query: ListQuery) -> impl RowVisitor<ListPage> + use<> {
+        let store = self.clone();
+        move |page: &mut ListPage, row: KeyRow| {
             if row.is_corrupt() {
                 (store.0.on_corrupt_read)();
             }
             Ok(query.add(page, row))
-        };
-        self.scan_page(span, is_partial, ListPage::default(), add).await
+        }
     }
 }
 

@@ -87,6 +87,21 @@ impl Store {
         Ok(self.walk(Walk::new(span, found, visit), is_partial, &permit).await?.into_page())
     }
 
+    /// Like [`Store::scan_page`], and lets `format` turn the page into an answer on a blocking thread. The scan keeps its
+    /// permit until then, so that pages cannot pile up.
+    pub(super) async fn scan_page_as<T: Send + 'static, A: Send + 'static>(
+        &self,
+        span: KeySpan,
+        is_partial: bool,
+        found: T,
+        visit: impl RowVisitor<T>,
+        format: impl FnOnce(ScannedPage<T>) -> A + Send + 'static,
+    ) -> Result<A, StoreError> {
+        let permit = self.scan_permit().await;
+        let page = self.walk(Walk::new(span, found, visit), is_partial, &permit).await?.into_page();
+        Ok(self.blocking(move |_| Ok((format(page), permit))).await?.0)
+    }
+
     /// Shows `visit` all rows, page by page. It has to bound the result, and fails beyond that.
     pub(crate) async fn scan_all<T: Send + 'static>(
         &self,

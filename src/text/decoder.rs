@@ -33,7 +33,7 @@ pub(crate) struct TextReader<R> {
     consumed: usize,
     /// Number of the line in which `text` ends.
     line: usize,
-    /// What follows `text`.
+    /// The part that follows `text`.
     rest: TextRest,
 }
 

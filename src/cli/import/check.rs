@@ -16,7 +16,7 @@ const PREVIEW_RECORDS_MAX: usize = 20;
 /// Repeated keys are found among this many different ones.
 const KEYS_REMEMBERED_MAX: usize = 1 << 20;
 
-/// What an import has done, or would do.
+/// The effect that an import has had, or would have.
 #[derive(Default, Serialize)]
 pub(super) struct ImportCounts {
     /// Values that are written, or lines of an export.

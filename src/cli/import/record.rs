@@ -24,7 +24,7 @@ const EXPIRES_AT_MIN: u64 = 100_000_000_000;
 /// A valid row or object.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ImportRecord {
-    /// Where it starts.
+    /// The place of its start.
     pub place: FilePlace,
     /// The key that it changes.
     pub key: Key,
@@ -32,7 +32,7 @@ pub struct ImportRecord {
     pub action: ImportAction,
 }
 
-/// What a record does to its key.
+/// The effect of a record on its key.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ImportAction {
     /// Writes a value.
@@ -82,7 +82,7 @@ pub enum ImportError {
     Io(#[from] std::io::Error),
 }
 
-/// What a user should know about a valid file, such as a column that is left out. Each remark has its first place and
+/// Remarks for the user about a valid file, such as a column that is left out. Each remark has its first place and
 /// its count.
 #[derive(Debug, Default)]
 pub(super) struct FileRemarks(BTreeMap<String, (FilePlace, u64)>);
