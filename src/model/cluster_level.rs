@@ -16,8 +16,10 @@ impl ClusterLevel {
     pub const FIRST: ClusterLevel = ClusterLevel(1);
     /// Level 2: histories that were converted from format 1.
     pub const SECOND: ClusterLevel = ClusterLevel(2);
+    /// Level 3: see `docs/compatibility.md`.
+    pub const THIRD: ClusterLevel = ClusterLevel(3);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::SECOND;
+    pub const LATEST: ClusterLevel = ClusterLevel::THIRD;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {
