@@ -11,7 +11,7 @@ use crate::testing::Cluster;
 use crate::testing::partitions::{PartitionedCluster, rule};
 
 const FIRST: ClusterLevel = ClusterLevel::FIRST;
-const SECOND: ClusterLevel = ClusterLevel::SECOND;
+const HIGHEST: ClusterLevel = ClusterLevel::LATEST;
 const EARLIER: fn(&mut Settings) = |settings| settings.level_max = FIRST;
 const LATEST: fn(&mut Settings) = |_| {};
 
@@ -62,7 +62,7 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     cluster.put('a', "k", "raised");
     cluster.settle();
     assert_eq!(cluster.get_everywhere("k"), ["raised"; 3]);
-    assert_eq!(levels(&cluster, "abc"), [SECOND; 3]);
+    assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
     cluster.crash('b');
     assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (3, Format::LATEST));
 }
@@ -90,7 +90,7 @@ fn a_level_never_falls() {
 
     restart(&mut cluster, "ab", EARLIER);
 
-    assert_eq!(levels(&cluster, "ab"), [SECOND; 2]);
+    assert_eq!(levels(&cluster, "ab"), [HIGHEST; 2]);
     assert_eq!(fence(cluster.node('a').store()), 3);
 }
 
@@ -115,9 +115,27 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let Reply::Refused(Refusal::NotMember(reason)) = cluster.put('c', "k", "v") else {
         panic!("c takes writes")
     };
-    assert!(reason.contains("is at cluster level 2, but c works at level 1 at most"), "{reason}");
+    assert!(reason.contains("is at cluster level 3, but c works at level 1 at most"), "{reason}");
     restart(&mut cluster, "c", LATEST);
     assert_eq!([cluster.get('a', "old"), cluster.get('c', "new")], ["1", "2"]);
+}
+
+#[test]
+fn members_of_three_releases_work_at_the_level_of_the_earliest_one() {
+    let mut cluster = earlier_cluster();
+    let between: fn(&mut Settings) = |settings| settings.level_max = ClusterLevel::SECOND;
+    restart(&mut cluster, "a", LATEST);
+    restart(&mut cluster, "b", between);
+    assert_eq!(levels(&cluster, "abc"), [FIRST; 3]);
+
+    restart(&mut cluster, "c", LATEST);
+    cluster.put('b', "k", "mixed");
+    cluster.settle();
+    assert_eq!(levels(&cluster, "abc"), [ClusterLevel::SECOND; 3]);
+    assert_eq!(cluster.get_everywhere("k"), ["mixed"; 3]);
+
+    restart(&mut cluster, "b", LATEST);
+    assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
 }
 
 #[test]
@@ -127,14 +145,14 @@ fn a_newcomer_of_a_higher_level_does_not_lock_out_members_that_lag() {
     cluster.add('d');
     cluster.tune(|settings| settings.seeds.clear());
     cluster.start('d');
-    assert_eq!(levels(&cluster, "d"), [SECOND], "a node without seeds starts a new cluster");
+    assert_eq!(levels(&cluster, "d"), [HIGHEST], "a node without seeds starts a new cluster");
 
     restart(&mut cluster, "d", LATEST);
     assert_eq!(levels(&cluster, "abc"), [FIRST; 3]);
     assert!(matches!(cluster.put('d', "k", "v"), Reply::Refused(Refusal::NotMember(_))));
 
     restart(&mut cluster, "c", LATEST);
-    assert_eq!(levels(&cluster, "abcd"), [SECOND; 4]);
+    assert_eq!(levels(&cluster, "abcd"), [HIGHEST; 4]);
     assert_eq!(cluster.node('a').membership().count(), 4);
 }
 
@@ -176,7 +194,7 @@ fn partitions_replicate_before_and_after_the_level_rises_but_not_across_levels()
     };
 
     assert_eq!(upgrade_and_write(&mut cluster, 'a', "mixed"), ("mixed".into(), FIRST));
-    assert_eq!(upgrade_and_write(&mut cluster, 'b', "raised"), ("raised".into(), SECOND));
+    assert_eq!(upgrade_and_write(&mut cluster, 'b', "raised"), ("raised".into(), HIGHEST));
 
     cluster.crash('b');
     cluster.replace_disk('b', Some(before));
@@ -184,5 +202,5 @@ fn partitions_replicate_before_and_after_the_level_rises_but_not_across_levels()
     cluster.start('b');
     cluster.run(Duration::from_secs(10));
     assert_eq!(cluster.latest('b', &[crate::testing::partitions::key("k")]), [None]);
-    assert_eq!(upgrade_and_write(&mut cluster, 'b', "again"), ("again".into(), SECOND));
+    assert_eq!(upgrade_and_write(&mut cluster, 'b', "again"), ("again".into(), HIGHEST));
 }
