@@ -91,6 +91,9 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         return Err(Problem::new(Code::NotMember, reason));
     }
     match status.me.mode {
+        Mode::Normal if state.store.expects_contact() && status.dots_seen == 0 => {
+            Err(Problem::new(Code::Syncing, "this node is new and waits for its seed nodes"))
+        }
         Mode::Normal | Mode::ReadOnly => Ok(json(&ProbeOk { status: "ok" })),
         Mode::Draining => Err(Problem::new(Code::Draining, "this node is stopping")),
         Mode::Syncing => {

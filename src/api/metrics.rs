@@ -69,6 +69,13 @@ impl Route {
         Route(known.copied().unwrap_or("none"))
     }
 
+    /// Whether the route reads or writes keys.
+    pub(super) fn needs_keys(self) -> bool {
+        let starts =
+            ["/kv", "/v1/kv", "/v1/txn", "/batch", "/changes", "/conflicts", "/export", "/import", "/backup"];
+        starts.iter().any(|start| self.0.starts_with(start))
+    }
+
     /// The route's path, such as `/kv/{*key}`.
     pub fn name(self) -> &'static str {
         self.0

@@ -53,6 +53,9 @@ pub async fn handle<'a, F: Future<Output = Response>>(
     let is_framed = framing.is_ok();
     let mut response = match framing.and_then(|()| authorize(state, request, route)) {
         Ok(()) => {
+            if state.store.expects_contact() && route.needs_keys() {
+                Box::pin(state.store.first_contact()).await;
+            }
             let revoked = request.extensions().get::<Arc<Grant>>().map(|grant| grant.revoked.clone());
             let response = pin!(handler(request));
             let run = AssertUnwindSafe(run_until_revoked(response, revoked, method.is_safe()));

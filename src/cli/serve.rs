@@ -181,7 +181,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     let mut signals = StopSignals::listen().map_err(no_signals)?;
     // SIGHUP reloads the configuration, tokens and certificates.
     let mut hangup = signal(SignalKind::hangup()).map_err(no_signals)?;
-    let server = Server::start(config.clone()).await.map_err(NodeFailure::Server)?;
+    let server = Server::open(config.clone()).await.map_err(NodeFailure::Server)?;
     announce(&config);
     service::ready();
     let watchdog = start_watchdog(server.store());

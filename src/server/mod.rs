@@ -35,11 +35,18 @@ pub struct Server {
 
 impl Server {
     /// Opens `data_dir`, listens on the ports, and begins to join the seed nodes. A new `data_dir` is private to the
-    /// process's user.
+    /// process's user. An empty node waits up to 10 s for its seed nodes, so that it knows whether it lacks data.
     ///
     /// # Errors
     /// A port or the directory is in use, or a file cannot be read.
     pub async fn start(config: Config) -> Result<Server, ServerError> {
+        let server = Server::open(config).await?;
+        server.store.first_contact().await;
+        Ok(server)
+    }
+
+    /// Like [`Server::start`], but does not wait for the seed nodes.
+    pub(crate) async fn open(config: Config) -> Result<Server, ServerError> {
         let start = move || {
             let process = NodeProcess::start(&config)?;
             let (stop, stopping) = (CancellationToken::new(), CancellationToken::new());
@@ -78,8 +85,6 @@ impl Server {
 
     /// Waits until this node has the data of the members that answer, and can reach all keys. A node with seed nodes or
     /// other members waits for at least one of them, however long that takes.
-    ///
-    /// Call it after the start: until a new node has met its cluster, it answers from its own empty disk.
     ///
     /// # Errors
     /// The node has stopped.

@@ -112,10 +112,18 @@ impl NodeProcess {
         };
         let api = ApiState::new(app, Some(peers.clone()));
         let store = api.store.clone();
-        let router = api::router_with_peers(Arc::clone(&api), peers.clone());
+        expect_seeds(config, &store, &peers);
+        let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
-        let redis = redis_listener
-            .map(|listener| redis::serve(listener, api, tls.clone(), limits.connections_max, stop.clone()));
+        let redis = redis_listener.map(|listener| {
+            let serving =
+                redis::serve(listener, store.clone(), tls.clone(), limits.connections_max, stop.clone());
+            let (store, stop) = (store.clone(), stop.clone());
+            async move {
+                stop.run_until_cancelled(store.first_contact()).await;
+                serving.await;
+            }
+        });
         let options = ServeOptions { limits, tls: tls.clone(), metrics, shutdown: stop.clone() };
         let serving = tokio::spawn(async {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
@@ -208,6 +216,15 @@ fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerE
 fn keep_private(directory: &Path) -> Result<(), ServerError> {
     std::fs::set_permissions(directory, Permissions::from_mode(0o700))
         .map_err(|error| ServerError::start(&format!("hide {} from other users", directory.display()), error))
+}
+
+/// Lets clients wait until a seed node has answered, or all have failed.
+fn expect_seeds(config: &Config, store: &Store, peers: &Peers) {
+    let (mut seeds, peers) = (config.seed_nodes.clone(), peers.clone());
+    seeds.retain(|seed| *seed != config.advertise_address);
+    if !seeds.is_empty() {
+        store.expect_contact(move || seeds.iter().all(|seed| peers.leads_to_no_peer(seed)));
+    }
 }
 
 pub(super) fn has_seeds(config: &Config) -> bool {

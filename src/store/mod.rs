@@ -15,6 +15,7 @@ mod cursor;
 mod disk;
 mod error;
 mod feed;
+mod first_contact;
 mod history;
 mod lagging;
 mod list;

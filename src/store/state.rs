@@ -77,6 +77,8 @@ pub(super) struct StoreState {
     is_closed: watch::Sender<bool>,
     /// Whether this node is known to have finished its first copy of the data. It never begins another one.
     is_filled: AtomicBool,
+    /// Whether this node has seed nodes, and does not know yet whether they have data.
+    pub expects_contact: AtomicBool,
     scans: Arc<Semaphore>,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
@@ -127,6 +129,7 @@ impl StoreParts {
             tokens: self.tokens,
             is_closed: watch::Sender::new(false),
             is_filled: AtomicBool::new(false),
+            expects_contact: AtomicBool::new(false),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),

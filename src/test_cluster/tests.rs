@@ -193,6 +193,44 @@ fn two_new_nodes_do_not_tell_each_other_that_a_key_is_absent() {
 }
 
 #[test]
+fn the_clients_of_a_new_node_wait_for_its_first_contact_but_not_for_ever() {
+    for (has_data, is_healed) in [(true, true), (false, true), (true, false)] {
+        let mut cluster = TestCluster::new(1, 2, &config(&[]));
+        if has_data {
+            cluster.run(cluster.store(0).put("k", "v")).unwrap();
+        }
+        let node = cluster.add_node();
+        cluster.partition([node]);
+        let store = cluster.store(node);
+        store.expect_contact(|| false);
+        cluster.advance(Duration::from_secs(2));
+        assert!(store.expects_contact());
+
+        if is_healed {
+            cluster.heal();
+        }
+        cluster.advance(Duration::from_secs(7));
+        assert_eq!(store.expects_contact(), !is_healed);
+        cluster.run(store.first_contact());
+        assert_eq!(cluster.run(store.get("k")).unwrap().is_some(), has_data && is_healed);
+    }
+}
+
+#[test]
+fn a_cursor_of_1024_partitions_is_short_and_works_at_another_node() {
+    let cluster = TestCluster::new(1, 2, &config(&[("placement", "=1024x1")]));
+    for number in 0..50 {
+        cluster.run(cluster.store(0).put(format!("k{number}"), "1")).unwrap();
+    }
+    let (keys, cursor, _) = cluster.run(follow(cluster.store(0), &[]));
+    assert_eq!((keys.len(), cursor.len() < 3000), (50, true));
+
+    cluster.run(cluster.store(0).put("new", "1")).unwrap();
+    let (keys, _, is_reset) = cluster.run(follow(cluster.store(1), &cursor));
+    assert_eq!((keys, is_reset), (vec!["new".to_owned()], false));
+}
+
+#[test]
 fn at_the_first_level_no_node_gets_steps_or_a_question_for_a_cursor() {
     let mut cluster = TestCluster::new(1, 1, &config(&[("placement", "=64"), ("max_cluster_level", "1")]));
     cluster.placement.as_mut().unwrap().capacity = 0;

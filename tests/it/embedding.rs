@@ -53,6 +53,21 @@ async fn a_node_catches_up_reports_its_cluster_and_starts_again_after_its_shutdo
     again.shut_down().await.unwrap();
 }
 
+#[tokio::test]
+async fn a_new_node_calls_no_key_absent_before_it_has_met_its_cluster() {
+    let (folder, port) = (tempfile::tempdir().unwrap(), free_port());
+    let first = Server::start(config("a", folder.path(), port, "")).await.unwrap();
+    first.store().put("k", "1").await.unwrap();
+
+    let seeds = format!("127.0.0.1:{},127.0.0.1:{port}", free_port());
+    let second = Server::start(config("b", folder.path(), free_port(), &seeds)).await.unwrap();
+
+    match second.store().get("k").await {
+        Ok(found) => assert_eq!(found.unwrap().value, "1"),
+        Err(error) => assert_eq!(error.kind(), StoreErrorKind::Unavailable),
+    }
+}
+
 #[path = "../../examples/service_registry.rs"]
 mod service_registry;
 

@@ -145,6 +145,11 @@ impl Peers {
         self.shared.registry().unreachable(Instant::now())
     }
 
+    /// Whether the last attempt to connect to an address failed, or led to this node itself.
+    pub(crate) fn leads_to_no_peer(&self, address: &Address) -> bool {
+        self.shared.registry().leads_to_no_peer(address)
+    }
+
     /// The peer that an address leads to, if it is connected.
     pub fn peer_at(&self, address: &Address) -> Option<NodeId> {
         self.shared.registry().peer_at(address).cloned()

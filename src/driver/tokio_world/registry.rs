@@ -291,6 +291,12 @@ impl Registry {
         failing.filter_map(|(address, route)| Some((address.clone(), route.failure.clone()?))).collect()
     }
 
+    /// Whether the last attempt to connect to an address failed, or led to this node itself.
+    pub(super) fn leads_to_no_peer(&self, address: &Address) -> bool {
+        self.own.contains_key(address)
+            || self.routes.get(address).is_some_and(|route| route.failure.is_some())
+    }
+
     /// The peer that an address leads to, if it is connected.
     pub fn peer_at(&self, address: &Address) -> Option<&NodeId> {
         let address = self.aliases.get(address).unwrap_or(address);
