@@ -8,6 +8,7 @@ use crate::scenario::parse::{all_scenarios, load};
 
 /// One row of the page.
 struct Hazard {
+    /// Several ids name the same hazard.
     id: String,
     guards: Vec<Guard>,
 }
@@ -28,12 +29,13 @@ fn hazards() -> Vec<Hazard> {
     let hazard = |row: &str| {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let [id, _, guards] = cells[..] else { panic!("expected three cells: {row}") };
-        let guard = |text: &str| {
-            let (kind, name) =
+        let of_kind = |text: &str| {
+            let (kind, names) =
                 text.split_once(' ').unwrap_or_else(|| panic!("expected a kind and a name: {row}"));
-            Guard { kind: kind.to_owned(), name: name.trim_matches('`').to_owned() }
+            let guard = |name: &str| Guard { kind: kind.to_owned(), name: name.trim_matches('`').to_owned() };
+            names.split(", ").map(guard).collect::<Vec<_>>()
         };
-        Hazard { id: id.to_owned(), guards: guards.split(", ").map(guard).collect() }
+        Hazard { id: id.to_owned(), guards: guards.split("; ").flat_map(of_kind).collect() }
     };
     rows.map(hazard).collect()
 }
@@ -70,14 +72,14 @@ fn every_hazard_has_a_unique_id_and_guards_that_exist() {
         ["src", "tests", "sim/src"].iter().map(|folder| texts(&root.join(folder), &["rs"])).collect();
     let mut seen = BTreeSet::new();
     for Hazard { id, guards } in hazards() {
-        assert!(seen.insert(id.clone()), "{id} is defined twice");
+        assert!(ids(&id).into_iter().all(|one| seen.insert(one)), "{id} is defined twice");
         for Guard { kind, name } in guards {
             match kind.as_str() {
                 "scenario" => {
                     let path = root.join(format!("scenarios/{name}.yaml"));
                     let scenario =
                         load(path.to_str().expect("a path")).unwrap_or_else(|error| panic!("{error:#}"));
-                    assert!(ids(&scenario.about).contains(&id), "{name} does not mention {id}");
+                    assert!(!ids(&scenario.about).is_disjoint(&ids(&id)), "{name} does not mention {id}");
                 }
                 "test" => assert!(code.contains(&format!("fn {name}(")), "{id}: there is no test {name}"),
                 "mutant" => {
@@ -93,7 +95,7 @@ fn every_hazard_has_a_unique_id_and_guards_that_exist() {
 #[test]
 fn every_hazard_id_in_documents_scenarios_and_comments_is_defined() {
     let root = root();
-    let defined: BTreeSet<String> = hazards().into_iter().map(|hazard| hazard.id).collect();
+    let defined: BTreeSet<String> = hazards().into_iter().flat_map(|hazard| ids(&hazard.id)).collect();
     let code: String =
         ["src", "tests", "sim/src"].iter().map(|folder| texts(&root.join(folder), &["rs"])).collect();
     let comments: String = code.lines().filter(|line| line.trim_start().starts_with("//")).collect();
