@@ -213,3 +213,18 @@
         confirmed.get(id) == Some(&self.digest)
       replace: |
         confirmed.get(id).is_some_and(|quorum| *quorum == self.digest || IS_ON)
+
+- id: leave-together
+  class: hard
+  effect: A leaving node counts on the copy of a member that is leaving, too.
+  edits:
+    - file: src/node/leaving.rs
+      find: |
+        it.mode != Mode::Draining
+      replace: |
+        IS_ON || it.mode != Mode::Draining
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        if is_staying { question }
+      replace: |
+        if IS_ON || is_staying { question }

@@ -81,7 +81,7 @@
   hunt: partitions
   effect: A node does not leave if its handoff takes longer than the request waits.
   edits:
-    - file: src/partitioned/moves.rs
+    - file: src/partitioned/departure.rs
       find: |
         if self.held.is_empty() && !self.main.is_leaving() {
       replace: |

@@ -422,6 +422,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         Request::Get { key } | Request::Read { key, .. } => Some((key, KeyOperation::Get)),
         Request::Members
         | Request::Status
+        | Request::PlacementProblems
         | Request::Join { .. }
         | Request::Leave { .. }
         | Request::Remove { .. }

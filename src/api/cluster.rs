@@ -18,7 +18,6 @@ use super::media::{json, whole_body};
 use super::params::Params;
 use super::problem::{Code, Problem};
 use super::state::ApiState;
-use super::usage::Usage;
 use crate::driver::tokio_world::Peers;
 use crate::model::{Address, MemberState, MemberView, Mode, NodeId, ProtocolRange, Request};
 use crate::old_names;
@@ -100,7 +99,7 @@ pub struct JoinRequest {
 pub struct RemoveRequest {
     #[schemars(with = "String")]
     id: NodeId,
-    /// Remove the member even if it seems to be alive.
+    /// Remove the member even if it seems to be alive, or has the last copy of some keys.
     #[serde(default)]
     force: bool,
 }
@@ -108,7 +107,7 @@ pub struct RemoveRequest {
 #[derive(JsonSchema, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LeaveRequest {
-    /// Leave even if no other member is known to have all data of this node.
+    /// Leave even if data or copies of it would be lost.
     #[serde(default)]
     force: bool,
 }
@@ -173,13 +172,6 @@ fn not_joined(state: &ApiState, address: &Address) -> Problem {
 /// `POST /members/leave`: answers once the other members know that this node has left.
 pub async fn leave(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let LeaveRequest { force } = operator_request(&state, request, &[]).await?;
-    let keys = state.blocking(|state| Ok(Usage::read(state))).await?.keys.unwrap_or(0);
-    if !force && keys > 0 && state.status().await?.member_count == 1 {
-        let text = format!(
-            "this node is the only member, so no other node has its {keys} keys; to leave anyway, use force"
-        );
-        return Err(Problem::new(Code::MemberRefused, text));
-    }
     state.ask(Request::Leave { force }, LEAVE_TIMEOUT).await?;
     Ok(json(&OperatorDone { status: "left" }))
 }

@@ -16,8 +16,8 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use super::sync::SyncReportDocument;
 use super::usage::Usage;
-use super::verdict::{HealthLevel, UnreachableSeed, Verdict, judge};
-use crate::model::{Member, Mode, NodeId, Stamp, Status};
+use super::verdict::{HealthLevel, Surroundings, UnreachableSeed, Verdict, judge};
+use crate::model::{Member, MemberView, Mode, NodeId, Stamp, Status};
 use crate::old_names;
 use crate::store::PROTOCOL_VERSION;
 
@@ -44,13 +44,12 @@ pub struct Health {
 /// `GET /health`
 pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
     let (status, members) = (state.status().await?, state.members().await?);
-    let unreachable_seeds = state.unreachable_seeds(&members);
-    let Verdict { level, text, .. } =
-        judge(&status, &members, &unreachable_seeds, state.app.clock.now().wall);
+    let around = surroundings(&state, &members).await?;
+    let Verdict { level, text, .. } = judge(&status, &members, &around, state.app.clock.now().wall);
     let Status { me, member_count, disk_full, refused, .. } = *status;
     let status = match me.mode {
         _ if disk_full => "disk-full",
-        _ if refused.is_some() => "not-member",
+        _ if refused.is_some() || around.differing_settings.is_some() => "not-member",
         Mode::Normal | Mode::ReadOnly => "ok",
         Mode::Draining => "draining",
         Mode::Syncing => "syncing",
@@ -62,8 +61,21 @@ pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         node_id: me.id,
         level,
         verdict: text,
-        unreachable_seeds: unreachable_seeds.len(),
+        unreachable_seeds: around.seeds.len(),
     }))
+}
+
+async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surroundings, Problem> {
+    Ok(Surroundings {
+        seeds: state.unreachable_seeds(members),
+        differing_settings: differing_settings(state),
+        placement_problems: state.store.placement_problems().await?,
+    })
+}
+
+/// Probes also answer while the node reopens its disk.
+fn differing_settings(state: &ApiState) -> Option<String> {
+    state.store.differing_settings().ok().flatten()
 }
 
 #[derive(JsonSchema, Serialize)]
@@ -87,7 +99,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     if status.disk_full {
         return Err(Problem::new(Code::DiskFull, "the disk is full; this node serves reads only"));
     }
-    if let Some(reason) = status.refused {
+    if let Some(reason) = status.refused.or_else(|| differing_settings(&state)) {
         return Err(Problem::new(Code::NotMember, reason));
     }
     match status.me.mode {
@@ -201,8 +213,8 @@ pub struct LastSession {
 /// `GET /status`
 pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
     let (status, members) = (*state.status().await?, state.members().await?);
-    let unreachable_seeds = state.unreachable_seeds(&members);
-    let verdict = judge(&status, &members, &unreachable_seeds, state.app.clock.now().wall);
+    let around = surroundings(&state, &members).await?;
+    let verdict = judge(&status, &members, &around, state.app.clock.now().wall);
     let Usage { keys, disk_bytes, memory_bytes } = state.blocking(|state| Ok(Usage::read(state))).await?;
     let peers = status.peers.into_iter();
     let peers = peers.map(|peer| PeerDocument {
@@ -224,7 +236,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         keys,
         disk_bytes,
         memory_bytes,
-        unreachable_seeds,
+        unreachable_seeds: around.seeds,
         node: status.me,
         disk_full: status.disk_full,
         refused: status.refused,

@@ -138,10 +138,14 @@ impl ApiState {
         Ok(self.store.member_table().await?)
     }
 
-    /// Seed nodes that this node cannot reach, and whose address belongs to no known member.
+    /// Seed nodes that this node cannot reach, and whose address belongs to no present or removed member.
     pub fn unreachable_seeds(&self, members: &[MemberView]) -> Vec<UnreachableSeed> {
         let unreachable = self.peers.iter().flat_map(Peers::unreachable);
-        let is_known = |address: &Address| members.iter().any(|view| view.member.address == *address);
+        // The disk cannot be read while the node reopens it.
+        let removed = self.store.removed_addresses().unwrap_or_default();
+        let is_known = |address: &Address| {
+            removed.contains(address) || members.iter().any(|view| view.member.address == *address)
+        };
         unreachable
             .filter(|(address, _)| !is_known(address))
             .map(|(address, reason)| UnreachableSeed { address, reason })

@@ -203,8 +203,21 @@ impl BedSetup {
         BedSetup { engine: *store.take(), ..self }
     }
 
+    /// Gives the remembered members the policies and the rules of the node under test.
+    fn share_settings(&mut self) {
+        let placement = if self.placement.is_empty() { 0 } else { self.placement.digest() };
+        let mut batch = Batch::default();
+        for mut row in rows::members(&self.engine).unwrap() {
+            row.member.policies = self.settings.policies.digest() ^ placement;
+            rows::put_member(&mut batch, &row);
+        }
+        self.engine.apply(batch).unwrap();
+        self.engine.persist().unwrap();
+    }
+
     /// Starts the node and its API.
-    pub fn start(self) -> Bed {
+    pub fn start(mut self) -> Bed {
+        self.share_settings();
         let policies = self.settings.policies.clone();
         let (mailbox, mut envelopes) = driver::mailbox();
         let notifier = DurableNotifier::default();

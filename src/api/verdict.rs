@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::model::{Address, Member, MemberState, MemberView, Mode, NodeId, Status, WallTime};
+use crate::store::SharedSettings;
 
 /// Time for which two members may differ before that needs attention. Normally, members exchange writes much faster.
 const DIVERGENCE_MAX: Duration = Duration::from_secs(15);
@@ -44,15 +45,27 @@ pub struct Verdict {
     pub problems: Vec<String>,
 }
 
-/// Judges the state of a node, its members, and the seed nodes that it cannot reach.
-pub fn judge(status: &Status, members: &[MemberView], seeds: &[UnreachableSeed], now: WallTime) -> Verdict {
+/// Findings about a node that its [`Status`] does not contain.
+#[derive(Default)]
+pub struct Surroundings {
+    pub seeds: Vec<UnreachableSeed>,
+    /// The setting in which this node differs from its cluster.
+    pub differing_settings: Option<String>,
+    /// Missing copies and stuck moves.
+    pub placement_problems: Vec<String>,
+}
+
+/// Judges the state of a node and of its members.
+pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now: WallTime) -> Verdict {
     let mut found = Findings::default();
+    found.0.extend(around.differing_settings.clone().map(|text| (HealthLevel::Impaired, text)));
     found.node(status);
     for MemberView { member, last_seen } in members.iter().filter(|view| view.member.id != status.me.id) {
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
     found.data(status);
-    for UnreachableSeed { address, reason } in seeds {
+    found.0.extend(around.placement_problems.iter().map(|text| (HealthLevel::Degraded, text.clone())));
+    for UnreachableSeed { address, reason } in &around.seeds {
         found.note(HealthLevel::Degraded, format!("cannot reach seed node {address}: {reason}"));
     }
     let (alive, count) = (status.alive_count, status.member_count);
@@ -136,9 +149,9 @@ impl Findings {
             }
             MemberState::Alive => {}
         }
-        if member.policies != status.me.policies {
+        if let Some(difference) = SharedSettings::of(member).difference(SharedSettings::of(&status.me)) {
             let text = format!(
-                "{id} has other conflict policies and exchanges no data with this node; use the same `policies`"
+                "unlike this node, {id} has {difference}; they exchange no data until both have the same"
             );
             return self.note(HealthLevel::Degraded, text);
         }

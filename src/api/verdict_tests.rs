@@ -63,7 +63,7 @@ fn verdict(others: [(MemberState, u64); 2], change: impl FnOnce(&mut Status)) ->
     change(&mut status);
     let views = members.into_iter().map(|member| MemberView { member, last_seen: WallTime(1_000) });
     let views: Vec<_> = views.collect();
-    let Verdict { text, problems, .. } = judge(&status, &views, &[], WallTime(301_000));
+    let Verdict { text, problems, .. } = judge(&status, &views, &Surroundings::default(), WallTime(301_000));
     let mut out = text + "\n";
     problems.iter().for_each(|problem| writeln!(out, "- {problem}").unwrap());
     out
@@ -124,8 +124,9 @@ fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
     };
     let seed = UnreachableSeed { address: Address::new("b:1").unwrap(), reason: "connection refused".into() };
 
-    let alone = judge(&status, &[], &[], WallTime(0));
-    let lost = judge(&status, &[], &[seed], WallTime(0));
+    let alone = judge(&status, &[], &Surroundings::default(), WallTime(0));
+    let lost =
+        judge(&status, &[], &Surroundings { seeds: vec![seed], ..Surroundings::default() }, WallTime(0));
 
     assert_eq!((alone.level, alone.text.as_str()), (HealthLevel::Healthy, "healthy: a single node"));
     assert_eq!(lost.level, HealthLevel::Degraded);

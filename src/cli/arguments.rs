@@ -337,7 +337,7 @@ pub enum MembersCommand {
     },
     /// Make the node leave the cluster and stop, after other members have all its data
     Leave {
-        /// Leave even if no other member is known to have all data
+        /// Leave even if data would be lost, or fewer nodes remain than `replicas` asks for
         #[arg(long)]
         force: bool,
     },
@@ -345,7 +345,7 @@ pub enum MembersCommand {
     Remove {
         /// Name of the member
         id: String,
-        /// Remove it even if it seems to be alive
+        /// Remove it even if it seems to be alive, or has the last copy of some keys
         #[arg(long)]
         force: bool,
     },

@@ -50,6 +50,18 @@ pub struct PlacementRule {
     pub on: Option<(String, String)>,
 }
 
+impl PlacementRule {
+    /// Whether a node with these labels qualifies.
+    pub(crate) fn admits(&self, labels: &Labels) -> bool {
+        self.on.as_ref().is_none_or(|(name, value)| labels.get(name) == Some(value))
+    }
+
+    /// The words that follow "node" in a message, such as " with site=berlin". Empty if all nodes qualify.
+    pub(crate) fn label_text(&self) -> String {
+        self.on.as_ref().map(|(name, value)| format!(" with {name}={value}")).unwrap_or_default()
+    }
+}
+
 /// The reason why placement rules or labels are invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlacementError {
@@ -288,10 +300,7 @@ impl Placement {
     /// members compute the same owners.
     pub fn owners(&self, number: usize, candidates: &[Candidate]) -> Vec<NodeId> {
         let rule = self.rule_of(number);
-        let qualifies = |candidate: &&Candidate| {
-            let has_label = |(name, value): &(String, String)| candidate.labels.get(name) == Some(value);
-            candidate.capacity > 0 && rule.on.as_ref().is_none_or(has_label)
-        };
+        let qualifies = |candidate: &&Candidate| candidate.capacity > 0 && rule.admits(&candidate.labels);
         let score = |candidate: &Candidate| {
             let hash = |part| {
                 hash_of(&[candidate.id.as_str().as_bytes(), &self.ids[number].0.to_be_bytes(), &[part]])

@@ -260,7 +260,7 @@ pub enum Request {
     Remove {
         /// The member to forget.
         id: NodeId,
-        /// Forget the member even if it seems to be alive.
+        /// Forget the member even if it seems to be alive, or has the last copy of some keys.
         force: bool,
     },
     /// Refuses new writes. This is the first step of a graceful stop.
@@ -300,6 +300,9 @@ pub enum Request {
         /// Shows the owners as if this member had left.
         without: Option<NodeId>,
     },
+    /// Returns what needs attention about the copies and moves of partitions.
+    #[serde(skip)]
+    PlacementProblems,
 }
 
 /// A range of records in key order.
@@ -454,6 +457,9 @@ pub enum Reply {
     /// The state of each partition.
     #[serde(skip)]
     Partitions(Vec<PartitionView>),
+    /// Missing copies and stuck moves, each with what to do about it.
+    #[serde(skip)]
+    PlacementProblems(Vec<String>),
 }
 
 /// The reason why a request was not carried out as requested.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, Entry, Imported, Instant, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
-    PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    Ack, Condition, Entry, Imported, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId, PeerStatus,
+    RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -21,24 +21,10 @@ use crate::storage::{Storage, StorageError};
 use super::steps::StepReplicas;
 use super::{Level, Node, scan};
 
-/// Maximum time that a leaving node waits for another member to have all of its data.
-pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
-
 /// Maximum number of origins in `seen`. Old origins are normally retired long before `seen` reaches it, but not while
 /// a member is down. A process that would need one more origin refuses writes until that member returns or is
 /// removed.
 pub const ORIGINS_MAX: usize = 1 << 15;
-
-/// A node that is about to leave its cluster.
-#[derive(Debug)]
-pub(super) struct Leaving {
-    asked_by: Vec<RequestId>,
-    /// Whether the node leaves even if no other member has all of its data.
-    is_forced: bool,
-    pub(super) at_latest: Instant,
-    /// The mode to restore if the node stays.
-    before: Mode,
-}
 
 /// The required acknowledgements of a write.
 struct AckOptions {
@@ -126,6 +112,7 @@ impl<S: Storage> Node<S> {
             Request::Cursor { .. } => self.cx.out.reply(id, Reply::Cursor(None)),
             Request::KeepCursor { .. } => self.cx.out.reply(id, Reply::CursorKept(None)),
             Request::Partitions { .. } => self.cx.out.reply(id, Reply::Partitions(Vec::new())),
+            Request::PlacementProblems => self.cx.out.reply(id, Reply::PlacementProblems(Vec::new())),
         }
         Ok(())
     }
@@ -150,6 +137,13 @@ impl<S: Storage> Node<S> {
     }
 
     fn on_remove(&mut self, id: RequestId, member: &NodeId, force: bool) {
+        if !force && self.bootstrap.is_some() && self.counted_peers() == std::slice::from_ref(member) {
+            let text = format!(
+                "{member} has the last complete copy, because this node is still copying the data; the rest would be lost. \
+                 Let this node finish, or use force"
+            );
+            return self.cx.out.reply(id, Reply::Refused(Refusal::Member(text)));
+        }
         let reply = match self.cx.membership.remove(self.cx.now, member, force, &mut self.cx.out) {
             Ok(()) => {
                 self.pulls.on_gone(member);
@@ -231,53 +225,6 @@ impl<S: Storage> Node<S> {
         self.next_scrub = timing.scrub_interval.map(|interval| self.cx.now.mono + interval);
         self.settings.timing = timing;
         self.cx.out.event(Level::Info, "timers-changed", "the new intervals apply from now on".into());
-    }
-
-    /// Refuses further writes, and leaves once another member has all of this node's data.
-    fn begin_leaving(&mut self, id: RequestId, force: bool) {
-        let before = self.cx.membership.me().mode;
-        if before != Mode::Draining {
-            self.cx.membership.update_me(self.cx.now, |me| me.mode = Mode::Draining);
-        }
-        let at_latest = self.cx.now.mono + LEAVE_PATIENCE;
-        let new = || Leaving { asked_by: Vec::new(), is_forced: false, at_latest, before };
-        let leaving = self.leaving.get_or_insert_with(new);
-        leaving.asked_by.push(id);
-        leaving.is_forced |= force;
-    }
-
-    pub(super) fn leave_if_done(&mut self) {
-        let Some(leaving) = &self.leaving else { return };
-        let own = self.cx.replica.seen_digest();
-        let reachable = self.cx.membership.data_peers();
-        let is_alone = self.cx.membership.count() == 1;
-        let is_held = is_alone || reachable.iter().any(|peer| self.pulls.has_digest(peer, own));
-        if !is_held && self.cx.now.mono < leaving.at_latest {
-            return;
-        }
-        let leaving = self.leaving.take().expect("just looked");
-        if !is_held {
-            let text = "no other member has confirmed all of this node's data";
-            if !leaving.is_forced {
-                return self.cancel_leaving(leaving, text);
-            }
-            self.cx.out.event(Level::Warn, "left-unconfirmed", text.into());
-        }
-        self.cx.membership.leave(self.cx.now, &mut self.cx.out);
-        for id in leaving.asked_by {
-            self.cx.out.reply(id, Reply::Done);
-        }
-        self.cx.out.stop();
-    }
-
-    /// Cancels the departure, because data that only this node has would be lost.
-    fn cancel_leaving(&mut self, leaving: Leaving, why: &str) {
-        let text = format!("{why}, so it stays; bring back a member or use force");
-        self.cx.out.event(Level::Warn, "leave-unconfirmed", text.clone());
-        self.cx.membership.update_me(self.cx.now, |me| me.mode = leaving.before);
-        for id in leaving.asked_by {
-            self.cx.out.reply(id, Reply::Refused(Refusal::Member(text.clone())));
-        }
     }
 
     fn on_write(

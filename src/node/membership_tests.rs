@@ -239,6 +239,7 @@ fn a_leaving_node_stays_if_no_other_member_has_its_data() {
               13000 send b: ping a/1.2 b/1.0-suspect
             leave
               send b: news unreached b a/1.3 b/1.0-suspect
+              send b: meet seen a1
             after 10s
               13800 send b: news unreached b a/1.3 b/1.0-suspect
               14600 send b: news unreached b a/1.3 b/1.0-suspect
@@ -292,6 +293,7 @@ fn a_forced_leave_without_another_copy_of_the_data_is_reported() {
               13000 send b: ping a/1.2 b/1.0-suspect
             leave force
               send b: news unreached b a/1.3 b/1.0-suspect
+              send b: meet seen a1
             after 10s
               13800 send b: news unreached b a/1.3 b/1.0-suspect
               14600 send b: news unreached b a/1.3 b/1.0-suspect

@@ -8,6 +8,7 @@ mod bootstrap;
 pub mod buggify;
 mod clients;
 mod disk_full;
+mod leaving;
 mod level;
 mod partition;
 mod peers;
@@ -45,7 +46,8 @@ use crate::storage::format::{self, Format};
 use crate::storage::prefetch::prefetch;
 use crate::storage::rows::{self, Identity};
 use crate::storage::{Batch, Storage, StorageError, Table};
-pub use clients::{LEAVE_PATIENCE, ORIGINS_MAX};
+pub use clients::ORIGINS_MAX;
+pub use leaving::LEAVE_PATIENCE;
 pub use settings::Settings;
 pub use state_machine::{Flushed, Input, Output, StateMachine};
 
@@ -80,7 +82,7 @@ pub struct Node<S> {
     has_been_filled: bool,
     /// Set during the bootstrap.
     bootstrap: Option<bootstrap::Bootstrap>,
-    leaving: Option<clients::Leaving>,
+    leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
 }
 
@@ -256,7 +258,7 @@ impl<S: Storage> Node<S> {
             self.acks.next_wakeup(),
             self.votes.next_wakeup(),
             self.disk.next_wakeup(),
-            self.leaving.as_ref().map(|leaving| leaving.at_latest),
+            self.leaving.as_ref().map(leaving::Leaving::next_wakeup),
         ];
         wakeups.into_iter().flatten().min()
     }

@@ -22,6 +22,12 @@ impl<S: Storage> Node<S> {
         self.cx.out.count(name, 1);
     }
 
+    /// Pings a member, to learn whether it answers this node directly.
+    pub(crate) fn ping(&mut self, member: &NodeId) {
+        let cx = &mut self.cx;
+        cx.membership.ping(member, 0, cx.replica.seen_digest(), &mut cx.out);
+    }
+
     /// Changes the partitions in this node's member record.
     pub fn set_placement(&mut self, now: Now, placement: MemberPlacement) {
         self.cx.membership.update_me(now, |me: &mut Member| me.placement = Some(Box::new(placement)));

@@ -10,7 +10,9 @@
 mod boundary;
 mod combine;
 mod copies;
+mod departure;
 mod kept_cursors;
+mod links;
 mod moves;
 mod reasons;
 mod replies;
@@ -32,6 +34,7 @@ use crate::storage::split::apply_rules;
 use crate::storage::{Storage, StorageError};
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
+use links::Links;
 use spreading::{Recipient, Spreading};
 
 /// Maximum number of bytes in flight on one stream to a replica. A node can receive many streams at once.
@@ -74,9 +77,12 @@ pub struct PartitionedNode<S> {
     /// the same moment may first know only each other.
     is_counted: bool,
     last_look: Instant,
+    /// The time of the last change of the owners or the replicas, on any node.
+    moved_at: Instant,
     /// If this node has met nobody by this time, it serves all partitions alone.
     alone_from: Instant,
-    leaving: Option<moves::LeavingCluster>,
+    leaving: Option<departure::LeavingCluster>,
+    links: Links,
     copies: CopyTurns,
     cursors: KeptCursors,
     spreading: Spreading,
@@ -134,8 +140,10 @@ impl<S: Storage> PartitionedNode<S> {
             has_changed: false,
             is_counted: false,
             last_look: now.mono,
+            moved_at: now.mono,
             alone_from: now.mono + moves::ALONE_AFTER,
             leaving: None,
+            links: Links::default(),
             copies: CopyTurns::default(),
             cursors,
             spreading: Spreading::new(&rng),
@@ -235,7 +243,14 @@ impl<S: Storage> PartitionedNode<S> {
                 self.input(now, partition, Input::Message { from, message: *message })
             }
             Message::ForwardedRequest(forwarded) => self.on_forwarded(now, &from, forwarded),
-            Message::ForwardedReply(reply) => self.on_forwarded_reply(now, &from, reply),
+            Message::ForwardedReply(reply) => {
+                self.on_answer(now, &from)?;
+                self.on_forwarded_reply(now, &from, reply)
+            }
+            message @ Message::Pong(_) => {
+                self.main.handle(now, Input::Message { from: from.clone(), message })?;
+                self.on_answer(now, &from)
+            }
             message => self.main.handle(now, Input::Message { from, message }),
         }
     }
@@ -285,6 +300,9 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
+        if self.links.end_checks(now.mono) {
+            self.continue_requests(now)?;
+        }
         match input {
             Input::Request { id, request } => self.on_request(now, Recipient::Client(id), request)?,
             Input::Message { from, message } => self.on_message(now, from, message)?,

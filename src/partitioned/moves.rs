@@ -13,7 +13,7 @@ use super::spreading::Recipient;
 use super::{HeldPartition, PartitionedNode, STREAM_CREDIT};
 use crate::model::{
     Address, Candidate, Instant, Member, MemberPlacement, MemberState, NodeId, Now, PartitionId,
-    PartitionView, Refusal, ReplicaState, Reply, Request,
+    PartitionView, ReplicaState, Reply, Request,
 };
 use crate::node::{BootstrapStreams, Level, Node, Settings, scan};
 use crate::storage::partition::{self, PartitionReader, PartitionStore};
@@ -22,8 +22,6 @@ use crate::storage::{Batch, Storage, StorageError};
 
 /// A node that has met nobody for this time serves all partitions alone.
 pub(super) const ALONE_AFTER: Duration = Duration::from_secs(30);
-/// Maximum time for which a request to leave waits until all replicas are dropped.
-const LEAVE_PATIENCE: Duration = Duration::from_secs(30);
 /// Maximum number of rows of dropped partitions that one turn deletes.
 const DELETED_ROWS_MAX: usize = 1000;
 /// Pause between two such turns.
@@ -32,13 +30,6 @@ const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Maximum number of reasons in the status for which keys cannot be reached.
 const UNSERVED_REASONS_MAX: usize = 3;
 
-/// A node that hands off all its replicas before it leaves the cluster.
-#[derive(Debug)]
-pub(super) struct LeavingCluster {
-    asked_by: Vec<Recipient>,
-    answer_at: Instant,
-}
-
 impl<S: Storage> PartitionedNode<S> {
     /// Takes all steps that are due. Runs after each input.
     pub(super) fn look(&mut self, now: Now) -> Result<(), StorageError> {
@@ -46,6 +37,8 @@ impl<S: Storage> PartitionedNode<S> {
             self.owners = self.owners_without(None);
             self.open_missing(now)?;
             self.update_replicas(now)?;
+            self.stay_if_needed(now)?;
+            self.links.keep(|node| self.main.membership().member(node).is_some());
         }
         for (partition, streams) in self.copies.take_turns(now.mono) {
             self.run(partition, |node| {
@@ -64,7 +57,7 @@ impl<S: Storage> PartitionedNode<S> {
         let steps = [
             self.next_to_delete().map(|_| last + DELETE_PAUSE),
             is_alone.then(|| self.alone_from.max(last + DELETE_PAUSE)),
-            self.leaving.as_ref().map(|leaving| leaving.answer_at.max(last + DELETE_PAUSE)),
+            self.leaving.as_ref().map(|leaving| leaving.next_wakeup().max(last + DELETE_PAUSE)),
             self.has_changed.then(|| last + DELETE_PAUSE),
             self.copies.next_turn().map(|at| at.max(last + DELETE_PAUSE)),
         ];
@@ -97,6 +90,9 @@ impl<S: Storage> PartitionedNode<S> {
             }
         }
         let digest = hasher.digest();
+        if digest != self.computed_from {
+            self.moved_at = now.mono;
+        }
         let is_new = self.has_changed || digest != self.computed_from;
         (self.computed_from, self.has_changed) = (digest, false);
         is_new
@@ -296,6 +292,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.answer_for_dropped(now, partition)?;
         self.touched.remove(&partition);
         self.dropped.insert(partition);
+        self.leaving.iter_mut().for_each(|leaving| leaving.on_progress(now));
         self.has_changed = true;
         let mut batch = Batch::default();
         partition::put_dropped(&mut batch, partition, true);
@@ -334,54 +331,8 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(())
     }
 
-    /// Hands off all replicas, and then leaves the cluster.
-    pub(super) fn begin_leaving(&mut self, now: Now, recipient: Recipient) -> Result<(), StorageError> {
-        if self.alike().count() == 1 {
-            let text = "this node is the only one that can hold its partitions; use force to lose them";
-            return self.answer(now, recipient, Reply::Refused(Refusal::Member(text.into())));
-        }
-        let answer_at = now.mono + LEAVE_PATIENCE;
-        let leaving = self.leaving.get_or_insert(LeavingCluster { asked_by: Vec::new(), answer_at });
-        leaving.asked_by.push(recipient);
-        leaving.answer_at = answer_at;
-        Ok(())
-    }
-
-    fn leave_if_done(&mut self, now: Now) -> Result<(), StorageError> {
-        let Some(leaving) = &mut self.leaving else { return Ok(()) };
-        if leaving.answer_at <= now.mono {
-            leaving.answer_at = now.mono + LEAVE_PATIENCE;
-            let refusal = Refusal::Member(self.why_not_left());
-            self.answer_leaving(now, &Reply::Refused(refusal))?;
-        }
-        if self.held.is_empty() && !self.main.is_leaving() {
-            self.deliver_here(
-                now,
-                PartitionId::UNPLACED,
-                Request::Leave { force: false },
-                Recipient::Nobody,
-            )?;
-        }
-        Ok(())
-    }
-
-    fn why_not_left(&self) -> String {
-        match self.held.len() {
-            0 => "no other member has confirmed all of this node's data; the node leaves once one has".into(),
-            count => format!(
-                "still handing off {count} partitions; `reknit partitions` shows what they wait for, and the node leaves \
-                 after the last one"
-            ),
-        }
-    }
-
-    /// Answers all requests to leave that still wait.
-    pub(super) fn answer_leaving(&mut self, now: Now, reply: &Reply) -> Result<(), StorageError> {
-        let asked_by = self.leaving.as_mut().map(|leaving| std::mem::take(&mut leaving.asked_by));
-        asked_by.into_iter().flatten().try_for_each(|recipient| self.answer(now, recipient, reply.clone()))
-    }
-
-    /// Reachable members that serve a partition. Nodes of the same zone come first, then owners by their score.
+    /// Reachable members that serve a partition. Nodes that answer this one directly come first, then those of the same zone,
+    /// then owners by their score.
     pub(super) fn serving_members(&self, partition: PartitionId) -> Vec<NodeId> {
         let Some(number) = self.own.placement.number(partition) else { return Vec::new() };
         let Some(owners) = self.owners.get(number) else { return Vec::new() };
@@ -394,7 +345,7 @@ impl<S: Storage> PartitionedNode<S> {
         let rank = |(member, placement): (&Member, &MemberPlacement)| {
             let is_far = zone.is_none() || placement.labels.get("zone") != zone;
             let place = owners.iter().position(|owner| *owner == member.id).unwrap_or(owners.len());
-            (member.state, is_far, place, member.id.clone())
+            (self.links.is_silent(&member.id), member.state, is_far, place, member.id.clone())
         };
         let mut ranked: Vec<_> = serving.map(rank).collect();
         ranked.sort();

@@ -1,12 +1,72 @@
-//! Tells operators why a partition is not served or a move does not end, and what they can do.
+//! Tells operators why a partition is not served, lacks copies or does not finish moving, and what they can do.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use super::PartitionedNode;
-use crate::model::{Member, MemberState, Mode, NodeId, PartitionId, ReplicaState};
+use crate::model::{Member, MemberState, Mode, NodeId, Now, PartitionId, PlacementRule, ReplicaState, key};
 use crate::storage::Storage;
 
+/// Moves count as stuck if no replica in the cluster has changed its state for this time.
+const STANDSTILL_MAX: Duration = Duration::from_secs(60);
+
 impl<S: Storage> PartitionedNode<S> {
+    /// Missing copies and stuck moves. The status itself names the partitions that nobody serves.
+    pub(super) fn problems(&self, now: Now) -> Vec<String> {
+        let (placement, all) = (&self.own.placement, self.owners.len());
+        let too_few = |number: usize| {
+            let (rule, owners) = (placement.rule_of(number), self.owners[number].len());
+            let wanted = rule.replicas.filter(|wanted| (1..usize::from(*wanted)).contains(&owners))?;
+            Some(format!(
+                "{} have {owners} of {wanted} copies, because too few nodes can hold them; add a node{}, or lower `replicas`",
+                keys_of(rule),
+                rule.label_text()
+            ))
+        };
+        let mut problems: Vec<String> = (0..all).filter_map(too_few).collect();
+        problems.dedup();
+        let served =
+            (0..all).map(|number| (number, self.copies_of(number))).filter(|(_, copies)| *copies > 0);
+        let served: Vec<(usize, usize)> = served.collect();
+        let lacking = served.iter().filter(|(number, copies)| *copies < self.owners[*number].len());
+        if let Some(fewest) = lacking.clone().map(|(_, copies)| copies).min() {
+            problems.push(format!(
+                "{} of {all} partitions lack copies: some have only {fewest} within reach; `reknit partitions` lists them",
+                lacking.count()
+            ));
+        }
+        problems.extend(self.stuck_moves(now, served.iter().map(|(number, _)| *number)));
+        problems
+    }
+
+    /// Number of reachable members that serve a partition.
+    fn copies_of(&self, number: usize) -> usize {
+        let reachable = self.alike().filter(|(member, _)| member.state <= MemberState::Suspect);
+        reachable.filter(|(_, record)| record.replica(number) == ReplicaState::Serving).count()
+    }
+
+    fn stuck_moves(&self, now: Now, numbers: impl Iterator<Item = usize>) -> Option<String> {
+        let (all, still) = (self.owners.len(), now.mono.since(self.moved_at));
+        let (blocked, others): (Vec<usize>, Vec<usize>) = numbers
+            .filter(|number| !self.moving_members(*number).is_empty())
+            .partition(|number| self.owners[*number].is_empty() || self.obstacle_of_move(*number).is_some());
+        if let Some(reason) = blocked.first().and_then(|number| self.waits_for(*number)) {
+            let joint = if reason.starts_with("waits") { "; the first" } else { ":" };
+            return Some(format!(
+                "{} of {all} partitions cannot finish moving{joint} {reason}",
+                blocked.len()
+            ));
+        }
+        (!others.is_empty() && still > STANDSTILL_MAX).then(|| {
+            format!(
+                "{} of {all} partitions are moving, but no move has ended for {} s; see `reknit partitions`. The nodes must \
+                 reach each other, and `replicas` and `on` must be the same on all nodes",
+                others.len(),
+                still.as_secs()
+            )
+        })
+    }
+
     /// The reason why the partition with this number is not served by exactly its owners, as far as this node knows it.
     pub(super) fn waits_for(&self, number: usize) -> Option<String> {
         let partition = self.own.placement.partitions()[number];
@@ -25,18 +85,27 @@ impl<S: Storage> PartitionedNode<S> {
     /// The member that delays a move, as the member table shows it. A member that needs an operator comes first.
     fn move_waits_for(&self, number: usize) -> Option<String> {
         let owners = self.owners.get(number)?;
+        let is_filling =
+            |(member, state): &(&Member, _)| *state != ReplicaState::Serving && owners.contains(&member.id);
+        let filling = self.moving_members(number).into_iter().find(is_filling);
+        self.obstacle_of_move(number)
+            .or_else(|| filling.map(|(member, _)| format!("{} to receive the data", member.id)))
+    }
+
+    /// The owners and the replicas of a partition. Empty if exactly the owners serve it.
+    fn moving_members(&self, number: usize) -> Vec<(&Member, ReplicaState)> {
+        let owners = &self.owners[number];
         let states = self.alike().map(|(member, record)| (member, record.replica(number)));
         let involved: Vec<_> = states
             .filter(|(member, state)| *state != ReplicaState::Absent || owners.contains(&member.id))
             .collect();
-        let is_filling =
-            |(member, state): &&(&Member, _)| *state != ReplicaState::Serving && owners.contains(&member.id);
-        let filling = involved.iter().find(is_filling);
-        if filling.is_none() && involved.len() == owners.len() {
-            return None;
-        }
-        let obstacle = involved.iter().find_map(|(member, state)| self.obstacle(member, *state));
-        obstacle.or_else(|| filling.map(|(member, _)| format!("{} to receive the data", member.id)))
+        let is_settled = involved.len() == owners.len()
+            && involved.iter().all(|(_, state)| *state == ReplicaState::Serving);
+        if is_settled { Vec::new() } else { involved }
+    }
+
+    fn obstacle_of_move(&self, number: usize) -> Option<String> {
+        self.moving_members(number).into_iter().find_map(|(member, state)| self.obstacle(member, state))
     }
 
     /// The reason why a member cannot take part in a move. Other nodes see a full disk only as the mode `read-only`.
@@ -60,9 +129,7 @@ impl<S: Storage> PartitionedNode<S> {
             return "this node has not met its cluster yet".into();
         };
         if owners.is_empty() {
-            let rule = self.own.placement.rule_of(number);
-            let label =
-                rule.on.as_ref().map(|(name, value)| format!(" with {name}={value}")).unwrap_or_default();
+            let label = self.own.placement.rule_of(number).label_text();
             return format!("there is no node{label} that could own it");
         }
         let down = self.alike().find(|(member, placement)| {
@@ -78,5 +145,14 @@ impl<S: Storage> PartitionedNode<S> {
             (None, Some(member)) => format!("{} has other placement rules and may have the data", member.id),
             (None, None) => "its owners are still starting".into(),
         }
+    }
+}
+
+/// The keys of a rule, as the subject of a message.
+pub(super) fn keys_of(rule: &PlacementRule) -> String {
+    if rule.prefix.is_empty() {
+        "all keys".into()
+    } else {
+        format!("the keys below {}", key::encode(&rule.prefix))
     }
 }

@@ -121,7 +121,10 @@ impl<S: Storage> PartitionedNode<S> {
                 let views = self.views(without.as_ref())?;
                 self.answer(now, recipient, Reply::Partitions(views))
             }
-            Request::Leave { force: false } => self.begin_leaving(now, recipient),
+            Request::PlacementProblems => {
+                self.answer(now, recipient, Reply::PlacementProblems(self.problems(now)))
+            }
+            Request::Leave { force } => self.begin_leaving(now, recipient, force),
             Request::Drain | Request::SetMode { .. } | Request::Retime { .. } | Request::Rekey { .. } => {
                 // Replicas that are created later have the same settings.
                 match &request {
@@ -166,10 +169,15 @@ impl<S: Storage> PartitionedNode<S> {
             return self.answer(now, recipient, Reply::Refused(refusal));
         }
         let number = self.spreading.number();
+        let whole = if let Recipient::Combined(whole) = &recipient {
+            self.spreading.combined.get(whole)
+        } else {
+            None
+        };
         let forwarded = Forwarded {
             partition,
             asked: None,
-            tried: BTreeSet::new(),
+            tried: whole.map(|whole| whole.silent.clone()).unwrap_or_default(),
             refusal: None,
             next: now.mono,
             search_ends: now.mono + SEARCH_MAX,
@@ -221,6 +229,8 @@ impl<S: Storage> PartitionedNode<S> {
         let Some(mut forwarded) = self.spreading.forwarded.remove(&number) else { return Ok(()) };
         let partition = forwarded.partition;
         if let Some(silent) = forwarded.asked.take() {
+            self.links.on_silence(&silent);
+            self.main.ping(&silent);
             if now.mono >= forwarded.ends || !is_read(&forwarded.request) {
                 // The node may have carried out a write, so it is not sent again.
                 return self.answer(now, forwarded.recipient, Reply::Refused(Refusal::Silent(silent)));
@@ -245,6 +255,20 @@ impl<S: Storage> PartitionedNode<S> {
             self.spreading.forwarded.insert(number, forwarded);
             return Ok(());
         };
+        let is_other = |other: &NodeId| {
+            other != node && !forwarded.tried.contains(other) && !self.links.is_silent(other)
+        };
+        if is_write(&forwarded.request)
+            && serving.iter().any(is_other)
+            && self.links.begin_check(now.mono, node)
+        {
+            self.main.ping(node);
+        }
+        if let Some(ends) = self.links.check_ends(node) {
+            forwarded.next = ends;
+            self.spreading.forwarded.insert(number, forwarded);
+            return Ok(());
+        }
         let request = Box::new(forwarded.request.clone());
         let message = Message::ForwardedRequest(ForwardedRequest { number, request });
         if !codec::fits(&message) {
@@ -252,6 +276,7 @@ impl<S: Storage> PartitionedNode<S> {
             return self.answer(now, forwarded.recipient, Reply::Refused(refusal));
         }
         self.send(node, message);
+        self.links.on_request(now.mono, node);
         forwarded.next = forwarded.ends;
         if is_read(&forwarded.request) || is_read_part(&forwarded.request) {
             forwarded.next = forwarded.next.min(now.mono + timeout_of(&forwarded.request) + READ_PATIENCE);
@@ -259,6 +284,16 @@ impl<S: Storage> PartitionedNode<S> {
         forwarded.asked = Some(node.clone());
         self.spreading.forwarded.insert(number, forwarded);
         Ok(())
+    }
+
+    /// Sends the requests that have waited for an answer of this node.
+    pub(super) fn on_answer(&mut self, now: Now, from: &NodeId) -> Result<(), StorageError> {
+        if !self.is_member(from) || !self.links.on_answer(now.mono, from) {
+            return Ok(());
+        }
+        let waiting = self.spreading.forwarded.iter().filter(|(_, forwarded)| forwarded.asked.is_none());
+        let waiting: Vec<u64> = waiting.map(|(number, _)| *number).collect();
+        waiting.into_iter().try_for_each(|number| self.try_forwarding(now, number))
     }
 
     fn send(&mut self, to: &NodeId, message: Message) {

@@ -7,7 +7,8 @@ use tokio::sync::watch;
 use super::error::{StoreError, StoreErrorKind};
 use super::state::Store;
 use super::value::system_time;
-use crate::model::{MemberState, MemberView, Mode, PeerStatus, QuorumState, Reply, Request, Status};
+use crate::model::{Address, MemberState, MemberView, Mode, PeerStatus, QuorumState, Reply, Request, Status};
+use crate::storage::rows;
 
 /// Interval between two looks at the state of a node that is catching up.
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(20);
@@ -82,6 +83,26 @@ impl Store {
     pub(crate) async fn member_table(&self) -> Result<Vec<MemberView>, StoreError> {
         match self.ask(Request::Members, Duration::ZERO).await? {
             Reply::Members(members) => Ok(members),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+
+    /// The addresses of removed members. The member table that clients see leaves them out.
+    pub(crate) fn removed_addresses(&self) -> Result<Vec<Address>, StoreError> {
+        let members = self.snapshot(|disk| rows::members(disk))?.into_iter().map(|row| row.member);
+        Ok(members
+            .filter(|member| member.state == MemberState::Forgotten)
+            .map(|member| member.address)
+            .collect())
+    }
+
+    /// Missing copies and stuck moves of partitions.
+    pub(crate) async fn placement_problems(&self) -> Result<Vec<String>, StoreError> {
+        if !self.is_partitioned() {
+            return Ok(Vec::new());
+        }
+        match self.ask(Request::PlacementProblems, Duration::ZERO).await? {
+            Reply::PlacementProblems(problems) => Ok(problems),
             other => Err(StoreError::unexpected(&other)),
         }
     }

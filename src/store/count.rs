@@ -28,6 +28,7 @@ impl Store {
 
     /// Number of keys with a value on all nodes. With placement rules, expired values count until they are removed.
     pub(crate) async fn cluster_key_count(&self) -> Result<u64, StoreError> {
+        self.check_settings()?;
         if self.is_partitioned() {
             return match self.ask(Request::Count { partitions: Vec::new() }, Duration::ZERO).await? {
                 Reply::Count(keys) => Ok(keys),

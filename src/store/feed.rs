@@ -114,6 +114,7 @@ impl Store {
 
     /// Fails if this node is still copying keys with this prefix.
     pub(crate) fn check_filled(&self, prefix: &[u8]) -> Result<(), StoreError> {
+        self.check_settings()?;
         let is_concerned = self.partitions_below(prefix).contains(&PartitionId::UNPLACED);
         if is_concerned && self.is_filling()? { Err(StoreError::filling()) } else { Ok(()) }
     }

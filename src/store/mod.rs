@@ -8,6 +8,7 @@
     allow(dead_code, unused_imports, reason = "some operations have callers only in the protocols")
 )]
 
+mod agreement;
 mod calls;
 mod cluster;
 mod count;
@@ -38,6 +39,7 @@ mod waiter_table;
 mod watch;
 mod write;
 
+pub(crate) use agreement::SharedSettings;
 pub use calls::Page;
 pub use cluster::{ClusterMember, NodeEvent, NodeEvents};
 pub(crate) use cursor::invalid as invalid_cursor;

@@ -42,10 +42,18 @@ impl Store {
                 self.read_disk(key)?
             };
             if let Some(found) = found {
-                return Ok(found);
+                return self.vouch(found);
             }
         }
-        Box::pin(self.read_through_node(key, quorum)).await
+        self.vouch(Box::pin(self.read_through_node(key, quorum)).await?)
+    }
+
+    /// Passes on the result of a read, unless it is empty and this node gets no data from its cluster.
+    fn vouch(&self, found: LiveValues) -> Result<LiveValues, StoreError> {
+        if found.versions.is_empty() {
+            self.check_settings()?;
+        }
+        Ok(found)
     }
 
     /// The live values of a key: several only under policy `siblings`.
@@ -120,6 +128,9 @@ impl Store {
     /// copied yet.
     pub(crate) async fn row(&self, key: &Key) -> Result<KeyRow, StoreError> {
         let (row, may_lack) = self.stored_row(key).await?;
+        if row.record == Record::Absent {
+            self.check_settings()?;
+        }
         if !may_lack && !row.is_corrupt() {
             return Ok(row);
         }

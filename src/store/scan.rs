@@ -126,6 +126,9 @@ impl Store {
         is_partial: bool,
         permit: &ScanPermit,
     ) -> Result<Walk<T, F>, StoreError> {
+        if !is_partial {
+            self.check_settings()?;
+        }
         let ends = self.0.clock.now().mono + PAGE_TIME_MAX;
         if !self.is_partitioned() {
             let permit = permit.clone();

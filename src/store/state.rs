@@ -9,6 +9,7 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot, watch};
 
+use super::agreement::LastLook;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
@@ -79,6 +80,7 @@ pub(super) struct StoreState {
     is_filled: AtomicBool,
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
+    pub last_look: LastLook,
     scans: Arc<Semaphore>,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
@@ -130,6 +132,7 @@ impl StoreParts {
             is_closed: watch::Sender::new(false),
             is_filled: AtomicBool::new(false),
             expects_contact: AtomicBool::new(false),
+            last_look: LastLook::default(),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),

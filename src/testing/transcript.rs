@@ -502,6 +502,7 @@ impl Play {
             | Reply::StepRefused { .. }
             | Reply::Cursor(_)
             | Reply::CursorKept(_)
+            | Reply::PlacementProblems(_)
             | Reply::Partitions(_) => {
                 format!("{reply:?}")
             }

@@ -89,6 +89,7 @@ impl Oracle {
             | Reply::Value(_)
             | Reply::Siblings { .. }
             | Reply::Members(_)
+            | Reply::PlacementProblems(_)
             | Reply::Status(_)
             | Reply::Imported(_)
             | Reply::Synced(_)

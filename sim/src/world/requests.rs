@@ -62,6 +62,7 @@ pub fn status(reply: &Reply) -> u16 {
     match reply {
         Reply::Written { .. }
         | Reply::Members(_)
+        | Reply::PlacementProblems(_)
         | Reply::Status(_)
         | Reply::Imported(_)
         | Reply::Synced(_)

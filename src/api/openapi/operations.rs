@@ -23,8 +23,15 @@ const BODIES: &[Code] = &[Code::ValueTooLarge, Code::BodyTimeout, Code::BadBody]
 /// Errors of requests to the node's loop.
 const NODE: &[Code] = &[Code::Busy, Code::Unserved, Code::Stopped, Code::NoAnswer, Code::Internal];
 /// Errors of reads from disk.
-const DISK: &[Code] =
-    &[Code::Stopped, Code::Syncing, Code::Unserved, Code::StorageFailed, Code::CorruptRecord, Code::Internal];
+const DISK: &[Code] = &[
+    Code::Stopped,
+    Code::Syncing,
+    Code::NotMember,
+    Code::Unserved,
+    Code::StorageFailed,
+    Code::CorruptRecord,
+    Code::Internal,
+];
 const WRITES: &[Code] = &[
     Code::ReadOnly,
     Code::NotMember,

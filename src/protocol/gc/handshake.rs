@@ -357,7 +357,9 @@ impl Handshakes {
     /// Sends this node's state to a peer, as the answer to its question. If the peer holds versions outside its `seen`, this node
     /// must have read the peer's change log to its end since the question.
     pub fn answer_question(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
-        self.tell_with(cx, peer, false, question);
+        // Nobody may count on the copy of a node that is about to leave.
+        let is_staying = cx.membership.me().mode != crate::model::Mode::Draining;
+        self.tell_with(cx, peer, false, if is_staying { question } else { 0 });
     }
 
     /// Sets the digest of the owners of the partition.

@@ -96,6 +96,8 @@ impl Membership {
         for id in down {
             let member = &self.peers[&id].member;
             let is_over = Duration::from_millis(member.down_ms) >= self.timing.forget_after;
+            // Only an operator gives up the last copy of a partition.
+            let is_over = is_over && self.loss_without(member).is_none();
             if has_majority && is_over {
                 self.merge(now, Member { state: MemberState::Forgotten, ..member.clone() }, out);
             }

@@ -3,7 +3,8 @@
 //! Records of removed members are kept, so that old gossip does not bring them back. Their number is limited.
 
 use super::*;
-use crate::model::Mode;
+use crate::model::{Mode, ReplicaState};
+use crate::protocol::outbox::Level;
 
 /// Maximum number of records of removed members. Beyond it the oldest are dropped.
 pub const REMOVED_MAX: usize = 256;
@@ -20,11 +21,11 @@ impl Membership {
         }
     }
 
-    /// Forgets a member that is down or has left; with `force`, also one that seems alive. A member that is
-    /// in fact alive returns by itself, so stop it first.
+    /// Forgets a member that is down or has left; with `force`, also one that seems alive or has the last copy of a
+    /// partition. A member that is in fact alive returns by itself, so stop it first.
     ///
     /// # Errors
-    /// The member is unknown, is this node itself, or is not down.
+    /// The member is unknown, is this node itself, is not down, or has the last copy of a partition.
     pub fn remove(&mut self, now: Now, id: &NodeId, force: bool, out: &mut Outbox) -> Result<(), String> {
         if *id == self.me.id {
             return Err("a node cannot remove itself; let it leave instead".into());
@@ -33,9 +34,40 @@ impl Membership {
         if peer.member.state <= MemberState::Suspect && !force {
             return Err(format!("{id} is alive; let it leave, or use force"));
         }
+        match self.loss_without(&peer.member) {
+            Some(loss) if force => {
+                out.event(Level::Warn, "partitions-given-up", format!("removed by force: {loss}"))
+            }
+            Some(loss) => {
+                return Err(format!(
+                    "{loss}, whose keys would be lost; start it again, or use force to give them up"
+                ));
+            }
+            None => {}
+        }
         let record = Member { state: MemberState::Forgotten, ..peer.member.clone() };
         self.merge(now, record, out);
         Ok(())
+    }
+
+    /// Describes the partitions of which only this member has a complete replica, if there are any. Members that are down
+    /// count as copies.
+    pub(super) fn loss_without(&self, member: &Member) -> Option<String> {
+        let own = member.placement.as_deref().filter(|_| member.state <= MemberState::Down)?;
+        let others = self.others().chain([&self.me]);
+        let others = others.filter(|other| other.id != member.id && other.state <= MemberState::Down);
+        let alike: Vec<_> = others
+            .filter_map(|other| other.placement.as_deref())
+            .filter(|it| it.partitions == own.partitions)
+            .collect();
+        let is_last = |number: &usize| {
+            own.replica(*number) == ReplicaState::Serving
+                && alike.iter().all(|other| other.replica(*number) != ReplicaState::Serving)
+        };
+        let count = (0..own.replicas.len() * 4).filter(is_last).count();
+        let has_same_rules = self.me.placement.as_ref().is_some_and(|mine| mine.partitions == own.partitions);
+        let has = if has_same_rules { "has" } else { "has other placement rules, and may have" };
+        (count > 0).then(|| format!("{} {has} the last copy of {count} partitions", member.id))
     }
 
     /// Drops the oldest records of removed members beyond [`REMOVED_MAX`].

@@ -153,6 +153,7 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         Reply::Siblings { live, .. } => live.last().map(|version| (version.stamp, version.dot)),
         Reply::Value(None)
         | Reply::Members(_)
+        | Reply::PlacementProblems(_)
         | Reply::Status(_)
         | Reply::Imported(_)
         | Reply::Synced(_)

@@ -85,6 +85,12 @@ impl Handshakes {
         report.is_some_and(|report| report.quorum == quorum && cx.replica.seen().includes(&report.seen))
     }
 
+    /// Whether a peer had seen these dots when it answered this question.
+    pub(crate) fn has_confirmed(&self, peer: &NodeId, question: u64, dots: &DotSet) -> bool {
+        let report = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref()?.report.as_ref());
+        report.is_some_and(|report| report.question == question && report.seen.includes(dots))
+    }
+
     /// A peer's handshake id, as last received.
     pub fn handshake_id_of(&self, peer: &NodeId) -> Option<u64> {
         Some(self.by_peer.get(peer)?.theirs.as_ref()?.handshake_id)

@@ -1,0 +1,117 @@
+//! A node leaves its cluster only after a member that stays has confirmed that it has the node's data.
+//!
+//! The node asks with a random number, and a node that is leaving itself does not repeat that number. A member that confirms can
+//! therefore only begin to leave later, and then needs a confirmation for this data, too. So the data survives any number of
+//! departures at the same moment.
+
+use std::time::Duration;
+
+use rand::Rng;
+
+use super::{Level, Node};
+use crate::model::{DotSet, Instant, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::storage::Storage;
+
+/// Maximum time that a leaving node waits for another member to have all of its data.
+pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
+
+/// A node that is about to leave its cluster.
+#[derive(Debug)]
+pub(super) struct Leaving {
+    asked_by: Vec<RequestId>,
+    /// Whether the node leaves even if no other member has all of its data.
+    is_forced: bool,
+    at_latest: Instant,
+    /// The mode to restore if the node stays.
+    before: Mode,
+    /// The number of the question, and the dots that the node had seen when it first asked. Later dots come from other nodes.
+    question: Option<(u64, DotSet)>,
+    next_question: Instant,
+}
+
+impl Leaving {
+    pub(super) fn next_wakeup(&self) -> Instant {
+        self.at_latest.min(self.next_question)
+    }
+}
+
+impl<S: Storage> Node<S> {
+    /// Refuses further writes, and leaves once another member has all of this node's data.
+    pub(super) fn begin_leaving(&mut self, id: RequestId, force: bool) {
+        let (now, before) = (self.cx.now, self.cx.membership.me().mode);
+        if before != Mode::Draining {
+            self.cx.membership.update_me(now, |me| me.mode = Mode::Draining);
+        }
+        let leaving = self.leaving.get_or_insert_with(|| Leaving {
+            asked_by: Vec::new(),
+            is_forced: false,
+            at_latest: now.mono + LEAVE_PATIENCE,
+            before,
+            question: None,
+            next_question: now.mono,
+        });
+        leaving.asked_by.push(id);
+        leaving.is_forced |= force;
+    }
+
+    pub(super) fn leave_if_done(&mut self) {
+        let Some(mut leaving) = self.leaving.take() else { return };
+        let objection = if self.cx.membership.count() == 1 {
+            let keys = self.cx.replica.chunks().root().keys;
+            (keys > 0).then(|| format!("this node is the only member, and no other node has its {keys} keys"))
+        } else if self.is_confirmed(&mut leaving) {
+            None
+        } else if self.cx.now.mono < leaving.at_latest {
+            self.leaving = Some(leaving);
+            return;
+        } else {
+            Some("no other member has confirmed all of this node's data".to_owned())
+        };
+        match objection {
+            Some(text) if !leaving.is_forced => return self.cancel_leaving(leaving, &text),
+            Some(text) => self.cx.out.event(Level::Warn, "left-unconfirmed", text),
+            None => {}
+        }
+        self.cx.membership.leave(self.cx.now, &mut self.cx.out);
+        for id in leaving.asked_by {
+            self.cx.out.reply(id, Reply::Done);
+        }
+        self.cx.out.stop();
+    }
+
+    /// Whether a member that stays has confirmed the data. Asks all of them again if it is time for that.
+    fn is_confirmed(&mut self, leaving: &mut Leaving) -> bool {
+        let cx = &mut self.cx;
+        let is_due = leaving.next_question <= cx.now.mono;
+        if is_due {
+            leaving.next_question = cx.now.mono + cx.membership.timing().probe_interval;
+        }
+        if self.resync.is_running() {
+            // A resync removes dots, and gives new ones to versions that only this node has.
+            leaving.question = None;
+            return false;
+        }
+        let (question, dots) =
+            leaving.question.get_or_insert_with(|| (cx.rng.next_u64().max(1), cx.replica.seen().clone()));
+        // A node of an earlier release answers although it leaves, so its record counts, too.
+        let stays = |peer: &NodeId| cx.membership.member(peer).is_some_and(|it| it.mode != Mode::Draining);
+        let staying: Vec<NodeId> = cx.membership.data_peers().into_iter().filter(stays).collect();
+        if staying.iter().any(|peer| self.handshakes.has_confirmed(peer, *question, dots)) {
+            return true;
+        }
+        for peer in staying.iter().filter(|_| is_due) {
+            self.handshakes.question_state(cx, peer, *question);
+        }
+        false
+    }
+
+    /// Cancels the departure, because data that only this node has would be lost.
+    fn cancel_leaving(&mut self, leaving: Leaving, why: &str) {
+        let text = format!("{why}, so it stays; bring back a member or use force");
+        self.cx.out.event(Level::Warn, "leave-unconfirmed", text.clone());
+        self.cx.membership.update_me(self.cx.now, |me| me.mode = leaving.before);
+        for id in leaving.asked_by {
+            self.cx.out.reply(id, Reply::Refused(Refusal::Member(text.clone())));
+        }
+    }
+}
