@@ -57,7 +57,7 @@ pub fn required_scope(method: &Method, route: &str) -> Option<TokenScope> {
         "/health" | "/livez" | "/readyz" | "/version" | "/openapi.json" | "/ui" | "/ui/" | "/" | "/peer"
         | "/v1/status/leader" => None,
         "/members/join" | "/members/leave" | "/members/remove" | "/members/mode" => Some(TokenScope::Admin),
-        "/backup" | "/export" | "/import" | "/sync" => Some(TokenScope::Admin),
+        "/backup" | "/export" | "/import" | "/restore" | "/sync" => Some(TokenScope::Admin),
         "/batch" => Some(TokenScope::Write),
         _ if *method == Method::GET || *method == Method::HEAD => Some(TokenScope::Read),
         _ => Some(TokenScope::Write),
@@ -128,7 +128,7 @@ impl Grant {
                 let key = key::decode(path).unwrap_or_default();
                 self.check_keys(key.strip_prefix(b"/").unwrap_or(&key))
             }
-            "/kv" | "/kv/" | "/changes" | "/export" | "/conflicts" => {
+            "/kv" | "/kv/" | "/changes" | "/export" | "/conflicts" | "/sizes" => {
                 let query = parts.uri.query().unwrap_or_default();
                 let prefix = query.split('&').find_map(|pair| pair.strip_prefix("prefix="));
                 let prefix = key::decode(&prefix.unwrap_or_default().replace('+', " ")).unwrap_or_default();

@@ -18,7 +18,7 @@ use crate::http::server::ConnectionMetrics;
 use crate::model::NodeId;
 
 /// All routes, as labels.
-pub const ROUTES: [&str; 34] = [
+pub const ROUTES: [&str; 36] = [
     "/kv",
     "/kv/",
     "/kv/{*key}",
@@ -30,6 +30,8 @@ pub const ROUTES: [&str; 34] = [
     "/export",
     "/import",
     "/backup",
+    "/restore",
+    "/sizes",
     "/members",
     "/members/",
     "/members/join",

@@ -40,11 +40,13 @@ mod peer;
 mod placed_tests;
 pub(crate) mod problem;
 mod read;
+mod restore;
 pub(crate) mod schemas;
 mod scrape;
 #[cfg(test)]
 mod server_tests;
 mod siblings;
+mod sizes;
 pub(crate) mod state;
 mod sync;
 mod tags;
@@ -74,9 +76,12 @@ pub use crate::store::{
     Grant, SharedReader, TTL_MAX, TokenScope, Tokens, TokensError, new_token, prefix_range, random_text,
 };
 pub use problem::{Code, Problem};
+pub(crate) use restore::RestoreSummary;
+pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub use state::{ApiState, App, Info};
+pub(crate) use transfer::write_line as write_export_line;
 
-/// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a temporary file while
+/// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a snapshot while
 /// its client is connected.
 const TRANSFERS_MAX: usize = 8;
 /// Maximum number of clients that follow changes or events at once.
@@ -127,6 +132,7 @@ fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
         .route("/v1/kv/{*key}", get(consul::kv).put(consul::kv).delete(consul::kv))
         .route("/v1/txn", put(consul_txn::txn))
         .route("/conflicts", get(conflicts::conflicts))
+        .route("/sizes", get(sizes::sizes))
         .route("/merkle_tree/root", get(merkle::root))
         .route("/partitions", get(partitions::partitions))
         .route("/sync", post(sync::sync));
@@ -143,6 +149,7 @@ fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
     let transfers = Router::new()
         .route("/export", get(transfer::export))
         .route("/import", post(transfer::import))
+        .route("/restore", post(restore::restore))
         .route("/backup", get(backup::backup));
     // Probes and metrics have to answer on an overloaded node, too.
     let unlimited = Router::new()

@@ -44,7 +44,7 @@ pub struct App {
     pub shutdown: CancellationToken,
     /// Bearer tokens of clients.
     pub tokens: Tokens,
-    /// Directory for a backup while it is being sent.
+    /// The data directory, whose size `/status` shows.
     pub spool_dir: PathBuf,
 }
 

@@ -28,7 +28,8 @@ use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::{ApiState, unexpected};
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Entry, Imported, Key, Origin, Reply, Request, Stamp, Version, WallTime,
+    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyRecord, Origin, Reply, Request, Stamp, Version,
+    WallTime,
 };
 use crate::old_names;
 use crate::store::{self, KeyRow, KeySpan, OrphanPosition, Store, Visit};
@@ -89,6 +90,25 @@ pub struct ExportedVersion {
     content_type: String,
     #[serde(flatten)]
     value: ExactBytes,
+}
+
+impl ExportedKey {
+    /// The key with its versions in the current format.
+    pub(super) fn into_record(self, store: &Store, formats: &mut ImportFormats) -> Result<KeyRecord, String> {
+        let key = Key::from_path(&self.key).map_err(|error| error.to_string())?;
+        let mut versions = Vec::new();
+        for exported in self.versions {
+            let named = exported.format;
+            ImportFormats::check(named)?;
+            versions.push(formats.read(&key, store.policy(&key), exported.version()?, named)?.0);
+        }
+        versions.sort_by_key(|version| version.dot);
+        versions.dedup_by_key(|version| version.dot);
+        if !versions.iter().all(store::is_well_formed) {
+            return Err(format!("a version of {key} has invalid metadata"));
+        }
+        Ok(KeyRecord { key, versions: Some(versions) })
+    }
 }
 
 fn is_zero(number: &u16) -> bool {
@@ -218,7 +238,8 @@ impl Export {
     }
 }
 
-fn write_line(lines: &mut Vec<u8>, key: &Key, versions: &[Version]) {
+/// Adds the line of a key to an export.
+pub(crate) fn write_line(lines: &mut Vec<u8>, key: &Key, versions: &[Version]) {
     let versions = versions.iter().map(ExportedVersion::of).collect();
     let line = ExportedKey { key: key.to_string(), versions };
     serde_json::to_writer(&mut *lines, &line).expect("our structs serialize");
@@ -246,7 +267,7 @@ pub struct ImportSummary {
 pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     Params::parse(parts.uri.query(), &[])?;
-    let mut lines = BodyLines { body, bytes: BytesMut::new(), complete: VecDeque::new(), is_over: false };
+    let mut lines = BodyLines::new(body);
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
     let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
@@ -343,7 +364,7 @@ impl ApiState {
 }
 
 /// The lines of a request body, as they arrive.
-struct BodyLines {
+pub(super) struct BodyLines {
     body: Body,
     /// The beginning of an incomplete line.
     bytes: BytesMut,
@@ -352,7 +373,11 @@ struct BodyLines {
 }
 
 impl BodyLines {
-    async fn next(&mut self) -> Result<Option<Bytes>, Problem> {
+    pub(super) fn new(body: Body) -> BodyLines {
+        BodyLines { body, bytes: BytesMut::new(), complete: VecDeque::new(), is_over: false }
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Problem> {
         while self.complete.is_empty() && !self.is_over {
             let frame = tokio::time::timeout(IDLE_TIMEOUT, self.body.frame()).await;
             let frame = frame.map_err(|_| {

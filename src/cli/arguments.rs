@@ -7,10 +7,12 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 use encoding_rs::Encoding;
 
+use super::backup::{BackupArguments, RestoreArguments};
 use super::bench::Bench;
 use super::keys::{self, KeyPrefix};
 use super::options::{OutputFormat, Resolution, duration};
 use super::serve::ServeArguments;
+use super::sizes::SizesArguments;
 use crate::client::RequestOptions;
 use crate::model::Key;
 use crate::old_names;
@@ -206,11 +208,12 @@ pub enum ClientCommand {
     /// Import a CSV file with the columns key and value, JSON such as {"key": "a", "value": 1}, an export, or a
     /// dump of Consul or etcd
     Import(ImportArguments),
-    /// Save a snapshot of the node's disk, for `reknit serve --restore FILE`
-    Backup {
-        /// File to write; replaced only after a complete backup
-        file: PathBuf,
-    },
+    /// Save a snapshot of the node's disk or of the whole cluster, for `reknit restore` and `reknit serve --restore FILE`
+    Backup(BackupArguments),
+    /// Write the keys of a backup to the running cluster again, for example after an accidental delete
+    Restore(RestoreArguments),
+    /// Show keys and bytes by prefix, and the largest keys
+    Du(SizesArguments),
     /// Show or change the members of the cluster
     Members {
         #[command(subcommand)]

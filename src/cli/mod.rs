@@ -1,6 +1,7 @@
 //! The program `reknit`: `serve` runs a node, and most other commands send requests to running nodes.
 
 mod arguments;
+mod backup;
 mod bench;
 mod certificates;
 mod explain;
@@ -20,6 +21,7 @@ mod shell;
 mod shell_child;
 mod shell_words;
 mod show;
+mod sizes;
 mod status;
 mod transfer;
 mod value;

@@ -130,9 +130,15 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     if let Some(backup) = arguments.get_one::<PathBuf>("restore") {
         let what = || format!("restore {} into {}", backup.display(), config.data_dir.display());
         let restored =
-            Engine::restore_with(&config.data_dir, backup, &config.policies, conversion::log_progress());
-        let counted = restored.map_err(|error| NodeFailure::start(&what(), error))?;
+            Engine::restore_with_gap(&config.data_dir, backup, &config.policies, conversion::log_progress());
+        let (counted, gap) = restored.map_err(|error| NodeFailure::start(&what(), error))?;
         tracing::info!(event = "restored", rows = counted.rows, bytes = counted.bytes, "{}", what());
+        if let Some(gap) = gap {
+            tracing::warn!(
+                event = "backup-partial",
+                "{gap}; the other keys must come from other nodes or their backups"
+            );
+        }
     }
     allow_many_files();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();

@@ -66,7 +66,9 @@ impl ClientSession {
                 parameters.extend(orphaned.then(|| ("orphaned", b"true".to_vec())));
                 transfer::save(client, "/export", &parameters, file.as_deref())
             }
-            ClientCommand::Backup { file } => transfer::save(client, "/backup", &[], Some(file)),
+            ClientCommand::Backup(backup) => backup.run(client),
+            ClientCommand::Restore(restore) => restore.run(client, output),
+            ClientCommand::Du(sizes) => sizes.run(client, output),
             ClientCommand::Import(import) => import.run(client, output),
             ClientCommand::Partitions { without } => {
                 let without = without.iter().map(|node| ("without", node.clone().into_bytes()));

@@ -1,5 +1,6 @@
 //! `reknit export` and `reknit backup`: streams of any length to files.
 
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
 use std::path::Path;
 
@@ -25,17 +26,25 @@ pub fn save(
         return lines.try_for_each(|line| print(&[&line.map_err(cut_off)?[..], b"\n"].concat()));
     }
     let Some(file) = file else { return copy(&mut answer, &mut io::stdout().lock(), "standard output") };
-    let name = file.display().to_string();
-    let failed = |error| CliFailure::Io(name.clone(), error);
+    replace_file(file, |part| copy(&mut ProgressLine::new(answer), part, &file.display().to_string()))
+}
+
+/// Lets `write` fill a new file, and gives it its name once it is durable.
+pub fn replace_file(
+    file: &Path,
+    write: impl FnOnce(&mut File) -> Result<(), CliFailure>,
+) -> Result<(), CliFailure> {
+    let failed = |error| CliFailure::Io(file.display().to_string(), error);
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let mut part = tempfile::NamedTempFile::new_in(folder).map_err(failed)?;
-    copy(&mut ProgressLine::new(answer), part.as_file_mut(), &name)?;
+    write(part.as_file_mut())?;
     part.as_file().sync_all().map_err(failed)?;
     part.persist(file).map_err(|error| failed(error.error))?;
     Ok(())
 }
 
-fn copy(from: &mut dyn Read, to: &mut dyn Write, name: &str) -> Result<(), CliFailure> {
+/// Copies a response to the file with this name.
+pub fn copy(from: &mut dyn Read, to: &mut dyn Write, name: &str) -> Result<(), CliFailure> {
     let mut part = vec![0; PART_BYTES];
     loop {
         let bytes = from.read(&mut part).map_err(cut_off)?;

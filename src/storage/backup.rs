@@ -5,14 +5,22 @@
 //! checks the hash before it stores anything. It does not restore the node's identity and member table, so the node
 //! starts as a new one.
 
+mod coverage;
+mod records;
+
 use std::io::{self, Read as _, Write};
 use std::ops::Bound;
 
 use super::format::{self, Format};
-use super::{Batch, Read, Storage, StorageError, Table, rows};
+use super::memory::Tables;
+use super::{Batch, Range, Read, Storage, StorageError, Table, partition, rows, split};
+use crate::model::PartitionId;
+pub(crate) use coverage::Coverage;
+pub(crate) use records::BackupRecords;
 
 /// A backup begins with these words, the number of its format, and the end of a line.
 const TITLE: &str = "reknit backup ";
+const TITLE_BYTES: usize = TITLE.len();
 /// The first line of backups of the formats 1 and 2. Release d5583f5 reads no other, so their rows tell them apart.
 const MAGIC: &[u8; 16] = b"reknit backup 1\n";
 /// Maximum number of digits in the first line.
@@ -57,53 +65,117 @@ pub struct BackupSize {
 /// # Errors
 /// Fails if the store or the stream fails.
 pub fn write(store: &dyn Read, out: &mut dyn Write) -> Result<BackupSize, BackupError> {
-    let mut out = Hashed { inner: out, hasher: blake3::Hasher::new(), bytes: 0 };
-    match format::of(store)? {
-        Format::SECOND => out.put(MAGIC)?,
-        format => out.put(format!("{TITLE}{format}\n").as_bytes())?,
-    }
-    let mut count: u64 = 0;
+    let mut encoder = BackupEncoder::begin(out, format::of(store)?)?;
     for table in Table::ALL {
+        encoder.rows(out, store, table, (Bound::Unbounded, Bound::Unbounded), |_| true)?;
+    }
+    Ok(encoder.finish(out)?)
+}
+
+/// Writes a backup of those of the `wanted` partitions of which `store` has all keys.
+pub(crate) fn write_partitions(
+    store: &dyn Read,
+    wanted: &[PartitionId],
+    out: &mut dyn Write,
+) -> Result<BackupSize, BackupError> {
+    let (coverage, all) = (Coverage::of(store)?, (Bound::Unbounded, Bound::Unbounded));
+    let mut wanted: Vec<PartitionId> =
+        wanted.iter().copied().filter(|id| coverage.is_complete(*id)).collect();
+    wanted.sort();
+    wanted.dedup();
+    let mut encoder = BackupEncoder::begin(out, format::of(store)?)?;
+    if wanted.contains(&PartitionId::UNPLACED) {
+        for table in Table::ALL.into_iter().filter(|table| *table != Table::Partitions) {
+            // Another node may add a partition that this one has dropped.
+            let is_kept = |key: &[u8]| table != Table::Meta || !key.starts_with(partition::DROPPED);
+            encoder.rows(out, store, table, all, is_kept)?;
+        }
+    } else {
+        encoder.rows(out, store, Table::Meta, all, |key| key == format::ROW || key == split::PLACEMENT)?;
+    }
+    for id in wanted.into_iter().filter(|id| *id != PartitionId::UNPLACED) {
+        let (first, last) = (id.0.to_be_bytes(), [&id.0.to_be_bytes()[..], &[u8::MAX]].concat());
+        let range = (Bound::Included(&first[..]), Bound::Included(&last[..]));
+        encoder.rows(out, store, Table::Partitions, range, |_| true)?;
+    }
+    Ok(encoder.finish(out)?)
+}
+
+/// The state of a backup that is being written. A clone can continue from the place at which it was made.
+#[derive(Clone)]
+pub(crate) struct BackupEncoder {
+    format: Format,
+    hasher: blake3::Hasher,
+    size: BackupSize,
+}
+
+impl BackupEncoder {
+    /// Writes the first line.
+    pub(crate) fn begin(out: &mut dyn Write, format: Format) -> io::Result<BackupEncoder> {
+        let mut encoder =
+            BackupEncoder { format, hasher: blake3::Hasher::new(), size: BackupSize::default() };
+        match format {
+            Format::SECOND => encoder.put(out, MAGIC)?,
+            format => encoder.put(out, format!("{TITLE}{format}\n").as_bytes())?,
+        }
+        Ok(encoder)
+    }
+
+    pub(crate) fn format(&self) -> Format {
+        self.format
+    }
+
+    /// Writes the rows in a range whose keys `is_kept` selects.
+    fn rows(
+        &mut self,
+        out: &mut dyn Write,
+        store: &dyn Read,
+        table: Table,
+        (first, last): Range<'_>,
+        is_kept: impl Fn(&[u8]) -> bool,
+    ) -> Result<(), BackupError> {
         let mut after: Option<Vec<u8>> = None;
         loop {
-            let from = after.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-            let rows = store.scan(table, (from, Bound::Unbounded), READ_ROWS, false)?;
-            for (key, value) in &rows {
-                out.put(&[table as u8])?;
-                out.put_part(key)?;
-                out.put_part(value)?;
-                count += 1;
+            let from = after.as_deref().map_or(first, Bound::Excluded);
+            let mut rows = store.scan(table, (from, last), READ_ROWS, false)?;
+            for (key, value) in rows.iter().filter(|(key, _)| is_kept(key)) {
+                self.row(out, table, key, value)?;
             }
-            match rows.into_iter().last() {
-                Some((key, _)) => after = Some(key),
-                None => break,
-            }
+            let Some((key, _)) = rows.pop() else { return Ok(()) };
+            after = Some(key);
         }
     }
-    out.put(&[END])?;
-    out.put(&count.to_be_bytes())?;
-    let hash = *out.hasher.finalize().as_bytes();
-    out.put(&hash)?;
-    Ok(BackupSize { rows: count, bytes: out.bytes })
-}
 
-struct Hashed<'a> {
-    inner: &'a mut dyn Write,
-    hasher: blake3::Hasher,
-    bytes: u64,
-}
-
-impl Hashed<'_> {
-    fn put(&mut self, bytes: &[u8]) -> io::Result<()> {
-        self.hasher.update(bytes);
-        self.bytes += bytes.len() as u64;
-        self.inner.write_all(bytes)
+    pub(crate) fn row(
+        &mut self,
+        out: &mut dyn Write,
+        table: Table,
+        key: &[u8],
+        value: &[u8],
+    ) -> io::Result<()> {
+        self.size.rows += 1;
+        self.put(out, &[table as u8])?;
+        for part in [key, value] {
+            let length = u32::try_from(part.len()).expect("rows are far below 4 GiB");
+            self.put(out, &length.to_be_bytes())?;
+            self.put(out, part)?;
+        }
+        Ok(())
     }
 
-    fn put_part(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let length = u32::try_from(bytes.len()).expect("rows are far below 4 GiB");
-        self.put(&length.to_be_bytes())?;
-        self.put(bytes)
+    /// Writes the number of rows and the hash.
+    pub(crate) fn finish(mut self, out: &mut dyn Write) -> io::Result<BackupSize> {
+        self.put(out, &[END])?;
+        self.put(out, &self.size.rows.to_be_bytes())?;
+        let hash = *self.hasher.finalize().as_bytes();
+        self.put(out, &hash)?;
+        Ok(self.size)
+    }
+
+    fn put(&mut self, out: &mut dyn Write, bytes: &[u8]) -> io::Result<()> {
+        self.hasher.update(bytes);
+        self.size.bytes += bytes.len() as u64;
+        out.write_all(bytes)
     }
 }
 
@@ -116,13 +188,22 @@ pub fn check(source: &mut dyn io::Read) -> Result<BackupSize, BackupError> {
 }
 
 /// The size and the kind of an intact backup.
-pub(super) struct BackupContent {
+pub(crate) struct BackupContent {
     pub(super) size: BackupSize,
     pub(super) is_format_1: bool,
+    /// The rows of [`Table::Meta`], also those of the partitions.
+    meta: Tables,
 }
 
-/// Like [`check`], but also tells whether the backup has to be converted.
-pub(super) fn inspect(source: &mut dyn io::Read) -> Result<BackupContent, BackupError> {
+impl BackupContent {
+    /// The partitions of which the backup has all keys.
+    pub(crate) fn coverage(&self) -> Result<Coverage, StorageError> {
+        if self.is_format_1 { Ok(Coverage::whole()) } else { Coverage::of(&self.meta) }
+    }
+}
+
+/// Like [`check`], but also tells whether the backup has to be converted, and what it covers.
+pub(crate) fn inspect(source: &mut dyn io::Read) -> Result<BackupContent, BackupError> {
     read(source, |_, _, _| Ok(()))
 }
 
@@ -133,7 +214,7 @@ pub(super) fn inspect(source: &mut dyn io::Read) -> Result<BackupContent, Backup
 /// Fails if the backup is damaged or the store fails. It also fails after a backup of format 1, which only
 /// [`Engine::restore_with`](super::engine::Engine::restore_with) converts.
 pub fn restore(source: &mut dyn io::Read, store: &mut impl Storage) -> Result<BackupSize, BackupError> {
-    let BackupContent { size, is_format_1 } = copy_rows(source, store)?;
+    let BackupContent { size, is_format_1, .. } = copy_rows(source, store)?;
     if is_format_1 {
         return Err(StorageError::Format(
             "the backup has format 1; `Engine::restore_with` converts it".into(),
@@ -168,42 +249,98 @@ pub(super) fn copy_rows(
     Ok(counted)
 }
 
-type Take<'a> = dyn FnMut(Table, Vec<u8>, Vec<u8>) -> Result<(), BackupError> + 'a;
-
 fn read(
     source: &mut dyn io::Read,
     mut take: impl FnMut(Table, Vec<u8>, Vec<u8>) -> Result<(), BackupError>,
 ) -> Result<BackupContent, BackupError> {
-    let mut source = HashedSource { inner: source, hasher: blake3::Hasher::new(), bytes: 0 };
-    let mut signs = FormatSigns { is_later: source.title()? != 1, ..FormatSigns::default() };
-    let take: &mut Take<'_> = &mut take;
-    let mut count: u64 = 0;
-    loop {
-        let [tag] = source.array()?;
-        if tag == END {
-            break;
-        }
-        let table = Table::ALL.into_iter().find(|table| *table as u8 == tag);
-        let table =
-            table.ok_or(BackupError::Damaged("it contains a table that this version does not know"))?;
-        let key = source.part()?;
-        let value = source.part()?;
-        count += 1;
-        signs.note(table, &key, &value);
+    let mut reader = BackupReader::open(source)?;
+    while let Some(BackupRow { table, key, value }) = reader.next_row()? {
         take(table, key, value)?;
     }
-    if u64::from_be_bytes(source.array()?) != count {
-        return Err(BackupError::Damaged("the number of rows is wrong"));
+    reader.finish()
+}
+
+/// A row of a backup.
+pub(crate) struct BackupRow {
+    pub(crate) table: Table,
+    pub(crate) key: Vec<u8>,
+    pub(crate) value: Vec<u8>,
+}
+
+impl BackupRow {
+    /// The partition of the row, with its table and key in that partition.
+    fn place(&self) -> (PartitionId, Option<Table>, &[u8]) {
+        match self.key.split_first_chunk() {
+            Some((id, [tag, key @ ..])) if self.table == Table::Partitions => {
+                (PartitionId(u64::from_be_bytes(*id)), table_with(*tag), key)
+            }
+            _ => (PartitionId::UNPLACED, Some(self.table), &self.key),
+        }
     }
-    let hash = *source.hasher.finalize().as_bytes();
-    if source.array::<32>()? != hash {
-        return Err(BackupError::Damaged("the checksum is wrong"));
+}
+
+fn table_with(tag: u8) -> Option<Table> {
+    Table::ALL.into_iter().find(|table| *table as u8 == tag)
+}
+
+/// Reads a backup row by row. The rows are known to be intact only after [`BackupReader::finish`].
+pub(crate) struct BackupReader<R> {
+    source: HashedSource<R>,
+    /// The number in the first line.
+    title: u16,
+    signs: FormatSigns,
+    rows: u64,
+    meta: Tables,
+}
+
+impl<R: io::Read> BackupReader<R> {
+    /// Reads the first line.
+    pub(crate) fn open(source: R) -> Result<BackupReader<R>, BackupError> {
+        let mut source = HashedSource { inner: source, hasher: blake3::Hasher::new(), bytes: 0 };
+        let title = source.title()?;
+        let signs = FormatSigns { is_later: title != 1, ..FormatSigns::default() };
+        Ok(BackupReader { source, title, signs, rows: 0, meta: Tables::default() })
     }
-    signs.named.take().transpose()?;
-    Ok(BackupContent {
-        size: BackupSize { rows: count, bytes: source.bytes },
-        is_format_1: signs.is_format_1(),
-    })
+
+    /// The format that the first line names. Formats 1 and 2 have the same line.
+    pub(crate) fn format(&self) -> Format {
+        Format::new(self.title).unwrap_or(Format::SECOND)
+    }
+
+    /// The next row; `None` after the last one.
+    pub(crate) fn next_row(&mut self) -> Result<Option<BackupRow>, BackupError> {
+        let [tag] = self.source.array()?;
+        if tag == END {
+            return Ok(None);
+        }
+        let table = table_with(tag)
+            .ok_or(BackupError::Damaged("it contains a table that this version does not know"))?;
+        let row = BackupRow { table, key: self.source.part()?, value: self.source.part()? };
+        self.rows += 1;
+        self.signs.note(table, &row.key, &row.value);
+        if row.place().1 == Some(Table::Meta) {
+            self.meta.rows_mut(table).insert(row.key.clone(), row.value.clone());
+        }
+        Ok(Some(row))
+    }
+
+    /// Checks the number of rows and the hash, after the last row.
+    pub(crate) fn finish(self) -> Result<BackupContent, BackupError> {
+        let BackupReader { mut source, mut signs, rows, meta, .. } = self;
+        if u64::from_be_bytes(source.array()?) != rows {
+            return Err(BackupError::Damaged("the number of rows is wrong"));
+        }
+        let hash = *source.hasher.finalize().as_bytes();
+        if source.array::<32>()? != hash {
+            return Err(BackupError::Damaged("the checksum is wrong"));
+        }
+        signs.named.take().transpose()?;
+        Ok(BackupContent {
+            size: BackupSize { rows, bytes: source.bytes },
+            is_format_1: signs.is_format_1(),
+            meta,
+        })
+    }
 }
 
 /// The signs of a format in the first line and the rows of a backup.
@@ -230,17 +367,17 @@ impl FormatSigns {
     }
 }
 
-struct HashedSource<'a> {
-    inner: &'a mut dyn io::Read,
+struct HashedSource<R> {
+    inner: R,
     hasher: blake3::Hasher,
     bytes: u64,
 }
 
-impl HashedSource<'_> {
+impl<R: io::Read> HashedSource<R> {
     /// Reads the first line, and returns its number.
     fn title(&mut self) -> Result<u16, BackupError> {
         let other = || BackupError::Damaged("it does not begin like a Reknit backup");
-        if self.array::<{ TITLE.len() }>()? != *TITLE.as_bytes() {
+        if self.array::<TITLE_BYTES>()? != *TITLE.as_bytes() {
             return Err(other());
         }
         let mut digits = String::new();
@@ -272,7 +409,7 @@ impl HashedSource<'_> {
             return Err(BackupError::Damaged("a row is too long"));
         }
         let mut bytes = Vec::new();
-        (&mut *self.inner).take(u64::from(length)).read_to_end(&mut bytes)?;
+        (&mut self.inner).take(u64::from(length)).read_to_end(&mut bytes)?;
         if bytes.len() != length as usize {
             return Err(BackupError::Damaged("it is incomplete"));
         }

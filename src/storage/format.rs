@@ -9,7 +9,7 @@ use super::{Batch, Read, StorageError, Table};
 use crate::model::ClusterLevel;
 
 /// The row of [`Table::Meta`] with the number, in two bytes. Release d5583f5 does not write it.
-const ROW: &[u8] = b"format";
+pub(super) const ROW: &[u8] = b"format";
 
 /// A format that this release can read and write. Format 1 is [converted](super::format1) instead.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -192,7 +192,7 @@ pub fn delete_rows_from(
 }
 
 /// The names of dropped partitions in [`Table::Meta`] begin with this.
-const DROPPED: &[u8] = b"dropped-";
+pub(super) const DROPPED: &[u8] = b"dropped-";
 
 /// Stores whether a partition was dropped and still has rows to delete.
 pub fn put_dropped(batch: &mut Batch, partition: PartitionId, is_dropped: bool) {

@@ -17,7 +17,7 @@ use crate::model::{PartitionId, Placement, QuorumState};
 /// Number of rows in one step.
 const STEP_ROWS: usize = 2000;
 /// The partitions that the rows on this disk have.
-const PLACEMENT: &[u8] = b"placement";
+pub(super) const PLACEMENT: &[u8] = b"placement";
 /// Names of partitions whose rows were copied, in [`Table::Meta`], begin with this.
 const COPIED: &[u8] = b"copied-";
 
@@ -44,11 +44,7 @@ pub struct Moved {
 /// # Errors
 /// The disk failed, or a new partition contains keys of several old ones.
 pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Moved, StorageError> {
-    let old = match store.get(Table::Meta, PLACEMENT)? {
-        Some(bytes) => Placement::decode(&bytes)
-            .ok_or_else(|| StorageError::Damaged("the placement rules on the disk are invalid".into()))?,
-        None => Placement::default(),
-    };
+    let old = stored_rules(store)?;
     let mut moved = Moved::default();
     if old.digest() == placement.digest() {
         return Ok(moved);
@@ -74,6 +70,13 @@ pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Mo
     batch.put(Table::Meta, PLACEMENT, placement.encode());
     commit(store, batch)?;
     Ok(moved)
+}
+
+/// The rules that the rows on a disk follow.
+pub(super) fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageError> {
+    let Some(bytes) = store.get(Table::Meta, PLACEMENT)? else { return Ok(Placement::default()) };
+    Placement::decode(&bytes)
+        .ok_or_else(|| StorageError::Damaged("the placement rules on the disk are invalid".into()))
 }
 
 fn commit(store: &mut impl Storage, batch: Batch) -> Result<(), StorageError> {

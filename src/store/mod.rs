@@ -62,7 +62,9 @@ pub use state::{Store, StoreParts};
 pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
-pub(crate) use transfer::{BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1};
+pub(crate) use transfer::{
+    BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
+};
 pub use value::{KeyValue, Tag};
 pub(crate) use waiter_table::KeySelection;
 pub use watch::{Changes, Watch};
@@ -74,4 +76,5 @@ pub(crate) use write::{
 // The protocols show these to operators.
 pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
 pub(crate) use crate::protocol::conflict::inspect::{Conflict, VersionRole};
+pub(crate) use crate::protocol::conflict::validation::is_well_formed;
 pub(crate) use crate::protocol::wire::codec::PROTOCOL_VERSION;

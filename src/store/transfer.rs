@@ -6,19 +6,45 @@ use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::model::{DotSet, PartitionId};
 pub(crate) use crate::storage::backup::BackupSize;
-use crate::storage::backup::{self, BackupError};
+use crate::storage::backup::{self, BackupError, Coverage};
 pub(crate) use crate::storage::format1::{Unpacked, unpack as unpack_format_1};
 pub(crate) use crate::storage::rows::{decode_causality, encode_causality};
-use crate::storage::{Table, rows};
+use crate::storage::{Read, Table, rows};
+
+/// The content of a backup.
+pub(crate) struct BackupRequest {
+    /// `None` for the whole disk. [`PartitionId::UNPLACED`] stands for the keys without a rule.
+    pub partitions: Option<Vec<PartitionId>>,
+    /// Whether the size is needed before the first byte. The snapshot is then read twice.
+    pub is_counted: bool,
+}
+
+/// The facts about a backup that are known before its first byte.
+pub(crate) struct BackupHead {
+    pub size: Option<BackupSize>,
+    /// Says which keys of the cluster the disk lacks.
+    pub gap: Option<String>,
+}
 
 impl Store {
-    /// Writes one snapshot of the whole disk. It blocks. The inner error is one of `out`.
+    /// Writes one snapshot of the disk, after it has called `begin`. It blocks. The inner error is one of `out`.
     pub(crate) fn write_backup(
         &self,
+        request: &BackupRequest,
+        begin: impl FnOnce(BackupHead),
         out: &mut impl Write,
-    ) -> Result<std::io::Result<BackupSize>, StoreError> {
-        match self.snapshot(|disk| Ok(backup::write(disk, out)))? {
-            Ok(size) => Ok(Ok(size)),
+    ) -> Result<std::io::Result<()>, StoreError> {
+        let write = |disk: &dyn Read, out: &mut dyn Write| match &request.partitions {
+            Some(partitions) => backup::write_partitions(disk, partitions, out),
+            None => backup::write(disk, out),
+        };
+        let send = |disk: &dyn Read| {
+            let size = request.is_counted.then(|| write(disk, &mut std::io::sink())).transpose()?;
+            begin(BackupHead { size, gap: Coverage::of(disk)?.gap(b"") });
+            write(disk, out)
+        };
+        match self.snapshot(|disk| Ok(send(disk)))? {
+            Ok(_) => Ok(Ok(())),
             Err(BackupError::Io(error)) => Ok(Err(error)),
             Err(BackupError::Storage(error)) => Err(error.into()),
             Err(error) => Err(StoreError::new(Cause::Internal, error.to_string())),

@@ -18,7 +18,7 @@ const NOT_TEXT: [(&[u8], &str); 8] = [
     (b"PK\x03\x04", "the file is a zip archive or a workbook (xlsx, ods); unpack it, or save it as CSV"),
     (b"\xD0\xCF\x11\xE0", "the file is an Office document (xls, doc); save it as CSV or plain text"),
     (b"{\\rtf", "the file is rich text (RTF); save it as plain text"),
-    (b"reknit backup ", "the file is a backup; `reknit serve --restore FILE` reads it"),
+    (b"reknit backup ", "the file is a backup; `reknit restore` and `reknit serve --restore FILE` read it"),
 ];
 
 /// Reads text as UTF-8 without a byte order mark. Fails with [`io::ErrorKind::InvalidData`] at the first bytes that

@@ -5,6 +5,7 @@
 #![allow(clippy::disallowed_methods, reason = "tests of real processes wait in real time")]
 #![allow(clippy::unwrap_used, reason = "a failure here fails the test")]
 
+mod backup;
 mod bad_input;
 mod client;
 mod cluster;

@@ -9,7 +9,7 @@ use crate::api::lines::{EVENT_STREAM, NDJSON};
 use crate::api::problem::Code;
 use crate::api::{
     batch, changes, cluster, conflicts, events, explain, health, history, list, media, merkle, partitions,
-    scrape, siblings, sync, transfer, written,
+    restore, scrape, siblings, sizes, sync, transfer, written,
 };
 
 const HTML: &str = "text/html";
@@ -359,15 +359,51 @@ pub static OPERATIONS: &[ApiOperation] = &[
         path: "/backup",
         id: "backup",
         about: "Returns a snapshot of the whole disk, for `reknit serve --restore FILE`",
-        parameters: &[],
+        parameters: &[&BACKUP_PARTITIONS, &STREAM],
         body: None,
         responses: &[ResponseSpec {
             status: 200,
             about: "The backup, with a checksum at its end",
             content: &[("application/vnd.reknit.backup", BodyShape::Bytes)],
-            headers: &[("X-Reknit-Rows", "Number of rows in the backup")],
+            headers: &[
+                ("X-Reknit-Rows", "Number of rows in the backup"),
+                ("X-Reknit-Partial", "Present if the node lacks keys of its cluster; says which"),
+            ],
         }],
         problems: &[PARAMETERS, DISK],
+    },
+    ApiOperation {
+        method: "post",
+        path: "/restore",
+        id: "restore",
+        about: "Writes the values of an export again, as new writes, to keys that have no value",
+        parameters: &[&OVERWRITE],
+        body: Some(RequestBody {
+            media_type: NDJSON,
+            about: "The lines of an export",
+            shape: BodyShape::JsonStream(of::<transfer::ExportedKey>),
+            is_required: true,
+        }),
+        responses: &[ResponseSpec::new(
+            200,
+            "Number of keys by outcome",
+            &[(media::JSON, BodyShape::Json(of::<restore::RestoreSummary>))],
+        )],
+        problems: &[PARAMETERS, BODIES, NODE, WRITES],
+    },
+    ApiOperation {
+        method: "get",
+        path: "/sizes",
+        id: "sizes",
+        about: "Counts keys and bytes by prefix, and names the largest keys",
+        parameters: &[&PREFIX, &DELIMITER, &START],
+        body: None,
+        responses: &[ResponseSpec::new(
+            200,
+            "The sizes of one page of keys",
+            &[(media::JSON, BodyShape::Json(of::<sizes::SizesPage>))],
+        )],
+        problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
     },
     ApiOperation {
         method: "get",

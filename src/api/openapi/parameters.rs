@@ -109,3 +109,15 @@ pub static IDEMPOTENCY_KEY: Parameter =
     header("Idempotency-Key", "Identifies the batch: if it is sent again, it is not executed again");
 pub static LAST_EVENT_ID: Parameter =
     header("Last-Event-ID", "Same as `since`; browsers send it when they reconnect");
+pub static BACKUP_PARTITIONS: Parameter = query(
+    "partitions",
+    "Only these partitions, as far as this node serves them: ids with commas between them, and 0 for the keys without a rule",
+    text,
+);
+pub static STREAM: Parameter = query(
+    "stream",
+    "Begins at once, without `Content-Length` and `X-Reknit-Rows`, which take a first pass",
+    switch,
+);
+pub static OVERWRITE: Parameter =
+    query("overwrite", "Also replaces the values of keys that have one now", switch);

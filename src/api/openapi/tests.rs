@@ -458,7 +458,7 @@ impl RandomRequests {
                 let count = self.rng.random_range(1..5);
                 (0..count).map(|_| *self.of(&lines)).collect::<Vec<_>>().join("\n").into_bytes()
             }
-            "import" => self.exported.clone().into_bytes(),
+            "import" | "restore" => self.exported.clone().into_bytes(),
             "join" => br#"{"address":"127.0.0.1:1"}"#.to_vec(),
             "remove" => {
                 self.of(&[&br#"{"id":"node2"}"#[..], br#"{"id":"node3"}"#, br#"{"id":"node9"}"#]).to_vec()

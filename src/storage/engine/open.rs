@@ -103,7 +103,7 @@ impl Engine {
     /// # Errors
     /// Fails if a store exists already, if the backup is damaged or of a later format, or if the system refuses access.
     pub fn restore(data_dir: &Path, backup: &Path) -> Result<BackupSize, BackupError> {
-        restore(data_dir, backup, None, &mut |_| {})
+        Ok(restore(data_dir, backup, None, &mut |_| {})?.0)
     }
 
     /// Like [`Engine::restore`], with the conflict policies that a backup of format 1 was written with.
@@ -116,6 +116,16 @@ impl Engine {
         policies: &Policies,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<BackupSize, BackupError> {
+        Ok(restore(data_dir, backup, Some(policies), &mut report)?.0)
+    }
+
+    /// Like [`Engine::restore_with`], and also says which keys of its cluster the backup lacks.
+    pub(crate) fn restore_with_gap(
+        data_dir: &Path,
+        backup: &Path,
+        policies: &Policies,
+        mut report: impl FnMut(ConversionProgress),
+    ) -> Result<(BackupSize, Option<String>), BackupError> {
         restore(data_dir, backup, Some(policies), &mut report)
     }
 }
@@ -147,9 +157,10 @@ fn restore(
     path: &Path,
     policies: Option<&Policies>,
     report: Report<'_>,
-) -> Result<BackupSize, BackupError> {
+) -> Result<(BackupSize, Option<String>), BackupError> {
     let open = || std::fs::File::open(path).map(std::io::BufReader::new);
-    let is_format_1 = backup::inspect(&mut open()?)?.is_format_1;
+    let content = backup::inspect(&mut open()?)?;
+    let (is_format_1, gap) = (content.is_format_1, content.coverage()?.gap(b""));
     let directory = Directory::lock(data_dir)?;
     if directory.holds_store()? {
         return Err(BackupError::NotEmpty);
@@ -164,6 +175,7 @@ fn restore(
         format1::convert(&old, new, policies, report)?;
         Ok(size)
     })
+    .map(|size| (size, gap))
 }
 
 /// Creates a store, lets `fill` write to it, and puts it in the place of an earlier one.

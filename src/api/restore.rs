@@ -1,0 +1,123 @@
+//! `POST /restore`: writes the values in the lines of an export again.
+//!
+//! Unlike an import, this makes new writes. They beat the deletes that have happened since.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::extract::{Request as HttpRequest, State};
+use axum::response::Response;
+use futures_util::future::join_all;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::export_format::ImportFormats;
+use super::media::json;
+use super::params::Params;
+use super::problem::{Code, Problem};
+use super::state::ApiState;
+use super::transfer::{BodyLines, ExportedKey};
+use crate::model::{Causality, Condition, KeyRecord, Policy, Strategy, Version};
+use crate::store::{self, KeyRow, Store, StoreError, TTL_MAX};
+
+/// Maximum number of keys that are written at once.
+const PART_KEYS_MAX: usize = 256;
+/// A part is complete once its lines have this many bytes.
+const PART_BYTES: usize = 2 << 20;
+
+/// The result of a restore, in numbers of keys.
+#[derive(JsonSchema, Debug, Default, Serialize, Deserialize)]
+#[schemars(rename = "Restored")]
+pub(crate) struct RestoreSummary {
+    /// Keys that were written.
+    pub restored: u64,
+    /// Keys that were left alone, because they have a value now.
+    pub kept: u64,
+    /// Keys whose value has expired.
+    pub expired: u64,
+}
+
+/// `POST /restore?overwrite=`: an error names its line or key. Other keys may have been written by then.
+pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    let (parts, body) = request.into_parts();
+    let overwrites = Params::parse(parts.uri.query(), &["overwrite"])?.switch("overwrite")?;
+    let (mut lines, mut formats) = (BodyLines::new(body), ImportFormats::default());
+    let (mut summary, mut part, mut bytes, mut number) = (RestoreSummary::default(), Vec::new(), 0, 0_u64);
+    while let Some(line) = lines.next().await? {
+        number += 1;
+        let line = crate::text::without_mark(&line);
+        if line.iter().all(u8::is_ascii_whitespace) {
+            continue;
+        }
+        let bad = |what: String| Problem::new(Code::BadBody, format!("line {number}: {what}"));
+        let exported: ExportedKey = serde_json::from_slice(line).map_err(|error| bad(error.to_string()))?;
+        part.push(exported.into_record(&state.store, &mut formats).map_err(bad)?);
+        bytes += line.len();
+        if part.len() >= PART_KEYS_MAX || bytes >= PART_BYTES {
+            write_part(&state, std::mem::take(&mut part), overwrites, &mut summary).await?;
+            bytes = 0;
+        }
+    }
+    write_part(&state, part, overwrites, &mut summary).await?;
+    Ok(json(&summary))
+}
+
+async fn write_part(
+    state: &ApiState,
+    records: Vec<KeyRecord>,
+    overwrites: bool,
+    summary: &mut RestoreSummary,
+) -> Result<(), Problem> {
+    let rows =
+        records.into_iter().map(|record| KeyRow::of(record, &state.app.info.policies, state.store.now().0));
+    let (live, over): (Vec<_>, Vec<_>) =
+        rows.map(|row| (values_of(&row), row)).partition(|(values, _)| !values.is_empty());
+    let has_expired = |row: &KeyRow| row.versions().iter().any(|version| version.expires_at.is_some());
+    summary.expired += over.iter().filter(|(_, row)| has_expired(row)).count() as u64;
+    let writes = live.iter().map(|(values, row)| write_key(&state.store, row, values, overwrites));
+    for (written, (_, row)) in join_all(writes).await.into_iter().zip(&live) {
+        match written {
+            Ok(()) => summary.restored += 1,
+            Err(error) if error.is_condition_failed() => summary.kept += 1,
+            Err(error) => {
+                let detail = format!("{}: {error}", row.key);
+                return Err(Problem::new(Problem::from(error).code(), detail));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The values that the versions stand for. A forked history gives its common part.
+fn values_of(row: &KeyRow) -> Vec<Version> {
+    let has_transactions =
+        row.versions().iter().any(|version| matches!(version.causality, Causality::Transaction(_)));
+    if has_transactions && !row.policy.is_history() {
+        // The latest version may be a patch.
+        return values_of(&KeyRow { policy: Policy::History(Strategy::default()), ..row.clone() });
+    }
+    row.values().unwrap_or_else(|_| row.shown().into_iter().collect())
+}
+
+/// Writes the values of a key. Several of them become siblings again.
+async fn write_key(
+    store: &Store,
+    row: &KeyRow,
+    values: &[Version],
+    overwrites: bool,
+) -> Result<(), StoreError> {
+    let put = |version: &Version, condition| {
+        let ttl = store::remaining(version, store.now()).map(|ttl| ttl.min(TTL_MAX));
+        store::put(row.key.clone(), version.value.clone(), version.content_type.clone(), ttl, condition)
+    };
+    let condition = if overwrites { Condition::None } else { Condition::Absent };
+    store.replace(put(&values[0], condition), Duration::ZERO).await?;
+    for sibling in &values[1..] {
+        store.write(put(sibling, Condition::None), Duration::ZERO).await?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+#[path = "restore_tests.rs"]
+mod tests;

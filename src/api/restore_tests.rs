@@ -1,0 +1,54 @@
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::api::testbed::{Bed, BedSetup, problem};
+use crate::model::{Policies, Policy, Strategy};
+
+fn bed() -> Bed {
+    let mut setup = BedSetup::new();
+    let rules = [
+        ("cart/", Policy::Siblings),
+        ("doc/", Policy::History(Strategy::default())),
+        ("hits/", Policy::Counter),
+    ];
+    setup.settings.policies = Policies::new(rules.map(|(prefix, policy)| (prefix.into(), policy))).unwrap();
+    setup.start()
+}
+
+#[tokio::test]
+async fn deleted_keys_of_every_policy_return_and_newer_values_stay() {
+    let bed = bed();
+    for (path, value) in
+        [("plain", "1"), ("changed", "1"), ("cart/x", "1"), ("cart/x", "2"), ("doc/x", "1234")]
+    {
+        bed.put(path, value).await;
+    }
+    assert_eq!(bed.send("PUT /kv/doc/x?offset=1", &[], "9").await.status, 200);
+    bed.ask("POST /kv/hits/x?add=7").await;
+    bed.put("brief?ttl=1s", "1").await;
+    let lines = bed.ask("GET /export").await.body;
+    for key in ["plain", "cart/x", "doc/x", "hits/x"] {
+        bed.ask(&format!("DELETE /kv/{key}")).await;
+    }
+    bed.put("changed", "2").await;
+    bed.clock.advance(Duration::from_secs(2));
+
+    let summary = bed.send("POST /restore", &[], lines.clone()).await.json();
+
+    assert_eq!(summary, json!({ "restored": 4, "kept": 1, "expired": 1 }));
+    for (key, value) in [("plain", "1"), ("changed", "2"), ("doc/x", "1934"), ("hits/x", "7")] {
+        assert_eq!(bed.ask(&format!("GET /kv/{key}")).await.text(), value, "{key}");
+    }
+    assert_eq!(bed.send("POST /restore", &[], lines.clone()).await.json()["restored"], 0);
+    assert_eq!(bed.send("POST /restore?overwrite", &[], lines).await.json()["restored"], 5);
+    assert_eq!(bed.ask("GET /kv/changed").await.text(), "1");
+    assert_eq!(bed.ask("GET /kv/cart/x").await.header("x-reknit-siblings"), "2");
+}
+
+#[tokio::test]
+async fn an_invalid_line_is_named() {
+    let answer = bed().send("POST /restore", &[], "\n{\"key\":1}").await;
+    assert_eq!(answer.problem(), problem(400, "bad-body"));
+    assert!(answer.json()["detail"].as_str().unwrap().starts_with("line 2: "));
+}
