@@ -11,7 +11,7 @@ use ureq::http::{Response, header};
 use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_pem};
 use ureq::{Agent, Body, SendBody};
 
-use crate::model::Key;
+use crate::model::{Amount, Key};
 
 /// Size of the buffers for requests and responses.
 const BUFFER_BYTES: usize = 16 << 10;
@@ -303,6 +303,29 @@ impl HttpClient {
         let path = format!("/kv/{key}{}", query(&options.query));
         let call = Call { method: Method::Delete, path, headers: &options.headers, body: &[] };
         self.call(&call).map(drop)
+    }
+
+    /// Adds to the number in a key, and returns the sum on the node. `ttl` is a new time to live, as for
+    /// [`HttpClient::expire`].
+    ///
+    /// # Errors
+    /// The same as those of [`HttpClient::put`].
+    pub fn add(&self, key: &Key, number: Amount, ttl: Option<&str>) -> Result<Amount, ClientError> {
+        let mut parameters = vec![("add", number.to_string().into_bytes())];
+        parameters.extend(ttl.map(|ttl| ("ttl", ttl.into())));
+        let sum = self.post(&format!("/kv/{key}"), &parameters, b"")?;
+        Amount::parse(&sum).ok_or_else(|| ClientError::Answer("the sum is no number".into()))
+    }
+
+    /// Gives a key a new time to live, such as `10m` or `never`. Returns whether the key has a value.
+    ///
+    /// # Errors
+    /// The same as those of [`HttpClient::put`].
+    pub fn expire(&self, key: &Key, ttl: &str) -> Result<bool, ClientError> {
+        match self.post(&format!("/kv/{key}"), &[("ttl", ttl.into())], b"") {
+            Err(ClientError::Refused(problem)) if problem.code == "not-found" => Ok(false),
+            answer => answer.map(|_| true),
+        }
     }
 
     /// Gets any other path, and returns the body.

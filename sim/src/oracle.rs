@@ -417,7 +417,9 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         }
         // Nodes refuse patches of keys without a history.
         Request::Patch { key, .. } => Some((key, KeyOperation::Get)),
-        Request::Add { key, .. } => Some((key, KeyOperation::Get)),
+        Request::Add { key, .. } | Request::AddDecimal { key, .. } | Request::Expire { key, .. } => {
+            Some((key, KeyOperation::Get))
+        }
         Request::Delete { key, .. } => Some((key, KeyOperation::Delete)),
         Request::Get { key } | Request::Read { key, .. } => Some((key, KeyOperation::Get)),
         Request::Members

@@ -39,6 +39,10 @@ impl ImportFormats {
         version: Version,
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
+        if matches!(version.causality, Causality::Cell(_)) {
+            self.last = Some(EXPORT_FORMAT);
+            return Ok((version, ClusterLevel::THIRD));
+        }
         if named == Some(EXPORT_FORMAT) {
             return Ok((version, ClusterLevel::FIRST));
         }

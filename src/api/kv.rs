@@ -23,8 +23,8 @@ use super::tags::Tags;
 use super::write::WriteParams;
 use super::written::WrittenVersion;
 use crate::http::server::ReusableTimer;
-use crate::model::{Ack, Condition, Key, Lifetime, Request, VersionId, row};
-use crate::store::{LiveValues, TTL_MAX, written};
+use crate::model::{Ack, Amount, Condition, Key, Lifetime, Refusal, Request, VersionId, row};
+use crate::store::{Cause, LiveValues, TTL_MAX, written};
 
 /// The number of nodes that are known to have stored a write durably, this one included.
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
@@ -111,22 +111,49 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     Ok(response)
 }
 
-/// `POST /kv/{key}?add=N`: adds to a counter, and answers with its new value.
+/// `POST /kv/{key}`: with `?add=N`, adds to the value and answers with the sum. With `?ttl=` alone, changes the deadline.
 pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let key = key(&request)?;
     let params = Params::parse(request.uri().query(), &["add", "ttl"])?;
-    let Some(text) = params.text("add")? else {
-        let problem = Problem::new(Code::MethodNotAllowed, "POST needs ?add=N; use PUT to store a value");
+    let lifetime = match params.text("ttl")? {
+        Some("never") => Lifetime::Forever,
+        _ => params.duration("ttl", TTL_MAX)?.map_or(Lifetime::Keep, Lifetime::For),
+    };
+    let text = params.text("add")?;
+    if text.is_none() && lifetime == Lifetime::Keep {
+        let problem =
+            Problem::new(Code::MethodNotAllowed, "POST needs ?add=N or ?ttl=; use PUT to store a value");
         return Ok(([(ALLOW, "GET,HEAD,PUT,DELETE")], problem).into_response());
+    }
+    if request.headers().contains_key(IF_MATCH) || request.headers().contains_key(IF_NONE_MATCH) {
+        return Err(Problem::new(
+            Code::BadHeader,
+            "an increment or a change of the ttl cannot have a condition",
+        ));
+    }
+    let Some(text) = text else {
+        return match state.store.change_deadline(&key, lifetime).await? {
+            true => Ok(StatusCode::NO_CONTENT.into_response()),
+            false => Err(Problem::new(Code::NotFound, format!("{key} has no value on this node"))),
+        };
     };
     // A plus sign in a query stands for a space.
-    let delta = text.trim_start().parse();
-    let delta = delta.map_err(|_| params::bad(format!("add={text} must be a whole number of 64 bits")))?;
-    if request.headers().contains_key(IF_MATCH) || request.headers().contains_key(IF_NONE_MATCH) {
-        return Err(Problem::new(Code::BadHeader, "an increment cannot have a condition"));
-    }
-    let lifetime = params.duration("ttl", TTL_MAX)?.map_or(Lifetime::Keep, Lifetime::For);
-    let version = state.store.add(key, delta, lifetime).await?;
+    let number = text.trim_start();
+    let version = match (number.parse(), Amount::parse(number.as_bytes()).filter(|_| number.contains('.'))) {
+        (Ok(delta), _) => match state.store.add(key.clone(), delta, lifetime).await {
+            // Unlike Redis, HTTP has one operation for integers and fractions.
+            Err(error) if *error.cause() == Cause::Refused(Refusal::NotInteger) => {
+                state.store.add_decimal(key, delta.into(), lifetime).await?
+            }
+            result => result?,
+        },
+        (_, Some(delta)) => state.store.add_decimal(key, delta, lifetime).await?,
+        _ => {
+            return Err(params::bad(format!(
+                "add={text} must be a whole number of 64 bits, or one such as 2.5"
+            )));
+        }
+    };
     Ok(state.value_response(version.uuid(), version, false, HeaderMap::new()))
 }
 

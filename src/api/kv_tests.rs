@@ -401,13 +401,29 @@ async fn a_post_adds_to_a_counter() {
     assert_eq!(bed.ask("POST /kv/hits/a?add=5").await.text(), "5");
     assert_eq!(bed.ask("POST /kv/hits/a?add=-7&ttl=1m").await.text(), "-2");
     assert_eq!(bed.ask("POST /kv/hits/a?add=+1").await.text(), "-1");
-    for query in ["add", "add=1.5", "add=9223372036854775808"] {
+    for query in ["add", "add=one", "add=1&ttl=0s", "add=9223372036854775808"] {
         assert_eq!(
             bed.ask(&format!("POST /kv/hits/a?{query}")).await.problem(),
             problem(400, "bad-parameter")
         );
     }
-    assert_eq!(bed.ask("POST /kv/other?add=1").await.problem(), problem(400, "policy-refused"));
+    assert_eq!(bed.ask("POST /kv/hits/a?add=1.5").await.problem(), problem(400, "policy-refused"));
     bed.clock.advance(Duration::from_secs(61));
     assert_eq!(bed.ask("GET /kv/hits/a").await.status, 404);
+}
+
+#[tokio::test]
+async fn a_post_adds_to_any_key_and_changes_its_time_to_live() {
+    let bed = BedSetup::new().start();
+    assert_eq!(bed.ask("POST /kv/a?ttl=1m").await.problem(), problem(404, "not-found"));
+    assert_eq!(bed.ask("POST /kv/a?add=0.1&ttl=1m").await.text(), "0.1");
+    assert_eq!(bed.ask("POST /kv/a?add=2").await.text(), "2.1");
+    assert_eq!(bed.ask("POST /kv/a?add=9223372036854775807").await.problem(), problem(400, "policy-refused"));
+
+    assert_eq!(bed.ask("POST /kv/a?ttl=never").await.status, 204);
+    bed.clock.advance(Duration::from_secs(61));
+    assert_eq!(bed.ask("GET /kv/a").await.text(), "2.1");
+    assert_eq!(bed.ask("POST /kv/a?ttl=1s").await.status, 204);
+    bed.clock.advance(Duration::from_secs(1));
+    assert_eq!(bed.ask("GET /kv/a").await.status, 404);
 }

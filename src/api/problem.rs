@@ -500,7 +500,9 @@ fn refused(refusal: &Refusal, problem: impl Fn(Code) -> Problem) -> Problem {
         },
         Refusal::HistoryFull { limit, .. } => problem(Code::HistoryFull).with_limit(*limit as u64),
         Refusal::TooManySiblings { limit } => problem(Code::TooManySiblings).with_limit(*limit as u64),
-        Refusal::Policy(_) => problem(Code::PolicyRefused),
+        Refusal::Policy(_) | Refusal::NotInteger | Refusal::NotDecimal | Refusal::Overflow => {
+            problem(Code::PolicyRefused)
+        }
         Refusal::Member(_) => problem(Code::MemberRefused),
         Refusal::NotServing(_) | Refusal::Unserved { .. } => problem(Code::Unserved),
         Refusal::Silent(_) => problem(Code::NoAnswer),

@@ -14,7 +14,7 @@ use super::options::{OutputFormat, Resolution, duration};
 use super::serve::ServeArguments;
 use super::sizes::SizesArguments;
 use crate::client::RequestOptions;
-use crate::model::Key;
+use crate::model::{Amount, Key};
 use crate::old_names;
 
 const EXIT_CODES: &str =
@@ -142,14 +142,25 @@ pub enum ClientCommand {
         #[command(flatten)]
         options: WriteArguments,
     },
-    /// Add to a counter, and print its new value
+    /// Add to the number in a key, and print the sum
     Incr {
-        /// The key, under a prefix with the policy `counter`
+        /// The key, such as visits/home
         #[arg(value_parser = keys::parse_key())]
         key: Key,
-        /// The number to add
-        #[arg(default_value_t = 1, allow_negative_numbers = true)]
-        number: i64,
+        /// The number to add, such as -3 or 2.5
+        #[arg(default_value = "1", allow_negative_numbers = true, value_parser = parse_amount)]
+        number: Amount,
+        /// Also set a new time to live, such as 10m
+        #[arg(long, value_name = "DURATION")]
+        ttl: Option<String>,
+    },
+    /// Change the time to live of a key, without writing its value again
+    Expire {
+        /// The key, such as session/anna
+        #[arg(value_parser = keys::parse_key())]
+        key: Key,
+        /// The new time to live, such as 10m, or `never`
+        ttl: String,
     },
     /// Replace the concurrent values of a key with one of them, or with a new value
     Resolve {
@@ -384,4 +395,8 @@ impl WriteArguments {
             headers: headers.into_iter().filter_map(given).map(tag).collect(),
         }
     }
+}
+
+fn parse_amount(text: &str) -> Result<Amount, &'static str> {
+    Amount::parse(text.as_bytes()).ok_or("use a number such as 1, -3 or 2.5")
 }

@@ -41,10 +41,11 @@ impl ClientSession {
                 let key = key.as_ref().expect("clap requires a key without a prefix");
                 Ok(client.delete(key, &options.to_options())?)
             }
-            ClientCommand::Incr { key, number } => {
-                let value =
-                    client.post(&format!("/kv/{key}"), &[("add", number.to_string().into_bytes())], b"")?;
-                show::print(&[&value[..], b"\n"].concat())
+            ClientCommand::Incr { key, number, ttl } => {
+                show::print(format!("{}\n", client.add(key, *number, ttl.as_deref())?).as_bytes())
+            }
+            ClientCommand::Expire { key, ttl } => {
+                client.expire(key, ttl)?.then_some(()).ok_or_else(|| CliFailure::NoSuchKey(key.clone()))
             }
             ClientCommand::Resolve { key, resolution } => value::resolve(client, output, key, resolution),
             ClientCommand::Ls { prefix, delimiter, limit, reverse, with_values, is_partial } => {

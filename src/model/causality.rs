@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::cell::Cell;
 use super::counter::Counter;
 use super::dot::{Dot, Origin};
 use super::dots::DotSet;
@@ -22,8 +23,10 @@ pub enum Causality {
     Replaces(DotSet),
     /// Policy `history`: the version is a transaction in a graph.
     Transaction(Box<Edit>),
-    /// Policy `counter`: the state of the counter.
+    /// Policy `counter` below cluster level 3: the state of the counter.
     Counter(Box<Counter>),
+    /// Policies `lww` and `counter`, from cluster level 3 on: increments and changes of the deadline.
+    Cell(Box<Cell>),
 }
 
 impl Causality {
@@ -36,6 +39,7 @@ impl Causality {
                 16 + edit.parents.len() * 32 + edit.vector.as_ref().map_or(0, |vector| vector.len() * 16)
             }
             Causality::Counter(counter) => 64 + counter.parts.len() * 34,
+            Causality::Cell(cell) => 128 + cell.shares.len() * 160,
         }
     }
 }

@@ -1,8 +1,10 @@
 //! The data types of the store: keys, versions, members, requests, time. They are plain values: this module contains
 //! no protocol logic, storage or network access.
 
+mod amount;
 pub mod bounds;
 pub mod causality;
+pub(crate) mod cell;
 mod cluster_level;
 pub mod counter;
 pub mod dot;
@@ -24,8 +26,10 @@ pub mod time;
 pub mod timing;
 pub mod version;
 
+pub use amount::Amount;
 pub use bounds::Bounds;
 pub use causality::{Causality, Edit, EditKind, Parent, TransactionId, VersionVector};
+pub use cell::Cell;
 pub use cluster_level::ClusterLevel;
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::amount::Amount;
 use super::dots::DotSet;
 use super::key::Key;
 use super::member::{Address, Mode, NodeId};
@@ -143,7 +144,7 @@ pub enum Request {
         /// Maximum time to wait for `ack`.
         timeout: Duration,
     },
-    /// Adds to a counter. Only for keys of the policy `counter`.
+    /// Adds an integer to a key. Below cluster level 3, only for keys of the policy `counter`.
     Add {
         /// The key of the counter.
         key: Key,
@@ -227,6 +228,26 @@ pub enum Request {
         keeper: NodeId,
         /// The cursor.
         id: CursorId,
+    },
+    /// Adds a decimal number to a key of the policy `lww`. From cluster level 3 on.
+    AddDecimal {
+        /// The key.
+        key: Key,
+        /// The number to add.
+        delta: Amount,
+        /// When the key expires.
+        lifetime: Lifetime,
+        /// The key changes only if this condition holds.
+        condition: Condition,
+    },
+    /// Changes the deadline of a key that has a value, and returns that value. Forwarded from cluster level 3 on.
+    Expire {
+        /// The key.
+        key: Key,
+        /// When the key expires.
+        lifetime: Lifetime,
+        /// The deadline changes only if this condition holds.
+        condition: Condition,
     },
     // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
     /// Keeps a cursor of changes that is too long for its client.
@@ -569,4 +590,13 @@ pub enum Refusal {
     /// The reply is larger than a message between nodes.
     #[error("the values of the key are too large for a message between nodes; ask {0} directly")]
     TooLargeToForward(NodeId),
+    /// An increment by an integer found another value. Nothing was stored.
+    #[error("value is not an integer or out of range")]
+    NotInteger,
+    /// An increment by a decimal number found a value that is no number. Nothing was stored.
+    #[error("value is not a valid float")]
+    NotDecimal,
+    /// The result of an increment is outside the range of 64-bit integers. Nothing was stored.
+    #[error("increment or decrement would overflow")]
+    Overflow,
 }

@@ -6,7 +6,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::amount::Amount;
 use super::key::Key;
+use super::request::Lifetime;
 use super::version::{Version, VersionId};
 
 /// Maximum number of steps in one request.
@@ -56,8 +58,12 @@ pub enum StepAction {
     },
     /// Deletes the key.
     Delete,
-    /// Adds to a counter, and returns its new value.
+    /// Adds an integer, and returns the new value.
     Add(i64),
+    /// Adds a decimal number, and returns the new value. From cluster level 3 on.
+    AddDecimal(Amount),
+    /// Changes the deadline of a key that has a value. Forwarded from cluster level 3 on.
+    Expire(Lifetime),
 }
 
 /// The result of a step.

@@ -30,7 +30,7 @@ pub struct Version {
     pub causality: Causality,
     /// Number of votes for a vote result; 0 for a client's write.
     pub votes: u16,
-    /// The write that a vote result confirms.
+    /// The write that a vote result confirms, or whose deadline this version changes.
     pub vote_winner: Option<Dot>,
     /// Whether this is a delete; then `value` is empty.
     pub tombstone: bool,

@@ -32,6 +32,9 @@ struct AckOptions {
     timeout: Duration,
 }
 
+/// A write that waits for no other node.
+const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO };
+
 impl<S: Storage> Node<S> {
     pub(super) fn on_request(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
         match request {
@@ -54,8 +57,13 @@ impl<S: Storage> Node<S> {
                 self.on_write(id, key, &condition, Change::Tombstone, wanted)?;
             }
             Request::Add { key, delta, lifetime, condition } => {
-                let wanted = AckOptions { ack: Ack::Local, timeout: Duration::ZERO };
-                self.on_write(id, key, &condition, Change::Add { delta, lifetime }, wanted)?;
+                self.on_write(id, key, &condition, Change::Add { delta, lifetime }, LOCAL)?;
+            }
+            Request::AddDecimal { key, delta, lifetime, condition } => {
+                self.on_write(id, key, &condition, Change::AddDecimal { delta, lifetime }, LOCAL)?;
+            }
+            Request::Expire { key, lifetime, condition } => {
+                self.on_write(id, key, &condition, Change::Expire(lifetime), LOCAL)?;
             }
             Request::Get { key } => self.on_get(id, key)?,
             Request::Read { key, asked, timeout } => self.begin_read(id, key, asked, timeout)?,
@@ -237,22 +245,41 @@ impl<S: Storage> Node<S> {
     ) -> Result<(), StorageError> {
         let current = rows::record(&self.cx.store, &key)?;
         let needed = self.copies(wanted.ack);
-        let policy = self.cx.replica.policy(&key);
-        let state = self.cx.replica.key_state(self.cx.now, current.versions());
-        let refusal = self.refuses(needed).or_else(|| admission::refuse(policy, state, condition, &change));
-        if let Some(refusal) = refusal {
-            self.cx.out.reply(id, Reply::Refused(refusal));
-            return Ok(());
-        }
-        let is_increment = matches!(change, Change::Add { .. });
+        let change = match self
+            .refuses(needed)
+            .map_or_else(|| self.admit_write(&key, &current, condition, change), Err)
+        {
+            Ok(change) => change,
+            Err(refusal) => {
+                self.cx.out.reply(id, Reply::Refused(refusal));
+                return Ok(());
+            }
+        };
+        let returns_value = change.needs_old_value();
         let entry = self.write(key, &current, condition, change)?;
-        if is_increment {
+        if returns_value {
             self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
         } else {
             self.confirm(id, &entry, needed, wanted.timeout);
         }
         self.pushes.add(entry);
         Ok(())
+    }
+
+    /// Returns the change, unless the key's value, its policy or the cluster level forbids it.
+    pub(super) fn admit_write(
+        &self,
+        key: &Key,
+        current: &Record,
+        condition: &Condition,
+        change: Change,
+    ) -> Result<Change, Refusal> {
+        if matches!((current, &change), (Record::Corrupt, Change::Expire(_))) {
+            return Err(Refusal::Corrupt);
+        }
+        let (policy, state) =
+            (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
+        admission::refuse_at(self.cluster_level(), policy, state, condition, &change).map_or(Ok(change), Err)
     }
 
     /// Stores a change that has been admitted.
@@ -263,11 +290,18 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Entry, StorageError> {
-        let cx = &mut self.cx;
+        let (level, cx) = (self.cluster_level(), &mut self.cx);
         let (saw, policy) = (Saw::of(condition, &change), cx.replica.policy(&key));
+        let change = match change {
+            Change::Expire(lifetime) => {
+                admission::rewrite(level, policy, cx.replica.key_state(cx.now, current.versions()), lifetime)
+            }
+            _ => None,
+        }
+        .unwrap_or(change);
         let author_joined = cx.membership.me().joined;
         let write = ClientWrite { key, current, change, saw: &saw, author_joined };
-        let entry = cx.replica.write(cx.now, &mut cx.store, &mut cx.rng, write)?;
+        let entry = cx.replica.write_at(level, cx.now, &mut cx.store, &mut cx.rng, write)?;
         if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
             cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
         }

@@ -180,6 +180,7 @@ impl<S: Storage> Node<S> {
 
     fn on_durable(&mut self, from: &NodeId, quorum: u64, dots: &DotSet) {
         self.handshakes.covers(from, dots);
+        self.cx.replica.note_delivered(dots);
         self.acks.on_durable(from, dots, quorum, &self.cx.membership, &mut self.cx.out);
         self.pushes.on_durable(self.cx.now.mono, from, dots);
     }

@@ -111,7 +111,8 @@ impl<S: Storage> Node<S> {
         let tag = policy.has_causality_tokens().then(|| view::tag(policy, state.versions, state.millis));
         let condition = tag.flatten().map_or(given, |tag| Condition::Matches(vec![tag]));
         let change = change_of(step.action.clone());
-        if let Some(refusal) = change.and_then(|change| admission::refuse(policy, state, &condition, &change))
+        if let Some(Err(refusal)) =
+            change.map(|change| self.admit_write(&step.key, &record, &condition, change))
         {
             return Ok(Err(refusal));
         }
@@ -126,8 +127,7 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<StepOutcome, StorageError> {
-        let (current, is_increment) =
-            (rows::record(&self.cx.store, key)?, matches!(change, Change::Add { .. }));
+        let (current, is_increment) = (rows::record(&self.cx.store, key)?, change.is_increment());
         let entry = self.write(key.clone(), &current, condition, change)?;
         // The parts of a counter can be large, and clients need only its sum.
         let sum = || crate::model::Version { causality: Default::default(), ..entry.version.clone() };
@@ -144,5 +144,7 @@ fn change_of(action: StepAction) -> Option<Change> {
         StepAction::Put { value, content_type, ttl } => Some(Change::Value { value, content_type, ttl }),
         StepAction::Delete => Some(Change::Tombstone),
         StepAction::Add(delta) => Some(Change::Add { delta, lifetime: Lifetime::Keep }),
+        StepAction::AddDecimal(delta) => Some(Change::AddDecimal { delta, lifetime: Lifetime::Keep }),
+        StepAction::Expire(lifetime) => Some(Change::Expire(lifetime)),
     }
 }

@@ -33,6 +33,8 @@ fn key_of(request: &Request) -> Option<&Key> {
         Request::Put { key, .. }
         | Request::Patch { key, .. }
         | Request::Add { key, .. }
+        | Request::AddDecimal { key, .. }
+        | Request::Expire { key, .. }
         | Request::Delete { key, .. }
         | Request::Get { key }
         | Request::Read { key, .. }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::PartitionedNode;
+use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{ClusterLevel, Key, MemberState, NodeId, Now, PartitionId, Refusal, Request};
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
@@ -22,6 +23,11 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The other nodes that can carry out a request of a partition, the best first. Fails if waiting would not help.
     pub(super) fn servers(&self, partition: PartitionId, request: &Request) -> Result<Vec<NodeId>, Refusal> {
+        if needs_third_level(request) && self.cluster_level() < ClusterLevel::THIRD {
+            let text =
+                "this request is forwarded from cluster level 3 on; send it to a node that holds the key";
+            return Err(Refusal::Policy(text.into()));
+        }
         let is_understood = self.has_second_level();
         match request {
             Request::Atomic { .. } => {
@@ -73,6 +79,15 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<(), StorageError> {
         partitions.into_iter().try_for_each(|partition| self.input(now, partition, Input::Tick))?;
         self.main.handle(now, Input::Tick)
+    }
+}
+
+/// Whether nodes below cluster level 3 cannot decode a request.
+fn needs_third_level(request: &Request) -> bool {
+    let is_new = |step: &AtomicStep| matches!(step.action, StepAction::AddDecimal(_) | StepAction::Expire(_));
+    match request {
+        Request::Atomic { steps } => steps.iter().any(is_new),
+        _ => matches!(request, Request::AddDecimal { .. } | Request::Expire { .. }),
     }
 }
 

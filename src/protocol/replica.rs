@@ -3,6 +3,7 @@
 //! `seen` changes in the same transaction as the records. It therefore never contains a dot whose version could still
 //! be lost. This module sends no messages.
 
+mod cells;
 mod concurrent;
 mod merging;
 mod quarantine;
@@ -17,19 +18,19 @@ use std::time::Duration;
 use rand::Rng;
 
 use crate::model::{
-    Bounds, Decision, Dot, DotSet, Entry, Key, LogPosition, NodeId, Now, Origin, Policies, Policy, Row,
-    Stamp, Version, WallTime,
+    Bounds, ClusterLevel, Decision, Dot, DotSet, Entry, Key, LogPosition, NodeId, Now, Origin, Policies,
+    Policy, Row, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::chunks::{Chunks, Scrubbed};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 pub use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::decisions::Decisions;
 use crate::protocol::conflict::key_state::{KeyState, Known};
-use crate::protocol::conflict::merge;
 use crate::protocol::conflict::order;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::vote::{Collision, VoteResult};
+use crate::protocol::conflict::{cell, merge};
 use crate::protocol::gc::dot_digest::DotSetKind;
 use crate::protocol::hlc::Hlc;
 use crate::protocol::outbox::Outbox;
@@ -126,6 +127,7 @@ pub struct Replica {
     losses: u64,
     /// The time of the last loss. This process does not continue parts of counters that began earlier.
     parts_since: Stamp,
+    own_writes: cells::OwnWrites,
     /// Changes of rows that are not in the store yet. They are written together.
     gathered: Batch,
     changed: Vec<Changed>,
@@ -178,6 +180,7 @@ impl Replica {
             unsaved_positions: BTreeSet::new(),
             losses: 0,
             parts_since: Stamp::default(),
+            own_writes: cells::OwnWrites::default(),
             gathered: Batch::default(),
             changed: Vec::new(),
             is_gathering: false,
@@ -218,12 +221,24 @@ impl Replica {
         self.policies.of(key)
     }
 
-    /// Writes a client's change. `rng` draws the origin before the first write.
+    /// Writes a client's change at the first cluster level. `rng` draws the origin before the first write.
     ///
     /// # Errors
     /// The disk is broken.
     pub fn write(
         &mut self,
+        now: Now,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        write: ClientWrite<'_>,
+    ) -> Result<Entry, StorageError> {
+        self.write_at(ClusterLevel::FIRST, now, store, rng, write)
+    }
+
+    /// Writes a client's change that has been admitted at this cluster level.
+    pub(crate) fn write_at(
+        &mut self,
+        level: ClusterLevel,
         now: Now,
         store: &mut impl Storage,
         rng: &mut impl Rng,
@@ -247,15 +262,31 @@ impl Replica {
         }
         let stamp = self.clock.issue(now, floor);
         let dot = self.next_dot(rng);
+        let policy = self.policy(&key);
+        if cell::is_written(policy, level, replaced, &change) {
+            let writer = self.own_writes.writer(stamp, dot, author_joined);
+            let version = cell::write(policy, self.key_state(now, replaced), writer, change);
+            return self.replace_row(store, Entry { key, version }, replaced);
+        }
         let kind = change.kind();
         let written_at = WallTime(self.clock.read_millis(now));
         let version = change.into_version(written_at, stamp, dot, author_joined);
-        let policy = self.policy(&key);
         if policy.keeps_concurrent() {
             let version = merge::link(policy, self.key_state(now, replaced), saw, kind, version);
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;
             return Ok(Entry { key, version });
         }
+        self.replace_row(store, Entry { key, version }, replaced)
+    }
+
+    /// Replaces all versions of a key by a new one of this node.
+    fn replace_row(
+        &mut self,
+        store: &mut impl Storage,
+        Entry { key, version }: Entry,
+        replaced: &[Version],
+    ) -> Result<Entry, StorageError> {
+        let dot = version.dot;
         let mut row = Row::one(version);
         self.set_row(store, &key, &row, replaced)?;
         self.mark(dot);
@@ -343,7 +374,7 @@ impl Replica {
         let VoteResult { key, pair, confirmed, votes } = verdict;
         let current = rows::record(store, &key)?;
         let is_open = order::greatest(current.versions()).is_some_and(|held| pair.contains(&held.dot));
-        if !is_open {
+        if !is_open || cell::applies(self.policy(&key), current.versions()) {
             return Ok(None);
         }
         let dot = self.next_dot(rng);
@@ -532,6 +563,7 @@ impl Replica {
             let stored = self.seen.last_generation().max(self.collected.last_generation());
             let last = stored.max(self.peer_generation);
             self.issued = 0;
+            self.own_writes = cells::OwnWrites::default();
             Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
         });
         self.origin = Some(origin);

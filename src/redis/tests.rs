@@ -300,9 +300,8 @@ async fn counters_count() {
     );
     assert_eq!(
         client.ask("INCRBY c/a 9223372036854775807 | INCRBY c/a 1.5").await,
-        "-ERR the counter would exceed 64 bits -ERR value is not an integer or out of range"
+        "-ERR increment or decrement would overflow -ERR value is not an integer or out of range"
     );
-    assert!(client.ask("INCR a").await.starts_with("-ERR only counters can be incremented"));
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@
 //! bytes, because the engine does not detect corrupt rows in ordinary reads.
 
 mod causality;
+mod cell;
 pub(super) mod cursor;
 mod identity;
 mod log;

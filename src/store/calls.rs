@@ -1,5 +1,7 @@
 //! The methods of a [`Store`] for embedding programs. Like a protocol, they only convert arguments and results.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
 use super::error::{Cause, StoreError};
@@ -68,14 +70,26 @@ impl Store {
         self.write_step(Mutation::delete(key).into_step()?, Ack::Local).await.map(drop)
     }
 
-    /// Adds to a counter, and returns its new value on this node. The increments of all nodes add up.
+    /// Adds to the integer in a key, and returns the sum on this node. The increments of all nodes add up. A key without
+    /// a value counts as 0.
     ///
     /// # Errors
-    /// `Invalid` if the key is not under the policy `counter`. After `Unconfirmed`, the increment may count.
+    /// `Invalid` if the value is no integer, if the sum needs more than 64 bits, and under the policies `siblings` and
+    /// `history`. After `Unconfirmed`, the increment may count.
     pub async fn increment(&self, key: impl AsRef<[u8]>, by: i64) -> Result<i64, StoreError> {
         let version = self.add(parse_key(key)?, by, Lifetime::Keep).await?;
         let number = std::str::from_utf8(&version.value).ok().and_then(|text| text.parse().ok());
         number.ok_or_else(|| StoreError::new(Cause::Internal, "the value of a counter is no number"))
+    }
+
+    /// Gives the value of a key a new time to live, or none. Returns whether the key has a value.
+    ///
+    /// This is no new value: a delete or a later write on any node beats it. Of concurrent changes, the longest life wins.
+    ///
+    /// # Errors
+    /// `Invalid` for a time to live of more than ten years, or under the policy `history`.
+    pub async fn expire(&self, key: impl AsRef<[u8]>, ttl: Option<Duration>) -> Result<bool, StoreError> {
+        self.change_deadline(&parse_key(key)?, ttl.map_or(Lifetime::Forever, Lifetime::For)).await
     }
 
     /// Carries out all mutations or none, on one node that holds all their keys. Returns the new tag of each put.

@@ -121,6 +121,9 @@ fn kind_of(refusal: &Refusal) -> StoreErrorKind {
         Refusal::AckAboveMembers { .. }
         | Refusal::Policy(_)
         | Refusal::Member(_)
+        | Refusal::NotInteger
+        | Refusal::NotDecimal
+        | Refusal::Overflow
         | Refusal::TooLargeToForward(_) => StoreErrorKind::Invalid,
         Refusal::AckTimeout { .. } | Refusal::Silent(_) => StoreErrorKind::Unconfirmed,
         Refusal::Corrupt => StoreErrorKind::Storage,

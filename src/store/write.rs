@@ -8,8 +8,10 @@ use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::driver::PendingReply;
 use crate::model::{
-    Ack, Condition, Key, Lifetime, Policy, Reply, Request, Version, VersionId, WallTime, row,
+    Ack, Amount, ClusterLevel, Condition, Key, Lifetime, Policy, Reply, Request, Version, VersionId,
+    WallTime, row,
 };
+use crate::storage::format;
 
 /// Maximum time to live: ten years.
 pub const TTL_MAX: Duration = Duration::from_secs(3650 * 86_400);
@@ -77,6 +79,7 @@ impl Store {
         key: &Key,
         change: impl Fn(Option<&Version>) -> Result<Update, E>,
     ) -> Result<(Option<Version>, bool), E> {
+        let has_cells = self.level()? >= ClusterLevel::THIRD;
         let request = |values: &[Version], unchanged| {
             let old = values.first();
             let ttl = |lifetime| match lifetime {
@@ -92,6 +95,10 @@ impl Store {
                 (Update::Touch(_), _) if values.len() > 1 => {
                     return Err(StoreError::siblings(key, values.len()).into());
                 }
+                (Update::Touch(lifetime), _) if has_cells => {
+                    Some(Request::Expire { key: key.clone(), lifetime, condition: Condition::Exists })
+                }
+                // A node below cluster level 3 may have to forward the request.
                 (Update::Touch(lifetime), _) if self.policy(key) == Policy::Counter => {
                     Some(Request::Add { key: key.clone(), delta: 0, lifetime, condition: Condition::Exists })
                 }
@@ -129,9 +136,41 @@ impl Store {
         Err(contended().into())
     }
 
-    /// Adds to a counter, and returns its new version. Its value is the number as text.
+    /// Adds an integer to a key, and returns its new version. Its value is the number as text.
     pub(crate) async fn add(&self, key: Key, delta: i64, lifetime: Lifetime) -> Result<Version, StoreError> {
-        let request = Request::Add { key, delta, lifetime, condition: Condition::None };
+        self.write_for_value(Request::Add { key, delta, lifetime, condition: Condition::None }).await
+    }
+
+    /// Like [`Store::add`], for a decimal number.
+    pub(crate) async fn add_decimal(
+        &self,
+        key: Key,
+        delta: Amount,
+        lifetime: Lifetime,
+    ) -> Result<Version, StoreError> {
+        self.write_for_value(Request::AddDecimal { key, delta, lifetime, condition: Condition::None }).await
+    }
+
+    /// Changes the deadline of a key. Returns whether the key has a value.
+    pub(crate) async fn change_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
+        if self.level()? < ClusterLevel::THIRD {
+            return Ok(self.update(key, |_| Ok::<_, StoreError>(Update::Touch(lifetime))).await?.1);
+        }
+        match self
+            .write_for_value(Request::Expire { key: key.clone(), lifetime, condition: Condition::Exists })
+            .await
+        {
+            Err(error) if error.is_condition_failed() => Ok(false),
+            result => result.map(|_| true),
+        }
+    }
+
+    /// The cluster level that this node has stored.
+    pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
+        self.snapshot(|disk| Ok(format::of(disk)?.level()))
+    }
+
+    async fn write_for_value(&self, request: Request) -> Result<Version, StoreError> {
         match self.write(request, Duration::ZERO).await? {
             Reply::Value(Some(version)) => Ok(version),
             other => Err(StoreError::unexpected(&other)),
@@ -151,7 +190,9 @@ impl Store {
                 }
                 self.check_value(value, content_type, None)
             }
-            Request::Add { lifetime: Lifetime::For(time), .. } => check_ttl(*time),
+            Request::Add { lifetime: Lifetime::For(time), .. }
+            | Request::AddDecimal { lifetime: Lifetime::For(time), .. }
+            | Request::Expire { lifetime: Lifetime::For(time), .. } => check_ttl(*time),
             _ => Ok(()),
         }
     }
@@ -197,7 +238,9 @@ fn depends_on(request: &Request) -> Option<&Key> {
         Request::Put { key, .. }
         | Request::Delete { key, .. }
         | Request::Patch { key, .. }
-        | Request::Add { key, .. } => Some(key),
+        | Request::Add { key, .. }
+        | Request::AddDecimal { key, .. }
+        | Request::Expire { key, .. } => Some(key),
         _ => None,
     }
 }

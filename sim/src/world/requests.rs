@@ -96,7 +96,7 @@ pub fn status(reply: &Reply) -> u16 {
             Refusal::AckTimeout { .. } | Refusal::ReadTimeout { .. } | Refusal::Silent(_) => 504,
             Refusal::TooLargeToForward(_) => 413,
             Refusal::Corrupt => 500,
-            Refusal::Policy(_) => 400,
+            Refusal::Policy(_) | Refusal::NotInteger | Refusal::NotDecimal | Refusal::Overflow => 400,
             Refusal::Heads { .. }
             | Refusal::HistoryFull { .. }
             | Refusal::TooManySiblings { .. }

@@ -49,7 +49,12 @@ pub static JOIN_WAIT: Parameter = query(
 );
 pub static TTL: Parameter = query("ttl", "Time to live: the value expires after this time", duration);
 pub static ADD: Parameter =
-    query("add", "The number to add; it is required", || json!({ "type": "integer" }));
+    query("add", "The number to add, such as -3 or 2.5", || json!({ "type": "number" }));
+pub static NEW_TTL: Parameter = query(
+    "ttl",
+    "The new time to live, or `never`; it is required without `add`",
+    || json!({ "type": "string", "pattern": "^(never|([0-9.]+(ms|s|m|h|d))+)$", "examples": ["5s", "never"] }),
+);
 pub static ATOMIC: Parameter = query("atomic", "Executes all operations on one node, or none", switch);
 pub static OFFSET: Parameter =
     query("offset", "Policy history: replaces the value's bytes from this position on", offset);

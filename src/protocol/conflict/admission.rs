@@ -3,15 +3,73 @@
 //!
 //! Only the node that receives a write applies these limits. A merge accepts all valid versions.
 
-use crate::model::{Condition, Policy, Refusal, Stamp, Strategy, Version, VersionId};
+use std::time::Duration;
+
+use crate::model::{ClusterLevel, Condition, Lifetime, Policy, Refusal, Stamp, Strategy, Version, VersionId};
 use crate::protocol::conflict::change::Change;
-use crate::protocol::conflict::counter;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::siblings::{self, SIBLINGS_MAX, Saw};
-use crate::protocol::conflict::view;
+use crate::protocol::conflict::{cell, counter, view};
 
-/// The reason to refuse a write, if there is one.
+/// The reason to refuse a write at this cluster level, if there is one.
+pub(crate) fn refuse_at(
+    level: ClusterLevel,
+    policy: Policy,
+    key: KeyState<'_>,
+    condition: &Condition,
+    change: &Change,
+) -> Option<Refusal> {
+    if !change.needs_old_value() {
+        return refuse(policy, key, condition, change);
+    }
+    // No limit of a policy refuses a delete, so this checks the condition alone.
+    let refuse_condition = |condition| refuse(policy, key, condition, &Change::Tombstone);
+    let is_decimal = matches!(change, Change::AddDecimal { .. });
+    match change {
+        Change::Expire(_) if view::tag(policy, key.versions, key.millis).is_none() => {
+            refuse_condition(&Condition::Exists)
+        }
+        _ if takes_cells(level, policy) && !(is_decimal && policy == Policy::Counter) => {
+            refuse_condition(condition).or_else(|| cell::refuse(policy, key, change))
+        }
+        Change::Expire(lifetime) => match rewrite(level, policy, key, *lifetime) {
+            Some(rewrite) => refuse(policy, key, condition, &rewrite),
+            None => Some(Refusal::Policy("the key has concurrent values; write one value first".into())),
+        },
+        _ => refuse(policy, key, condition, change),
+    }
+}
+
+/// Whether increments and changes of the deadline write cells.
+fn takes_cells(level: ClusterLevel, policy: Policy) -> bool {
+    level >= ClusterLevel::THIRD && cell::has_cells(policy)
+}
+
+/// The write that changes the deadline of a key without a cell. `None` if a cell can do it, or if the key does not have exactly
+/// one value.
+pub(crate) fn rewrite(
+    level: ClusterLevel,
+    policy: Policy,
+    key: KeyState<'_>,
+    lifetime: Lifetime,
+) -> Option<Change> {
+    if takes_cells(level, policy) {
+        return None;
+    }
+    if policy == Policy::Counter {
+        return Some(Change::Add { delta: 0, lifetime });
+    }
+    let [old] = <[Version; 1]>::try_from(view::values(policy, key.versions, key.millis)).ok()?;
+    let ttl = match lifetime {
+        Lifetime::Forever => None,
+        Lifetime::For(time) => Some(time),
+        Lifetime::Keep => old.expires_at.map(|deadline| Duration::from_millis(deadline.0 - key.millis)),
+    };
+    Some(Change::Value { value: old.value, content_type: old.content_type, ttl })
+}
+
+/// The reason to refuse a write that needs no cell, if there is one.
 pub fn refuse(policy: Policy, key: KeyState<'_>, condition: &Condition, change: &Change) -> Option<Refusal> {
     if key.versions.iter().any(|version| version.stamp.next().millis > Stamp::MILLIS_MAX) {
         return Some(Refusal::Policy(
@@ -65,10 +123,17 @@ fn refuse_condition(policy: Policy, key: KeyState<'_>, condition: &Condition) ->
 fn refuse_partial(policy: Policy, change: &Change) -> Option<Refusal> {
     let text = match change {
         Change::Patch { .. } => "a part of a value can be written under policy history only",
-        Change::Add { .. } if policy != Policy::Counter => {
-            "only counters can be incremented: add PREFIX=counter to `policies` on all nodes"
+        Change::Add { .. } if policy == Policy::Counter => return None,
+        Change::AddDecimal { .. } if policy == Policy::Counter => {
+            "a key of policy counter stores whole numbers only"
         }
-        Change::Add { .. } | Change::Value { .. } | Change::Tombstone => return None,
+        Change::Add { .. } | Change::AddDecimal { .. } if policy == Policy::Lww => {
+            "an increment needs cluster level 3, or the policy counter; `reknit status` names the members that lag"
+        }
+        Change::Add { .. } | Change::AddDecimal { .. } => {
+            "keys of the policies siblings and history cannot be incremented"
+        }
+        Change::Value { .. } | Change::Tombstone | Change::Expire(_) => return None,
     };
     Some(Refusal::Policy(text.into()))
 }
@@ -116,7 +181,9 @@ fn refuse_transaction(
         // Full writes and deletes have no limit, because they make it possible to truncate a history that has reached
         // its limits.
         Change::Value { .. } | Change::Tombstone => None,
-        Change::Add { .. } => refuse_partial(Policy::History(strategy), change),
+        Change::Add { .. } | Change::AddDecimal { .. } | Change::Expire(_) => {
+            refuse_partial(Policy::History(strategy), change)
+        }
     }
 }
 
@@ -132,7 +199,7 @@ impl Saw {
     pub fn of(condition: &Condition, change: &Change) -> Saw {
         match (condition, change) {
             (Condition::Saw(token), _) => Saw::Token(token.clone()),
-            (Condition::Matches(_), _) | (_, Change::Tombstone) => Saw::Everything,
+            (Condition::Matches(_), _) | (_, Change::Tombstone | Change::Expire(_)) => Saw::Everything,
             (Condition::None | Condition::Exists | Condition::Absent | Condition::Differs(_), _) => {
                 Saw::Nothing
             }

@@ -5,7 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Causality, Counter, Deadline, Dot, EditKind, Lifetime, Part, PartId, Stamp, Version, WallTime,
+    Amount, Causality, Counter, Deadline, Dot, EditKind, Lifetime, Part, PartId, Refusal, Stamp, Version,
+    WallTime,
 };
 
 /// A change of a key's value.
@@ -22,7 +23,7 @@ pub enum Change {
     },
     /// Deletes the value.
     Tombstone,
-    /// Adds to the value; only under policy `counter`.
+    /// Adds an integer to the value; only under the policies `lww` and `counter`.
     Add {
         /// The number to add.
         delta: i64,
@@ -38,15 +39,45 @@ pub enum Change {
         /// Media type of the value, if the key has none yet.
         content_type: String,
     },
+    /// Adds a decimal number to the value; only under policy `lww`.
+    AddDecimal {
+        /// The number to add.
+        delta: Amount,
+        /// When the key expires.
+        lifetime: Lifetime,
+    },
+    /// Changes the deadline, and keeps the value.
+    Expire(Lifetime),
 }
 
 impl Change {
     /// The effect on the value.
     pub fn kind(&self) -> EditKind {
         match self {
-            Change::Value { .. } | Change::Add { .. } => EditKind::Full,
+            Change::Value { .. } | Change::Add { .. } | Change::AddDecimal { .. } | Change::Expire(_) => {
+                EditKind::Full
+            }
             Change::Tombstone => EditKind::Delete,
             Change::Patch { offset, .. } => EditKind::Patch { offset: *offset },
+        }
+    }
+
+    /// Whether the change adds a number.
+    pub(crate) fn is_increment(&self) -> bool {
+        matches!(self, Change::Add { .. } | Change::AddDecimal { .. })
+    }
+
+    /// Whether the change is an increment or a change of the deadline.
+    pub(crate) fn needs_old_value(&self) -> bool {
+        self.is_increment() || matches!(self, Change::Expire(_))
+    }
+
+    /// The number that an increment makes of the value `old`. `None` for other changes.
+    pub(crate) fn sum(&self, old: Option<&[u8]>) -> Option<Result<Amount, Refusal>> {
+        match *self {
+            Change::Add { delta, .. } => Some(Amount::add_integer(old, delta)),
+            Change::AddDecimal { delta, .. } => Some(Amount::add_decimal(old, delta)),
+            _ => None,
         }
     }
 
@@ -63,7 +94,9 @@ impl Change {
         let (value, content_type, ttl) = match self {
             Change::Value { value, content_type, ttl } => (value, content_type, ttl),
             Change::Patch { value, content_type, .. } => (value, content_type, None),
-            Change::Tombstone | Change::Add { .. } => (Bytes::new(), String::new(), None),
+            Change::Tombstone | Change::Add { .. } | Change::AddDecimal { .. } | Change::Expire(_) => {
+                (Bytes::new(), String::new(), None)
+            }
         };
         Version {
             stamp,

@@ -1,4 +1,5 @@
-//! Policy `counter`: increments on any node add up.
+//! Policy `counter` below cluster level 3: increments on any node add up. From that level on, a write turns the counter
+//! into a cell.
 //!
 //! Each version contains the whole state of the counter, as its writer knew it, with the writer's own change. A merge
 //! drops every version whose state another version includes. The value of a key is the join of all versions that are
@@ -14,7 +15,7 @@ use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::order;
 
 /// The media type of a counter's value.
-const MEDIA_TYPE: &str = "application/json";
+pub(super) const MEDIA_TYPE: &str = "application/json";
 /// Maximum number of parts of a valid counter. There is one for each process that has added something, until its
 /// origin is retired.
 const PARTS_MAX: usize = 1 << 14;
@@ -22,7 +23,7 @@ const PARTS_MAX: usize = 1 << 14;
 const PARTS_NEAR_MAX: usize = PARTS_MAX / 2;
 
 /// The state in a version. A version that was written before its key got this policy counts as a write of its value.
-fn state(version: &Version) -> Counter {
+pub(super) fn state(version: &Version) -> Counter {
     match &version.causality {
         Causality::Counter(counter) => (**counter).clone(),
         _ => {
@@ -39,7 +40,7 @@ fn state(version: &Version) -> Counter {
     }
 }
 
-fn number(value: &[u8]) -> Option<i64> {
+pub(super) fn number(value: &[u8]) -> Option<i64> {
     std::str::from_utf8(value).ok()?.trim().parse().ok()
 }
 
@@ -92,7 +93,8 @@ pub fn link(key: KeyState<'_>, version: Version) -> Version {
     if let Causality::Counter(added) = &version.causality {
         // A part that this process has continued since may have been lost here, and an older state may be back.
         let is_own = |id: &&PartId| id.origin == dot.origin && id.began > key.parts_since;
-        let id = counter.parts.keys().rev().find(is_own).copied().unwrap_or(new);
+        let has_room = |id: &&PartId| counter.parts[*id].sum.checked_add(added.sum()).is_some();
+        let id = counter.parts.keys().rev().find(is_own).filter(has_room).copied().unwrap_or(new);
         let part = counter.parts.entry(id).or_insert(Part { seq: 0, sum: 0 });
         *part = Part { seq: dot.seq, sum: part.sum.saturating_add(added.sum()) };
         counter.deadline = counter.deadline.max(added.deadline);

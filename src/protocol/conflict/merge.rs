@@ -6,7 +6,7 @@
 use crate::model::{Dot, DotSet, EditKind, Key, Policy, Stamp, Version};
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::siblings::Saw;
-use crate::protocol::conflict::{counter, history, order, siblings};
+use crate::protocol::conflict::{cell, counter, history, order, siblings};
 
 /// Adds causal metadata to a new version: the versions that its writer had seen.
 pub fn link(policy: Policy, key: KeyState<'_>, saw: &Saw, kind: EditKind, version: Version) -> Version {
@@ -20,6 +20,9 @@ pub fn link(policy: Policy, key: KeyState<'_>, saw: &Saw, kind: EditKind, versio
 
 /// Merges new versions with those that a node has. The result is in dot order.
 pub fn merge(policy: Policy, held: &[Version], new: &[Version]) -> Vec<Version> {
+    if cell::applies(policy, held.iter().chain(new)) {
+        return cell::merge(policy, held, new);
+    }
     match policy {
         Policy::Lww => {
             held.iter().chain(new).max_by(|a, b| order::compare(a, b)).cloned().into_iter().collect()

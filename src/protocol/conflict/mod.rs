@@ -6,6 +6,7 @@
 //! people who look into a conflict.
 
 pub mod admission;
+pub(crate) mod cell;
 pub mod change;
 pub mod counter;
 pub mod decisions;

@@ -1,7 +1,7 @@
 //! Checks versions from other nodes and from imports before they are merged.
 
 use crate::model::{Causality, Dot, Stamp, Version};
-use crate::protocol::conflict::{counter, history, siblings};
+use crate::protocol::conflict::{cell, counter, history, siblings};
 
 /// Whether a node of this protocol can have written the version. All other versions are dropped.
 ///
@@ -16,6 +16,7 @@ pub fn is_well_formed(version: &Version) -> bool {
             Causality::None => true,
             Causality::Replaces(dots) => siblings::is_well_formed(version.dot, dots),
             Causality::Counter(counter) => counter::is_well_formed(counter, version),
+            Causality::Cell(state) => cell::is_well_formed(state, version),
             Causality::Transaction(edit) => {
                 !version.tombstone && history::is_well_formed(edit, version.value.len())
             }

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use crate::model::{Policy, Refusal, Reply, Strategy, Token, Version, VersionId, row};
 use crate::protocol::conflict::key_state::KeyState;
-use crate::protocol::conflict::{counter, history, order, siblings};
+use crate::protocol::conflict::{cell, counter, history, order, siblings};
 
 /// The answer to a read of a key.
 pub fn reply(policy: Policy, key: KeyState<'_>) -> Reply {
@@ -27,6 +27,9 @@ pub fn reply(policy: Policy, key: KeyState<'_>) -> Reply {
 /// The version whose value a read at hybrid time `millis` shows, if there is one. Of several siblings it is
 /// the greatest in the order of versions.
 pub fn shown(policy: Policy, versions: &[Version], millis: u64) -> Option<Cow<'_, Version>> {
+    if cell::applies(policy, versions) {
+        return cell::joined(policy, versions, millis).filter(|version| version.is_live_at(millis));
+    }
     match policy {
         Policy::Lww => {
             order::greatest(versions).filter(|version| version.is_live_at(millis)).map(Cow::Borrowed)

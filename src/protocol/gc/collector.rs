@@ -9,14 +9,17 @@
 //! *stable twice*. This means that all members have seen everything that any member had seen when it saw the
 //! checkpoint. From then on no member can write concurrently with the checkpoint.
 //!
+//! From cluster level 3 on, versions under the policies `lww` and `counter` wait for the same condition. A concurrent cell
+//! has a copy of the value and of the increments that they have replaced, and must meet them first.
+//!
 //! Related modules: `handshake` computes the stable cut, `history` defines checkpoints, and `resync` handles
 //! members that missed a garbage collection.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Version};
-use crate::protocol::conflict::history;
+use crate::model::{ClusterLevel, Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Version};
+use crate::protocol::conflict::{cell, history};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Level;
@@ -96,6 +99,8 @@ struct Round {
     /// The dots that are stable twice, used to truncate histories. `None` if they have not changed since the
     /// last completed round.
     twice: Option<DotSet>,
+    /// The dots that are stable twice, if the cluster level allows cells.
+    without_concurrent: Option<DotSet>,
     after: Option<Dot>,
     dropped: u64,
     truncated: u64,
@@ -238,7 +243,17 @@ impl Collector {
         let cut = ripe.intersection(&cut);
         if !cut.is_empty() {
             let twice = Some(self.twice.cut.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
-            self.round = Some(Round { cut, elsewhere, twice, after: None, dropped: 0, truncated: 0 });
+            let without_concurrent =
+                (handshakes.level() >= ClusterLevel::THIRD).then(|| self.twice.cut.clone());
+            self.round = Some(Round {
+                cut,
+                elsewhere,
+                twice,
+                without_concurrent,
+                after: None,
+                dropped: 0,
+                truncated: 0,
+            });
         }
         Ok(())
     }
@@ -277,7 +292,7 @@ impl Round {
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
                 histories.entry(key).or_default().push(dot);
-            } else if cx.replica.policy(&key) == Policy::Counter && join_counter(cx, &key)? {
+            } else if join_counter(cx, &key)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
             } else if self.may_go(cx, dot, &key)? {
                 dropped += u64::from(drop_one(cx, dot, &key)?);
@@ -312,6 +327,12 @@ impl Round {
             // This index entry was left behind when a corrupt record was replaced.
             return Ok(true);
         };
+        let may_meet_cell = cell::has_cells(cx.replica.policy(key))
+            && self.without_concurrent.as_ref().is_some_and(|twice| !twice.contains(dot));
+        // An older state of a cell would let this node continue its share from there, whatever a peer has removed.
+        if may_meet_cell && (cell::of(version).is_some() || !self.elsewhere.contains(dot)) {
+            return Ok(false);
+        }
         if self.elsewhere.contains(dot) && cx.replica.is_over_somewhere(cx.now, version) {
             return Ok(true);
         }
@@ -320,12 +341,15 @@ impl Round {
     }
 }
 
-/// Joins the concurrent versions of a counter. One of them alone must not be removed: the others depend on its reset.
+/// Joins the concurrent versions of a counter or a cell. One of them alone must not be removed: it may void the others.
 /// Returns whether there were several.
 fn join_counter(cx: &mut Context<impl Storage>, key: &Key) -> Result<bool, StorageError> {
+    let (policy, record) = (cx.replica.policy(key), rows::record(&cx.store, key)?);
+    let has_several = record.versions().len() > 1
+        && (policy == Policy::Counter || cell::applies(policy, record.versions()));
     let me = cx.membership.me();
-    if me.mode != Mode::Normal {
-        return Ok(rows::record(&cx.store, key)?.versions().len() > 1);
+    if !has_several || me.mode != Mode::Normal {
+        return Ok(has_several);
     }
     let joined = me.joined;
     cx.replica.join_counter(cx.now, &mut cx.store, &mut cx.rng, key, joined)

@@ -10,7 +10,7 @@ use rand::Rng;
 use super::{Arrival, Merged, Replica};
 use crate::model::{DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
 use crate::protocol::conflict::validation::is_well_formed;
-use crate::protocol::conflict::{counter, merge};
+use crate::protocol::conflict::{cell, counter, merge};
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
@@ -92,7 +92,7 @@ impl Replica {
         Ok(stored)
     }
 
-    /// Replaces the concurrent versions of a counter by one. Returns whether there were several.
+    /// Replaces the concurrent versions of a counter or a cell by one. Returns whether there were several.
     ///
     /// # Errors
     /// The disk is broken.
@@ -105,6 +105,14 @@ impl Replica {
         author_joined: WallTime,
     ) -> Result<bool, StorageError> {
         let record = rows::record(store, key)?;
+        let policy = self.policy(key);
+        if record.versions().len() > 1 && cell::applies(policy, record.versions()) {
+            let joined = cell::joined(policy, record.versions(), self.clock.read_millis(now));
+            let joined = joined.expect("the row has versions").into_owned();
+            let version = Version { dot: self.next_dot(rng), author_joined, ..joined };
+            self.replace_row(store, Entry { key: key.clone(), version }, record.versions())?;
+            return Ok(true);
+        }
         let Some(joined) = counter::joined(record.versions()).filter(|_| record.versions().len() > 1) else {
             return Ok(false);
         };

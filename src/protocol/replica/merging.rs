@@ -76,6 +76,12 @@ impl Replica {
     ) -> Result<Merged, StorageError> {
         let current = &*self.saved(store, &entry.key, current)?;
         self.clock.observe(entry.version.stamp, now);
+        let policy = self.policy(&entry.key);
+        if cell::applies(policy, current.versions().iter().chain([&entry.version])) {
+            let new = std::slice::from_ref(&entry.version);
+            let stored = self.add_concurrent(store, policy, &entry.key, current.versions(), new)?;
+            return Ok(if stored.is_empty() { Merged::Lost } else { Merged::Won });
+        }
         self.mark(entry.version.dot);
         let held = order::greatest(current.versions());
         if let Some(held) = held.filter(|held| order::collide(held, &entry.version)) {
@@ -179,7 +185,7 @@ impl Replica {
     ) -> Result<bool, StorageError> {
         let is_lost = self.seen.contains(dot);
         if is_lost && held.iter().all(|held| held.dot != dot) {
-            self.parts_since = self.clock.high_water();
+            self.note_loss();
             let mut batch = Batch::default();
             self.log.remove(store, &mut batch, dot)?;
             store.apply(batch)?;

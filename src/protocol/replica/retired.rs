@@ -7,7 +7,7 @@ use rand::Rng;
 
 use super::{Merged, PUSHED_RANGES, Replica};
 use crate::model::{Dot, DotSet, Entry, Key, Now, Retired, Row, Version};
-use crate::protocol::conflict::siblings;
+use crate::protocol::conflict::{cell, siblings};
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError, Table};
 
@@ -71,6 +71,7 @@ impl Replica {
     /// with these numbers, so this node switches to a new origin. Returns whether that was the case.
     pub fn observe(&mut self, dots: &DotSet) -> bool {
         self.peer_generation = self.peer_generation.max(dots.last_generation());
+        self.note_delivered(dots);
         let issued = |origin| self.issued.max(self.seen.last(origin));
         let is_invented = self.origin.is_some_and(|origin| dots.last(origin) > issued(origin));
         if is_invented {
@@ -164,7 +165,10 @@ impl Replica {
         entry: &Entry,
     ) -> Result<Merged, StorageError> {
         let dot = entry.version.dot;
-        let is_same = |held: &Version| held.stamp == entry.version.stamp && held.value == entry.version.value;
+        let is_same = |held: &Version| {
+            let new = &entry.version;
+            held.stamp == new.stamp && held.value == new.value && cell::of(held) == cell::of(new)
+        };
         let is_known = |held: &Version| is_same(held) || siblings::replaces(held).contains(dot);
         if rows::record(store, &entry.key)?.versions().iter().any(is_known) {
             return Ok(Merged::Known);

@@ -68,7 +68,7 @@ impl Replica {
         self.unsaved.insert(dot.origin);
         self.digest = None;
         self.losses += 1;
-        self.parts_since = self.clock.high_water();
+        self.note_loss();
         // This node may already have read past the version in its peers' logs, so it forgets how far it has read
         // them.
         self.unsaved_positions.extend(std::mem::take(&mut self.positions).into_keys());

@@ -3,6 +3,7 @@
 //! ```text
 //! replaces:    1 | runs u32 | (origin u64, first u64, last u64) for each run
 //! counter:     3 | reset | deadline | retired sum | parts u32 | (origin u64, began, seq u64, sum i64) for each
+//! cell:        4 | see `cell`
 //! transaction: 2 | kind u8 | offset u64 | parents u32 | (id u128, dot) for each | [origins u32 | (dot) for each]
 //! ```
 //!
@@ -12,7 +13,7 @@
 use std::collections::BTreeMap;
 
 use super::cursor::Cursor;
-use super::{count, encode_dot};
+use super::{cell, count, encode_dot};
 use crate::model::{
     Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, RetiredSum,
     Stamp, TransactionId, VersionVector, WallTime,
@@ -21,6 +22,7 @@ use crate::model::{
 const REPLACES: u8 = 1;
 const TRANSACTION: u8 = 2;
 const COUNTER: u8 = 3;
+const CELL: u8 = 4;
 
 const FULL: u8 = 0;
 const PATCH: u8 = 1;
@@ -43,6 +45,10 @@ pub fn encode_causality(out: &mut Vec<u8>, causality: &Causality) {
             out.push(COUNTER);
             encode_counter(out, counter);
         }
+        Causality::Cell(state) => {
+            out.push(CELL);
+            cell::encode(out, state);
+        }
     }
 }
 
@@ -55,7 +61,7 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
 
 /// Whether this release knows the kind of metadata that begins with this byte.
 pub(super) fn is_known(kind: u8) -> bool {
-    [REPLACES, TRANSACTION, COUNTER].contains(&kind)
+    [REPLACES, TRANSACTION, COUNTER, CELL].contains(&kind)
 }
 
 /// Reads metadata that is not [`Causality::None`].
@@ -64,6 +70,7 @@ pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
         REPLACES => decode_dots(at).map(Causality::Replaces),
         TRANSACTION => decode_edit(at).map(|edit| Causality::Transaction(Box::new(edit))),
         COUNTER => decode_counter(at).map(|counter| Causality::Counter(Box::new(counter))),
+        CELL => cell::decode(at).map(|state| Causality::Cell(Box::new(state))),
         _ => None,
     }
 }
@@ -106,12 +113,12 @@ fn decode_counter(at: &mut Cursor<'_>) -> Option<Counter> {
     Some(Counter { reset, deadline: Deadline { set, at: deadline }, retired, parts })
 }
 
-fn encode_stamp(out: &mut Vec<u8>, stamp: Stamp) {
+pub(super) fn encode_stamp(out: &mut Vec<u8>, stamp: Stamp) {
     out.extend_from_slice(&stamp.millis.to_be_bytes());
     out.extend_from_slice(&stamp.counter.to_be_bytes());
 }
 
-fn decode_stamp(at: &mut Cursor<'_>) -> Option<Stamp> {
+pub(super) fn decode_stamp(at: &mut Cursor<'_>) -> Option<Stamp> {
     Some(Stamp { millis: at.u64()?, counter: at.u16()? })
 }
 

@@ -1,0 +1,147 @@
+//! Joins the concurrent versions of a key into one state, as of some time.
+//!
+//! Increments and removals only grow, so the join takes the latest of each share. Expiry is not final in this way: a node
+//! sees a deadline pass, while another one has renewed it. A state therefore keeps expired increments apart from removed
+//! ones, and the join takes an expiry back if another state has lived through it.
+
+use super::state::CellState;
+use crate::model::cell::{FoldedSum, RunningSum, Share};
+use crate::model::{Cell, Policy, Version, WallTime};
+
+/// The state of a key with these versions at time `now`. Nothing in it is past its deadline.
+pub(super) fn join(policy: Policy, versions: &[Version], now: WallTime) -> CellState {
+    match versions {
+        [] => CellState::default(),
+        [version] if version.is_live_at(now.0) => CellState::of(policy, version),
+        _ => {
+            let states: Vec<CellState> =
+                versions.iter().map(|version| CellState::of(policy, version)).collect();
+            Concurrent::new(&states, now).join()
+        }
+    }
+}
+
+/// Concurrent states of one key.
+struct Concurrent<'a> {
+    /// Each state with its deadline, unless another state has changed that one.
+    states: Vec<(&'a CellState, Option<WallTime>)>,
+    now: WallTime,
+    /// The join of everything that does not depend on the time.
+    cell: Cell,
+}
+
+/// A state whose deadline holds and lies ahead.
+struct Living<'a> {
+    state: &'a CellState,
+    since: WallTime,
+    until: WallTime,
+}
+
+impl<'a> Concurrent<'a> {
+    fn new(states: &'a [CellState], now: WallTime) -> Concurrent<'a> {
+        let mut cell = Cell::default();
+        for CellState { cell: other, .. } in states {
+            cell.base = cell.base.max(other.base);
+            cell.is_counted |= other.is_counted;
+            cell.reset = cell.reset.max(other.reset);
+            cell.below = cell.below.max(other.below);
+        }
+        for theirs in states.iter().flat_map(|state| &state.cell.shares) {
+            if !cell.has_dropped(theirs.id) {
+                let own = cell.share_mut(theirs.id, theirs.began);
+                if (own.added, own.at) < (theirs.added, theirs.at) {
+                    (own.added, own.at) = (theirs.added, theirs.at);
+                }
+                own.touched = own.touched.max(theirs.touched);
+                own.removed = own.removed.max(theirs.removed);
+                own.delivered = own.delivered.max(theirs.delivered);
+            }
+        }
+        let deadline = |state: &CellState| {
+            state.deadline.filter(|_| !states.iter().any(|other| changes_deadline(&other.cell, &state.cell)))
+        };
+        Concurrent { states: states.iter().map(|state| (state, deadline(state))).collect(), now, cell }
+    }
+
+    fn join(self) -> CellState {
+        let with_value = self.states.iter().filter(|(state, _)| state.cell.base == self.cell.base);
+        let value = with_value.filter_map(|(state, deadline)| deadline.zip(state.value.as_ref())).max();
+        let living = self.living(value.map_or(WallTime(0), |(until, _)| until));
+        let value = value.filter(|(until, _)| *until > self.now).map(|(_, value)| value.clone());
+
+        let is_final = |end: &WallTime| *end <= self.now && living.iter().all(|living| living.since >= *end);
+        let ends = self.states.iter().flat_map(|(state, deadline)| [Some(state.cell.ended), *deadline]);
+        let mut cell =
+            Cell { ended: ends.flatten().filter(is_final).max().unwrap_or_default(), ..self.cell.clone() };
+        for share in &mut cell.shares {
+            let expired = self.states.iter().filter_map(|(state, deadline)| {
+                let theirs = state.cell.share(share.id)?;
+                if deadline.is_some_and(|deadline| is_final(&deadline)) {
+                    return Some(theirs.added);
+                }
+                let is_renewed = living.iter().any(|living| living.outlives(state.cell.ended, theirs));
+                (!is_renewed).then_some(theirs.expired)
+            });
+            let expired = if share.at < cell.ended { Some(share.added) } else { expired.max() };
+            share.expired =
+                expired.filter(|expired| *expired > share.removed).unwrap_or(RunningSum::default());
+        }
+        let folded = self.states.iter().filter_map(|(state, _)| self.folded_of(state));
+        cell.folded = folded.filter(|folded| folded.at >= cell.ended).max();
+
+        let takes_part = |state: &CellState| {
+            let has_value = value.is_some() && state.value.is_some() && state.cell.base == cell.base;
+            has_value
+                || has_increments_in(&cell, &state.cell)
+                || cell.folded.is_some() && state.cell.folded.is_some()
+        };
+        let starts =
+            self.states.iter().filter(|(state, _)| takes_part(state)).map(|(state, _)| state.cell.since);
+        cell.since = starts.min().unwrap_or(self.now).max(cell.ended);
+        CellState { cell, value, deadline: living.iter().map(|living| living.until).max() }
+    }
+
+    /// The states whose deadlines keep the key alive. The value of the greatest write lasts until `value_end`.
+    ///
+    /// A deadline that was set for an earlier write loses to the greatest one. But if that write has left no value, the
+    /// deadline still ends the increments that came with it.
+    fn living(&self, value_end: WallTime) -> Vec<Living<'a>> {
+        let living = |&(state, deadline): &(&'a CellState, Option<WallTime>)| {
+            let until = deadline.filter(|until| *until > self.now)?;
+            if state.cell.base == self.cell.base {
+                return Some(Living { state, since: state.cell.since, until });
+            }
+            let has_increments =
+                has_increments_in(&self.cell, &state.cell) || self.folded_of(state).is_some();
+            let since = state.cell.since.max(value_end);
+            (value_end <= self.now && has_increments).then_some(Living { state, since, until })
+        };
+        self.states.iter().filter_map(living).collect()
+    }
+
+    /// The folded sum of a state, unless another state has folded more, or has written the whole value since.
+    fn folded_of(&self, state: &CellState) -> Option<FoldedSum> {
+        let later_base = self.cell.base.filter(|_| state.cell.base != self.cell.base);
+        let is_kept = |folded: &FoldedSum| later_base.is_none_or(|base| base.stamp.millis < folded.at.0);
+        state.cell.folded.filter(|folded| state.cell.below == self.cell.below && is_kept(folded))
+    }
+}
+
+impl Living<'_> {
+    /// Whether the increments of a share are still alive here, although another state saw them expire at `end`.
+    fn outlives(&self, end: WallTime, share: &Share) -> bool {
+        self.since < end && self.state.cell.share(share.id).map_or(self.since <= share.began, Share::is_live)
+    }
+}
+
+/// Whether the writer of `later` knew the deadline of `earlier`, and has changed it since.
+fn changes_deadline(later: &Cell, earlier: &Cell) -> bool {
+    let knows_base = later.base == earlier.base || later.base > earlier.base && earlier.is_touched();
+    knows_base && later.has_touches_of(earlier) && !earlier.has_touches_of(later)
+}
+
+/// Whether an increment counts both in `part` and in the join.
+fn has_increments_in(joined: &Cell, part: &Cell) -> bool {
+    let counts = |share: &Share| joined.share(share.id).is_some_and(|all| share.added.seq > all.void().seq);
+    part.shares.iter().any(|share| share.is_live() && counts(share))
+}
