@@ -131,3 +131,14 @@
         if !self.is_address_of_member(&to) =>
       replace: |
         if !IS_ON && !self.is_address_of_member(&to) =>
+
+- id: rests-although-apart
+  class: hard
+  hunt: partitions
+  effect: The replica of a partition stops pinging a member although the two have different versions.
+  edits:
+    - file: src/protocol/membership/hosted.rs
+      find: |
+        || !is_in_step(id)
+      replace: |
+        || !IS_ON && !is_in_step(id)

@@ -99,7 +99,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     if status.disk_full {
         return Err(Problem::new(Code::DiskFull, "the disk is full; this node serves reads only"));
     }
-    if let Some(reason) = status.refused.or_else(|| differing_settings(&state)) {
+    if let Some(reason) = status.refused.clone().or_else(|| differing_settings(&state)) {
         return Err(Problem::new(Code::NotMember, reason));
     }
     match status.me.mode {

@@ -73,6 +73,8 @@ pub struct Node<S> {
     /// Start of the chunk that the scrub checks next.
     scrub_at: Vec<u8>,
     next_scrub: Option<Instant>,
+    /// Number of scrub intervals between two chunks. The partitions of a node share its scrub.
+    scrub_share: u32,
     /// The last key in quarantine that the scrub has checked.
     quarantine_at: Option<Key>,
     resync: Resync,
@@ -190,6 +192,7 @@ impl<S: Storage> Node<S> {
             has_been_filled,
             bootstrap: None,
             scrub_at: Vec::new(),
+            scrub_share: 1,
             quarantine_at: None,
             next_scrub: settings.timing.scrub_interval.map(|interval| now.mono + interval),
             leaving: None,
@@ -351,6 +354,7 @@ impl<S: Storage> Node<S> {
             self.cx.out.set_quorum(self.cx.membership.quorum().digest);
         }
         self.leave_if_done();
+        self.plan_pings();
         Ok(())
     }
 

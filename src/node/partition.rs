@@ -1,8 +1,8 @@
 //! A [`Node`] as the replica of one partition, within the node that holds it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 
 use super::{BootstrapStreams, Level, Node};
 use crate::model::{
@@ -26,6 +26,41 @@ impl<S: Storage> Node<S> {
     pub(crate) fn ping(&mut self, member: &NodeId) {
         let cx = &mut self.cx;
         cx.membership.ping(member, 0, cx.replica.seen_digest(), &mut cx.out);
+    }
+
+    /// Notes that a member has sent a message to a partition of this node.
+    pub(crate) fn on_traffic(&mut self, now: Now, from: &NodeId) {
+        self.cx.membership.on_traffic(now, from, &mut self.cx.out);
+    }
+
+    /// Sets the other members that have a replica of this partition, and whether the node counts each as reachable.
+    pub(crate) fn follow_host(&mut self, now: Now, is_reachable: BTreeMap<NodeId, bool>) {
+        self.cx.now = now;
+        self.cx.membership.follow_host(now, is_reachable, &mut self.cx.out);
+        self.plan_pings();
+    }
+
+    /// Lets a resting replica ping the members that may differ from it.
+    pub(super) fn plan_pings(&mut self) {
+        if !self.cx.membership.is_resting() {
+            return;
+        }
+        let own = self.cx.replica.seen_digest();
+        // These make progress only in turns of this replica.
+        let is_busy =
+            self.bootstrap.is_some() || self.resync.is_running() || self.cx.replica.has_unconfirmed();
+        let is_in_step =
+            |peer: &NodeId| !is_busy && self.pulls.status(peer).1 && self.pulls.has_digest(peer, own);
+        self.cx.membership.plan_pings(self.cx.now, is_in_step);
+    }
+
+    /// Scrubs one chunk in this many intervals, beginning at a random moment.
+    pub(crate) fn share_scrub(&mut self, now: Now, share: u32) {
+        if std::mem::replace(&mut self.scrub_share, share) != share {
+            let part = f64::from(share) * self.cx.rng.random_range(0.0..1.0);
+            self.next_scrub =
+                self.settings.timing.scrub_interval.map(|interval| now.mono + interval.mul_f64(part));
+        }
     }
 
     /// Changes the partitions in this node's member record.

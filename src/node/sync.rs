@@ -31,7 +31,8 @@ impl<S: Storage> Node<S> {
             self.reads.on_tick(cx);
         }
         if is_due(self.next_scrub, now) {
-            self.next_scrub = self.settings.timing.scrub_interval.map(|interval| now.mono + interval);
+            self.next_scrub =
+                self.settings.timing.scrub_interval.map(|interval| now.mono + interval * self.scrub_share);
             self.scrub_step()?;
         }
         Ok(())

@@ -23,7 +23,7 @@ mod spreading;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
+    Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply, Stamp,
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
@@ -67,9 +67,15 @@ pub struct PartitionedNode<S> {
     delete_cursor: Vec<u8>,
     /// Partitions that took part in the current turn.
     touched: BTreeSet<PartitionId>,
+    /// The next timer of each replica that has one.
+    wakeups: BTreeSet<(Instant, PartitionId)>,
+    /// The members from which `owners` was computed.
+    candidates: Vec<Candidate>,
+    /// The time at which the replicas were last compared with the member records.
+    updated_at: Option<Instant>,
     /// The owners of each partition, in the order of the rules.
     owners: Vec<Vec<NodeId>>,
-    /// Digest of the member records from which `owners` was computed.
+    /// Digest of the member records at that comparison.
     computed_from: u64,
     /// Whether a replica was created or dropped since then, or a member of a partition stopped or began to answer.
     has_changed: bool,
@@ -104,6 +110,8 @@ struct HeldPartition<S> {
     is_losing: bool,
     /// Members of the partition that do not answer. They may have dropped their replica.
     down: Vec<NodeId>,
+    /// The last facts about the other nodes that the replica was given.
+    told: Option<moves::ReplicaSurroundings>,
 }
 
 impl<S: Storage> PartitionedNode<S> {
@@ -135,6 +143,9 @@ impl<S: Storage> PartitionedNode<S> {
             deleted_at: None,
             delete_cursor: Vec::new(),
             touched: BTreeSet::new(),
+            wakeups: BTreeSet::new(),
+            candidates: Vec::new(),
+            updated_at: None,
             owners: Vec::new(),
             computed_from: 0,
             has_changed: false,
@@ -229,6 +240,12 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     fn on_message(&mut self, now: Now, from: NodeId, message: Message) -> Result<(), StorageError> {
+        if matches!(
+            message,
+            Message::Partition(_) | Message::ForwardedRequest(_) | Message::ForwardedReply(_)
+        ) {
+            self.main.on_traffic(now, &from);
+        }
         match message {
             Message::Partition(PartitionMessage { partition, message }) => {
                 if !self.is_member(&from) {
@@ -274,7 +291,7 @@ impl<S: Storage> PartitionedNode<S> {
                 }
                 Output::Reply { id, reply } => self.on_reply(now, id, reply)?,
                 // Replicas report normal steps, too. This node reports the important ones itself, see `moves`.
-                Output::Event(Event { level: Level::Info, .. }) => {}
+                Output::Event(Event { level: Level::Info, .. } | Event { name: "member-down", .. }) => {}
                 Output::Event(event) => {
                     let text = format!("partition {partition}: {}", event.text);
                     self.outputs.push(Output::Event(Event { text, ..event }));
@@ -308,9 +325,8 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             Input::Message { from, message } => self.on_message(now, from, message)?,
             Input::Tick => {
                 self.main.handle(now, Input::Tick)?;
-                let is_due = |held: &HeldPartition<S>| held.wakeup.is_some_and(|at| at <= now.mono);
-                let due: Vec<PartitionId> =
-                    self.held.iter().filter(|(_, held)| is_due(held)).map(|(id, _)| *id).collect();
+                let due = self.wakeups.iter().take_while(|(at, _)| *at <= now.mono);
+                let due: Vec<PartitionId> = due.map(|(_, partition)| *partition).collect();
                 for partition in due {
                     self.input(now, partition, Input::Tick)?;
                 }
@@ -322,6 +338,8 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
+        let mut has_news =
+            self.main.membership().me().placement.as_ref().map(|own| own.capacity) != Some(self.capacity());
         // The replicas write to the same transaction. Nothing leaves before the main replica has persisted it.
         while let Some(partition) = self.touched.pop_first() {
             let Some(flushed) = self.run(partition, |node| finish_turn(node, now))? else { continue };
@@ -332,7 +350,11 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             let progress = kept.and_then(|held| held.node.bootstrap_progress());
             self.copies.update(now.mono, partition, progress);
             if let Some(held) = self.held.get_mut(&partition) {
-                held.wakeup = held.node.next_wakeup();
+                if let Some(at) = std::mem::replace(&mut held.wakeup, held.node.next_wakeup()) {
+                    self.wakeups.remove(&(at, partition));
+                }
+                self.wakeups.extend(held.wakeup.map(|at| (at, partition)));
+                has_news |= held.node.replica_state() != held.announced;
                 let members = held.node.membership().others();
                 let down = members.filter(|member| member.state == MemberState::Down);
                 let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
@@ -340,7 +362,9 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
                 held.down = down;
             }
         }
-        self.announce(now);
+        if has_news || self.has_changed {
+            self.announce(now);
+        }
         let Flushed { persist_takes, outputs } = finish_turn(&mut self.main, now)?;
         let is_counted = matches!(self.main.membership().me().quorum, QuorumState::Counted(_));
         self.has_changed |= is_counted != self.is_counted;
@@ -363,7 +387,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
     }
 
     fn next_wakeup(&self) -> Option<Instant> {
-        let held = self.held.values().filter_map(|held| held.wakeup);
+        let held = self.wakeups.first().map(|(at, _)| *at).into_iter();
         let own = [self.main.next_wakeup(), self.spreading.next_wakeup(), self.next_move()];
         held.chain(own.into_iter().flatten()).min()
     }
@@ -387,3 +411,5 @@ fn finish_turn<S: Storage>(node: &mut Node<S>, now: Now) -> Result<Flushed, Stor
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod idle_tests;

@@ -4,7 +4,7 @@
 //! Nodes may disagree about the owners for any length of time. This delays moves, and endangers no data, because a replica is
 //! dropped only with the agreement of all owners and all other replicas (see [`crate::protocol::replication::handoff`]).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
@@ -30,11 +30,46 @@ const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Maximum number of reasons in the status for which keys cannot be reached.
 const UNSERVED_REASONS_MAX: usize = 3;
 
+/// Maximum number of chunks that the replicas of a node scrub together in one interval.
+const SCRUBS_MAX: usize = 8;
+
+/// The facts about the other nodes that a replica needs.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct ReplicaSurroundings {
+    owners: Vec<NodeId>,
+    seeds: Vec<Address>,
+    /// The other members that have a replica, and whether each is reachable.
+    is_reachable: BTreeMap<NodeId, bool>,
+    may_found: bool,
+    /// Whether the replica begins to serve alone.
+    founds: bool,
+    scrub_share: u32,
+}
+
+impl ReplicaSurroundings {
+    fn tell<S: Storage>(self, now: Now, node: &mut Node<S>) {
+        let digest = xxh3_64(format!("{:?}", self.owners).as_bytes());
+        let is_losing = !self.owners.contains(node.id());
+        node.set_owners(digest, is_losing.then(|| self.owners.into_iter().collect()));
+        node.follow_host(now, self.is_reachable);
+        node.set_seeds(now, self.seeds);
+        node.set_may_found(self.may_found);
+        node.share_scrub(now, self.scrub_share);
+        if self.founds {
+            node.found_quorum(now);
+        }
+    }
+}
+
 impl<S: Storage> PartitionedNode<S> {
     /// Takes all steps that are due. Runs after each input.
     pub(super) fn look(&mut self, now: Now) -> Result<(), StorageError> {
         if self.has_new_members(now) {
-            self.owners = self.owners_without(None);
+            let candidates = self.candidates_without(None);
+            if candidates != self.candidates {
+                self.owners = self.owners_among(&candidates);
+                self.candidates = candidates;
+            }
             self.open_missing(now)?;
             self.update_replicas(now)?;
             self.stay_if_needed(now)?;
@@ -79,7 +114,7 @@ impl<S: Storage> PartitionedNode<S> {
         for member in membership.others().chain([membership.me()]) {
             hasher.update(member.id.as_str().as_bytes());
             hasher.update(member.address.as_str().as_bytes());
-            hasher.update(&[0, u8::from(member.state <= MemberState::Down)]);
+            hasher.update(&[0, member.state.max(MemberState::Suspect) as u8]);
             if let Some(MemberPlacement { partitions, labels, capacity, replicas }) =
                 member.placement.as_deref()
             {
@@ -94,8 +129,10 @@ impl<S: Storage> PartitionedNode<S> {
             self.moved_at = now.mono;
         }
         let is_new = self.has_changed || digest != self.computed_from;
-        (self.computed_from, self.has_changed) = (digest, false);
-        is_new
+        // A turn can bring the news of many members. The replicas hear of the rest in the next one.
+        let is_put_off = is_new && self.updated_at.replace(now.mono) == Some(now.mono);
+        (self.computed_from, self.has_changed) = (digest, is_put_off);
+        is_new && !is_put_off
     }
 
     /// The members whose rules define the same partitions, with this node.
@@ -108,17 +145,21 @@ impl<S: Storage> PartitionedNode<S> {
         placed.filter(move |(_, placement)| placement.partitions == partitions)
     }
 
-    /// The owners of all partitions, as if `without` had left.
-    fn owners_without(&self, without: Option<&NodeId>) -> Vec<Vec<NodeId>> {
+    /// The members that can become owners, as if `without` had left.
+    fn candidates_without(&self, without: Option<&NodeId>) -> Vec<Candidate> {
         let candidate = |(member, placement): (&Member, &MemberPlacement)| Candidate {
             id: member.id.clone(),
             labels: placement.labels.clone(),
             capacity: placement.capacity,
         };
         let members = self.alike().filter(|(member, _)| Some(&member.id) != without);
-        let candidates: Vec<Candidate> = members.map(candidate).collect();
+        members.map(candidate).collect()
+    }
+
+    /// The owners of all partitions.
+    fn owners_among(&self, candidates: &[Candidate]) -> Vec<Vec<NodeId>> {
         let numbers = 0..self.own.placement.partitions().len();
-        numbers.map(|number| self.own.placement.owners(number, &candidates)).collect()
+        numbers.map(|number| self.own.placement.owners(number, candidates)).collect()
     }
 
     /// The other members that have a replica of a partition, or own it, with their addresses.
@@ -187,7 +228,7 @@ impl<S: Storage> PartitionedNode<S> {
         let announced = ReplicaState::Absent;
         self.held.insert(
             partition,
-            HeldPartition { node, wakeup: None, announced, is_losing: false, down: Vec::new() },
+            HeldPartition { node, wakeup: None, announced, is_losing: false, down: Vec::new(), told: None },
         );
         self.touched.insert(partition);
         Ok(())
@@ -200,23 +241,16 @@ impl<S: Storage> PartitionedNode<S> {
             if !self.held.contains_key(&partition) {
                 continue;
             }
-            let (owners, others) = (self.owners[number].clone(), self.others_with(number));
-            let is_losing = !owners.contains(&self.settings.id);
-            let digest = xxh3_64(format!("{owners:?}").as_bytes());
-            let other_owners: BTreeSet<NodeId> = owners.into_iter().collect();
-            let seeds = others.iter().map(|(_, address, _)| address.clone()).collect();
-            let may_found = self.may_found(partition, &others);
-            let is_alone = others.is_empty();
-            let gone = self.gone_members(partition, &others);
-            self.run(partition, |node| {
-                node.set_owners(digest, is_losing.then_some(other_owners));
-                node.set_seeds(now, seeds);
-                node.set_may_found(may_found);
-                if may_found && is_alone && node.replica_state() == ReplicaState::Filling {
-                    node.found_quorum(now);
-                }
-                Ok(())
-            })?;
+            let others = self.others_with(number);
+            let is_losing = !self.owners[number].contains(&self.settings.id);
+            let (around, gone) = (self.surroundings(number, &others), self.gone_members(partition, &others));
+            if around.founds || self.held[&partition].told.as_ref() != Some(&around) {
+                self.held.get_mut(&partition).expect("just looked").told = Some(around.clone());
+                self.run(partition, |node| {
+                    around.tell(now, node);
+                    Ok(())
+                })?;
+            }
             for id in gone {
                 self.deliver_here(now, partition, Request::Remove { id, force: true }, Recipient::Nobody)?;
             }
@@ -226,6 +260,22 @@ impl<S: Storage> PartitionedNode<S> {
             }
         }
         Ok(())
+    }
+
+    fn surroundings(&self, number: usize, others: &[(NodeId, Address, ReplicaState)]) -> ReplicaSurroundings {
+        let partition = self.own.placement.partitions()[number];
+        let may_found = self.may_found(partition, others);
+        let is_reachable =
+            |id| self.main.membership().member(id).is_some_and(|it| it.state <= MemberState::Suspect);
+        let holders = others.iter().filter(|(.., state)| *state != ReplicaState::Absent);
+        ReplicaSurroundings {
+            owners: self.owners[number].clone(),
+            seeds: others.iter().map(|(_, address, _)| address.clone()).collect(),
+            is_reachable: holders.map(|(id, ..)| (id.clone(), is_reachable(id))).collect(),
+            may_found,
+            founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
+            scrub_share: self.held.len().div_ceil(SCRUBS_MAX).next_power_of_two() as u32,
+        }
     }
 
     /// Whether the replica on this node may serve although no other one does. An empty one may not if another node may still have
@@ -254,12 +304,17 @@ impl<S: Storage> PartitionedNode<S> {
         members.filter(is_gone).map(|member| member.id.clone()).collect()
     }
 
+    /// The share of the data that this node asks for.
+    pub(super) fn capacity(&self) -> u8 {
+        if self.leaving.is_some() { 0 } else { self.own.capacity }
+    }
+
     /// Tells the other members which replicas this node has.
     pub(super) fn announce(&mut self, now: Now) {
         let mut record = MemberPlacement {
             partitions: self.own.placement.digest(),
             labels: self.own.labels.clone(),
-            capacity: if self.leaving.is_some() { 0 } else { self.own.capacity },
+            capacity: self.capacity(),
             replicas: Vec::new(),
         };
         let mut gained = Vec::new();
@@ -285,9 +340,12 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Drops a replica after its handoff. Its rows are deleted in later turns.
     pub(super) fn drop_replica(&mut self, now: Now, partition: PartitionId) -> Result<(), StorageError> {
-        if self.held.remove(&partition).is_none() {
+        let Some(held) = self.held.remove(&partition) else {
             // The replica has asked for it more than once in this turn.
             return Ok(());
+        };
+        if let Some(at) = held.wakeup {
+            self.wakeups.remove(&(at, partition));
         }
         self.answer_for_dropped(now, partition)?;
         self.touched.remove(&partition);
@@ -354,7 +412,8 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The state of all partitions. With `without`, their owners are those after this member has left.
     pub(super) fn views(&self, without: Option<&NodeId>) -> Result<Vec<PartitionView>, StorageError> {
-        let owners = without.map_or_else(|| self.owners.clone(), |_| self.owners_without(without));
+        let owners = without
+            .map_or_else(|| self.owners.clone(), |_| self.owners_among(&self.candidates_without(without)));
         let ids = self.own.placement.partitions().iter().enumerate();
         let view = |(number, id): (usize, &PartitionId)| {
             let replicas = self.alike().map(|(member, record)| (member.id.clone(), record.replica(number)));

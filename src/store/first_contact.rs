@@ -49,7 +49,11 @@ impl Store {
 
     async fn has_contact(&self, are_seeds_away: &impl Fn() -> bool) -> Result<bool, StoreError> {
         let status = self.status().await?;
-        if status.dots_seen > 0 || status.refused.is_some() || self.is_filling()? {
+        if status.dots_seen > 0
+            || status.refused.is_some()
+            || self.is_filling()?
+            || self.differing_settings()?.is_some()
+        {
             return Ok(true);
         }
         let members = self.member_table().await?;

@@ -94,6 +94,7 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     /// Number of bytes of data that each node has received at this rate, and the end of their transfer.
     received: BTreeMap<char, (usize, Instant)>,
     numbers: u64,
+    partition_messages: u64,
     replies: BTreeMap<RequestId, Reply>,
     /// Events of the nodes since the start, with their times.
     pub events: Vec<(Duration, char, Event)>,
@@ -171,6 +172,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
             rate: None,
             received: BTreeMap::new(),
             numbers: 0,
+            partition_messages: 0,
             replies: BTreeMap::new(),
             events: Vec::new(),
             stopped: BTreeSet::new(),
@@ -275,6 +277,16 @@ impl<D: TestDisk> PartitionedCluster<D> {
     /// Number of bytes of data that a node has received while `rate` was set.
     pub fn received(&self, name: char) -> usize {
         self.received.get(&name).map_or(0, |(bytes, _)| *bytes)
+    }
+
+    /// Number of messages that the replicas of partitions have sent.
+    pub fn partition_messages(&self) -> u64 {
+        self.partition_messages
+    }
+
+    /// Hands a message to a running node, whatever the state of the network.
+    pub fn receive(&mut self, at: char, from: char, message: crate::protocol::Message) {
+        self.turn(at, vec![Input::Message { from: id(from), message }]);
     }
 
     /// The states of all replicas of a partition.
@@ -427,6 +439,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     fn transmit(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {
         let to = only_letter(to.as_str());
+        self.partition_messages += u64::from(matches!(message, crate::protocol::Message::Partition(_)));
         if self.apart.contains(&from) != self.apart.contains(&to) {
             self.crossed.get_or_insert((from, to));
         }

@@ -16,7 +16,7 @@ fn start(folder: &Path, name: &str, seed: Option<&Server>, more: &[&str]) -> Ser
     let mut arguments = vec!["--port", &own, "--node-id", name, "--data-dir", name];
     arguments.extend(["--probe-interval", "100ms", "--suspect-timeout", "500ms"]);
     arguments.extend(seed.iter().flat_map(|seed| ["--seed-nodes", seed]));
-    Server::start(folder, port, &[&arguments, more].concat())
+    Server::start(folder, port, &[&arguments[..], more].concat())
 }
 
 fn is_settled(node: &Http, owners: usize) -> bool {

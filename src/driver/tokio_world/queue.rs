@@ -1,5 +1,5 @@
-//! The frames that wait for one peer. Control frames come before data frames. Each kind has a limit, beyond
-//! which new frames are dropped.
+//! The frames that wait for one peer. The control frames of the node come first, then those of its partitions, then data
+//! frames. Each kind has a limit, beyond which new frames are dropped.
 
 use std::collections::VecDeque;
 
@@ -11,6 +11,8 @@ use crate::protocol::wire::codec;
 pub const CONTROL_FRAMES_MAX: usize = 1024;
 /// Maximum number of bytes of control frames. This is enough for several complete member tables.
 pub const CONTROL_BYTES_MAX: usize = 8 << 20;
+/// Maximum number of control frames of partitions: 16 for each one, because all of them start at the same moment.
+const PARTITION_FRAMES_MAX: usize = 16 * crate::model::placement::PARTITIONS_MAX;
 /// Maximum number of data frames that wait for a peer. It equals the maximum number of unconfirmed entries that are
 /// pushed to a peer.
 pub const DATA_FRAMES_MAX: usize = 8192;
@@ -24,6 +26,7 @@ pub const BATCH_BYTES_MAX: usize = 128 << 10;
 #[derive(Debug, Default)]
 pub struct Queue {
     control: Lane,
+    partitions: Lane,
     data: Lane,
 }
 
@@ -55,6 +58,9 @@ impl Queue {
     pub fn push(&mut self, frame: Bytes) -> bool {
         match codec::is_data(&frame) {
             true => self.data.push(frame, DATA_FRAMES_MAX, DATA_BYTES_MAX),
+            false if codec::is_of_partition(&frame) => {
+                self.partitions.push(frame, PARTITION_FRAMES_MAX, CONTROL_BYTES_MAX)
+            }
             false => self.control.push(frame, CONTROL_FRAMES_MAX, CONTROL_BYTES_MAX),
         }
     }
@@ -64,7 +70,8 @@ impl Queue {
         let mut batch = Vec::new();
         let mut bytes = 0;
         while bytes < BATCH_BYTES_MAX
-            && let Some(frame) = self.control.pop().or_else(|| self.data.pop())
+            && let Some(frame) =
+                self.control.pop().or_else(|| self.partitions.pop()).or_else(|| self.data.pop())
         {
             bytes += frame.len();
             batch.push(frame);
@@ -74,12 +81,16 @@ impl Queue {
 
     /// Whether the queue is empty.
     pub fn is_empty(&self) -> bool {
-        self.control.frames.is_empty() && self.data.frames.is_empty()
+        self.len() == 0
+    }
+
+    fn len(&self) -> usize {
+        self.control.frames.len() + self.partitions.frames.len() + self.data.frames.len()
     }
 
     /// Drops all frames and returns their number.
     pub fn clear(&mut self) -> usize {
-        let count = self.control.frames.len() + self.data.frames.len();
+        let count = self.len();
         *self = Queue::default();
         count
     }

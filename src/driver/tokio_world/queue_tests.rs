@@ -1,6 +1,6 @@
 use super::*;
 use crate::protocol::Message;
-use crate::protocol::wire::message::{Durable, Push, Refuse};
+use crate::protocol::wire::message::{Durable, PartitionMessage, Push, Refuse};
 
 fn control() -> Bytes {
     codec::encode(&Message::Durable(Durable { dots: Default::default() }), 1).unwrap().remove(0)
@@ -41,4 +41,17 @@ fn queues_and_batches_have_a_maximum_size_in_bytes() {
 
     assert_eq!(taken, CONTROL_BYTES_MAX / codec::FRAME_BYTES_MAX);
     assert_eq!(queue.next_batch().len(), BATCH_BYTES_MAX / codec::FRAME_BYTES_MAX);
+}
+
+#[test]
+fn the_control_frames_of_partitions_cannot_delay_or_displace_those_of_the_node() {
+    let message = Box::new(Message::Durable(Durable { dots: Default::default() }));
+    let message = Message::Partition(PartitionMessage { partition: Default::default(), message });
+    let of_partition = codec::encode(&message, 1).unwrap().remove(0);
+    let mut queue = Queue::default();
+    let taken = (0..PARTITION_FRAMES_MAX + 10).filter(|_| queue.push(of_partition.clone())).count();
+
+    assert_eq!(taken, PARTITION_FRAMES_MAX);
+    assert!(queue.push(data()) && queue.push(control()));
+    assert_eq!(queue.next_batch()[..2], [control(), of_partition]);
 }

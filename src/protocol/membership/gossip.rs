@@ -114,6 +114,10 @@ impl Membership {
             return;
         }
         self.gossip.next_exchange = now.mono + wait(&self.timing, rng);
+        if self.hosted.is_some() {
+            // Its pings go on until the tables are equal.
+            return;
+        }
         let count = rng.random_range(1..=EXCHANGE_PEERS_MAX);
         for peer in some_of(self.reachable(), count, rng) {
             out.send(&peer, self.table(true));
@@ -133,11 +137,14 @@ impl Membership {
         &mut self,
         now: Now,
         from: &NodeId,
-        Ping { nonce, rumours, .. }: Ping,
+        Ping { nonce, table, rumours, .. }: Ping,
         own_seen: u64,
         out: &mut Outbox,
     ) {
-        if self.on_rumours(now, from, rumours, own_seen, out) && self.peers.contains_key(from) {
+        if self.on_rumours(now, from, rumours, own_seen, out)
+            && let Some(peer) = self.peers.get_mut(from)
+        {
+            peer.table = table;
             let rumours = self.rumours_for(from, RUMOURS_MAX);
             out.send(from, Message::Pong(Pong { nonce, seen: own_seen, table: self.digest(), rumours }));
         }
@@ -154,6 +161,9 @@ impl Membership {
         out: &mut Outbox,
     ) {
         let is_ours = self.on_rumours(now, from, rumours, own_seen, out);
+        if let Some(peer) = self.peers.get_mut(from).filter(|_| is_ours) {
+            peer.table = table;
+        }
         if !is_ours || table == 0 || table == self.digest() {
             return;
         }

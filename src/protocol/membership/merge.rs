@@ -54,7 +54,7 @@ impl Membership {
 
     /// Updates timers, gossip and events after a record was replaced.
     fn changed(&mut self, now: Now, id: &NodeId, before: &Member, out: &mut Outbox) {
-        let repeats = repeats(self.peers.len());
+        let repeats = if self.is_small_partition() { 0 } else { repeats(self.peers.len()) };
         let peer = self.peers.get_mut(id).expect("just merged");
         let after = peer.member.clone();
         peer.repeats = repeats;
@@ -110,7 +110,7 @@ impl Membership {
         }
         self.unsaved.insert(record.id.clone());
         let (id, state) = (record.id.clone(), record.state);
-        let repeats = repeats(self.peers.len() + 1);
+        let repeats = if self.is_small_partition() { 0 } else { repeats(self.peers.len() + 1) };
         self.peers.insert(id.clone(), Peer { repeats, ..Peer::new(record) });
         self.gossip.record_changed(now);
         if state == MemberState::Suspect {
@@ -178,7 +178,9 @@ impl Membership {
             None => (boot_count + 1, 0),
         };
         self.unsaved.insert(self.me.id.clone());
-        self.gossip.own_record_changed(now, repeats(self.peers.len()));
+        let repeats =
+            if self.is_small_partition() { self.reachable().len() as u32 } else { repeats(self.peers.len()) };
+        self.gossip.own_record_changed(now, repeats);
     }
 }
 

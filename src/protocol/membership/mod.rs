@@ -7,10 +7,11 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
-//! `level` raises the cluster level.
+//! `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
 mod downtime;
 mod gossip;
+mod hosted;
 mod join;
 mod level;
 mod merge;
@@ -68,6 +69,8 @@ pub struct Membership {
     met: Vec<NodeId>,
     /// The time since which the records of all members support a higher cluster level.
     supported_since: Option<Instant>,
+    /// Set in the replica of a partition.
+    hosted: Option<hosted::Hosted>,
 }
 
 /// This node's knowledge of another member.
@@ -78,6 +81,10 @@ struct Peer {
     /// `heard` is `None` until the first one in this run.
     heard: Option<Instant>,
     last_seen: WallTime,
+    /// The time of its last message to a partition of this node.
+    traffic: Option<Instant>,
+    /// Digest of its table in its last ping or pong; 0 before the first one.
+    table: u64,
     /// Set while the member is suspect.
     suspicion: Option<suspicion::Suspicion>,
     /// Number of further messages that include this record as gossip.
@@ -109,6 +116,7 @@ impl Membership {
             peers: BTreeMap::new(),
             met: Vec::new(),
             supported_since: None,
+            hosted: None,
             me,
             timing,
         };
@@ -341,7 +349,12 @@ impl Membership {
             return joining;
         }
         let suspects = self.peers.values().filter_map(|peer| peer.suspicion.as_ref()?.down_at.into());
-        let timers = [joining, self.probing.next_wakeup(), self.next_suspect_ping, self.gossip.next_wakeup()];
+        let timers = [
+            joining,
+            self.probing.next_wakeup(self.is_resting()),
+            self.next_suspect_ping,
+            self.gossip.next_wakeup(),
+        ];
         suspects.chain(timers.into_iter().flatten()).chain([self.downtime.next_step]).min()
     }
 
@@ -376,6 +389,8 @@ impl Peer {
             member,
             heard: None,
             last_seen: WallTime(0),
+            traffic: None,
+            table: 0,
             suspicion: None,
             repeats: 0,
             away: Duration::ZERO,

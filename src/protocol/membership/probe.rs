@@ -70,10 +70,10 @@ impl Probing {
         }
     }
 
-    pub(super) fn next_wakeup(&self) -> Option<Instant> {
+    pub(super) fn next_wakeup(&self, is_resting: bool) -> Option<Instant> {
         let steps = self.probes.iter().map(|probe| probe.next_step);
         let relayed = self.relayed.iter().map(|relayed| relayed.until);
-        steps.chain(relayed).chain([self.next_probe]).min()
+        steps.chain(relayed).chain((!is_resting).then_some(self.next_probe)).min()
     }
 
     /// Extends a timeout by the health penalty.
@@ -97,7 +97,8 @@ impl Membership {
     pub(super) fn run_probes(&mut self, now: Now, own_seen: u64, rng: &mut impl Rng, out: &mut Outbox) {
         self.report_silent_targets(now, out);
         self.step_probes(now, own_seen, rng, out);
-        if self.probing.next_probe <= now.mono {
+        if self.probing.next_probe <= now.mono && !self.is_resting() {
+            self.adopt_down(now, out);
             self.probing.next_probe = now.mono + self.probing.extended(self.timing.probe_interval);
             self.start_probe(now, own_seen, rng, out);
         }
@@ -113,8 +114,11 @@ impl Membership {
         }
         let nonce = rng.next_u64();
         self.ping(&target, nonce, own_seen, out);
-        if state == MemberState::Down || self.probing.probes.len() >= PROBES_MAX {
-            // One ping is enough for a member that is already down, because a missing reply changes nothing.
+        if state == MemberState::Down
+            || self.host_reaches(&target).is_some()
+            || self.probing.probes.len() >= PROBES_MAX
+        {
+            // One ping is enough for a member that is already down or that the node watches, because a missing reply changes nothing.
             return;
         }
         let pause = self.probing.extended(self.timing.probe_interval) / 2;
@@ -236,6 +240,9 @@ impl Membership {
     }
 
     fn next_target(&mut self, rng: &mut impl Rng) -> Option<NodeId> {
+        if let Some(hosted) = &mut self.hosted {
+            return hosted.round.pop().filter(|id| self.peers.contains_key(id));
+        }
         self.probing.is_successor_next = !self.probing.is_successor_next;
         let successor = self.probing.is_successor_next.then(|| self.successor()).flatten();
         successor.or_else(|| self.next_in_round(rng))

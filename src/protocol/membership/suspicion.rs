@@ -90,9 +90,9 @@ impl Membership {
         let due: Vec<NodeId> =
             self.peers.iter().filter(|(_, peer)| is_due(peer)).map(|(id, _)| id.clone()).collect();
         for id in due {
-            let patience = self.timing.suspect_timeout;
+            let (patience, is_reached) = (self.timing.suspect_timeout, self.host_reaches(&id) == Some(true));
             let peer = self.peers.get_mut(&id).expect("just listed");
-            if peer.heard.is_some_and(|at| now.mono.since(at) < patience) {
+            if is_reached || peer.heard.max(peer.traffic).is_some_and(|at| now.mono.since(at) < patience) {
                 // The member sends messages, so it is alive. Its refutation will follow.
                 peer.suspicion.as_mut().expect("just looked").down_at = now.mono + patience;
                 continue;

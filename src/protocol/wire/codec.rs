@@ -42,6 +42,8 @@ const HEADER_BYTES: usize = 4 + 2 + 1 + 1 + 1 + 8;
 const FLAGS_AT: usize = 7;
 const KIND_AT: usize = 8;
 const HASH_AT: usize = 9;
+/// The first bytes of an encoded [`Message::Partition`]: the number of its variant.
+const PARTITION_TAG: [u8; 4] = 28_u32.to_le_bytes();
 const PART_HEADER_BYTES: usize = 8 + 2 + 2;
 const PART_BYTES_MAX: usize = FRAME_BYTES_MAX - HEADER_BYTES - PART_HEADER_BYTES;
 
@@ -256,6 +258,12 @@ pub fn name_of(kind: u8) -> &'static str {
 /// Whether a frame carries data. Control frames are sent before data frames.
 pub fn is_data(frame: &[u8]) -> bool {
     matches!(frame.get(KIND_AT), Some(4 | 7 | 17 | 20 | 28 | 29))
+}
+
+/// Whether an uncompressed frame contains a whole [`Message::Partition`]. Its kind is that of the inner message.
+pub(crate) fn is_of_partition(frame: &[u8]) -> bool {
+    frame.get(FLAGS_AT) == Some(&0)
+        && frame.get(HEADER_BYTES..).is_some_and(|it| it.starts_with(&PARTITION_TAG))
 }
 
 /// Whether bytes look like a frame. Only [`Assembler::push`] checks them fully.
