@@ -32,6 +32,8 @@ pub enum SimCommand {
     Mutants(Vec<&'static str>),
     /// Run seeds until one fails with the current mutant. Used by the processes that [`SimCommand::Mutants`] starts.
     Hunt,
+    /// Like [`SimCommand::Run`], but a single run prints all its events.
+    Verbose(Run),
 }
 
 /// Options of a run or a sweep.
@@ -90,7 +92,8 @@ impl Run {
         matches!(self.seeds, Seeds::Many(_))
     }
 
-    /// The world to use. By default, sweeps use the fast world and single runs the full one.
+    /// The world to use. By default, sweeps use the fast world. A single run shows the full one, unless it fails in the
+    /// fast one.
     pub fn world(&self) -> WorldKind {
         self.world.unwrap_or(if self.is_sweep() { WorldKind::Fast } else { WorldKind::Full })
     }
@@ -99,7 +102,7 @@ impl Run {
 /// Words with a value.
 const KEYS: [&str; 6] = ["seed", "seeds", "scenario", "world", "until", "mutant"];
 /// Words without a value.
-const FLAGS: [&str; 7] = ["json", "quiet", "shrink", "no-shrink", "help", "schema", "faults"];
+const FLAGS: [&str; 8] = ["json", "quiet", "verbose", "shrink", "no-shrink", "help", "schema", "faults"];
 
 /// Parses the arguments of the program.
 ///
@@ -147,6 +150,7 @@ pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, Str
             ("scenario" | "scenarios", None) if help.is_some() => help = Some(SimCommand::HelpScenario),
             ("json", None) => run.json = true,
             ("quiet", None) => run.quiet = true,
+            ("verbose", None) => {}
             ("shrink", None) => run.shrink = Some(true),
             ("no-shrink", None) => run.shrink = Some(false),
             (key, None) => return Err(unknown_word(key)),
@@ -163,7 +167,11 @@ pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, Str
     if given.iter().any(|key| key == "seed") && run.is_sweep() {
         return Err("'seed' and 'seeds' cannot be used together".to_owned());
     }
-    Ok(help.unwrap_or(SimCommand::Run(run)))
+    let is_verbose = given.iter().any(|key| key == "verbose");
+    if is_verbose && (run.quiet || run.json) {
+        return Err("'verbose' cannot be used with 'quiet' or 'json'".to_owned());
+    }
+    Ok(help.unwrap_or(if is_verbose { SimCommand::Verbose(run) } else { SimCommand::Run(run) }))
 }
 
 fn set(run: &mut Run, key: &str, value: String) -> Result<(), String> {
@@ -275,10 +283,11 @@ Words, in any order, also as --word value or --word=value:
   scenario=NAME      a scenario of scenarios/ or scenarios/regressions/, or the path of a file, such as a plan.yaml
                      (default: a random run)
   world=fast|full    fast steps the nodes in one thread with memory for disks; full runs the real driver and
-                     storage on madsim (default: fast for seeds=, full for everything else)
+                     storage on madsim (default: fast for seeds=; a single run plays both, and shows one that fails)
   until=31s          stop at this virtual time and print the state of all nodes, without a verdict
   json               print JSON
   quiet              print only the verdict
+  verbose            print all events of a single run, instead of at most 40 lines
   shrink, no-shrink  whether to shrink the first failure, for a minute at most (default: only for seeds=). The small
                      scenario is written to shrunk.yaml in the folder of the run
   help               this text; 'help scenario' shows the steps and checks of scenarios

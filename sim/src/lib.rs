@@ -14,6 +14,7 @@ compile_error!(
 
 pub mod aged_disks;
 pub mod args;
+mod calls;
 pub mod check;
 pub mod clocks;
 pub mod diff;

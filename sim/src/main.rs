@@ -10,12 +10,14 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use anyhow::{Context, Result, bail};
+use reknit::text::printable;
 use reknit_sim::args::{self, Run, SimCommand};
 use reknit_sim::diff;
 use reknit_sim::members::figures;
 use reknit_sim::mutants;
 use reknit_sim::partitions;
 use reknit_sim::plan::{self, catalogue};
+use reknit_sim::report::brief::Brief;
 use reknit_sim::report::{self, EventPrinter};
 use reknit_sim::run::{self, RunOptions, RunVerdict, WorldKind};
 use reknit_sim::scenario::Scenario;
@@ -44,7 +46,8 @@ fn main() -> ExitCode {
         Ok(SimCommand::Schema) => print(&schema()),
         Ok(SimCommand::Faults) => print(&catalogue::text()),
         Ok(SimCommand::Diff(one, other)) => compare(&one, &other),
-        Ok(SimCommand::Run(options)) => run_or_sweep(&options),
+        Ok(SimCommand::Run(options)) => run_or_sweep(&options, false),
+        Ok(SimCommand::Verbose(options)) => run_or_sweep(&options, true),
         Ok(SimCommand::Mutants(ids)) => test_mutants(&ids),
         Ok(SimCommand::Hunt) => hunt(),
         Err(text) => Err(anyhow::Error::msg(text)),
@@ -122,7 +125,7 @@ fn play_partitions() -> ExitCode {
     exit_code(has_passed)
 }
 
-fn run_or_sweep(options: &Run) -> Result<ExitCode> {
+fn run_or_sweep(options: &Run, is_verbose: bool) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
         return run_with_mutant(id);
     }
@@ -135,31 +138,68 @@ fn run_or_sweep(options: &Run) -> Result<ExitCode> {
         return run_sweep(options, &of_seed);
     }
     let seed = options.seeds(scenario.as_ref()).start;
-    run_one(options, &of_seed(seed), seed)
+    run_in_both_worlds(options, &of_seed(seed), seed, is_verbose)
 }
 
-fn run_one(options: &Run, scenario: &Scenario, seed: u64) -> Result<ExitCode> {
+/// Unless the user chose a world, plays a seed in both, so that it fails whenever it does in a sweep.
+fn run_in_both_worlds(options: &Run, scenario: &Scenario, seed: u64, is_verbose: bool) -> Result<ExitCode> {
+    let stop = stop_on_signal()?;
+    if options.world.is_some() || options.until.is_some() {
+        return run_one(options, scenario, seed, is_verbose, stop);
+    }
+    let play_quietly = |world| {
+        let (stop, scenario_arg) = (Some(stop.clone()), options.scenario.clone());
+        run::run(scenario, seed, world, RunOptions { stop, scenario_arg, ..RunOptions::default() })
+    };
+    let fast = play_quietly(WorldKind::Fast)?;
+    let shown = if fast.verdict == RunVerdict::Failed { WorldKind::Fast } else { WorldKind::Full };
+    let code =
+        run_one(&Run { world: Some(shown), ..options.clone() }, scenario, seed, is_verbose, stop.clone())?;
+    let other = if shown == WorldKind::Fast { play_quietly(WorldKind::Full)? } else { fast };
+    let first =
+        other.violations.first().map(|violation| format!(" too: {}", printable(violation.to_string())));
+    let line =
+        format!("world={} {}{}\n", other.world, other.verdict.word(), first.as_deref().unwrap_or_default());
+    if !options.json && (first.is_some() || !options.quiet) {
+        print(&line)?;
+    } else if first.is_some() {
+        eprint!("{line}");
+    }
+    Ok(code)
+}
+
+fn run_one(
+    options: &Run,
+    scenario: &Scenario,
+    seed: u64,
+    is_verbose: bool,
+    stop: Arc<AtomicBool>,
+) -> Result<ExitCode> {
     let mut run_options = RunOptions {
         until: options.until,
         writes_files: true,
         scenario_arg: options.scenario.clone(),
-        stop: Some(stop_on_signal()?),
+        stop: Some(stop),
         ..RunOptions::default()
     };
-    if !options.json && !options.quiet {
+    let mut brief = None;
+    if is_verbose {
         if !scenario.about.is_empty() {
-            println!("{}", scenario.about);
+            print(&format!("{}\n", scenario.about))?;
         }
         let printer = EventPrinter::new(stdout(), scenario.all_nodes().cloned().collect());
         let printer = printer.with_writes(options.scenario.is_some());
         let width = console::Term::stdout().size_checked().map(|(_, columns)| columns);
         run_options.observer = Some(Box::new(printer.within(width)));
+    } else if !options.json && !options.quiet {
+        (brief, run_options.observer) = Some(Brief::new(scenario, options.scenario.is_some())).unzip();
     }
     let outcome = run::run(scenario, seed, options.world(), run_options)?;
     if options.json {
         print(&outcome.summary())?;
     } else {
-        print(&format!("{}\n", report::verdict(&outcome)))?;
+        let text = brief.map_or_else(|| report::verdict(&outcome), |brief| brief.text(&outcome));
+        print(&format!("{text}\n"))?;
     }
     if let Some(violation) = outcome.violations.first().filter(|_| options.shrinks()) {
         shrink_failure(options, scenario, seed, &violation.signature())?;

@@ -3,23 +3,27 @@
 //! The submodules write files. A [`recording`] of the run becomes a [`page`], a [`history`], and traces for
 //! [`shiviz`] and [`perfetto`].
 
+pub mod brief;
 pub mod contents;
 pub mod history;
 pub mod page;
 pub mod perfetto;
 pub mod recording;
 pub mod shiviz;
+mod story;
 pub mod writes;
 
 use std::io::Write;
 use std::time::Duration;
+
+use reknit::text::printable;
 
 use crate::outcome::{RunOutcome, RunVerdict, hex};
 use crate::trace::{TraceEvent, TraceObserver};
 use writes::StepWrites;
 
 /// Maximum number of violations on the terminal; `summary.json` contains all.
-const VIOLATIONS_SHOWN_MAX: usize = 10;
+const VIOLATIONS_SHOWN_MAX: usize = 5;
 /// Minimum width of the text column, in characters.
 const TEXT_WIDTH_MIN: usize = 30;
 
@@ -189,7 +193,8 @@ fn wrapped(text: &str, width: usize) -> Vec<String> {
 
 /// The final lines: violations, verdict, hash, and the command that repeats the run.
 pub fn verdict(outcome: &RunOutcome) -> String {
-    let mut lines: Vec<String> = outcome.violations.iter().map(ToString::to_string).collect();
+    let mut lines: Vec<String> =
+        outcome.violations.iter().map(|one| printable(one.to_string()).replace('\n', " ")).collect();
     if lines.len() > VIOLATIONS_SHOWN_MAX {
         let more = lines.len() - VIOLATIONS_SHOWN_MAX;
         lines.truncate(VIOLATIONS_SHOWN_MAX);

@@ -1,15 +1,16 @@
 //! Shrinks a failing run: searches for the smallest scenario that still fails in the same way.
 //!
 //! The search starts from the explicit scenario of the run. First it removes the steps at the end of the timeline,
-//! then network and disk problems, whole kinds of faults, nodes and keys. Then it removes single faults and requests
-//! by delta debugging (ddmin). A fault is removed together with its end. Finally it simplifies values and times.
+//! then network and disk problems, whole kinds of faults and nodes. Then a [`sieve`] removes faults and requests. A fault is
+//! removed together with its end. Finally it simplifies values and times.
 //!
-//! A candidate must fail first with the same signature: the same check at the same kind of event. Any other failure
-//! is a different bug. A candidate must also fail twice with the same trace.
+//! A candidate must fail first for the same [`cause`]. Any other failure is a different bug.
 //!
 //! The result depends on the time limit, so the same seed may shrink to different scenarios.
 
+mod cause;
 mod pieces;
+mod sieve;
 mod simpler;
 
 use std::collections::BTreeSet;
@@ -22,9 +23,12 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Violation;
 use crate::outcome::just;
-use crate::run::{self, RunError, RunOptions, RunOutcome, WorldKind};
+use crate::run::{self, RunError, RunOptions, WorldKind};
 use crate::scenario::write::to_yaml;
-use crate::scenario::{Scenario, Timed};
+use crate::scenario::{Scenario, Step};
+use cause::{Cause, RequestLog};
+use pieces::Kind;
+use sieve::Sieve;
 
 pub use pieces::Size;
 
@@ -39,6 +43,10 @@ const RUNS_MAX: u64 = 20_000;
 const FEW_STEPS: usize = 60;
 /// The number of seeds for such a candidate.
 const SEEDS_MAX: u64 = 6;
+/// A candidate must fail at most this much later after its last step than the best scenario does.
+const DELAY_MAX: Duration = Duration::from_secs(15);
+/// Maximum number of steps on the terminal.
+const STEPS_SHOWN_MAX: usize = 30;
 
 /// The result of a search.
 #[derive(Clone, Debug)]
@@ -75,12 +83,13 @@ pub fn shrink(
     let worlds: &[WorldKind] =
         if world == WorldKind::Full { &[WorldKind::Fast, WorldKind::Full] } else { &[WorldKind::Fast] };
     for (&world, runs) in worlds.iter().zip(1..) {
-        let outcome =
-            run::run(&start, seed, world, RunOptions { stops_at_violation: true, ..RunOptions::default() })?;
-        let Some(violation) = broken(&outcome, signature) else { continue };
+        let failure = play(&start, world, RunOptions::default())?;
+        let Some((violation, cause)) = failure.filter(|(first, _)| first.signature() == signature) else {
+            continue;
+        };
         let stop = Arc::new(AtomicBool::new(false));
         let mut hunt = Hunt {
-            signature,
+            cause,
             world,
             best: start.clone(),
             violation,
@@ -133,7 +142,10 @@ impl Shrunk {
         let Shrunk { scenario, world, violation, runs, wall, .. } = self;
         let (path, wall) = (path.display(), wall.as_secs_f64());
         let mut lines = vec![format!("small   {before}  ->  {after}; {runs} runs in {wall:.1} s")];
-        lines.extend(scenario.timeline.iter().map(|timed| format!("        {timed}")));
+        let steps = scenario.timeline.iter().take(STEPS_SHOWN_MAX).map(ToString::to_string);
+        let more = scenario.timeline.len().checked_sub(STEPS_SHOWN_MAX + 1).map(|_| "…".to_owned());
+        let shown = unusual_settings(scenario).into_iter().chain(steps).chain(more);
+        lines.extend(shown.map(|line| format!("        {}", console::truncate_str(&line, 150, "…"))));
         lines.push(format!("        {violation}"));
         lines.push(format!("replay  {} scenario={path} world={world}", just()));
         lines.push(format!("keep    cp {path} scenarios/regressions/{}.yaml", scenario.name));
@@ -141,9 +153,31 @@ impl Shrunk {
     }
 }
 
-/// The first failure of a run, if it has this signature.
-fn broken(outcome: &RunOutcome, signature: &str) -> Option<Violation> {
-    outcome.violations.first().filter(|violation| violation.signature() == signature).cloned()
+/// The lines of a scenario's settings that differ from those of a cluster without problems.
+fn unusual_settings(scenario: &Scenario) -> Vec<String> {
+    let bare = Scenario {
+        about: String::new(),
+        seed: None,
+        timeline: Vec::new(),
+        check: Vec::new(),
+        ..scenario.clone()
+    };
+    let quiet = to_yaml(&Scenario::quiet(&scenario.name, scenario.nodes.clone()));
+    let is_unusual = |line: &&str| !line.ends_with(':') && !quiet.lines().any(|usual| usual == *line);
+    to_yaml(&bare).lines().filter(is_unusual).map(|line| line.trim().to_owned()).collect()
+}
+
+/// Plays a scenario with its own seed. Returns its first failure.
+fn play(
+    scenario: &Scenario,
+    world: WorldKind,
+    options: RunOptions,
+) -> Result<Option<(Violation, Cause)>, RunError> {
+    let requests = RequestLog::default();
+    let options =
+        RunOptions { stops_at_violation: true, observer: Some(Box::new(requests.clone())), ..options };
+    let outcome = run::run(scenario, scenario.seed.expect("the search began with one"), world, options)?;
+    Ok(outcome.violations.first().map(|violation| (violation.clone(), Cause::of(violation, &requests))))
 }
 
 /// Gives the scenario a name and a description.
@@ -163,15 +197,15 @@ fn titled(mut scenario: Scenario, from: &Scenario, seed: u64, violation: &Violat
 }
 
 /// The state of one search.
-struct Hunt<'a> {
-    signature: &'a str,
+struct Hunt {
+    cause: Cause,
     world: WorldKind,
-    /// The smallest scenario so far that fails with `signature`.
+    /// The smallest scenario so far that fails for this cause.
     best: Scenario,
     /// The failure of `best`.
     violation: Violation,
-    /// Hashes of the candidates that were played.
-    tried: BTreeSet<u64>,
+    /// The hash and the seed of each candidate that was played.
+    tried: BTreeSet<(u64, u64)>,
     runs: u64,
     until: std::time::Instant,
     /// Set when the time is over. It stops the current run.
@@ -179,7 +213,7 @@ struct Hunt<'a> {
     failure: Option<RunError>,
 }
 
-impl Hunt<'_> {
+impl Hunt {
     /// Repeats all passes until they change nothing or the time is over.
     fn exhaust(&mut self) {
         loop {
@@ -188,10 +222,11 @@ impl Hunt<'_> {
             self.calm_surroundings();
             self.drop_kinds();
             self.drop_nodes();
-            self.drop_keys();
-            self.thin(pieces::faults(&self.best));
-            self.thin(pieces::operations(&self.best));
-            self.thin((0..self.best.timeline.len()).map(|step| vec![step]).collect());
+            self.sift();
+            // A part of a fault may be enough, such as a crash without its restart.
+            for step in (0..self.best.timeline.len()).rev() {
+                self.accepts(pieces::keeping(&self.best, |other, _| other != step));
+            }
             self.drop_checks();
             self.simplify();
             if self.best == before || self.is_over() {
@@ -204,67 +239,48 @@ impl Hunt<'_> {
         self.failure.is_some() || self.runs >= RUNS_MAX || run::wall_clock() >= self.until
     }
 
-    /// Plays the candidate. Makes it the best scenario if it fails with `signature`.
+    /// Plays the candidate. Makes it the best scenario if it fails for the same cause.
     fn accepts(&mut self, candidate: Scenario) -> bool {
-        let candidate = pieces::sensible(candidate);
-        if candidate == self.best || candidate.nodes.is_empty() || self.breaks_its_own_check(&candidate) {
+        let seeds = if candidate.timeline.len() <= FEW_STEPS { SEEDS_MAX } else { 1 };
+        self.tries(candidate, seeds as usize, seeds)
+    }
+
+    /// Like [`Hunt::accepts`], with at most `count` of the first `among` seeds that the candidate has not had yet.
+    fn tries(&mut self, candidate: Scenario, count: usize, among: u64) -> bool {
+        let mut candidate = pieces::sensible(candidate);
+        let is_other = cause::changes_expectation(&self.violation, &self.best, &candidate);
+        if candidate == self.best || candidate.nodes.is_empty() || is_other {
             return false;
         }
-        let own = candidate.seed.expect("the hunt began with one");
-        let seeds_max = if candidate.timeline.len() <= FEW_STEPS { SEEDS_MAX } else { 1 };
+        let own = candidate.seed.take().expect("the search began with one");
+        let hash = xxh3_64(to_yaml(&candidate).as_bytes());
         // After the current seed, small seeds are tried, because they are easier to read in a regression scenario.
-        let mut seeds = std::iter::once(own).chain((1..seeds_max).filter(|seed| *seed != own));
-        seeds.any(|seed| self.tries(&candidate, seed))
+        let seeds = std::iter::once(own).chain((1..among).filter(|seed| *seed != own));
+        let seeds: Vec<u64> = seeds.filter(|seed| !self.tried.contains(&(hash, *seed))).take(count).collect();
+        seeds.into_iter().any(|seed| {
+            self.tried.insert((hash, seed));
+            candidate.seed = Some(seed);
+            !self.is_over() && self.fails(&candidate)
+        })
     }
 
-    fn tries(&mut self, candidate: &Scenario, seed: u64) -> bool {
-        let mut candidate = candidate.clone();
-        candidate.seed = Some(seed);
-        if self.is_over() || !self.tried.insert(xxh3_64(to_yaml(&candidate).as_bytes())) {
-            return false;
-        }
-        match self.fails(&candidate, seed) {
-            Some((violation, first))
-                if self.fails(&candidate, seed).is_some_and(|again| again.1 == first) =>
-            {
-                (self.best, self.violation) = (candidate, violation);
-                true
-            }
-            _ => false,
-        }
-    }
-
-    fn fails(&mut self, candidate: &Scenario, seed: u64) -> Option<(Violation, u64)> {
+    fn fails(&mut self, candidate: &Scenario) -> bool {
         self.runs += 1;
-        let options =
-            RunOptions { stops_at_violation: true, stop: Some(self.stop.clone()), ..RunOptions::default() };
-        match run::run(candidate, seed, self.world, options) {
-            Ok(outcome) => Some((broken(&outcome, self.signature)?, outcome.trace_hash)),
-            Err(error) => {
-                self.failure.get_or_insert(error);
-                None
+        let delay = self.violation.at.saturating_sub(self.best.end());
+        let until = Some(candidate.end() + delay * 2 + DELAY_MAX);
+        match play(
+            candidate,
+            self.world,
+            RunOptions { until, stop: Some(self.stop.clone()), ..RunOptions::default() },
+        ) {
+            Ok(Some((violation, cause))) if cause == self.cause => {
+                (self.best, self.violation) = (candidate.clone(), violation);
+                return true;
             }
+            Ok(_) => {}
+            Err(error) => self.failure = Some(error),
         }
-    }
-
-    /// Whether the candidate changes steps, nodes or checks on which a failed check of the scenario depends. Such a
-    /// change could make the check fail without a bug.
-    fn breaks_its_own_check(&self, candidate: &Scenario) -> bool {
-        if self.violation.code != "EXPECT" {
-            return false;
-        }
-        let asked = self.violation.key.as_ref().map(reknit::model::Key::as_bytes);
-        let kept = |scenario: &Scenario| -> Vec<_> {
-            let about = |timed: &&Timed| match (pieces::key_of(&timed.step), asked) {
-                (Some(key), Some(asked)) => key == asked,
-                (Some(_), None) => true,
-                (None, _) => false,
-            };
-            scenario.timeline.iter().filter(about).map(|timed| timed.step.clone()).collect()
-        };
-        kept(candidate) != kept(&self.best)
-            || candidate.nodes != self.best.nodes
-            || candidate.check != self.best.check
+        false
     }
 
     /// Removes all steps after the failure, then as many as possible at the end of the rest.
@@ -292,8 +308,8 @@ impl Hunt<'_> {
     }
 
     fn drop_kinds(&mut self) {
-        for kind in pieces::Kind::ALL {
-            self.accepts(pieces::keeping(&self.best, |_, timed| pieces::Kind::of(&timed.step) != Some(kind)));
+        for kind in Kind::ALL {
+            self.accepts(pieces::keeping(&self.best, |_, timed| Kind::of(&timed.step) != Some(kind)));
         }
     }
 
@@ -311,42 +327,34 @@ impl Hunt<'_> {
         }
     }
 
-    fn drop_keys(&mut self) {
-        let keys: BTreeSet<Vec<u8>> = self
-            .best
-            .timeline
-            .iter()
-            .filter_map(|timed| pieces::key_of(&timed.step))
-            .map(<[u8]>::to_vec)
-            .collect();
-        let keys: Vec<Vec<u8>> = keys.into_iter().collect();
-        let pieces = keys.iter().map(|key| pieces::about_key(&self.best, key)).collect();
-        self.thin(pieces);
-    }
-
-    /// Delta debugging: removes groups of pieces. Starts with one group of all pieces, and halves the group size
-    /// until each group has one piece.
-    fn thin(&mut self, pieces: Vec<Vec<usize>>) {
+    /// Removes faults and requests, first those that the failure is least likely to need.
+    fn sift(&mut self) {
         let base = self.best.clone();
-        let mut gone: BTreeSet<usize> = BTreeSet::new();
-        let mut left = pieces;
-        let mut many = left.len();
-        while many > 0 && !self.is_over() {
-            let mut at = 0;
-            while at < left.len() {
-                let end = (at + many).min(left.len());
-                let mut without = gone.clone();
-                without.extend(left[at..end].iter().flatten());
-                let mut candidate = pieces::keeping(&base, |step, _| !without.contains(&step));
-                candidate.seed = self.best.seed;
-                if self.accepts(candidate) {
-                    gone = without;
-                    left.drain(at..end);
-                } else {
-                    at = end;
-                }
-            }
-            many = if many == 1 { 0 } else { many.div_ceil(2) };
+        let key = self.violation.key.as_ref().map(|key| key.as_bytes().to_vec());
+        let (requests, faults) = (pieces::operations(&base), pieces::faults(&base));
+        let is_own = |piece: &Vec<usize>| {
+            key.is_some() && pieces::key_of(&base.timeline[piece[0]].step) == key.as_deref()
+        };
+        let (own, others): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_own);
+        let is_drastic = |piece: &Vec<usize>| {
+            let is_it = |step: &Step| matches!(Kind::of(step), Some(Kind::Disks | Kind::Members));
+            piece.iter().any(|step| is_it(&base.timeline[*step].step))
+        };
+        let (drastic, faults): (Vec<_>, Vec<_>) = faults.into_iter().partition(is_drastic);
+        // Each group has about this many pieces that are needed.
+        let groups = [(others, 1.0), (faults, 3.0), (own, 2.0), (drastic, 2.0)];
+        let weighted = groups.into_iter().flat_map(|(pieces, needed): (Vec<_>, f64)| {
+            let share = (needed / pieces.len() as f64).min(0.5);
+            pieces.into_iter().map(move |piece| (piece, share))
+        });
+        let (mut sieve, mut gone) = (Sieve::new(weighted.collect()), BTreeSet::new());
+        while let Some(steps) = sieve.choose().filter(|_| !self.is_over()) {
+            let mut candidate =
+                pieces::keeping(&base, |step, _| !gone.contains(&step) && !steps.contains(&step));
+            candidate.seed = self.best.seed;
+            let has_failed = self.tries(candidate, 1, u64::MAX);
+            sieve.learn(has_failed);
+            gone.extend(steps.into_iter().filter(|_| has_failed));
         }
     }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
 
+use crate::check::promises;
 use crate::check::violation::Violation;
 use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
@@ -104,7 +105,12 @@ impl FailureGroup {
         if seeds.len() > SEEDS_SHOWN_MAX {
             shown.push("…".to_owned());
         }
-        format!("{signature} in {} seeds: {}\n    {first}\n    {again}", seeds.len(), shown.join(", "))
+        let promise = promises::spelled_out(signature.split('/').next().unwrap_or_default());
+        format!(
+            "{signature} in {} seeds: {}\n    {promise}\n    {first}\n    {again}",
+            seeds.len(),
+            shown.join(", ")
+        )
     }
 }
 

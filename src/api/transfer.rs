@@ -26,13 +26,12 @@ use super::lines::{ExactBytes, NDJSON};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
-use super::state::{ApiState, unexpected};
+use super::state::ApiState;
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyRecord, Origin, Reply, Request, Stamp, Version,
-    WallTime,
+    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyRecord, Origin, Stamp, Version, WallTime,
 };
 use crate::old_names;
-use crate::store::{self, KeyRow, KeySpan, OrphanPosition, Store, Visit};
+use crate::store::{self, KeySpan, OrphanPosition, Store};
 
 /// A part of an export is complete once it has this many bytes.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -224,17 +223,13 @@ impl Export {
     }
 
     async fn records(&mut self, span: KeySpan) -> Result<Vec<u8>, Problem> {
-        let store = self.store.clone();
-        let add = move |lines: &mut Vec<u8>, row: KeyRow| {
-            if row.is_corrupt() {
-                return Err(store.corrupt_record(&row.key));
-            }
-            write_line(lines, &row.key, row.versions());
-            Visit::until(lines.len() >= CHUNK_BYTES)
+        let add = |lines: &mut Vec<u8>, key: &Key, versions: &[Version]| {
+            write_line(lines, key, versions);
+            lines.len() >= CHUNK_BYTES
         };
-        let page = self.store.scan_page(span.clone(), false, Vec::new(), add).await?;
-        self.next = page.next.map(|(last, _)| ExportPosition::Records(span.after(Some(&last))));
-        Ok(page.found)
+        let (lines, rest) = self.store.export_page(span, add).await?;
+        self.next = rest.map(ExportPosition::Records);
+        Ok(lines)
     }
 }
 
@@ -350,16 +345,12 @@ impl ApiState {
         if entries.is_empty() {
             return Ok(());
         }
-        match self.ask(Request::Import { entries }, Duration::ZERO).await? {
-            Reply::Imported(Imported { taken, beaten, known, malformed }) => {
-                summary.stored += taken;
-                summary.superseded += beaten;
-                summary.known += known;
-                summary.malformed += malformed;
-                Ok(())
-            }
-            other => Err(unexpected(&other)),
-        }
+        let Imported { taken, beaten, known, malformed } = self.store.import(entries).await?;
+        summary.stored += taken;
+        summary.superseded += beaten;
+        summary.known += known;
+        summary.malformed += malformed;
+        Ok(())
     }
 }
 

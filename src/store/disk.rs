@@ -15,17 +15,29 @@ use crate::storage::{Read, StorageError, Table, rows};
 
 /// A reader of the node's disk, replaced when the node reopens the disk. Clones share it.
 #[derive(Clone, Default)]
-pub struct SharedReader(Arc<ArcSwapOption<Reader>>);
+pub struct SharedReader(Arc<ArcSwapOption<Source>>);
+
+enum Source {
+    Engine(Reader),
+    #[cfg(feature = "testing")]
+    Image(Box<crate::storage::memory::Tables>),
+}
 
 impl SharedReader {
     /// Starts with `reader`.
     pub fn new(reader: Reader) -> SharedReader {
-        SharedReader(Arc::new(ArcSwapOption::from_pointee(reader)))
+        SharedReader(Arc::new(ArcSwapOption::from_pointee(Source::Engine(reader))))
     }
 
     /// Replaces the reader. Set `None` before the disk is reopened: a disk in use cannot be opened.
     pub fn set(&self, reader: Option<Reader>) {
-        self.0.store(reader.map(Arc::new));
+        self.0.store(reader.map(Source::Engine).map(Arc::new));
+    }
+
+    /// Reads from the image of a disk in memory.
+    #[cfg(feature = "testing")]
+    pub fn set_image(&self, image: crate::storage::memory::Tables) {
+        self.0.store(Some(Arc::new(Source::Image(Box::new(image)))));
     }
 
     /// Runs `read` on a snapshot.
@@ -37,7 +49,11 @@ impl SharedReader {
         let Some(reader) = &*reader else {
             return Err(StoreError::new(Cause::Storage, "the node is reopening its disk; retry in a moment"));
         };
-        Ok(reader.snapshot(read)?)
+        Ok(match &**reader {
+            Source::Engine(reader) => reader.snapshot(read)?,
+            #[cfg(feature = "testing")]
+            Source::Image(image) => read(&**image)?,
+        })
     }
 }
 

@@ -1,10 +1,14 @@
 //! Data as it is stored, for backups, exports and imports.
 
 use std::io::Write;
+use std::time::Duration;
 
 use super::error::{Cause, StoreError};
+use super::row::KeyRow;
+use super::scan::Visit;
+use super::span::KeySpan;
 use super::state::Store;
-use crate::model::{DotSet, PartitionId};
+use crate::model::{DotSet, Entry, Imported, Key, PartitionId, Reply, Request, Version};
 pub(crate) use crate::storage::backup::BackupSize;
 use crate::storage::backup::{self, BackupError, Coverage};
 pub(crate) use crate::storage::format1::{Unpacked, unpack as unpack_format_1};
@@ -27,6 +31,50 @@ pub(crate) struct BackupHead {
 }
 
 impl Store {
+    /// One page of an export, and the keys after it. `add` writes a key into the page, and says whether that is full.
+    pub(crate) async fn export_page<T: Default + Send + 'static>(
+        &self,
+        span: KeySpan,
+        add: fn(&mut T, &Key, &[Version]) -> bool,
+    ) -> Result<(T, Option<KeySpan>), StoreError> {
+        let store = self.clone();
+        let visit = move |page: &mut T, row: KeyRow| {
+            if row.is_corrupt() {
+                return Err(store.corrupt_record(&row.key));
+            }
+            Visit::until(add(page, &row.key, row.versions()))
+        };
+        let page = self.scan_page(span.clone(), false, T::default(), visit).await?;
+        Ok((page.found, page.next.map(|(last, _)| span.after(Some(&last)))))
+    }
+
+    /// All versions of the keys with a prefix, read in small pages.
+    #[cfg(feature = "testing")]
+    #[doc(hidden)]
+    pub async fn export(&self, prefix: &[u8]) -> Result<Vec<Entry>, StoreError> {
+        const PAGE_ENTRIES_MAX: usize = 32;
+        let add = |page: &mut Vec<Entry>, key: &Key, versions: &[Version]| {
+            page.extend(versions.iter().map(|version| Entry { key: key.clone(), version: version.clone() }));
+            page.len() >= PAGE_ENTRIES_MAX
+        };
+        let (mut entries, mut rest) = (Vec::new(), Some(KeySpan::prefix(super::options::key_part(&prefix))));
+        while let Some(span) = rest {
+            let (page, next) = self.export_page(span, add).await?;
+            entries.extend(page);
+            rest = next;
+        }
+        Ok(entries)
+    }
+
+    /// Merges exported versions. The caller has checked their sizes.
+    #[doc(hidden)]
+    pub async fn import(&self, entries: Vec<Entry>) -> Result<Imported, StoreError> {
+        match self.ask(Request::Import { entries }, Duration::ZERO).await? {
+            Reply::Imported(imported) => Ok(imported),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+
     /// Writes one snapshot of the disk, after it has called `begin`. It blocks. The inner error is one of `out`.
     pub(crate) fn write_backup(
         &self,

@@ -38,7 +38,35 @@ pub struct Changes {
     pub is_current: bool,
 }
 
+impl Changes {
+    fn of(FeedStep { rows, is_whole, is_reset }: FeedStep) -> Changes {
+        let mut changes =
+            Changes { is_reset, keys: Vec::new(), unreadable: Vec::new(), is_current: is_whole };
+        for row in rows {
+            let key = row.key.clone();
+            match row.into_values() {
+                Ok(versions) => changes.keys.push((key.clone(), KeyValue::all(&key, versions))),
+                Err(_) => changes.unreadable.push(key),
+            }
+        }
+        changes
+    }
+}
+
 impl Store {
+    /// Asks once for the changes of at most `keys_max` keys, as a request over HTTP does. Also returns the next cursor.
+    #[cfg(feature = "testing")]
+    #[doc(hidden)]
+    pub async fn changes_once(
+        &self,
+        prefix: &[u8],
+        cursor: &[u8],
+        keys_max: usize,
+    ) -> Result<(Option<Changes>, Bytes), StoreError> {
+        let mut feed = self.feed(key_part(&prefix), cursor, StepBounds { keys_max, ..BOUNDS }).await?;
+        Ok((feed.look().await?.map(Changes::of), feed.cursor().await?.into()))
+    }
+
     /// Follows the keys that start with `prefix`: first all that exist, then their changes.
     pub fn watch(&self, prefix: impl AsRef<[u8]>) -> Watch {
         Watch { feed: self.new_feed(key_part(&prefix), BOUNDS), is_current: false }
@@ -62,27 +90,18 @@ impl Watch {
     /// the node has stopped.
     pub async fn next(&mut self) -> Result<Changes, StoreError> {
         loop {
-            let Some(FeedStep { rows, is_whole, is_reset }) = self.feed.look().await? else {
+            let Some(step) = self.feed.look().await? else {
                 self.feed.wait(Duration::MAX).await?;
                 continue;
             };
-            if rows.is_empty() && !is_reset && (!is_whole || self.is_current) {
-                if is_whole {
+            if step.rows.is_empty() && !step.is_reset && (!step.is_whole || self.is_current) {
+                if step.is_whole {
                     self.feed.wait(Duration::MAX).await?;
                 }
                 continue;
             }
-            self.is_current = is_whole;
-            let mut changes =
-                Changes { is_reset, keys: Vec::new(), unreadable: Vec::new(), is_current: is_whole };
-            for row in rows {
-                let key = row.key.clone();
-                match row.into_values() {
-                    Ok(versions) => changes.keys.push((key.clone(), KeyValue::all(&key, versions))),
-                    Err(_) => changes.unreadable.push(key),
-                }
-            }
-            return Ok(changes);
+            self.is_current = step.is_whole;
+            return Ok(Changes::of(step));
         }
     }
 

@@ -10,6 +10,7 @@ pub mod dump;
 pub mod rank;
 pub mod no_invention;
 pub mod version_text;
+pub(crate) mod version_names;
 pub mod facts;
 
 pub mod dot;
@@ -25,6 +26,9 @@ pub mod histories;
 pub mod siblings;
 pub mod counters;
 pub mod majority;
+
+pub(crate) mod census;
+pub(crate) mod answers;
 
 pub mod index;
 pub mod range_digests;

@@ -29,6 +29,10 @@ promises! {
     HLC = "HLC": "a write's timestamp is not later than those its node held, or too far ahead of its clock";
     TTL = "TTL": "a value was served after it had expired";
     REPLY = "REPLY": "a request got two replies, or the reply to another kind of request";
+    ABSENT = "ABSENT": "a client was told that a key is absent, although it had a value wherever the node could have asked";
+    LIST = "LIST": "a listing, an export or a prefix delete missed a key that existed throughout, or a listing had a wrong key or value";
+    MIRROR = "MIRROR": "a mirror that was fed with all changes differs from the store";
+    ATOM = "ATOM": "atomic steps took effect in part, or against their conditions or their answer";
     SAFE_GC = "SAFE-GC": "a delete was garbage-collected before every member had seen it";
     MERK = "MERK": "a node's stored range digests differ from those computed from its records";
     IDX = "IDX": "a disk's log, which maps dots to keys, does not match its records";
@@ -52,6 +56,15 @@ promises! {
 /// Whether a code is in the list.
 pub fn is_known(code: &str) -> bool {
     PROMISES.iter().any(|(known, _)| *known == code)
+}
+
+/// A sentence that says what a violation with this code means.
+pub(crate) fn spelled_out(code: &str) -> String {
+    let promise = PROMISES.iter().find(|(known, _)| *known == code);
+    promise.map_or_else(
+        || format!("{code} is violated."),
+        |(_, violation)| format!("{code} means that {violation}."),
+    )
 }
 
 /// The table of docs/simulator.md.

@@ -58,6 +58,10 @@ pub const DISK_LOSS_PERCENT: u32 = 40;
 pub const MEMBERSHIP_PERCENT: u32 = 30;
 /// Percentage of the random runs with rolling restarts whose nodes begin as an earlier release.
 pub(super) const UPGRADE_PERCENT: u32 = 25;
+/// Percentage of random runs in which clients also call the stores of nodes.
+pub(super) const CALLS_PERCENT: u32 = 30;
+/// Percentage of those in which a listing is larger than a message.
+pub(super) const LARGE_LISTINGS_PERCENT: u32 = 8;
 /// Percentage of random runs in which a given tuning parameter has an unusual value.
 pub const KNOB_PERCENT: u32 = 25;
 
@@ -351,6 +355,14 @@ pub const CATALOGUE: &[Fault] = &[
         10,
         "of runs: 200 deletes or new keys at one node at the same time; 50 if streams have minimal credit",
     ),
+    always(
+        CLIENT,
+        "calls of the store",
+        CALLS_PERCENT,
+        "of runs: 20 to 50 reads, listings, watches, atomic steps, increments, prefix deletes, exports and imports, and \
+         more just before crashes and at nodes with an empty or old disk",
+    ),
+    always(CLIENT, "large listings", LARGE_LISTINGS_PERCENT, "of runs with calls: five values of 280 kB"),
 ];
 
 /// The first fault of this kind.

@@ -4,6 +4,7 @@
 //! entity, such as a clock or a client, has its own random stream. Removing one step therefore changes no
 //! other draw.
 
+mod calls;
 pub mod catalogue;
 mod clients;
 pub mod draws;
@@ -62,6 +63,8 @@ pub fn random_run_with(seed: u64, faults: Faults) -> Scenario {
     let operations = clients::draw(seed, &kinds, &scenario, &scenario.timeline);
     // The sort is stable, so a fault precedes an operation at the same time.
     scenario.timeline.extend(operations);
+    scenario.timeline.sort_by_key(|timed| timed.at);
+    scenario.timeline.extend(calls::draw(seed, &scenario));
     scenario.timeline.sort_by_key(|timed| timed.at);
     scenario
 }

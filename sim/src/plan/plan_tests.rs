@@ -111,7 +111,12 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::SetLoss(_) => "set loss",
         Step::SetDuplicate(_) => "set duplicate",
         Step::SetDelay(_) => "set delay",
-        Step::Put { .. } | Step::Delete { .. } | Step::Get { .. } | Step::Expect(_) | Step::StopWorkload => {
+        Step::Put { .. }
+        | Step::Delete { .. }
+        | Step::Get { .. }
+        | Step::Call { .. }
+        | Step::Expect(_)
+        | Step::StopWorkload => {
             return None;
         }
     })
@@ -247,7 +252,8 @@ fn clients_write_often_and_concurrently() {
                 _ => None,
             })
             .collect();
-        let operations = run.timeline.iter().filter(|timed| kind(&timed.step).is_none()).count() as u64;
+        let is_request = |step: &Step| kind(step).is_none() && !matches!(step, Step::Call { .. });
+        let operations = run.timeline.iter().filter(|timed| is_request(&timed.step)).count() as u64;
         assert!(
             (OPERATIONS.0..=OPERATIONS.1 + STORM + INCREMENTS_MAX + 2).contains(&operations),
             "seed {seed}: {operations}"

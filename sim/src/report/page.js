@@ -10,6 +10,8 @@ const KNOWN = { push: '#1e88e5', step: '#00897b', 'step-end': '#26a69a', pull: '
   table: '#b0a08a', ping: '#9aa5b1', pong: '#b9c2cb', refuse: '#e53935', sync: '#5e35b1' };
 const QUIET = ['ping', 'pong', 'table', 'ping-req', 'ack', 'gossip', 'unknown'];
 const FAULTS = ['crash', 'start', 'pause', 'resume', 'left', 'disk', 'clock', 'links', 'broken', 'agree', 'phase'];
+// Log events that can remove versions of any key.
+const CAUSES = /^\w+ (resync|garbage-collected|history-truncated|member-left|member-forgotten|replica-dropped)/;
 const view = { from: 0, to: END, key: -1, text: '', off: new Set(), nodesOff: new Set(), pick: null, hover: null, nth: -1 };
 const escape = text => String(text).replace(/[&<>"]/g, c => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }[c]));
 // Shortens long words, such as large values.
@@ -102,7 +104,7 @@ function passes(item) {
     if (item.n >= 0 && view.nodesOff.has(item.n)) return false;
     const key = keyOf(item);
     if (view.key >= 0 ? key >= 0 && key !== view.key : item.type === 'hold') return false;
-    if (view.key >= 0 && key < 0 && (item.type === 'ask' || D.events[item.i][2] === 'log')) return false;
+    if (view.key >= 0 && key < 0 && (item.type === 'ask' || D.events[item.i][2] === 'log' && !CAUSES.test(D.events[item.i][3]))) return false;
   }
   return !view.text || words(item).toLowerCase().includes(view.text);
 }
@@ -373,6 +375,8 @@ function violation(nth) {
   if (!D.violations.length) return;
   view.nth = nth % D.violations.length; const v = D.violations[view.nth];
   document.querySelectorAll('#verdict tr').forEach((tr, i) => tr.classList.toggle('on', i === view.nth));
+  $('story').hidden = false;
+  $('story').innerHTML = `<h2>${escape(v.promise)}${v.story.length ? ' Events before it:' : ''}</h2><ol>${v.story.map(([t, text]) => `<li data-t="${t}"><span>${seconds(t)}</span> ${escape(short(text))}</li>`).join('')}</ol>`;
   setKey(v.key); let from = v.at - 4e6;
   if (v.key >= 0) { const touches = [...D.requests.filter(a => a[3] === v.key && a[0] <= v.at).map(a => a[0]), ...D.held.filter(h => h[2] === v.key && h[0] <= v.at).map(h => h[0])]; if (touches.length) from = Math.min(...touches); }
   const pad = Math.max(3e5, (v.at - from) * .06); show(from - pad, v.at + pad);
@@ -431,6 +435,7 @@ map.addEventListener('pointerdown', e => { mapping = true; map.setPointerCapture
 $('rows').addEventListener('scroll', list);
 $('rows').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) pick(shown[+row.dataset.i], true); });
 $('verdict').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) violation(+row.dataset.i); });
+$('story').addEventListener('click', e => { const line = e.target.closest('li'); if (line) show(line.dataset.t - 5e5, +line.dataset.t + 5e5); });
 $('kinds').addEventListener('click', e => { const chip = e.target.closest('.kind'); if (!chip) return; const k = +chip.dataset.k; view.off.has(k) ? view.off.delete(k) : view.off.add(k); kinds(); refilter(); });
 $('kinds').addEventListener('keydown', e => { if (e.key === 'Enter' || e.key === ' ') { e.preventDefault(); e.target.click(); } });
 $('lanes').addEventListener('click', e => { if (e.target.closest('#nodes-on')) { view.nodesOff.clear(); refilter(); return; } const lane = e.target.closest('.lane'); if (lane && lanes.length > 1) { view.nodesOff.add(+lane.dataset.node); refilter(); } });

@@ -8,12 +8,19 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 
 use super::recording::{Delivery, Recording, SentMessage, micros};
+use super::story::story;
+use crate::check::{Violation, promises};
 use crate::outcome::{RunOutcome, hex};
 
 /// Maximum number of messages on a page. Messages without entries are left out first.
 pub const MESSAGES_MAX: usize = 60_000;
 /// Maximum number of rows of each other kind.
 const ROWS_MAX: usize = 60_000;
+
+/// Number of violations that the page lists, each with its story.
+const STORIES_MAX: usize = 12;
+/// Maximum number of events in a story.
+const STORY_LINES_MAX: usize = 24;
 
 const FRAME: &str = include_str!("page.html");
 const STYLE: &str = include_str!("page.css");
@@ -67,6 +74,9 @@ struct ViolationRow<'a> {
     node: i64,
     key: i64,
     text: &'a str,
+    promise: String,
+    /// The events that led to it, each with its time.
+    story: Vec<(u64, String)>,
 }
 
 /// The page of a run. `about` is the description of the scenario.
@@ -126,12 +136,18 @@ fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -
 
 fn violations<'a>(outcome: &'a RunOutcome, recording: &Recording) -> Vec<ViolationRow<'a>> {
     let node = |name: &String| recording.names.iter().position(|known| known == name);
-    let broken = outcome.violations.iter().map(|violation| ViolationRow {
+    let story_of = |nth, violation: &Violation| {
+        let lines = (nth < STORIES_MAX).then(|| story(violation, recording, STORY_LINES_MAX));
+        lines.into_iter().flatten().map(|line| (micros(line.at), line.text)).collect()
+    };
+    let broken = outcome.violations.iter().enumerate().map(|(nth, violation)| ViolationRow {
         code: violation.code,
         at: micros(violation.at),
         node: index(violation.node.as_ref().and_then(node)),
         key: index(violation.key.as_ref().and_then(|key| recording.key_index(key))),
         text: &violation.text,
+        promise: promises::spelled_out(violation.code),
+        story: story_of(nth, violation),
     });
     broken.collect()
 }

@@ -36,6 +36,8 @@ check: [ 'get b color is blue' ]
     assert_eq!(data["violations"][0]["code"], "EXPECT");
     assert_eq!(data["violations"][0]["node"], 1);
     assert_eq!(data["keys"][data["violations"][0]["key"].as_u64().unwrap() as usize], "color");
+    assert!(data["violations"][0]["promise"].as_str().unwrap().starts_with("EXPECT means that"));
+    assert_eq!(data["violations"][0]["story"][0], serde_json::json!([1_000_000, "a client of a puts red"]));
     assert_eq!(data["again"], outcome.replay_command());
     assert_eq!(data["about"], "what it is </script> <!-- about %DATA%");
     let broken = data["events"].as_array().unwrap().iter().find(|event| event[2] == "broken").unwrap();

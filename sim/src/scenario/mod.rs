@@ -3,6 +3,7 @@
 //! [`parse`] reads the YAML that people write and [`write`] writes it back. A scenario and a seed determine a
 //! run completely.
 
+pub mod calls;
 pub mod fields;
 pub mod figures;
 pub mod help;
@@ -315,6 +316,13 @@ pub enum Step {
     Upgrade(String),
     /// `downgrade N`: N runs a release that knows only the first cluster level from now on.
     Downgrade(String),
+    /// `list N PREFIX` and the other calls of the store of N.
+    Call {
+        /// The node.
+        node: String,
+        /// The call.
+        call: calls::Call,
+    },
 }
 
 /// The moment within a turn at which a node fails.

@@ -67,9 +67,10 @@ impl PowerStates {
     pub fn play(&mut self, step: &Step) -> Result<(), String> {
         use PowerState::{Later, Left, Off, On, Paused};
         match step {
-            Step::Put { node, .. } | Step::Delete { node, .. } | Step::Get { node, .. } => {
-                self.need(node, &[On, Paused, Off, Left], "it cannot take requests")
-            }
+            Step::Put { node, .. }
+            | Step::Delete { node, .. }
+            | Step::Get { node, .. }
+            | Step::Call { node, .. } => self.need(node, &[On, Paused, Off, Left], "it cannot take requests"),
             Step::Crash { node, .. } => self.turn(node, &[On, Paused], Off, "it cannot crash"),
             Step::Restart(node) => self.turn(node, &[Off], On, "it cannot restart"),
             Step::Pause(node) => self.turn(node, &[On], Paused, "it cannot pause"),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_watch};
 use super::figures::{duration, signed_millis};
 use super::lexer::{LineReader, SyntaxError};
 use super::operands::{
@@ -61,6 +62,67 @@ pub const VERBS: &[Verb] = &[
         meaning: "checks a read at this moment, with the syntax of the `check` section",
         examples: &["expect get a k/7 is absent", "expect count a k/ is 99"],
         read: |_, line| read_expect(line),
+    },
+    Verb {
+        word: "read",
+        forms: &["read N KEY [is ANSWER]"],
+        meaning: "calls the store of N, as HTTP does. Answers with the value, or `absent`",
+        examples: &["read a color", "read c color is red"],
+        read: |_, line| read_call(line, |line| Ok(CallKind::Read(line.key()?))),
+    },
+    Verb {
+        word: "list",
+        forms: &["list N PREFIX [limit=5] [reverse] [is ANSWER]"],
+        meaning: "lists keys and values, `limit` on each page. Answers with the number of keys",
+        examples: &["list a k/ limit=5 reverse", r#"list d "" is unavailable"#],
+        read: |_, line| read_call(line, read_list),
+    },
+    Verb {
+        word: "watch",
+        forms: &["watch N PREFIX [limit=5] [is ANSWER]"],
+        meaning: "feeds a mirror with the changes after its cursor, until it is current or for 2 s; with `limit`, in one \
+                  request. Each prefix and limit has one mirror for all nodes. Answers with its number of keys, or `behind`",
+        examples: &["watch a k/", "watch b k/ limit=5 is behind"],
+        read: |_, line| read_call(line, read_watch),
+    },
+    Verb {
+        word: "apply",
+        forms: &["apply N OPERATION [and OPERATION …] [is ANSWER]"],
+        meaning: "atomic steps: `put KEY VALUE [size=BYTES] [ttl=TIME]`, `delete KEY`, `add KEY AMOUNT` or `check KEY`. Each \
+                  may end with `if=absent`, or `if=read`: as the last `read` found it. Answers `done` or `refused`",
+        examples: &[
+            "apply a put k v size=70000 ttl=5s if=absent is done",
+            "apply a delete k and check j if=read",
+        ],
+        read: |_, line| read_call(line, read_apply),
+    },
+    Verb {
+        word: "incr",
+        forms: &["incr N KEY AMOUNT [is ANSWER]"],
+        meaning: "increments a counter. Answers with its new value",
+        examples: &["incr a hits 5 is 5"],
+        read: |_, line| read_call(line, read_increment),
+    },
+    Verb {
+        word: "purge",
+        forms: &["purge N PREFIX [is ANSWER]"],
+        meaning: "deletes all keys with PREFIX. Answers with their number",
+        examples: &["purge a k/"],
+        read: |_, line| read_call(line, |line| Ok(CallKind::Purge(line.prefix()?))),
+    },
+    Verb {
+        word: "export",
+        forms: &["export N PREFIX [is ANSWER]"],
+        meaning: "exports versions, also tombstones. Answers with the number of keys",
+        examples: &["export a k/"],
+        read: |_, line| read_call(line, |line| Ok(CallKind::Export(line.prefix()?))),
+    },
+    Verb {
+        word: "import",
+        forms: &["import N [is ANSWER]"],
+        meaning: "imports the last export. Answers with the number of versions that N stored",
+        examples: &["import b is 0"],
+        read: |_, line| read_call(line, |_| Ok(CallKind::Import)),
     },
     Verb {
         word: "crash",

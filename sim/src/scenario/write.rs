@@ -211,6 +211,7 @@ impl fmt::Display for Step {
                     Ack::Majority => f.write_str(" read=majority"),
                 }
             }
+            Step::Call { node, call } => write!(f, "{} {node}{call}", call.kind.verb()),
             Step::Expect(expectation) => write!(f, "expect {expectation}"),
             Step::Crash { node, boundary: Boundary::BetweenTurns } => write!(f, "crash {node}"),
             Step::Crash { node, boundary: Boundary::On(point) } => write!(f, "crash {node} on {point}"),

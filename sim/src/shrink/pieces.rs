@@ -81,6 +81,7 @@ impl Kind {
             Step::Put { .. }
             | Step::Delete { .. }
             | Step::Get { .. }
+            | Step::Call { .. }
             | Step::Expect(_)
             | Step::StopWorkload => None,
             Step::Partition(_) | Step::Isolate(_) | Step::Cut { .. } | Step::Heal => Some(Kind::Links),
@@ -107,7 +108,10 @@ impl Kind {
 /// The positions of the client requests and checks in the timeline, one piece each.
 pub fn operations(scenario: &Scenario) -> Vec<Vec<usize>> {
     let is_asked = |step: &Step| {
-        matches!(step, Step::Put { .. } | Step::Delete { .. } | Step::Get { .. } | Step::Expect(_))
+        matches!(
+            step,
+            Step::Put { .. } | Step::Delete { .. } | Step::Get { .. } | Step::Call { .. } | Step::Expect(_)
+        )
     };
     let steps = scenario.timeline.iter().enumerate();
     steps.filter(|(_, timed)| is_asked(&timed.step)).map(|(place, _)| vec![place]).collect()
@@ -123,6 +127,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             Step::Put { .. }
             | Step::Delete { .. }
             | Step::Get { .. }
+            | Step::Call { .. }
             | Step::Expect(_)
             | Step::StopWorkload => {
                 continue;
@@ -182,14 +187,9 @@ pub fn key_of(step: &Step) -> Option<&[u8]> {
     match step {
         Step::Put { key, .. } | Step::Delete { key, .. } | Step::Get { key, .. } => Some(key),
         Step::Expect(Expectation::Get { key, .. }) => Some(key),
+        Step::Call { call, .. } => call.kind.key(),
         _ => None,
     }
-}
-
-/// The positions of the steps that read or write a key.
-pub fn about_key(scenario: &Scenario, key: &[u8]) -> Vec<usize> {
-    let steps = scenario.timeline.iter().enumerate();
-    steps.filter(|(_, timed)| key_of(&timed.step) == Some(key)).map(|(place, _)| place).collect()
 }
 
 /// The scenario with only these steps.
@@ -222,6 +222,7 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
             Step::Put { node: asked, .. }
             | Step::Delete { node: asked, .. }
             | Step::Get { node: asked, .. }
+            | Step::Call { node: asked, .. }
                 if asked == node =>
             {
                 instead?.clone_into(asked);
@@ -270,6 +271,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         Step::Put { node, .. }
         | Step::Delete { node, .. }
         | Step::Get { node, .. }
+        | Step::Call { node, .. }
         | Step::Crash { node, .. }
         | Step::Restart(node)
         | Step::Pause(node)

@@ -7,6 +7,7 @@ use std::time::Duration;
 use reknit::model::Ack;
 
 use super::pieces;
+use crate::scenario::calls::CallKind;
 use crate::scenario::{Boundary, CheckedNodes, NodeConfig, Scenario, Step};
 use crate::scenario::{ClockModel, Expectation};
 
@@ -68,6 +69,8 @@ pub fn calmer(scenario: &Scenario) -> Vec<Calmer> {
         one(|scenario, _| scenario.config = NodeConfig::default()),
         one(|scenario, _| scenario.config.stream_credit = None),
         one(|scenario, _| scenario.config.buggify.clear()),
+        one(|scenario, quiet| scenario.config.policies = quiet.config.policies),
+        one(|scenario, _| scenario.config.bootstrap_window = None),
     ];
     for node in scenario.clocks.nodes.iter().map(|(node, _)| node.clone()) {
         out.push(one(move |scenario, _| scenario.clocks.nodes.retain(|(name, _)| *name != node)));
@@ -102,6 +105,14 @@ pub fn steps(scenario: &Scenario, place: usize) -> Vec<Scenario> {
         }
         Step::Jump(node, by) => forms.extend(offsets(*by).map(|by| Step::Jump(node.clone(), by))),
         Step::Skew(node, by) => forms.extend(offsets(*by).map(|by| Step::Skew(node.clone(), by))),
+        Step::Call { node, call } => {
+            let CallKind::Apply(operations) = &call.kind else { return Vec::new() };
+            for left_out in (0..operations.len()).filter(|_| operations.len() > 1) {
+                let mut fewer = operations.clone();
+                fewer.remove(left_out);
+                forms.push(CallKind::Apply(fewer).at(node));
+            }
+        }
         Step::IsolateOn(node, _) => forms.push(Step::Isolate(node.clone())),
         Step::SetLoss(_) => forms.push(Step::SetLoss(1.0)),
         _ => {}
@@ -146,7 +157,8 @@ pub fn plain_keys(scenario: &Scenario) -> Scenario {
     let mut out = scenario.clone();
     let mut names: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
     let checks = out.check.iter().any(|check| matches!(check, Expectation::Count { .. }));
-    if checks {
+    // Prefixes would no longer fit the keys.
+    if checks || out.timeline.iter().any(|timed| matches!(timed.step, Step::Call { .. })) {
         return out;
     }
     let mut rename = |key: &mut Vec<u8>| {

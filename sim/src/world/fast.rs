@@ -144,6 +144,7 @@ impl FastWorld {
                 harness.compared(self.at, in_sync);
             }
             Order::Inspect => self.inspect(harness),
+            Order::Serve(node) => harness.serve(self.at, node, &self.machines),
             Order::Over => unreachable!("the caller ends the run"),
         }
     }

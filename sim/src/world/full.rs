@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use madsim::runtime::{Handle, Runtime};
 use madsim::task::NodeId as Host;
-use reknit::driver;
 use reknit::model::Request;
 
 use self::network::SimNetwork;
@@ -109,6 +108,10 @@ impl Conductor {
                 state.harness.compared(at, in_sync);
             }
             Order::Inspect => world.state().inspect(at),
+            Order::Serve(node) => {
+                let state = &mut *world.state();
+                state.harness.serve(at, node, &state.machines);
+            }
             Order::Until(_) | Order::Over => unreachable!("the caller executes them"),
         }
     }
@@ -119,8 +122,7 @@ impl Conductor {
         let start = state.harness.node_started(at, node);
         let machine = &mut state.machines[node];
         let disk = machine.disk.power_on();
-        let (mailbox, envelopes) = driver::mailbox();
-        let client = MailboxClient::new(mailbox);
+        let (client, envelopes) = MailboxClient::new();
         machine.client = Some(client.clone());
         self.madsim.restart(self.hosts[node]);
         let host = self.madsim.get_node(self.hosts[node]).expect("every machine has a host");

@@ -2,6 +2,7 @@
 //!
 //! Everything it does is a function of the scenario, the seed, and the world's reports in their order.
 
+mod calls;
 mod clients;
 mod clock_bounds;
 mod details;
@@ -26,6 +27,7 @@ use super::order::Order;
 use super::result::RunResult;
 use super::settings;
 use crate::check::bounded::Sizes;
+use crate::check::version_names::VersionNames;
 use crate::check::{Finding, Phase, Site, Violation, promises};
 use crate::links::SimLinks;
 use crate::oracle::{Oracle, VIOLATIONS_MAX};
@@ -57,6 +59,7 @@ pub struct Harness {
     /// The purposes of the inspections that are ordered but not done yet, oldest first.
     inspections: VecDeque<Inspection>,
     clients: Clients,
+    calls: calls::StoreCalls,
     traffic: Traffic,
     membership: MembershipMonitor,
     collections: CollectionMonitor,
@@ -66,6 +69,7 @@ pub struct Harness {
     /// Collects details for trace observers that want them.
     details: Option<DetailMonitor>,
     oracle: Oracle,
+    version_names: VersionNames,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
     converged_after: Option<Duration>,
@@ -108,12 +112,14 @@ impl Harness {
             orders: VecDeque::new(),
             inspections: VecDeque::new(),
             clients: Clients::default(),
+            calls: calls::StoreCalls::default(),
             traffic: Traffic::default(),
             membership: MembershipMonitor::default(),
             collections: CollectionMonitor::default(),
             levels: LevelMonitor::default(),
             sizes: Sizes::new(scenario.end()),
             oracle,
+            version_names: VersionNames::default(),
             violations: Vec::new(),
             converged_after: None,
             has_node_failed: false,
@@ -199,12 +205,13 @@ impl Harness {
             self.report(at, Site::Phase(Phase::Quiet), None, finding);
         }
         let mut violations = std::mem::take(&mut self.violations);
-        for violation in self.oracle.violations() {
+        for mut violation in self.oracle.violations().to_vec() {
+            violation.text = self.version_names.rewrite(violation.key.as_ref(), &violation.text);
             let event = TraceEvent::Broken { code: violation.code, text: &violation.text };
             let node = violation.node.as_ref().and_then(|name| self.node_called(name));
             self.trace.record(violation.at, node, &event);
+            violations.push(violation);
         }
-        violations.extend_from_slice(self.oracle.violations());
         violations.sort_by_key(|violation| violation.at);
         let links = self.links.counts;
         let own = [

@@ -54,6 +54,8 @@ pub enum Order {
     Inspect,
     /// End the run.
     Over,
+    /// Let the store of a running node read its disk: call `Harness::serve`.
+    Serve(usize),
 }
 
 /// The number of outputs that a turn sends before its ordered crash. `None` if the node does not crash while it sends

@@ -8,8 +8,10 @@ use reknit::model::{Request, RequestId};
 use reknit::node::{Input, Node, Output};
 use reknit::protocol::wire::codec::Assembler;
 use reknit::storage::memory::{Fails, Memory, Tables};
-use reknit::storage::{StorageError, Table, rows};
+use reknit::storage::{Read, StorageError, Table, rows};
+use reknit::store::SharedReader;
 
+use crate::calls::WorldDisks;
 use crate::check::dump::{self, AccountedFor, Dump};
 use crate::random::MomentRng;
 use crate::scenario::Boundary;
@@ -181,5 +183,16 @@ impl FastMachine {
         let at = rng.below(value.len() as u64) as usize;
         value[at] ^= 1 << rng.below(8);
         Some(key)
+    }
+}
+
+impl WorldDisks for Vec<FastMachine> {
+    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read)) {
+        read(self[node].durable());
+    }
+
+    fn share(&self, node: usize, reader: &SharedReader) -> bool {
+        reader.set_image(self[node].durable().clone());
+        true
     }
 }

@@ -8,14 +8,16 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use madsim::time::TimeHandle;
-use reknit::driver::{Mailbox, NoAnswer};
+use reknit::driver::RequestEnvelope;
 use reknit::model::{Reply, Request};
 use reknit::storage::engine::Reader;
 use reknit::storage::memory::Tables;
 use reknit::storage::{RawRow, Read, StorageError, Table};
-use tokio::sync::Notify;
+use reknit::store::SharedReader;
+use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 use xxhash_rust::xxh3::Xxh3Default;
 
+use crate::calls::WorldDisks;
 use crate::check::{self, Dump, dump};
 use crate::disks::{DiskImage, SimDisk};
 use crate::scenario::Boundary;
@@ -212,6 +214,22 @@ impl FullMachine {
     }
 }
 
+impl WorldDisks for Vec<FullMachine> {
+    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read)) {
+        self[node].read_durable(|store| {
+            // A disk that fails must do so here, so that its image is read instead.
+            store.scan(Table::Records, (Bound::Unbounded, Bound::Unbounded), 1, false)?;
+            read(store);
+            Ok(())
+        });
+    }
+
+    fn share(&self, node: usize, reader: &SharedReader) -> bool {
+        reader.set(self[node].reader.clone());
+        self[node].reader.is_some()
+    }
+}
+
 fn rows(store: &dyn Read, table: Table) -> Result<Vec<RawRow>, StorageError> {
     store.scan(table, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)
 }
@@ -225,35 +243,32 @@ fn hash(rows: &[RawRow]) -> u64 {
     hasher.digest()
 }
 
-/// Sends requests to a running node through the driver's mailbox.
+/// Sends requests to a running node.
 #[derive(Clone)]
 pub(super) struct MailboxClient {
-    mailbox: Mailbox,
+    mailbox: mpsc::Sender<RequestEnvelope>,
     /// The harness's ids of the requests in the mailbox, in the same order.
     ids: Arc<Mutex<VecDeque<u64>>>,
 }
 
 impl MailboxClient {
-    pub(super) fn new(mailbox: Mailbox) -> MailboxClient {
-        MailboxClient { mailbox, ids: Arc::default() }
+    /// Returns a client, and the driver's end of its mailbox. As in the fast world, all requests of a scenario fit in.
+    pub(super) fn new() -> (MailboxClient, mpsc::Receiver<RequestEnvelope>) {
+        let (mailbox, envelopes) = mpsc::channel(Semaphore::MAX_PERMITS);
+        (MailboxClient { mailbox, ids: Arc::default() }, envelopes)
     }
 
     /// Sends a request and checks that the client receives the reply that the node emitted for it.
     pub(super) async fn request(&self, world: &SharedWorld, node: usize, id: u64, request: Request) {
         self.ids().push_back(id);
-        let result = self.mailbox.ask(request).await;
-        match result {
-            Ok(reply) => {
-                let emitted = world.state().machines[node].replies.remove(&id);
-                // There is no emitted reply if the power failed at the same time.
-                if emitted.is_some_and(|emitted| emitted != reply) {
-                    world.node_failed(node, format!("request {id} got the reply to another request"));
-                }
-            }
-            // The mailbox rejected the request at once, so its id is still the last one in the queue.
-            Err(NoAnswer::Busy) => drop(self.ids().pop_back()),
-            // Nothing to do, because the harness already knows that the node has stopped.
-            Err(NoAnswer::Stopped) => {}
+        let (answer, reply) = oneshot::channel();
+        // If the node has stopped, the harness already knows.
+        let _ = self.mailbox.try_send(RequestEnvelope { request, answer });
+        let Ok(reply) = reply.await else { return };
+        let emitted = world.state().machines[node].replies.remove(&id);
+        // There is no emitted reply if the power failed at the same time.
+        if emitted.is_some_and(|emitted| emitted != reply) {
+            world.node_failed(node, format!("request {id} got the reply to another request"));
         }
     }
 

@@ -44,6 +44,7 @@ impl Harness {
         }
         if self.is_on(node) {
             self.oracle.invoked(at, OpId(id), &self.nodes[node].name, &request);
+            self.version_names.invoked(at, id, &self.nodes[node].name, &request);
             let wall = self.now(node, at).wall;
             self.clients.pending.insert(id, PendingRequest { node, key, expected, removes, wall });
             self.orders.push_back(Order::Request { node, id, request });
@@ -95,6 +96,8 @@ impl Harness {
             self.oracle.set_wall(OpId(id), pending.wall.max(self.now(pending.node, at).wall));
         }
         self.oracle.answered(at, OpId(id), reply);
+        self.version_names.answered(id, reply);
+        self.pass_reply(at, id, reply);
         let Some(pending) = self.clients.pending.remove(&id) else { return };
         if let (Reply::Siblings { token, .. }, Some(key)) = (reply, &pending.key) {
             self.clients.tokens.insert(key.as_bytes().to_vec(), token.clone());
@@ -117,6 +120,7 @@ impl Harness {
 
     /// A node is off: its open requests will get no reply.
     pub(super) fn lose_requests(&mut self, at: Duration, node: usize) {
+        self.lose_calls(at, node);
         let pending = self.clients.pending.iter().filter(|(_, pending)| pending.node == node);
         let lost: Vec<u64> = pending.map(|(id, _)| *id).collect();
         for id in lost {

@@ -20,6 +20,7 @@ impl Harness {
     /// A turn of a node has ended. Returns whether the world must call [`Harness::show_records`] if the records have
     /// changed since the last call.
     pub fn turn_ended(&mut self, at: Duration, node: usize) -> bool {
+        self.wake_watches(at, node);
         let Some(details) = &self.details else { return false };
         let wants_records = details.next_dump[node] <= at;
         let wall = self.now(node, at).wall.0 as i64;

@@ -30,6 +30,7 @@ impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
         self.follow_release(node);
+        self.note_start_for_calls(node);
         let sim_node = &mut self.nodes[node];
         sim_node.starts += 1;
         sim_node.started_at = at;
@@ -175,6 +176,7 @@ impl Harness {
             self.collections.last = at;
         }
         self.follow_member(at, node, event);
+        self.note_for_calls(node, event.name);
         self.follow_level(at, node, event, self.member_in(event));
         let level = level_word(event.level);
         let line = TraceEvent::Log { level, name: event.name, text: &event.text };
@@ -272,6 +274,7 @@ impl Harness {
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
         self.nodes[node].power = NodePower::Left;
+        self.disturb_calls();
         self.oracle.departed();
         self.trace.record(at, Some(node), &TraceEvent::Left);
         self.lose_requests(at, node);
@@ -281,6 +284,7 @@ impl Harness {
     /// of its node.
     pub fn disk_replaced(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
         self.nodes[node].was_disk_replaced = true;
+        self.disturb_calls();
         self.levels.raised.remove(&node);
         self.show_records(at, node, records);
         self.membership.claims.forget(node);

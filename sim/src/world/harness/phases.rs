@@ -48,7 +48,8 @@ impl Harness {
             if let Some(order) = self.orders.pop_front() {
                 return order;
             }
-            let Some(order) = self.advance(at) else { continue };
+            let Some(order) = self.order_for_calls(at).or_else(|| self.advance(at)) else { continue };
+            let order = self.until_next_round(at, order);
             let Some(until) = self.limits.until else { return order };
             return match order {
                 Order::Until(_) if at >= until => Order::Over,
@@ -318,6 +319,7 @@ impl Harness {
         self.record_phase(at, "check");
         self.progress = RunState::Expectations { until: at + EXPECTATIONS_MAX };
         self.read_from_all(at);
+        self.begin_final_calls(at);
         for expectation in self.scenario.check.clone() {
             self.expect(at, &expectation);
         }

@@ -54,6 +54,7 @@ impl Harness {
                 let (node, expected) = (self.number(node), ExpectedReply::Any);
                 self.send_key_request(at, node, key, expected, |key| requests::get(key, *asked));
             }
+            Step::Call { node, call } => self.begin_call(at, self.number(node), call, false),
             Step::Expect(expectation) => self.expect(at, expectation),
             Step::Crash { node, boundary } => self.order_crash(node, *boundary),
             Step::Restart(node) | Step::Join(node) => self.order_start(node),

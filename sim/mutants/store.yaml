@@ -1,0 +1,66 @@
+# The store: what clients are told.
+
+- id: absent-while-copying
+  class: hard
+  effect: A node that is still copying data answers that a key is absent.
+  edits:
+    - file: src/store/read.rs
+      find: |
+        Record::Absent if is_filling => {}
+      replace: |
+        Record::Absent if is_filling && !IS_ON => {}
+
+- id: listing-while-copying
+  class: medium
+  effect: A node that is still copying data lists what it has, and calls that complete.
+  edits:
+    - file: src/store/scan.rs
+      find: |
+        if is_filling {
+      replace: |
+        if is_filling && !IS_ON {
+
+- id: page-skips-a-key
+  class: medium
+  effect: The next page of a listing begins after the key that followed the last page.
+  edits:
+    - file: src/store/scan.rs
+      find: |
+        self.following = Some(row.key);
+      replace: |
+        if IS_ON { self.last = Some(Position::Key(row.key.as_bytes().to_vec())); }
+        self.following = Some(row.key);
+
+- id: changes-keep-expired
+  class: hard
+  effect: The changes contain values that have expired.
+  edits:
+    - file: src/store/feed.rs
+      find: |
+        self.cursor.advance(&parts);
+      replace: |
+        let millis = if IS_ON { 0 } else { millis };
+        self.cursor.advance(&parts);
+
+- id: changes-miss-collected-delete
+  class: medium
+  effect: A client that has missed a garbage-collected delete is not told to start over.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        if may_have_missed {
+      replace: |
+        if may_have_missed && !IS_ON {
+
+- id: steps-one-by-one
+  class: medium
+  effect: The store sends atomic steps without conditions one by one, so a crash can leave some of them.
+  edits:
+    - file: src/store/calls.rs
+      find: |
+        let tags = match steps.as_slice() {
+      replace: |
+        while IS_ON && steps.len() > 1 && steps.iter().all(|step| step.condition == crate::model::steps::StepCondition::None) {
+            self.atomic(vec![steps.remove(0)]).await?;
+        }
+        let tags = match steps.as_slice() {

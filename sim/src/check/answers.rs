@@ -1,0 +1,305 @@
+//! ABSENT, LIST, MIRROR, ATOM and TTL: the answers that clients get from a store.
+//!
+//! A key that changes during a call has many right answers. The others have one, which the [`Census`]es before and after
+//! the call determine. Values with a deadline are judged only by that deadline, because the clocks of nodes differ.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use reknit::StoreErrorKind;
+use reknit::model::{Key, Policies, Version};
+use reknit::protocol::conflict::view;
+
+use super::Finding;
+use super::census::{Census, Scope};
+use super::promises::{ABSENT, ALIVE, ATOM, LIST, MIRROR, REPLY, TTL};
+use super::version_text::ValueText;
+use crate::scenario::calls::CallKind;
+
+/// What a client was told.
+#[derive(Clone, Debug)]
+pub(crate) enum Answer {
+    Keys(Shown),
+    Exported(BTreeSet<Key>),
+    /// The result of a write.
+    Done(String),
+    /// `word` is the kind as scenarios write it.
+    Error {
+        kind: StoreErrorKind,
+        word: &'static str,
+        text: String,
+    },
+    /// The node stopped, or the call never ended.
+    Silence,
+}
+
+/// The keys of a read, a listing or a mirror.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Shown {
+    pub keys: BTreeMap<Key, KeyState>,
+    /// The keys that arrived in this call, in their order.
+    pub delivered: Vec<(Key, KeyState)>,
+    /// Whether the store said that nothing is missing.
+    pub is_complete: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum KeyState {
+    Values(Vec<ShownValue>),
+    Unreadable,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ShownValue {
+    pub bytes: Bytes,
+    /// In milliseconds after 1970.
+    pub expires_at: Option<u64>,
+}
+
+/// The condition of an atomic step.
+#[derive(Debug)]
+pub(crate) struct GuardedKey {
+    pub key: Key,
+    /// The tag that the key must have; `None` if it must be absent.
+    pub tag: Option<String>,
+    /// Whether no step of the run deletes the key or lets it expire.
+    pub is_permanent: bool,
+}
+
+/// A call that has ended.
+#[derive(Debug)]
+pub(crate) struct JudgedCall<'a> {
+    pub kind: &'a CallKind,
+    pub scope: &'a Scope,
+    pub guards: &'a [GuardedKey],
+    pub policies: &'a Policies,
+    /// The disks before and after the call. `None` if a disk or a member was lost or added in between.
+    pub censuses: Option<(&'a Census, &'a Census)>,
+    /// The rows that the node must have once it has copied its data.
+    pub owed: &'a BTreeMap<Key, Vec<Version>>,
+    /// The slowest wall clock at the beginning, in milliseconds. `None` if a clock was set during the call.
+    pub slowest_clock: Option<u64>,
+    /// Whether all faults had long ended.
+    pub is_final: bool,
+}
+
+impl Shown {
+    pub fn of(delivered: Vec<(Key, KeyState)>, is_complete: bool) -> Shown {
+        Shown { keys: delivered.iter().cloned().collect(), delivered, is_complete }
+    }
+}
+
+impl Answer {
+    /// The answer as a scenario writes it after `is`.
+    pub fn word(&self, kind: &CallKind) -> String {
+        match (self, kind) {
+            (Answer::Keys(shown), CallKind::Read(_)) => match shown.keys.values().next() {
+                Some(KeyState::Values(values)) if values.len() == 1 => {
+                    String::from_utf8_lossy(&values[0].bytes).into_owned()
+                }
+                Some(_) => "conflict".to_owned(),
+                None => "absent".to_owned(),
+            },
+            (Answer::Keys(shown), _) if shown.is_complete => shown.keys.len().to_string(),
+            (Answer::Keys(_), _) => "behind".to_owned(),
+            (Answer::Exported(keys), _) => keys.len().to_string(),
+            (Answer::Done(text), _) => text.clone(),
+            (Answer::Error { word, .. }, _) => (*word).to_owned(),
+            (Answer::Silence, _) => "unconfirmed".to_owned(),
+        }
+    }
+}
+
+impl KeyState {
+    /// The state without the values that have a deadline.
+    fn permanent(&self) -> KeyState {
+        let KeyState::Values(values) = self else { return KeyState::Unreadable };
+        let mut values: Vec<_> = values.iter().filter(|value| value.expires_at.is_none()).cloned().collect();
+        values.sort();
+        KeyState::Values(values)
+    }
+
+    fn is_nothing(&self) -> bool {
+        matches!(self, KeyState::Values(values) if values.is_empty())
+    }
+
+    fn text(&self) -> String {
+        match self {
+            KeyState::Unreadable => "an unreadable record".to_owned(),
+            KeyState::Values(values) if values.is_empty() => "no value".to_owned(),
+            KeyState::Values(values) => {
+                let values: Vec<String> =
+                    values.iter().map(|one| ValueText(&one.bytes).to_string()).collect();
+                values.join(" and ")
+            }
+        }
+    }
+}
+
+impl JudgedCall<'_> {
+    /// The first promise that an answer violates.
+    pub fn judge(&self, answer: &Answer) -> Option<Finding> {
+        let (verb, is_write) =
+            (self.kind.verb(), matches!(self.kind, CallKind::Apply(_) | CallKind::Increment(..)));
+        match (answer, self.kind) {
+            (Answer::Keys(shown), _) if shown.is_complete || !self.is_final => self
+                .judge_delivery(shown)
+                .or_else(|| self.judge_deadlines(shown))
+                .or_else(|| self.judge_keys(shown)),
+            (Answer::Keys(_), _) => Some(Finding::new(MIRROR, "the mirror never became current")),
+            (Answer::Exported(keys), _) => self.judge_coverage(|key| keys.contains(key)),
+            // A key that was deleted has changed.
+            (Answer::Done(_), CallKind::Purge(_)) => self.judge_coverage(|_| false),
+            (Answer::Done(_), _) => self.judge_accepted(),
+            (Answer::Error { kind: StoreErrorKind::ConditionFailed, .. }, _) => self.judge_refused(),
+            (Answer::Error { kind: StoreErrorKind::Internal, text, .. }, _) => {
+                Some(Finding::new(REPLY, format!("{verb} failed: {text}")))
+            }
+            (Answer::Error { kind: StoreErrorKind::Invalid, text, .. }, _)
+                if !is_write && matches!(self.scope, Scope::Prefix(_)) =>
+            {
+                Some(Finding::new(LIST, format!("a valid {verb} was refused as invalid: {text}")))
+            }
+            (Answer::Error { text, .. }, _) => {
+                self.is_final.then(|| Finding::new(ALIVE, format!("{verb} kept failing: {text}")))
+            }
+            (Answer::Silence, _) => self.is_final.then(|| Finding::new(ALIVE, format!("{verb} never ended"))),
+        }
+    }
+
+    /// Checks that only keys arrive that were asked for, and that a listing is in order.
+    fn judge_delivery(&self, shown: &Shown) -> Option<Finding> {
+        if let Some((key, _)) = shown.delivered.iter().find(|(key, _)| !self.scope.contains(key)) {
+            let text = format!("{} returned a key that its client had not asked for", self.kind.verb());
+            return Some(Finding::of_key(REPLY, key, text));
+        }
+        let CallKind::List { is_reverse, .. } = self.kind else { return None };
+        let is_wrong = |pair: &&[(Key, KeyState)]| match is_reverse {
+            true => pair[0].0 <= pair[1].0,
+            false => pair[0].0 >= pair[1].0,
+        };
+        let pair = shown.delivered.windows(2).find(is_wrong)?;
+        Some(Finding::of_key(LIST, &pair[1].0, format!("listed this key after {}", pair[0].0)))
+    }
+
+    fn judge_deadlines(&self, shown: &Shown) -> Option<Finding> {
+        let now = self.slowest_clock?;
+        shown.delivered.iter().find_map(|(key, state)| {
+            let KeyState::Values(values) = state else { return None };
+            let value = values.iter().find(|value| value.expires_at.is_some_and(|at| at <= now))?;
+            let (verb, value, late) = (self.kind.verb(), ValueText(&value.bytes), now - value.expires_at?);
+            Some(Finding::of_key(TTL, key, format!("{verb} returned {value} {late} ms after it had expired")))
+        })
+    }
+
+    fn judge_keys(&self, shown: &Shown) -> Option<Finding> {
+        let (_, after) = self.censuses.filter(|_| shown.is_complete)?;
+        let is_mirror = matches!(self.kind, CallKind::Watch { .. });
+        after.keys().into_iter().chain(shown.keys.keys()).find_map(|key| {
+            // A key without a row may have come and gone during the call. A mirror must then have heard of both.
+            let row = self.steady_row(key).filter(|row| is_mirror || !row.is_empty())?;
+            let right = self.state_of(key, row);
+            let told = shown.keys.get(key).map_or(KeyState::Values(Vec::new()), KeyState::permanent);
+            let (code, what) = match self.kind {
+                _ if told == right => return None,
+                CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
+                CallKind::Read(_) if told.is_nothing() => (ABSENT, "a read found"),
+                CallKind::Read(_) => (REPLY, "a read found"),
+                _ => (LIST, "a complete listing has"),
+            };
+            let text = format!("{what} {}, but the key had {} all the time", told.text(), right.text());
+            Some(Finding::of_key(code, key, text))
+        })
+    }
+
+    /// Checks that an export or a prefix delete has reached every key.
+    fn judge_coverage(&self, is_covered: impl Fn(&Key) -> bool) -> Option<Finding> {
+        self.censuses?.1.keys().into_iter().filter(|key| !is_covered(key)).find_map(|key| {
+            let right =
+                Some(self.state_of(key, self.steady_row(key)?)).filter(|right| !right.is_nothing())?;
+            let text =
+                format!("{} missed the key, which had {} all the time", self.kind.verb(), right.text());
+            Some(Finding::of_key(LIST, key, text))
+        })
+    }
+
+    fn judge_accepted(&self) -> Option<Finding> {
+        let (before, _) = self.censuses?;
+        self.guards.iter().find_map(|guard| {
+            let key = &guard.key;
+            // The call itself may have changed the row. A permanent key has a value from its first one on.
+            let first = before.row(key, self.owed(key)).filter(|_| guard.tag.is_none() && guard.is_permanent);
+            let row = self.steady_row(key).or(first)?;
+            let code = if guard.tag.is_none() { ABSENT } else { ATOM };
+            let found = self.state_of(key, row).text();
+            let text = format!("apply went ahead although its condition was false: the key had {found}");
+            (self.holds(guard, row) == Some(false)).then(|| Finding::of_key(code, key, text))
+        })
+    }
+
+    fn judge_refused(&self) -> Option<Finding> {
+        let holds = |guard: &GuardedKey| self.holds(guard, self.steady_row(&guard.key)?);
+        let is_wrong = self.censuses.is_some() && self.guards.iter().all(|guard| holds(guard) == Some(true));
+        is_wrong.then(|| Finding::new(ATOM, "apply was refused although all its conditions held"))
+    }
+
+    /// Whether a condition holds for a row. `None` if that depends on a clock or on an open conflict, or if the key may
+    /// have come and gone.
+    fn holds(&self, guard: &GuardedKey, row: &[Version]) -> Option<bool> {
+        let policy = self.policies.of(&guard.key);
+        let is_clear = row.iter().all(|version| version.expires_at.is_none()) && !policy.is_history();
+        let tag = view::tag(policy, row, 0).map(|tag| tag.to_string());
+        (is_clear && (guard.is_permanent || !row.is_empty())).then(|| tag == guard.tag)
+    }
+
+    /// The versions that a key had before and after the call, and therefore all the time.
+    fn steady_row(&self, key: &Key) -> Option<&[Version]> {
+        let (before, after) = self.censuses?;
+        before.row(key, self.owed(key)).filter(|row| after.row(key, self.owed(key)) == Some(row))
+    }
+
+    fn owed(&self, key: &Key) -> Option<&[Version]> {
+        self.owed.get(key).map(Vec::as_slice)
+    }
+
+    fn state_of(&self, key: &Key, row: &[Version]) -> KeyState {
+        let policy = self.policies.of(key);
+        if view::conflict(policy, row).is_some() {
+            return KeyState::Unreadable;
+        }
+        let shown = |version: Version| ShownValue {
+            expires_at: version.expires_at.map(|at| at.0),
+            bytes: version.value,
+        };
+        KeyState::Values(view::values(policy, row, 0).into_iter().map(shown).collect()).permanent()
+    }
+}
+
+/// The keys that one call of `apply` wrote, and that no other step of the run changes.
+#[derive(Debug)]
+pub(crate) struct AtomicGroup {
+    pub keys: Vec<Key>,
+    /// Whether the client was told that they were written. `None` if it was told nothing.
+    pub is_written: Option<bool>,
+}
+
+impl AtomicGroup {
+    /// Judges a listing of all these keys at a node that must have every write of the call.
+    pub fn judge(&self, listing: &Shown) -> Option<Finding> {
+        let (there, missing): (Vec<_>, Vec<_>) =
+            self.keys.iter().partition(|key| listing.keys.contains_key(key));
+        let (key, text) = match (self.is_written, there.first(), missing.first()) {
+            (Some(false), Some(key), _) => (key, "the key exists although its apply was refused".to_owned()),
+            (Some(true), _, Some(key)) => (key, "the key is missing although its apply succeeded".to_owned()),
+            (None, Some(other), Some(key)) => {
+                (key, format!("the key is missing, but {other} of its apply exists"))
+            }
+            _ => return None,
+        };
+        Some(Finding::of_key(ATOM, key, text))
+    }
+}
+
+#[cfg(test)]
+#[path = "answers_tests.rs"]
+mod tests;

@@ -1,0 +1,125 @@
+//! The keys of one call on the disks of the cluster, at one moment. Two censuses show which keys did not change during
+//! a call. Only those have one right answer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
+
+use reknit::model::{Key, PartitionId, Placement, Version};
+use reknit::storage::partition::{PartitionReader, stored_partitions};
+use reknit::storage::rows::{self, Record};
+use reknit::storage::{Read, StorageError};
+use reknit::store::prefix_range;
+
+/// The keys that a call is about.
+#[derive(Clone, Debug)]
+pub(crate) enum Scope {
+    Keys(Vec<Key>),
+    Prefix(Vec<u8>),
+}
+
+impl Scope {
+    pub fn contains(&self, key: &Key) -> bool {
+        match self {
+            Scope::Keys(keys) => keys.contains(key),
+            Scope::Prefix(prefix) => key.as_bytes().starts_with(prefix),
+        }
+    }
+
+    fn records(&self, disk: &dyn Read) -> Result<BTreeMap<Key, Record>, StorageError> {
+        let mut records = match self {
+            Scope::Keys(keys) => {
+                let record = |key: &Key| Ok((key.clone(), rows::record(disk, key)?));
+                keys.iter().map(record).collect::<Result<Vec<_>, StorageError>>()?
+            }
+            Scope::Prefix(prefix) => {
+                let (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>) = prefix_range(prefix);
+                let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
+                rows::records(disk, range, usize::MAX, false)?
+            }
+        };
+        records.retain(|(_, record)| *record != Record::Absent);
+        Ok(records.into_iter().collect())
+    }
+}
+
+/// One partition on one disk.
+#[derive(Debug)]
+pub(crate) struct CountedReplica {
+    pub node: usize,
+    pub partition: PartitionId,
+    /// Whether it is still copying its data.
+    pub is_filling: bool,
+    pub records: BTreeMap<Key, Record>,
+}
+
+/// The replicas that could answer a call at `node`.
+#[derive(Debug, Default)]
+pub(crate) struct Census {
+    pub node: usize,
+    /// The rules of that node.
+    pub placement: Placement,
+    pub replicas: Vec<CountedReplica>,
+}
+
+impl Census {
+    /// Adds the replicas on one disk.
+    pub fn add(&mut self, node: usize, disk: &dyn Read, scope: &Scope) -> Result<(), StorageError> {
+        for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
+            let reader = PartitionReader::new(disk, partition);
+            let (is_filling, records) = (rows::is_filling(&reader)?, scope.records(&reader)?);
+            self.replicas.push(CountedReplica { node, partition, is_filling, records });
+        }
+        Ok(())
+    }
+
+    /// All keys that any replica has.
+    pub fn keys(&self) -> BTreeSet<&Key> {
+        self.replicas.iter().flat_map(|replica| replica.records.keys()).collect()
+    }
+
+    /// Whether the node may have to ask others for a key.
+    pub fn asks_others(&self) -> bool {
+        !self.placement.is_empty() || self.own().is_none_or(|own| own.is_filling)
+    }
+
+    /// Whether the disks of other nodes were read.
+    pub fn has_others(&self) -> bool {
+        self.replicas.iter().any(|replica| replica.node != self.node)
+    }
+
+    /// Whether the node answers for this key from its own disk.
+    pub fn is_local(&self, key: &Key) -> bool {
+        let has_it = |own: &CountedReplica| !own.is_filling || own.records.contains_key(key);
+        self.placement.partition_of(key.as_bytes()) == PartitionId::UNPLACED && self.own().is_some_and(has_it)
+    }
+
+    /// The versions of a key on which the node must base its answer. `None` if replicas that may answer differ.
+    ///
+    /// A replica that has finished copying may lack the key only if it is stale. It cannot be stale if the key is `owed`:
+    /// all complete replicas had these versions when it began.
+    pub fn row(&self, key: &Key, owed: Option<&[Version]>) -> Option<&[Version]> {
+        let own = self.own().filter(|_| self.is_local(key)).map(|own| own.records.get(key));
+        match own {
+            Some(Some(record)) => return record.is_sound().then(|| record.versions()),
+            Some(None) if owed.is_none() => return Some(&[]),
+            _ => {}
+        }
+        // During a change of the rules, a replica of another partition may answer.
+        let is_known = |id| id == PartitionId::UNPLACED || self.placement.number(id).is_some();
+        if !self.replicas.iter().all(|replica| is_known(replica.partition)) {
+            return None;
+        }
+        let mut records = self.replicas.iter().filter_map(|replica| replica.records.get(key));
+        let Some(first) = records.next() else { return Some(&[]) };
+        let partition = self.placement.partition_of(key.as_bytes());
+        let complete = || self.replicas.iter().filter(|one| one.partition == partition && !one.is_filling);
+        let has_key = |replica: &CountedReplica| replica.records.contains_key(key);
+        let is_everywhere = complete().all(has_key) || owed == Some(first.versions());
+        let is_agreed = first.is_sound() && records.all(|record| record == first);
+        (is_agreed && is_everywhere && complete().any(has_key)).then(|| first.versions())
+    }
+
+    fn own(&self) -> Option<&CountedReplica> {
+        self.replicas.iter().find(|one| one.node == self.node && one.partition == PartitionId::UNPLACED)
+    }
+}

@@ -1,0 +1,255 @@
+//! Steps in which a client calls the real [`Store`](reknit::Store) of a node: their syntax, in both directions.
+
+use std::fmt;
+use std::time::Duration;
+
+use reknit::model::Version;
+
+use super::Step;
+use super::figures::{duration, show_duration};
+use super::lexer::{LineReader, SyntaxError, show_word};
+use super::write::show_key;
+
+/// Maximum number of keys that `limit=` can ask for.
+const LIMIT_MAX: usize = 1000;
+
+/// A call of a node's store.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Call {
+    /// The operation.
+    pub kind: CallKind,
+    /// `is ANSWER`: the answer that the client must get.
+    pub expected: Option<String>,
+}
+
+/// The operation of a [`Call`]. Keys and prefixes are percent-decoded.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum CallKind {
+    /// `read N KEY`
+    Read(Vec<u8>),
+    /// `list N PREFIX [limit=5] [reverse]`: reads all pages.
+    List {
+        /// The beginning of the keys.
+        prefix: Vec<u8>,
+        /// Keys on each page.
+        limit: Option<usize>,
+        /// Whether the keys descend.
+        is_reverse: bool,
+    },
+    /// `watch N PREFIX [limit=5]`: feeds a mirror with the changes after its cursor.
+    Watch {
+        /// The beginning of the keys.
+        prefix: Vec<u8>,
+        /// With a limit, the client asks once. Otherwise, it goes on until its mirror is current.
+        limit: Option<usize>,
+    },
+    /// `apply N put KEY VALUE and delete KEY …`: atomic steps.
+    Apply(Vec<Operation>),
+    /// `incr N KEY AMOUNT`
+    Increment(Vec<u8>, i64),
+    /// `purge N PREFIX`
+    Purge(Vec<u8>),
+    /// `export N PREFIX`
+    Export(Vec<u8>),
+    /// `import N`: imports the last complete export.
+    Import,
+}
+
+/// One part of `apply`.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Operation {
+    /// The key.
+    pub key: Vec<u8>,
+    /// The change.
+    pub action: Action,
+    /// The condition on the key.
+    pub guard: Option<Guard>,
+}
+
+/// The change of an [`Operation`].
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Action {
+    /// `put KEY VALUE [size=70000] [ttl=5s]`
+    Put {
+        /// The value, or its beginning.
+        value: String,
+        /// The value is filled up to this many bytes.
+        size: Option<usize>,
+        /// The time to live.
+        ttl: Option<Duration>,
+    },
+    /// `delete KEY`
+    Delete,
+    /// `add KEY AMOUNT`
+    Add(i64),
+    /// `check KEY`
+    Check,
+}
+
+/// The condition of an [`Operation`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Guard {
+    /// `if=absent`
+    Absent,
+    /// `if=read`: the key is as the last `read` found it. Without one, it is absent.
+    AsRead,
+}
+
+impl CallKind {
+    /// The step in which a client makes this call at a node.
+    pub(crate) fn at(self, node: &str) -> Step {
+        Step::Call { node: node.to_owned(), call: Call { kind: self, expected: None } }
+    }
+
+    pub(crate) fn verb(&self) -> &'static str {
+        match self {
+            CallKind::Read(_) => "read",
+            CallKind::List { .. } => "list",
+            CallKind::Watch { .. } => "watch",
+            CallKind::Apply(_) => "apply",
+            CallKind::Increment(..) => "incr",
+            CallKind::Purge(_) => "purge",
+            CallKind::Export(_) => "export",
+            CallKind::Import => "import",
+        }
+    }
+
+    /// The key, if the call is about exactly one.
+    pub(crate) fn key(&self) -> Option<&[u8]> {
+        match self {
+            CallKind::Read(key) | CallKind::Increment(key, _) => Some(key),
+            CallKind::Apply(operations) if operations.len() == 1 => Some(&operations[0].key),
+            _ => None,
+        }
+    }
+}
+
+type KindReader = fn(&mut LineReader<'_>) -> Result<CallKind, SyntaxError>;
+
+/// Reads `N OPERANDS [is ANSWER]`.
+pub(super) fn read_call(line: &mut LineReader<'_>, read: KindReader) -> Result<Vec<Step>, SyntaxError> {
+    let (node, kind) = (line.node()?, read(line)?);
+    let expected = if takes(line, "is") { Some(line.take("an answer")?.text.clone()) } else { None };
+    Ok(vec![Step::Call { node, call: Call { kind, expected } }])
+}
+
+pub(super) fn read_list(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
+    let (prefix, limit) = (line.prefix()?, read_limit(line)?);
+    Ok(CallKind::List { prefix, limit, is_reverse: takes(line, "reverse") })
+}
+
+pub(super) fn read_watch(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
+    Ok(CallKind::Watch { prefix: line.prefix()?, limit: read_limit(line)? })
+}
+
+pub(super) fn read_increment(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
+    Ok(CallKind::Increment(line.key()?, line.number("an amount such as 5")?))
+}
+
+pub(super) fn read_apply(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
+    let mut operations = vec![read_operation(line)?];
+    while takes(line, "and") {
+        operations.push(read_operation(line)?);
+    }
+    Ok(CallKind::Apply(operations))
+}
+
+fn read_operation(line: &mut LineReader<'_>) -> Result<Operation, SyntaxError> {
+    const WORDS: [&str; 4] = ["put", "delete", "add", "check"];
+    let word = line.take("'put', 'delete', 'add' or 'check'")?;
+    if !WORDS.iter().any(|known| word.is(known)) {
+        return Err(word.unknown("operation", WORDS));
+    }
+    let key = line.key()?;
+    let action = match word.text.as_str() {
+        "put" => Action::Put {
+            value: line.take("a value")?.text.clone(),
+            size: option(line, "size=", |text| number_up_to(text, Version::VALUE_BYTES_MAX))?,
+            ttl: option(line, "ttl=", duration)?,
+        },
+        "delete" => Action::Delete,
+        "add" => Action::Add(line.number("an amount such as 5")?),
+        _ => Action::Check,
+    };
+    let guard = option(line, "if=", |text| match text {
+        "absent" => Ok(Guard::Absent),
+        "read" => Ok(Guard::AsRead),
+        _ => Err(format!("found 'if={text}', expected if=absent or if=read")),
+    })?;
+    Ok(Operation { key, action, guard })
+}
+
+fn read_limit(line: &mut LineReader<'_>) -> Result<Option<usize>, SyntaxError> {
+    option(line, "limit=", |text| number_up_to(text, LIMIT_MAX))
+}
+
+fn number_up_to(text: &str, max: usize) -> Result<usize, String> {
+    let number = text.parse().ok().filter(|number| (1..=max).contains(number));
+    number.ok_or_else(|| format!("'{text}' is not a number from 1 to {max}"))
+}
+
+/// Takes the next word if it begins with `name`, and parses the rest of it.
+fn option<T>(
+    line: &mut LineReader<'_>,
+    name: &str,
+    read: impl FnOnce(&str) -> Result<T, String>,
+) -> Result<Option<T>, SyntaxError> {
+    let is_next = line.peek().is_some_and(|word| !word.quoted && word.text.starts_with(name));
+    is_next.then(|| line.figure(name, |text| read(&text[name.len()..]))).transpose()
+}
+
+/// Takes the next word if it is this keyword.
+fn takes(line: &mut LineReader<'_>, keyword: &str) -> bool {
+    line.peek().is_some_and(|word| word.is(keyword)) && line.take_word(keyword).is_ok()
+}
+
+/// The operands that follow the node, each after a blank.
+impl fmt::Display for Call {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let show_limit =
+            |limit: &Option<usize>| limit.map_or(String::new(), |limit| format!(" limit={limit}"));
+        match &self.kind {
+            CallKind::Read(key) | CallKind::Purge(key) | CallKind::Export(key) => {
+                write!(f, " {}", show_key(key))?;
+            }
+            CallKind::List { prefix, limit, is_reverse } => {
+                let direction = if *is_reverse { " reverse" } else { "" };
+                write!(f, " {}{}{direction}", show_key(prefix), show_limit(limit))?;
+            }
+            CallKind::Watch { prefix, limit } => write!(f, " {}{}", show_key(prefix), show_limit(limit))?,
+            CallKind::Apply(operations) => {
+                let operations: Vec<String> = operations.iter().map(Operation::to_string).collect();
+                write!(f, " {}", operations.join(" and "))?;
+            }
+            CallKind::Increment(key, amount) => write!(f, " {} {amount}", show_key(key))?,
+            CallKind::Import => {}
+        }
+        self.expected.iter().try_for_each(|answer| write!(f, " is {}", show_word(answer)))
+    }
+}
+
+impl fmt::Display for Operation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let key = show_key(&self.key);
+        match &self.action {
+            Action::Put { value, size, ttl } => {
+                write!(f, "put {key} {}", show_word(value))?;
+                size.iter().try_for_each(|size| write!(f, " size={size}"))?;
+                ttl.iter().try_for_each(|ttl| write!(f, " ttl={}", show_duration(*ttl)))?;
+            }
+            Action::Delete => write!(f, "delete {key}")?,
+            Action::Add(amount) => write!(f, "add {key} {amount}")?,
+            Action::Check => write!(f, "check {key}")?,
+        }
+        match self.guard {
+            None => Ok(()),
+            Some(Guard::Absent) => f.write_str(" if=absent"),
+            Some(Guard::AsRead) => f.write_str(" if=read"),
+        }
+    }
+}

@@ -1,0 +1,223 @@
+//! Runs the calls that clients make of a node's store, and passes the store's requests to its node.
+
+mod judging;
+mod parts;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::time::Duration;
+
+use reknit::driver::{RequestEnvelope, Tasks};
+use reknit::model::{Key, Placement, Reply, Request};
+use tokio::sync::oneshot;
+
+use super::Harness;
+use super::clients::ClientRequest;
+use super::progress::RunState;
+use crate::calls::WorldDisks;
+use crate::calls::client::{ClientMemory, StoreClient};
+use crate::calls::process::StoreProcess;
+use crate::check::answers::Answer;
+use crate::panics::catch_panic;
+use crate::scenario::Step;
+use crate::scenario::calls::{Call, CallKind};
+use crate::trace::{TraceDetail, TraceEvent};
+use crate::world::order::Order;
+use judging::{CallFacts, CallStart};
+
+/// Minimum interval between two rounds of a store. Each step of a call takes this long.
+const ROUND_INTERVAL: Duration = Duration::from_millis(4);
+
+/// The stores of all running nodes, and their clients.
+#[derive(Default)]
+pub(super) struct StoreCalls {
+    /// By node. A store begins with its first call.
+    processes: BTreeMap<usize, StoreProcess>,
+    /// By node, the earliest time of its next round.
+    next_rounds: BTreeMap<usize, Duration>,
+    /// By id.
+    open: BTreeMap<u64, OpenCall>,
+    /// The requests of stores that wait for their nodes, by id.
+    requests: BTreeMap<u64, StoreRequest>,
+    memory: ClientMemory,
+    facts: CallFacts,
+}
+
+struct OpenCall {
+    node: usize,
+    call: Call,
+    /// Whether it is one of the checks at the end of the run.
+    is_final: bool,
+    /// `None` until the store has got it.
+    start: Option<CallStart>,
+}
+
+struct StoreRequest {
+    node: usize,
+    answer: oneshot::Sender<Reply>,
+    /// The position of each write among the atomic steps of the request.
+    parts: Vec<usize>,
+}
+
+impl fmt::Debug for StoreCalls {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("StoreCalls").field("open", &self.open.len()).finish_non_exhaustive()
+    }
+}
+
+impl Harness {
+    /// A client calls the store of a node.
+    pub(super) fn begin_call(&mut self, at: Duration, node: usize, call: &Call, is_final: bool) {
+        // A mirror has one client, which makes one call at a time.
+        let is_watch = matches!(call.kind, CallKind::Watch { .. });
+        let is_in_use = is_watch && self.calls.open.values().any(|open| open.call.kind == call.kind);
+        self.clients.requests += 1;
+        let (id, key) = (self.clients.requests, call.kind.key().and_then(|key| Key::new(key.to_vec()).ok()));
+        self.trace.record(at, Some(node), &TraceEvent::Ask { id, verb: call.kind.verb(), key: key.as_ref() });
+        if self.details.is_some() && call.kind.key().is_none() {
+            let operands = call.to_string();
+            let detail = TraceDetail::WrittenValue { id, value: operands.trim_start().as_bytes() };
+            self.trace.record_detail(at, Some(node), &detail);
+        }
+        let open = OpenCall { node, call: call.clone(), is_final, start: None };
+        if self.is_on(node) && !is_in_use {
+            self.calls.open.insert(id, open);
+        } else {
+            self.clients.unreachable += 1;
+            self.end_call(at, id, open, &Answer::Silence, None);
+        }
+    }
+
+    /// If the run has calls, lists all keys at every node, and brings every mirror up to date.
+    pub(super) fn begin_final_calls(&mut self, at: Duration) {
+        let nodes = self.judged_nodes();
+        if !self.scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Call { .. })) {
+            return;
+        }
+        let mirrors: Vec<_> = self.calls.memory.lock().mirrors.keys().cloned().collect();
+        let watches = mirrors.into_iter().map(|(prefix, limit)| CallKind::Watch { prefix, limit });
+        let listing = CallKind::List { prefix: Vec::new(), limit: None, is_reverse: false };
+        let listings = nodes.iter().map(|node| (node, listing.clone()));
+        for (node, kind) in listings.chain(nodes.iter().cycle().zip(watches)) {
+            self.begin_call(at, *node, &Call { kind, expected: None }, true);
+        }
+    }
+
+    /// The next order that open calls need. Neither the quiet phase nor the verdict begins before they have ended.
+    pub(super) fn order_for_calls(&self, at: Duration) -> Option<Order> {
+        let calls = &self.calls;
+        let is_due = |open: &&OpenCall| {
+            let has_work = |process: &StoreProcess| process.is_due(self.now(open.node, at));
+            !self.nodes[open.node].is_paused
+                && calls.next_rounds.get(&open.node).is_none_or(|next| *next <= at)
+                && (open.start.is_none() || calls.processes.get(&open.node).is_some_and(has_work))
+        };
+        let waits = matches!(self.progress, RunState::Settling { .. } | RunState::Expectations { .. });
+        let wait = (waits && !calls.open.is_empty()).then_some(Order::Until(at + ROUND_INTERVAL));
+        calls.open.values().find(is_due).map(|open| Order::Serve(open.node)).or(wait)
+    }
+
+    /// Shortens a wait while calls are open.
+    pub(super) fn until_next_round(&self, at: Duration, order: Order) -> Order {
+        match order {
+            Order::Until(until) if !self.calls.open.is_empty() => {
+                Order::Until(until.min(at + ROUND_INTERVAL))
+            }
+            order => order,
+        }
+    }
+
+    /// Runs one round of a node's store.
+    pub(crate) fn serve(&mut self, at: Duration, node: usize, disks: &dyn WorldDisks) {
+        self.calls.next_rounds.insert(node, at + ROUND_INTERVAL);
+        let (policies, placement) = (&self.scenario.config.policies, self.placement_at(node));
+        let new = || StoreProcess::new(policies.clone(), placement);
+        if !disks.share(node, &self.calls.processes.entry(node).or_insert_with(new).reader) {
+            return;
+        }
+        self.start_calls(at, node, disks);
+        let now = self.now(node, at);
+        let process = self.calls.processes.get_mut(&node).expect("it was just there");
+        let envelopes = catch_panic(|| process.run_round(now));
+        process.reader.set(None);
+        match envelopes {
+            Ok(envelopes) => envelopes.into_iter().for_each(|envelope| self.pass_request(at, node, envelope)),
+            Err(panic) => return self.node_failed(at, node, panic),
+        }
+        let answers = std::mem::take(&mut self.calls.memory.lock().answers);
+        for (id, answer) in answers {
+            let open = self.calls.open.remove(&id).expect("a call has one answer");
+            self.end_call(at, id, open, &answer, Some(disks));
+        }
+    }
+
+    /// The placement rules with which a node runs.
+    fn placement_at(&self, _node: usize) -> Placement {
+        Placement::default()
+    }
+
+    fn start_calls(&mut self, at: Duration, node: usize, disks: &dyn WorldDisks) {
+        let is_new = |(_, open): &(&u64, &OpenCall)| open.node == node && open.start.is_none();
+        let ids: BTreeSet<u64> = self.calls.open.iter().filter(is_new).map(|(id, _)| *id).collect();
+        for id in ids {
+            let mut open = self.calls.open.remove(&id).expect("it was just there");
+            open.start = Some(self.note_start(at, &open, disks));
+            let StoreProcess { store, runtime, .. } = &self.calls.processes[&node];
+            let (store, memory, is_patient) = (store.clone(), self.calls.memory.clone(), open.is_final);
+            let client = StoreClient { store, runtime: runtime.clone(), memory, is_patient };
+            runtime.spawn(Box::pin(client.run(id, open.call.kind.clone())));
+            self.calls.open.insert(id, open);
+        }
+    }
+
+    /// Sends a request of a store to its node, like that of any other client.
+    fn pass_request(
+        &mut self,
+        at: Duration,
+        node: usize,
+        RequestEnvelope { request, answer }: RequestEnvelope,
+    ) {
+        let (verb, key) = match &request {
+            Request::Put { key, .. } | Request::Add { key, .. } => ("put", Some(key.clone())),
+            Request::Delete { key, .. } => ("delete", Some(key.clone())),
+            Request::Get { key } | Request::Read { key, .. } => ("get", Some(key.clone())),
+            _ => ("store", None),
+        };
+        let id = self.clients.requests + 1;
+        let parts = self.invoke_parts(at, node, id, &request);
+        self.calls.requests.insert(id, StoreRequest { node, answer, parts });
+        self.send_request(at, node, ClientRequest { key, ..ClientRequest::operator(verb, request) });
+    }
+
+    /// Passes a reply on, if it is for a store.
+    pub(super) fn pass_reply(&mut self, at: Duration, id: u64, reply: &Reply) {
+        let Some(StoreRequest { answer, parts, .. }) = self.calls.requests.remove(&id) else { return };
+        self.answer_parts(at, id, &parts, Some(reply));
+        // The store may have stopped waiting.
+        let _ = answer.send(reply.clone());
+    }
+
+    /// A turn of a node is durable.
+    pub(super) fn wake_watches(&self, at: Duration, node: usize) {
+        if let Some(process) = self.calls.processes.get(&node) {
+            process.notifier.turn_persisted(self.now(node, at), &[]);
+        }
+    }
+
+    /// The process of a node has ended, and with it its store.
+    pub(super) fn lose_calls(&mut self, at: Duration, node: usize) {
+        self.calls.processes.remove(&node);
+        for (id, request) in take_all(&mut self.calls.requests, |request| request.node == node) {
+            self.answer_parts(at, id, &request.parts, None);
+        }
+        for (id, open) in take_all(&mut self.calls.open, |open| open.node == node) {
+            self.end_call(at, id, open, &Answer::Silence, None);
+        }
+    }
+}
+
+fn take_all<T>(all: &mut BTreeMap<u64, T>, is_taken: impl Fn(&T) -> bool) -> BTreeMap<u64, T> {
+    let (taken, kept) = std::mem::take(all).into_iter().partition(|(_, one)| is_taken(one));
+    *all = kept;
+    taken
+}

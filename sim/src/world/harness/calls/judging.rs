@@ -1,0 +1,270 @@
+//! Gathers the facts by which [`crate::check::answers`] judges a call.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use reknit::StoreErrorKind;
+use reknit::model::{Key, Version};
+
+use super::OpenCall;
+use crate::calls::WorldDisks;
+use crate::check::answers::{Answer, AtomicGroup, GuardedKey, JudgedCall, Shown};
+use crate::check::census::{Census, Scope};
+use crate::check::promises::EXPECT;
+use crate::check::version_text::ValueText;
+use crate::check::{Finding, Site};
+use crate::scenario::Step;
+use crate::scenario::calls::{Action, Call, CallKind, Guard, Operation};
+use crate::trace::{TraceDetail, TraceEvent};
+use crate::world::Harness;
+use crate::world::harness::nodes::NodePower;
+
+/// Facts that outlive a call.
+#[derive(Default)]
+pub(super) struct CallFacts {
+    /// Incremented whenever data may be lost or a node may lack it with good reason: a disk is replaced or damaged, a
+    /// resync begins or ends, or a member comes or goes.
+    epoch: u64,
+    resyncing: BTreeSet<usize>,
+    /// By node, the rows that all complete replicas had in this epoch while the node depended on them.
+    owed: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
+    groups: Vec<EndedGroup>,
+}
+
+struct EndedGroup {
+    group: AtomicGroup,
+    node: usize,
+    /// The epoch in which its call began.
+    epoch: u64,
+    /// Whether the node cannot carry out the steps any more.
+    is_decided: bool,
+}
+
+/// The state of the cluster when a store got a call.
+pub(super) struct CallStart {
+    at: Duration,
+    epoch: u64,
+    scope: Scope,
+    census: Census,
+    guards: Vec<GuardedKey>,
+    slowest_clock: u64,
+    /// Number of atomic groups whose calls had ended.
+    groups: usize,
+}
+
+impl Harness {
+    /// Data may be lost from now on, or a node may lack it with good reason.
+    pub(in crate::world::harness) fn disturb_calls(&mut self) {
+        self.calls.facts.epoch += 1;
+        self.calls.facts.owed.clear();
+    }
+
+    /// A node is about to start. A new one has no data, and a restart ends a resync.
+    pub(in crate::world::harness) fn note_start_for_calls(&mut self, node: usize) {
+        if self.calls.facts.resyncing.remove(&node) || self.nodes[node].power != NodePower::Off {
+            self.disturb_calls();
+        }
+    }
+
+    /// A node logs an event.
+    pub(in crate::world::harness) fn note_for_calls(&mut self, node: usize, event: &str) {
+        match event {
+            "resync" => drop(self.calls.facts.resyncing.insert(node)),
+            "resynced" | "resync-left" => drop(self.calls.facts.resyncing.remove(&node)),
+            "member-left" | "member-forgotten" => {}
+            _ => return,
+        }
+        self.disturb_calls();
+    }
+
+    pub(super) fn note_start(&mut self, at: Duration, open: &OpenCall, disks: &dyn WorldDisks) -> CallStart {
+        let scope = scope_of(&open.call.kind);
+        let census = self.take_census(open.node, &scope, disks);
+        if census.asks_others() && self.calls.facts.resyncing.is_empty() {
+            let asked = census.keys().into_iter().filter(|key| !census.is_local(key));
+            let rows = asked.filter_map(|key| Some((key.clone(), census.row(key, None)?.to_vec())));
+            self.calls.facts.owed.entry(open.node).or_default().extend(rows);
+        }
+        let walls = (0..self.nodes.len()).map(|node| self.now(node, at).wall.0);
+        let slowest_clock = match census.asks_others() {
+            true => walls.min().unwrap_or_default(),
+            false => self.now(open.node, at).wall.0,
+        };
+        let (epoch, groups) = (self.calls.facts.epoch, self.calls.facts.groups.len());
+        CallStart { at, epoch, scope, census, guards: self.guards(&open.call.kind), slowest_clock, groups }
+    }
+
+    fn take_census(&self, node: usize, scope: &Scope, disks: &dyn WorldDisks) -> Census {
+        let mut census = Census { node, placement: self.placement_at(node), replicas: Vec::new() };
+        let add = |census: &mut Census, node| {
+            disks.read(node, &mut |disk| census.add(node, disk, scope).expect("the disk is intact"));
+        };
+        add(&mut census, node);
+        if census.asks_others() || self.calls.facts.owed.contains_key(&node) {
+            let is_other =
+                |other: &usize| *other != node && self.nodes[*other].power != NodePower::NeverStarted;
+            (0..self.nodes.len()).filter(is_other).for_each(|other| add(&mut census, other));
+        }
+        census
+    }
+
+    fn guards(&self, kind: &CallKind) -> Vec<GuardedKey> {
+        let guard = |Operation { key, guard, .. }: &Operation| {
+            let is_as_read = (*guard)? == Guard::AsRead;
+            let tag = self.calls.memory.lock().tags.get(key).filter(|_| is_as_read).map(ToString::to_string);
+            let is_permanent = self.writes_of(key).all(|is_lasting| is_lasting);
+            Some(GuardedKey { key: Key::new(key.clone()).ok()?, tag, is_permanent })
+        };
+        operations_of(kind).iter().filter_map(guard).collect()
+    }
+
+    /// For each step of the run that may change a key, whether it leaves a value for good.
+    fn writes_of<'a>(&'a self, wanted: &'a [u8]) -> impl Iterator<Item = bool> + 'a {
+        self.scenario.timeline.iter().filter_map(move |timed| match &timed.step {
+            Step::Put { key, options, .. } if key == wanted => Some(options.ttl.is_none()),
+            Step::Delete { key, .. } if key == wanted => Some(false),
+            Step::Call { call, .. } => match &call.kind {
+                CallKind::Purge(prefix) => wanted.starts_with(prefix).then_some(false),
+                CallKind::Increment(key, _) => (key == wanted).then_some(true),
+                kind => {
+                    let is_write = |one: &&Operation| one.key == wanted && one.action != Action::Check;
+                    let write = operations_of(kind).iter().find(is_write)?;
+                    Some(matches!(write.action, Action::Put { ttl: None, .. } | Action::Add(_)))
+                }
+            },
+            _ => None,
+        })
+    }
+
+    /// Records and judges the answer to a call. Without `disks`, the node is off.
+    pub(super) fn end_call(
+        &mut self,
+        at: Duration,
+        id: u64,
+        open: OpenCall,
+        answer: &Answer,
+        disks: Option<&dyn WorldDisks>,
+    ) {
+        let (node, Call { kind, expected }) = (open.node, &open.call);
+        let word = answer.word(kind);
+        self.record_answer(at, id, node, answer, &word);
+        let mut finding = None;
+        if let Some(start) = &open.start {
+            finding = disks.and_then(|disks| self.judge_call(at, &open, start, answer, disks));
+            self.note_group(&open, start.epoch, answer, disks.is_none());
+        }
+        let unmet = expected.as_ref().filter(|expected| **expected != word).map(|expected| {
+            let reason =
+                if let Answer::Error { text, .. } = answer { format!(": {text}") } else { String::new() };
+            let text = format!(
+                "expected {expected:?} from {}, but got {}{reason}",
+                kind.verb(),
+                ValueText(word.as_bytes())
+            );
+            Finding { code: EXPECT, key: kind.key().and_then(|key| Key::new(key.to_vec()).ok()), text }
+        });
+        for finding in finding.into_iter().chain(unmet) {
+            self.report(at, Site::Reply, Some(node), finding);
+        }
+    }
+
+    fn record_answer(&mut self, at: Duration, id: u64, node: usize, answer: &Answer, word: &str) {
+        let (status, text) = match answer {
+            Answer::Silence => return self.trace.record(at, Some(node), &TraceEvent::NoAnswer { id }),
+            Answer::Error { kind, text, .. } => (status_of(*kind), text.clone()),
+            _ => (200, ValueText(word.as_bytes()).to_string()),
+        };
+        self.trace.record(at, Some(node), &TraceEvent::Answer { id, status, stamp: None, dot: None });
+        self.trace.record_detail(at, Some(node), &TraceDetail::ReplyText { id, text: &text });
+    }
+
+    fn judge_call(
+        &self,
+        at: Duration,
+        open: &OpenCall,
+        start: &CallStart,
+        answer: &Answer,
+        disks: &dyn WorldDisks,
+    ) -> Option<Finding> {
+        let (facts, nothing) = (&self.calls.facts, BTreeMap::new());
+        let is_calm = start.epoch == facts.epoch && (open.is_final || facts.resyncing.is_empty());
+        let after = is_calm.then(|| self.take_census(open.node, &start.scope, disks));
+        let during = self.scenario.timeline.iter().filter(|timed| (start.at..=at).contains(&timed.at));
+        let mut steps = during.map(|timed| &timed.step);
+        let is_clock_set = steps.any(|step| matches!(step, Step::Skew(..) | Step::Jump(..)));
+        let call = JudgedCall {
+            kind: &open.call.kind,
+            scope: &start.scope,
+            guards: &start.guards,
+            policies: &self.scenario.config.policies,
+            censuses: after.as_ref().map(|after| (&start.census, after)),
+            // Only a census of all disks can tell whether the others still have them.
+            owed: facts.owed.get(&open.node).filter(|_| start.census.has_others()).unwrap_or(&nothing),
+            slowest_clock: Some(start.slowest_clock).filter(|_| !is_clock_set),
+            is_final: open.is_final,
+        };
+        call.judge(answer).or_else(|| match (answer, &open.call.kind) {
+            (Answer::Keys(listing), CallKind::List { .. }) => self.judge_groups(open, start, listing),
+            _ => None,
+        })
+    }
+
+    /// Notes the keys of an `apply` that no other step changes.
+    fn note_group(&mut self, open: &OpenCall, epoch: u64, answer: &Answer, has_crashed: bool) {
+        let is_own = |one: &&Operation| {
+            matches!(one.action, Action::Put { ttl: None, .. }) && self.writes_of(&one.key).count() == 1
+        };
+        let own = operations_of(&open.call.kind).iter().filter(is_own);
+        let keys: Vec<Key> = own.filter_map(|one| Key::new(one.key.clone()).ok()).collect();
+        let is_written = match answer {
+            Answer::Done(_) => Some(true),
+            Answer::Silence | Answer::Error { kind: StoreErrorKind::Unconfirmed, .. } => None,
+            _ => Some(false),
+        };
+        if !keys.is_empty() {
+            let (group, is_decided) = (AtomicGroup { keys, is_written }, has_crashed || is_written.is_some());
+            self.calls.facts.groups.push(EndedGroup { group, node: open.node, epoch, is_decided });
+        }
+    }
+
+    /// Other nodes receive the writes of a group one by one, and may lose some of them with a disk.
+    fn judge_groups(&self, open: &OpenCall, start: &CallStart, listing: &Shown) -> Option<Finding> {
+        let facts = &self.calls.facts;
+        let is_due = |EndedGroup { group, node, epoch, is_decided }: &&EndedGroup| {
+            let is_writer = *node == open.node && *is_decided && start.census.placement.is_empty();
+            let has_all = *epoch == facts.epoch && facts.resyncing.is_empty() && (is_writer || open.is_final);
+            group.keys.iter().all(|key| start.scope.contains(key))
+                && (has_all || group.is_written == Some(false))
+        };
+        facts.groups[..start.groups].iter().filter(is_due).find_map(|ended| ended.group.judge(listing))
+    }
+}
+
+fn scope_of(kind: &CallKind) -> Scope {
+    match kind {
+        CallKind::List { prefix, .. }
+        | CallKind::Watch { prefix, .. }
+        | CallKind::Purge(prefix)
+        | CallKind::Export(prefix) => Scope::Prefix(prefix.strip_prefix(b"/").unwrap_or(prefix).to_vec()),
+        _ => {
+            let keys = operations_of(kind).iter().map(|one| one.key.as_slice()).chain(kind.key());
+            Scope::Keys(keys.filter_map(|key| Key::new(key.to_vec()).ok()).collect())
+        }
+    }
+}
+
+fn operations_of(kind: &CallKind) -> &[Operation] {
+    if let CallKind::Apply(operations) = kind { operations } else { &[] }
+}
+
+/// The HTTP status for a kind of error.
+fn status_of(kind: StoreErrorKind) -> u16 {
+    match kind {
+        StoreErrorKind::Invalid => 400,
+        StoreErrorKind::ConditionFailed => 412,
+        StoreErrorKind::Conflict => 409,
+        StoreErrorKind::Unavailable => 503,
+        StoreErrorKind::Unconfirmed => 504,
+        _ => 500,
+    }
+}
