@@ -65,6 +65,10 @@ fn write_of(AtomicStep { key, action, .. }: &AtomicStep) -> Option<Request> {
         }
         StepAction::Delete => Request::Delete { key, condition, ack, timeout },
         StepAction::Add(delta) => Request::Add { key, delta, lifetime: Lifetime::Keep, condition },
+        StepAction::AddDecimal(delta) => {
+            Request::AddDecimal { key, delta, lifetime: Lifetime::Keep, condition }
+        }
+        StepAction::Expire(lifetime) => Request::Expire { key, lifetime, condition },
         StepAction::Check | StepAction::Read => return None,
     })
 }
