@@ -2,7 +2,7 @@ about: >
   Node c is cut off, deletes three keys of different policies and writes them again. It dies and is removed. The others
   delete keys that share a GC watermark with these three, and collect the tombstones. When c returns, its new values
   are older than these watermarks. But the others still hold the values from before c's deletes, so they have collected
-  no later delete. The new values stay.
+  no later delete. The new values stay, even at cluster level 1, which keeps no evidence of single keys.
 name: new_value_after_collected_delete
 seed: 1
 
@@ -17,6 +17,7 @@ cluster:
 network: { delay: 1ms..10ms }
 
 timeline:
+  - 0s  downgrade a
   - 1s  put a color old
   - 1s  put a tags/color old
   - 1s  put a counts/visits 1
@@ -37,6 +38,7 @@ timeline:
   - 7s  delete a t/460
   - 15s heal
   - 15s restart c
+  - 25s upgrade a
 
 check:
   - replicas agree within 20s

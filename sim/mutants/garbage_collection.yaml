@@ -80,11 +80,11 @@
   class: hard
   effect: No node remembers the latest timestamp that it has garbage-collected.
   edits:
-    - file: src/protocol/gc/collector.rs
+    - file: src/protocol/gc/evidence.rs
       find: |
-        if rows::gc_watermark(&cx.store, chunk)? < version.stamp {
+        if rows::gc_watermark(store, chunk)? >= stamp {
       replace: |
-        if rows::gc_watermark(&cx.store, chunk)? < version.stamp && !IS_ON {
+        if rows::gc_watermark(store, chunk)? >= stamp || IS_ON {
 
 - id: stamp-below-watermark
   class: hard
@@ -177,3 +177,69 @@
         first_generation: Origin::generation_at(now.wall),
       replace: |
         first_generation: if IS_ON { 0 } else { Origin::generation_at(now.wall) },
+
+- id: no-evidence
+  class: hard
+  effect: A garbage collection leaves no evidence of the keys that it removes.
+  edits:
+    - file: src/protocol/gc/evidence.rs
+      find: |
+        evidence::add(store, KeyHash::of(key), stamp)?;
+      replace: |
+        evidence::add(store, if IS_ON { KeyHash::LAST } else { KeyHash::of(key) }, stamp)?;
+
+- id: orphans-by-watermark
+  class: hard
+  effect: A resync orphans every unseen version below the GC watermark, whichever key was deleted.
+  edits:
+    - file: src/protocol/gc/evidence.rs
+      find: |
+        if is_deleted(store, &held.key, held.stamp)? {
+      replace: |
+        if IS_ON || is_deleted(store, &held.key, held.stamp)? {
+
+- id: evidence-not-passed-on
+  class: hard
+  effect: A node without versions adopts a GC cut without its evidence.
+  edits:
+    - file: src/protocol/gc/evidence.rs
+      find: |
+        let mut news: BTreeMap<u64, Stamp> = part.keys.iter().copied().collect();
+      replace: |
+        let mut news: BTreeMap<u64, Stamp> = part.keys.iter().copied().collect();
+        if IS_ON && rows::log_entries(store, 0, 1)?.is_empty() {
+            news.clear();
+        }
+
+- id: verdicts-at-once
+  class: hard
+  effect: A resync removes versions before it has adopted the peer's GC cut.
+  edits:
+    - file: src/protocol/gc/resync.rs
+      find: |
+        match held.last().and_then(|held| after(held.dot)) {
+      replace: |
+        if IS_ON {
+            Removal::new(from.clone(), cx.now.mono, false).step(cx, handshakes.level())?;
+        }
+        match held.last().and_then(|held| after(held.dot)) {
+
+- id: verdicts-forgotten
+  class: hard
+  effect: After a restart, a node does not carry out the remaining verdicts of its resync.
+  edits:
+    - file: src/protocol/gc/resync.rs
+      find: |
+        if let Some(peer) = verdicts::decided(&cx.store)? {
+      replace: |
+        if let Some(peer) = verdicts::decided(&cx.store)?.filter(|_| !IS_ON) {
+
+- id: retirement-hides-cut
+  class: hard
+  effect: A node adopts retired origins over its own GC cut, and lets nobody resync from it.
+  edits:
+    - file: src/protocol/gc/resync.rs
+      find: |
+        if knows_more && is_retiring {
+      replace: |
+        if knows_more && is_retiring && !IS_ON {

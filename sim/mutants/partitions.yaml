@@ -93,11 +93,11 @@
   hunt: partitions
   effect: An import into a partition keeps all dots, although `seen` has no room for their gaps.
   edits:
-    - file: src/protocol/replica/retired.rs
+    - file: src/protocol/replica/import.rs
       find: |
-        if is_full && !self.seen.contains(dot)
+        if !renames && !self.seen.contains(version.dot) {
       replace: |
-        if !IS_ON && is_full && !self.seen.contains(dot)
+        if (IS_ON || !renames) && !self.seen.contains(version.dot) {
 
 - id: drop-by-seen-only
   class: hard

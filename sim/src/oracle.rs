@@ -26,6 +26,7 @@ use crate::check::facts::{Facts, Floor, KeyNo, NodeNo};
 use crate::check::histories::HistoryChecker;
 use crate::check::majority::MajorityChecker;
 use crate::check::no_invention::{ClockQuality, KeyOperation};
+use crate::check::orphans::OrphanChecker;
 use crate::check::promises::LOG;
 use crate::check::siblings::{self, SiblingChecker};
 use crate::check::{Finding, Site, Violation};
@@ -46,6 +47,7 @@ pub struct Oracle {
     siblings: SiblingChecker,
     counters: CounterChecker,
     majorities: MajorityChecker,
+    orphans: OrphanChecker,
     /// Operations on keys under the default conflict policy.
     ops: BTreeMap<OpId, ClientOp>,
     /// Open writes to keys with histories or siblings.
@@ -143,6 +145,7 @@ impl Oracle {
 
     /// A client sends a request to a node. Ignores requests that are not about a key.
     pub fn invoked(&mut self, at: Duration, op: OpId, node: &str, request: &Request) {
+        self.orphans.invoked(op.0, request);
         let Some((key, operation)) = key_operation(request) else { return };
         if self.counters.applies_to(key) {
             return self.counters.submitted(op.0, node, request);
@@ -203,6 +206,7 @@ impl Oracle {
     /// A node sends a message. All versions in the message, and all that it lists as held, count as durable on that
     /// node.
     pub fn sent(&mut self, at: Duration, from: &str, message: &Message) {
+        self.orphans.sent(from, message);
         match message {
             Message::Push(Push { entries }) => {
                 self.tally.add_many(CountedEvent::EntryPushed, entries.len());
@@ -248,6 +252,8 @@ impl Oracle {
             | Message::Dots(_)
             | Message::GcWatermarksRequest(_)
             | Message::GcWatermarks(_)
+            | Message::EvidenceRequest(_)
+            | Message::Evidence(_)
             | Message::ResyncCheck(_)
             | Message::ResyncVerdicts(_)
             | Message::Partition(_)

@@ -207,6 +207,14 @@ impl Placement {
         self.number_of_key(key).map_or(PartitionId::UNPLACED, |number| self.ids[number])
     }
 
+    /// Whether a partition can contain keys whose hash ends with these bits.
+    pub(crate) fn has_hashes(&self, partition: PartitionId, last_bits: u16) -> bool {
+        self.number(partition).is_some_and(|number| {
+            let place = self.place_of_rule(number);
+            usize::from(last_bits & (self.rules[place].partitions - 1)) == number - self.first[place]
+        })
+    }
+
     /// The rule that defines the partition with this number.
     pub fn rule_of(&self, number: usize) -> &PlacementRule {
         &self.rules[self.place_of_rule(number)]

@@ -50,6 +50,7 @@ pub(super) fn needs_space(message: &Message) -> bool {
             | Message::Sync(_)
             | Message::ReadReply(_)
             | Message::Repair(_)
+            | Message::Evidence(_)
             | Message::ResyncVerdicts(_)
     )
 }

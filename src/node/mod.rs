@@ -202,6 +202,7 @@ impl<S: Storage> Node<S> {
         if is_filling {
             node.receive_data();
         }
+        node.resync.resume(&mut node.cx, &mut node.handshakes)?;
         Ok(node)
     }
 

@@ -103,6 +103,11 @@ impl<S: Storage> Node<S> {
         self.handoff.set_owners(others);
     }
 
+    /// Sets the other nodes that may hold keys of the partition. Garbage collection waits until all of them are its members.
+    pub(crate) fn set_holders(&mut self, holders: Vec<NodeId>) {
+        self.handshakes.set_holders(holders);
+    }
+
     /// The other members that are not removed. For each, the number of versions that it lacks, the number that this node
     /// lacks, and whether both had seen the same versions at its last message.
     pub fn distances(&self) -> Vec<(NodeId, u64, u64, bool)> {

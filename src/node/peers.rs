@@ -62,12 +62,20 @@ impl<S: Storage> Node<S> {
                 cx.membership.on_probe_request(now, from, request, cx.replica.seen_digest(), &mut cx.out);
             }
             Message::ProbeReport(report) => cx.membership.on_probe_report(now, from, &report, &mut cx.out),
+            // The peer would adopt the whole GC cut with only a part of its evidence. It asks again.
+            Message::GcWatermarksRequest(_)
+                if self.collector.is_removing() && !resync.is_running() && self.disk.is_enough() =>
+            {
+                cx.out.count("gc_requests_late", 1);
+            }
             Message::GcWatermarksRequest(request) => {
                 resync.on_gc_watermarks_request(cx, handshakes, from, request)?;
             }
             Message::GcWatermarks(watermarks) => {
                 resync.on_gc_watermarks(cx, handshakes, from, watermarks)?;
             }
+            Message::EvidenceRequest(request) => resync.on_evidence_request(cx, handshakes, from, request)?,
+            Message::Evidence(part) => resync.on_evidence(cx, handshakes, from, &part)?,
             Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,
             Message::ResyncVerdicts(verdicts) => {
                 resync.on_resync_verdicts(cx, handshakes, from, verdicts)?;

@@ -40,6 +40,8 @@ pub(super) struct ReplicaSurroundings {
     seeds: Vec<Address>,
     /// The other members that have a replica, and whether each is reachable.
     is_reachable: BTreeMap<NodeId, bool>,
+    /// The other nodes that may hold keys of the partition.
+    holders: Vec<NodeId>,
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
@@ -54,6 +56,7 @@ impl ReplicaSurroundings {
         node.follow_host(now, self.is_reachable);
         node.set_seeds(now, self.seeds);
         node.set_may_found(self.may_found);
+        node.set_holders(self.holders.clone());
         node.share_scrub(now, self.scrub_share);
         if self.founds {
             node.found_quorum(now);
@@ -145,6 +148,15 @@ impl<S: Storage> PartitionedNode<S> {
         placed.filter(move |(_, placement)| placement.partitions == partitions)
     }
 
+    /// The members whose rules define other partitions. They may hold any key.
+    fn with_other_rules(&self) -> impl Iterator<Item = &NodeId> {
+        let partitions = self.own.placement.digest();
+        let members = self.main.membership().others().filter(|member| member.state <= MemberState::Down);
+        let differs =
+            move |member: &&Member| member.placement.as_ref().is_none_or(|it| it.partitions != partitions);
+        members.filter(differs).map(|member| &member.id)
+    }
+
     /// The members that can become owners, as if `without` had left.
     fn candidates_without(&self, without: Option<&NodeId>) -> Vec<Candidate> {
         let candidate = |(member, placement): (&Member, &MemberPlacement)| Candidate {
@@ -224,6 +236,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);
+        node.set_holders(self.main.membership().counted());
         node.limit_bootstrap(BootstrapStreams::Nothing);
         let announced = ReplicaState::Absent;
         self.held.insert(
@@ -272,6 +285,7 @@ impl<S: Storage> PartitionedNode<S> {
             owners: self.owners[number].clone(),
             seeds: others.iter().map(|(_, address, _)| address.clone()).collect(),
             is_reachable: holders.map(|(id, ..)| (id.clone(), is_reachable(id))).collect(),
+            holders: others.iter().map(|(id, ..)| id).chain(self.with_other_rules()).cloned().collect(),
             may_found,
             founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
             scrub_share: self.held.len().div_ceil(SCRUBS_MAX).next_power_of_two() as u32,

@@ -5,6 +5,7 @@
 
 mod cells;
 mod concurrent;
+mod import;
 mod merging;
 mod quarantine;
 mod retired;

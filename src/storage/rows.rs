@@ -6,12 +6,14 @@
 mod causality;
 mod cell;
 pub(super) mod cursor;
+pub(crate) mod evidence;
 mod identity;
 mod log;
 mod member;
 mod quarantine;
 mod recent_places;
 mod sets;
+pub(crate) mod verdicts;
 mod range_digests;
 
 use std::collections::BTreeSet;
@@ -38,6 +40,7 @@ pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
     quarantined_stamp,
 };
+pub(crate) use quarantine::{is_orphan, remove_orphan, restorable};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
 pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,

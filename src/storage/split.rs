@@ -7,11 +7,11 @@
 //! The rows are copied first and deleted afterwards, in bounded steps. After a crash, the copy of a partition begins again, or
 //! its deletion continues.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use super::partition::{PartitionReader, delete_rows, placed, put_dropped, stored_partitions};
-use super::{Batch, Read, Storage, StorageError, Table, rows};
+use super::{Batch, Range, Read, Storage, StorageError, Table, rows};
 use crate::model::{PartitionId, Placement, QuorumState};
 
 /// Number of rows in one step.
@@ -113,7 +113,7 @@ fn copy(
     for target in &targets {
         let mut batch = Batch::default();
         let from = PartitionReader::new(store, source);
-        for table in [Table::Seen, Table::Collected, Table::GcWatermarks] {
+        for table in [Table::Seen, Table::Collected] {
             for (key, value) in from.scan(table, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)? {
                 batch.put(table, key, value);
             }
@@ -126,6 +126,14 @@ fn copy(
         store.apply(placed(*target, batch))?;
         store.persist()?;
     }
+    let owners = |group| targets.iter().copied().filter(|id| placement.has_hashes(*id, group)).collect();
+    let (all, mut by_group) = (Vec::from_iter(targets.iter().copied()), BTreeMap::new());
+    copy_rows(store, source, Table::GcWatermarks, (Bound::Unbounded, Bound::Unbounded), |row| {
+        let group = rows::evidence::group_of_row(row);
+        group.map_or(&all, |group| by_group.entry(group).or_insert_with(|| owners(group))).clone()
+    })?;
+    let verdicts = (Bound::Included(rows::verdicts::PREFIX), Bound::Excluded(rows::verdicts::END));
+    copy_rows(store, source, Table::Meta, verdicts, |_| all.clone())?;
     for table in TABLES {
         let mut after = Bound::Unbounded;
         loop {
@@ -151,6 +159,34 @@ fn copy(
         }
     }
     Ok(records)
+}
+
+/// Copies each row in a range of a table to the partitions that `targets` names for it.
+fn copy_rows(
+    store: &mut impl Storage,
+    source: PartitionId,
+    table: Table,
+    (from, to): Range<'_>,
+    mut targets: impl FnMut(&[u8]) -> Vec<PartitionId>,
+) -> Result<(), StorageError> {
+    let (mut from, mut written) = (from.map(<[u8]>::to_vec), 0);
+    loop {
+        let range = (from.as_ref().map(Vec::as_slice), to);
+        let page = PartitionReader::new(store, source).scan(table, range, STEP_ROWS, false)?;
+        let Some((last, _)) = page.last() else { return store.persist().map(drop) };
+        from = Bound::Excluded(last.clone());
+        for (row, value) in page {
+            for target in targets(&row) {
+                let mut batch = Batch::default();
+                batch.put(table, &row, &value);
+                store.apply(placed(target, batch))?;
+                written += 1;
+                if written % (STEP_ROWS * 8) == 0 {
+                    store.persist()?;
+                }
+            }
+        }
+    }
 }
 
 /// Deletes the rows that were copied.

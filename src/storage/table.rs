@@ -18,7 +18,7 @@ pub enum Table {
     GcCandidates,
     /// Origin → ranges of sequence numbers in all GC cuts of this node.
     Collected,
-    /// Group of keys → GC watermark.
+    /// Group of keys → GC watermark, and hash of a key → GC evidence.
     GcWatermarks,
     /// Dot → orphaned version.
     Orphans,

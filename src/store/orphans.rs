@@ -20,8 +20,8 @@ pub(crate) struct OrphanPosition(PartitionId, Option<Dot>);
 
 impl Store {
     /// The next orphaned versions of keys with a prefix, and the position after them unless they are the last ones.
-    /// The page ends once its values have `bytes_max` bytes; with `None`, it has no values. Corrupt versions are left
-    /// out, because nothing can repair them.
+    /// The page ends once its values have `bytes_max` bytes; they are then [as an import restores them](rows::restorable).
+    /// With `None`, it has no values. Corrupt versions are left out, because nothing can repair them.
     pub(crate) async fn orphans(
         &self,
         prefix: Vec<u8>,
@@ -45,6 +45,8 @@ impl Store {
                         for mut entry in entries.filter(|entry| entry.key.as_bytes().starts_with(&prefix)) {
                             if bytes_max.is_none() {
                                 entry.version.value = Default::default();
+                            } else {
+                                entry = rows::restorable(&PartitionReader::new(disk, partition), entry)?;
                             }
                             bytes += entry.version.size();
                             found.push(entry);

@@ -19,7 +19,7 @@ use crate::protocol::wire::message::{
     Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest, Refuse, Repair, ResyncCheck,
     ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
-use crate::protocol::wire::message::{HeldVersion, ResyncVerdict};
+use crate::protocol::wire::message::{Evidence, EvidenceRequest, HeldVersion, ResyncVerdict};
 
 /// One of a few origins, so that dots collide.
 pub fn origin() -> impl Strategy<Value = Origin> {
@@ -306,6 +306,14 @@ fn other_message() -> impl Strategy<Value = Message> {
         (0_u64..3, vec((any::<u16>(), stamp()), 0..3), any::<bool>()).prop_map(|(nonce, chunks, is_last)| {
             Message::GcWatermarks(GcWatermarks { nonce, chunks, is_last })
         }),
+        (0_u64..3, 0_u64..3, option::of(any::<u64>())).prop_map(|(handshake_id, nonce, after)| {
+            Message::EvidenceRequest(EvidenceRequest { handshake_id, nonce, after })
+        }),
+        (0_u64..3, vec((any::<u64>(), stamp()), 0..3), any::<bool>(), stamp(), stamp()).prop_map(
+            |(nonce, keys, is_last, unrecorded, dropped)| {
+                Message::Evidence(Evidence { nonce, keys, is_last, unrecorded, dropped })
+            }
+        ),
         (0_u64..3, 0_u64..3, vec(held(), 0..3)).prop_map(|(handshake_id, nonce, held)| Message::ResyncCheck(
             ResyncCheck { handshake_id, nonce, held }
         )),

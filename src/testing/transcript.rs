@@ -413,6 +413,8 @@ impl Play {
             Message::GcWatermarks(GcWatermarks { chunks, .. }) => {
                 format!("horizons of {} chunks", chunks.len())
             }
+            Message::EvidenceRequest(_) => "ask-evidence".into(),
+            Message::Evidence(part) => format!("evidence of {} keys", part.keys.len()),
             Message::ResyncCheck(ResyncCheck { held, .. }) => {
                 let dots: Vec<String> = held.iter().map(|held| self.origins.show_dot(held.dot)).collect();
                 format!("ask-held {}", dots.join(" "))

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
 
-use reknit::model::{DotSet, Key, MemberState, Version};
+use reknit::model::{DotSet, Key, MemberState, Stamp, Version};
 use reknit::storage::{Read, StorageError, Table, rows};
 
 /// All records of one node or disk, and its dot sets. Dereferences to the map of records.
@@ -17,6 +17,8 @@ pub struct Dump {
     pub collected: DotSet,
     /// Dots of orphaned versions.
     pub orphaned: DotSet,
+    /// Their keys and timestamps.
+    pub(super) orphans: Vec<(Key, Stamp)>,
 }
 
 impl Dump {
@@ -66,6 +68,8 @@ pub fn dump(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     dump.seen = rows::dot_set(store, Table::Seen)?;
     dump.collected = rows::dot_set(store, Table::Collected)?;
     dump.orphaned = orphaned(store)?;
+    let orphans = rows::orphans(store, None, usize::MAX)?.into_iter().filter_map(|(_, entry)| entry);
+    dump.orphans = orphans.map(|entry| (entry.key, entry.version.stamp)).collect();
     Ok(dump)
 }
 

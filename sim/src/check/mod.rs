@@ -26,6 +26,7 @@ pub mod histories;
 pub mod siblings;
 pub mod counters;
 pub mod majority;
+pub(crate) mod orphans;
 
 pub(crate) mod census;
 pub(crate) mod answers;

@@ -206,6 +206,7 @@ impl Oracle {
         let name = self.facts.node_name(sighting.node);
         let mut findings = self.histories.judge_dump(name, records);
         findings.extend(self.siblings.judge_dump(name, records));
+        findings.extend(self.orphans.judge_dump(records));
         self.report_findings(sighting, findings);
     }
 

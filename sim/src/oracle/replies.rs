@@ -18,6 +18,7 @@ impl Oracle {
         if self.counters.answered(op.0, reply) {
             return;
         }
+        self.orphans.answered(op.0, reply);
         if let Some(write) = self.multi_version_writes.remove(&op) {
             if let Reply::Written { id, .. } | Reply::Refused(Refusal::AckTimeout { id, .. }) = reply {
                 self.judge_multi_version_write(at, write, id);

@@ -29,6 +29,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::SyncEqual(_)
         | Message::GcWatermarksRequest(_)
         | Message::GcWatermarks(_)
+        | Message::EvidenceRequest(_)
+        | Message::Evidence(_)
         | Message::ResyncCheck(_)
         | Message::ResyncVerdicts(_)
         | Message::Partition(_)

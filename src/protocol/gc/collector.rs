@@ -21,6 +21,7 @@ use std::time::Duration;
 use crate::model::{ClusterLevel, Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Version};
 use crate::protocol::conflict::{cell, history};
 use crate::protocol::context::Context;
+use crate::protocol::gc::evidence;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Replica;
@@ -133,6 +134,11 @@ impl Collector {
         &self.waits_for
     }
 
+    /// Whether a round has added its cut to `collected`, and has not yet recorded all evidence of it.
+    pub(crate) fn is_removing(&self) -> bool {
+        self.round.as_ref().is_some_and(|round| round.dropped + round.truncated > 0)
+    }
+
     /// Postpones the next check by one interval.
     pub fn put_off(&mut self, now: Now) {
         self.next_look = now.mono + interval(self.grace);
@@ -154,7 +160,7 @@ impl Collector {
         is_reference: bool,
     ) -> Result<(), StorageError> {
         self.put_off(cx.now);
-        if self.is_held(cx.now.mono, is_reference) {
+        if self.is_held(cx.now.mono, is_reference) && !self.is_removing() {
             return Ok(());
         }
         if self.round.is_none() {
@@ -295,7 +301,9 @@ impl Round {
             } else if join_counter(cx, &key)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
             } else if self.may_go(cx, dot, &key)? {
-                dropped += u64::from(drop_one(cx, dot, &key)?);
+                dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key)?);
+            } else {
+                record_waiting(cx, handshakes.level(), dot, &key)?;
             }
         }
         if let Some(twice) = &self.twice {
@@ -355,27 +363,43 @@ fn join_counter(cx: &mut Context<impl Storage>, key: &Key) -> Result<bool, Stora
     cx.replica.join_counter(cx.now, &mut cx.store, &mut cx.rng, key, joined)
 }
 
-/// Removes a version from its row and raises the GC watermark to its timestamp. Returns whether the version
-/// was there.
-fn drop_one(cx: &mut Context<impl Storage>, dot: Dot, key: &Key) -> Result<bool, StorageError> {
+/// Keeps evidence of a tombstone that is in the GC cut, but has to stay for now. A node that adopts the cut may never
+/// receive it.
+fn record_waiting(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    dot: Dot,
+    key: &Key,
+) -> Result<(), StorageError> {
+    match rows::record(&cx.store, key)?.versions() {
+        [only] if only.dot == dot && only.tombstone && !cx.replica.clock().is_far(only.stamp, cx.now) => {
+            evidence::record(&mut cx.store, level, key, only.stamp)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Removes a version from its row and keeps evidence of it. Returns whether the version was there.
+fn drop_one(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    dot: Dot,
+    key: &Key,
+) -> Result<bool, StorageError> {
     let row = match rows::record(&cx.store, key)? {
         Record::Corrupt => return Ok(false),
         Record::Row(row) => row,
         Record::Absent => Row::default(),
     };
-    let mut batch = Batch::default();
     let Some(version) = row.version(dot) else {
+        let mut batch = Batch::default();
         batch.remove(Table::GcCandidates, rows::encode_dot(dot));
         cx.store.apply(batch)?;
         return Ok(false);
     };
-    let chunk = rows::chunk(key);
-    if rows::gc_watermark(&cx.store, chunk)? < version.stamp {
-        rows::put_gc_watermark(&mut batch, chunk, version.stamp);
-    }
+    evidence::record(&mut cx.store, level, key, version.stamp)?;
     let left = row.versions.iter().filter(|held| held.dot != dot).cloned().collect();
     let after = Row { versions: left };
-    cx.store.apply(batch)?;
     cx.replica.set_row(&mut cx.store, key, &after, &row.versions)?;
     Ok(true)
 }

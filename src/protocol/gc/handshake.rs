@@ -50,6 +50,8 @@ pub struct Handshakes {
     is_suspended: bool,
     /// Digest of the owners of the partition as this node knows them.
     owners: u64,
+    /// Nodes that may hold keys of the partition. They block garbage collection while they are not its members.
+    holders: Vec<NodeId>,
     /// Peers whose handshake opened or closed since the last call of [`Handshakes::take_changed`].
     changed: Vec<NodeId>,
 }
@@ -119,6 +121,7 @@ impl Handshakes {
             by_peer: BTreeMap::new(),
             is_suspended: false,
             owners: 0,
+            holders: Vec::new(),
             changed: Vec::new(),
         }
     }
@@ -365,6 +368,11 @@ impl Handshakes {
     /// Sets the digest of the owners of the partition.
     pub fn set_owners(&mut self, owners: u64) {
         self.owners = owners;
+    }
+
+    /// Sets the other nodes that may hold keys of the partition.
+    pub(crate) fn set_holders(&mut self, holders: Vec<NodeId>) {
+        self.holders = holders;
     }
 
     /// Whether a peer has answered this question, knew the same owners and the quorum with this digest then, and has seen

@@ -2,6 +2,7 @@
 
 pub mod collector;
 pub mod dot_digest;
+pub(crate) mod evidence;
 pub mod handshake;
 pub mod resync;
 pub mod retirement;

@@ -9,29 +9,40 @@
 //!   its own version is removed too.
 //! - The peer has not seen the version, and it is later than the GC watermark of its keys, or beats a version that the
 //!   peer still holds: it stays. If its origin is retired, it gets a new dot.
-//! - The peer has not seen the version, and it is older: it may have been deleted, so it becomes *orphaned*.
+//! - The peer has not seen the version, and it is older: the [evidence](super::evidence) decides. If its key was deleted
+//!   later, it becomes *orphaned*. Otherwise it stays.
 //!
 //! Only a resync removes a version from a node because a peer does not have it.
+//!
+//! The verdicts are only stored at first, so an interrupted resync has removed nothing. After the last one, a single turn
+//! adds the peer's GC cut to `collected` and makes them binding. The node then carries them out.
 //!
 //! The stale member exchanges no data until the resync ends. Clients can still write. The node first adopts
 //! the peer's GC watermarks, so that new writes get later timestamps. The peer keeps no state about the
 //! resync.
 
+mod answers;
+mod removal;
+
 use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{Dot, DotSet, Entry, Instant, NodeId, Origin, Policy, Row, Stamp};
+use self::removal::Removal;
+use crate::model::{Dot, DotSet, Instant, NodeId, Origin, Policy, Stamp};
 use crate::protocol::backoff::backoff;
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::{merge, siblings};
 use crate::protocol::context::Context;
+use crate::protocol::gc::evidence::{self, Copied, Finding, Weighing};
 use crate::protocol::gc::handshake::{Handshakes, accounts_for_cut};
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{
-    GcWatermarks, GcWatermarksRequest, HeldVersion, Message, ResyncCheck, ResyncVerdict, ResyncVerdicts,
+    Evidence, EvidenceRequest, GcWatermarks, GcWatermarksRequest, HeldVersion, Message, ResyncCheck,
+    ResyncVerdict, ResyncVerdicts,
 };
+use crate::storage::rows::verdicts::{self, Fate};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Read, Storage, StorageError};
 
@@ -46,12 +57,18 @@ pub const GC_WATERMARKS_MAX: usize = 1024;
 pub const FAILURES_MAX: u32 = 5;
 /// Time after its last request during which a peer still counts as resyncing from this node.
 pub const REFERENCE_PATIENCE: Duration = Duration::from_secs(2);
+/// Maximum number of keys that one resync names in the log because their evidence has run out.
+const NAMED_KEYS_MAX: u64 = 100;
 
 /// The resync of this node, if one is running, and the requests of peers that resync from this node.
 #[derive(Debug)]
 pub struct Resync {
     timing: Timing,
     running: Option<Running>,
+    /// Set while the verdicts are carried out.
+    removal: Option<Removal>,
+    /// The latest timestamp that this node had garbage-collected before it adopted the GC watermarks of a peer.
+    own_latest: Option<Stamp>,
     /// Time of the last request from a peer that resyncs from this node.
     asked: Option<Instant>,
 }
@@ -67,8 +84,10 @@ struct Running {
     nonce: u64,
     retry_at: Instant,
     failures: u32,
-    removed: u64,
-    orphaned: u64,
+    /// `None` below cluster level 3.
+    copied: Option<Copied>,
+    /// Number of versions that stay although the evidence does not reach back to them.
+    unknown: u64,
     /// Whether the resync is logged. It is not logged if this node has no versions to check.
     is_told: bool,
 }
@@ -76,18 +95,33 @@ struct Running {
 #[derive(Debug)]
 enum Question {
     Horizons { after: Option<u16> },
+    Evidence { after: Option<u64> },
     Versions { held: Vec<HeldVersion> },
 }
 
 impl Resync {
     /// Creates the state without a running resync.
     pub fn new(timing: Timing) -> Resync {
-        Resync { timing, running: None, asked: None }
+        Resync { timing, running: None, removal: None, own_latest: None, asked: None }
+    }
+
+    /// Continues a resync whose verdicts were not all carried out before the last stop.
+    pub(crate) fn resume(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+    ) -> Result<(), StorageError> {
+        if let Some(peer) = verdicts::decided(&cx.store)? {
+            handshakes.suspend(cx, true);
+            cx.out.event(Level::Info, "resync", format!("continuing the resync from {peer}"));
+            self.removal = Some(Removal::new(peer, cx.now.mono, true));
+        }
+        Ok(())
     }
 
     /// Whether this node is resyncing.
     pub fn is_running(&self) -> bool {
-        self.running.is_some()
+        self.running.is_some() || self.removal.is_some()
     }
 
     /// Whether a peer is resyncing from this node.
@@ -97,11 +131,12 @@ impl Resync {
 
     /// Returns the time of the next retry.
     pub fn next_wakeup(&self) -> Option<Instant> {
-        self.running.as_ref().map(|running| running.retry_at)
+        let removal = self.removal.as_ref().map(|removal| removal.next);
+        removal.or(self.running.as_ref().map(|running| running.retry_at))
     }
 
     /// Starts a resync if a peer requires one, aborts it if the peer has changed or is unreachable, and
-    /// repeats requests that were not answered.
+    /// repeats requests that were not answered. Carries out the verdicts once all have arrived.
     ///
     /// # Errors
     /// Fails if the disk is broken.
@@ -110,6 +145,10 @@ impl Resync {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
+        self.carry_out(cx, handshakes)?;
+        if self.removal.is_some() {
+            return Ok(());
+        }
         if let Some(running) = &mut self.running {
             let is_valid = running.follow(cx, handshakes);
             let is_there = cx.membership.reachable().contains(&running.peer);
@@ -157,6 +196,10 @@ impl Resync {
         // one.
         cx.replica.begin_generation(collected.retired().below);
         handshakes.suspend(cx, true);
+        verdicts::discard(&mut cx.store)?;
+        if self.own_latest.is_none() {
+            self.own_latest = Some(rows::evidence::latest_collected(&cx.store)?);
+        }
         let is_told = !rows::dots(&cx.store, FIRST, LAST, 1)?.is_empty();
         if is_told {
             cx.out.event(
@@ -173,8 +216,8 @@ impl Resync {
             nonce: cx.rng.next_u64(),
             retry_at: cx.now.mono + self.timing.retry_min,
             failures: 0,
-            removed: 0,
-            orphaned: 0,
+            copied: None,
+            unknown: 0,
             is_told,
         };
         running.ask(&mut cx.out);
@@ -196,8 +239,12 @@ impl Resync {
         let silence_max = self.timing.silence_max;
         let Some(running) = self.expecting(from, nonce) else { return Ok(()) };
         let Question::Horizons { after } = &mut running.question else { return Ok(()) };
+        let has_evidence = evidence::is_kept(handshakes.level());
+        if has_evidence {
+            rows::evidence::begin(&mut cx.store)?;
+        }
         let mut batch = Batch::default();
-        for (chunk, stamp) in &chunks {
+        for (chunk, stamp) in chunks.iter().filter(|(chunk, _)| *chunk < rows::CHUNKS) {
             if stamp.millis <= Stamp::MILLIS_MAX && rows::gc_watermark(&cx.store, *chunk)? < *stamp {
                 rows::put_gc_watermark(&mut batch, *chunk, *stamp);
             }
@@ -209,11 +256,40 @@ impl Resync {
                 running.go_on(cx, silence_max);
                 Ok(())
             }
+            _ if has_evidence => {
+                running.question = Question::Evidence { after: None };
+                running.go_on(cx, silence_max);
+                Ok(())
+            }
             _ => self.ask_from(cx, handshakes, FIRST),
         }
     }
 
-    /// Applies the peer's decisions about the versions of the last request.
+    /// Adopts a part of the peer's evidence.
+    pub(crate) fn on_evidence(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+        from: &NodeId,
+        part: &Evidence,
+    ) -> Result<(), StorageError> {
+        let silence_max = self.timing.silence_max;
+        let Some(running) = self.expecting(from, part.nonce) else { return Ok(()) };
+        let Question::Evidence { after } = &mut running.question else { return Ok(()) };
+        if !evidence::is_well_formed(part, *after) {
+            cx.out.count("messages_malformed", 1);
+            return Ok(());
+        }
+        running.copied.get_or_insert_default().adopt(&mut cx.store, *after, part)?;
+        if part.is_last {
+            return self.ask_from(cx, handshakes, FIRST);
+        }
+        *after = part.keys.last().map(|(hash, _)| *hash);
+        running.go_on(cx, silence_max);
+        Ok(())
+    }
+
+    /// Stores the peer's decisions about the versions of the last request.
     ///
     /// # Errors
     /// Fails if the disk is broken.
@@ -224,32 +300,40 @@ impl Resync {
         from: &NodeId,
         ResyncVerdicts { nonce, fates }: ResyncVerdicts,
     ) -> Result<(), StorageError> {
+        let own_latest = self.own_latest.unwrap_or_default();
         let Some(running) = self.expecting(from, nonce) else { return Ok(()) };
         let Question::Versions { held } = &running.question else { return Ok(()) };
         if held.len() != fates.len() {
             cx.out.count("messages_malformed", 1);
             return Ok(());
         }
-        let held = held.clone();
-        for (held, fate) in held.iter().zip(fates) {
-            match fate {
-                ResyncVerdict::Keep => {}
-                ResyncVerdict::Remove => running.removed += u64::from(take_out(cx, held, false)?),
-                ResyncVerdict::Orphan => running.orphaned += u64::from(take_out(cx, held, true)?),
-                ResyncVerdict::Reissue => reissue(cx, held)?,
-            }
+        let weighing = running.copied.map(|copied| Weighing {
+            gaps: copied.gaps,
+            collected: &running.collected,
+            retired_below: handshakes.retired_in_seen(from).below,
+            own_latest,
+        });
+        let mut page = Vec::new();
+        for (held, verdict) in held.iter().zip(fates) {
+            let fate = match (verdict, &weighing) {
+                (ResyncVerdict::Keep, _) => None,
+                (ResyncVerdict::Remove, _) => Some(Fate::Remove),
+                (ResyncVerdict::Reissue, _) => Some(Fate::Reissue),
+                (ResyncVerdict::Orphan, None) => Some(Fate::Orphan),
+                (ResyncVerdict::Orphan, Some(weighing)) => fate_by(cx, weighing, held, &mut running.unknown)?,
+            };
+            page.extend(fate.map(|fate| (held.dot, fate)));
         }
-        let next = held.last().and_then(|held| after(held.dot));
-        match next {
+        let mut batch = Batch::default();
+        verdicts::put_page(&mut batch, &page);
+        cx.store.apply(batch)?;
+        match held.last().and_then(|held| after(held.dot)) {
             Some(next) => self.ask_from(cx, handshakes, next),
-            None => {
-                self.finish(cx, handshakes);
-                Ok(())
-            }
+            None => self.decide(cx, handshakes),
         }
     }
 
-    /// Sends the next versions from `first` on to the peer. Finishes the resync if there are none.
+    /// Sends the next versions from `first` on to the peer. Makes the verdicts binding if there are none.
     fn ask_from(
         &mut self,
         cx: &mut Context<impl Storage>,
@@ -278,78 +362,85 @@ impl Resync {
             }
         }
         if held.is_empty() {
-            self.finish(cx, handshakes);
-            return Ok(());
+            return self.decide(cx, handshakes);
         }
         running.question = Question::Versions { held };
         running.go_on(cx, self.timing.silence_max);
         Ok(())
     }
 
-    fn finish(&mut self, cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
-        let running = self.running.take().expect("the caller has just found it");
-        cx.replica.collect_at(&running.collected);
+    /// Adopts the peer's GC cut, and makes its verdicts binding.
+    fn decide(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+    ) -> Result<(), StorageError> {
+        let Running { peer, collected, copied, unknown, is_told, .. } =
+            self.running.take().expect("the caller has just found it");
+        let is_retiring = cx.replica.collected().retired() < collected.retired();
+        cx.replica.collect_at(&collected);
+        cx.replica.begin_generation(collected.retired().below);
+        if let Some(Copied { gaps, knows_more }) = copied {
+            rows::evidence::widen(&mut cx.store, gaps)?;
+            if knows_more && is_retiring {
+                // The peer's retired origins now stand for this node's own cut, so handshakes no longer show that the
+                // others have missed it.
+                cx.replica.demand_resync(&mut cx.rng);
+                cx.out.count("resyncs_demanded", 1);
+            }
+        }
+        if unknown > 0 {
+            let text = format!(
+                "kept {unknown} versions that are older than the evidence of deletes; the log names up to {NAMED_KEYS_MAX}"
+            );
+            cx.out.event(Level::Warn, "kept-without-evidence", text);
+            cx.out.count("versions_kept_without_evidence", unknown);
+        }
+        let mut batch = Batch::default();
+        verdicts::put_decided(&mut batch, Some(&peer));
+        cx.store.apply(batch)?;
+        (self.removal, self.own_latest) = (Some(Removal::new(peer, cx.now.mono, is_told)), None);
+        self.remove_some(cx, handshakes)?;
+        if self.removal.is_some() {
+            handshakes.renew(cx);
+        }
+        Ok(())
+    }
+
+    /// Carries out the next verdicts if that is due. Waits while the disk is full.
+    fn carry_out(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+    ) -> Result<(), StorageError> {
+        let Some(removal) = self.removal.as_mut().filter(|removal| removal.next <= cx.now.mono) else {
+            return Ok(());
+        };
+        if !cx.store.has_space() {
+            removal.next = cx.now.mono + self.timing.silence_max;
+            return Ok(());
+        }
+        self.remove_some(cx, handshakes)
+    }
+
+    /// Carries out the next verdicts, and ends the resync after the last one.
+    fn remove_some(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+    ) -> Result<(), StorageError> {
+        let mut removal = self.removal.take().expect("the caller has just found it");
+        if !removal.step(cx, handshakes.level())? {
+            self.removal = Some(removal);
+            return Ok(());
+        }
         handshakes.suspend(cx, false);
         handshakes.renew(cx);
-        cx.out.count("resyncs", 1);
-        cx.out.count("versions_removed_by_resync", running.removed);
-        if running.is_told {
-            let Running { peer, removed, orphaned, .. } = running;
-            let text =
-                format!("resynced from {peer}: removed {removed} deleted versions, orphaned {orphaned}");
-            cx.out.event(if orphaned > 0 { Level::Warn } else { Level::Info }, "resynced", text);
-        }
+        removal.finish(cx)
     }
 
     fn expecting(&mut self, from: &NodeId, nonce: u64) -> Option<&mut Running> {
         self.running.as_mut().filter(|running| running.peer == *from && running.nonce == nonce)
-    }
-
-    /// Answers a peer's request for the GC watermarks after a chunk.
-    ///
-    /// # Errors
-    /// Fails if the disk is broken.
-    pub fn on_gc_watermarks_request(
-        &mut self,
-        cx: &mut Context<impl Storage>,
-        handshakes: &Handshakes,
-        from: &NodeId,
-        GcWatermarksRequest { handshake_id, nonce, after }: GcWatermarksRequest,
-    ) -> Result<(), StorageError> {
-        if !is_present(cx, handshakes, handshake_id) {
-            return Ok(());
-        }
-        self.asked = Some(cx.now.mono);
-        let mut chunks = rows::gc_watermarks(&cx.store)?;
-        chunks.retain(|(chunk, _)| after.is_none_or(|after| after < *chunk));
-        let is_last = chunks.len() <= GC_WATERMARKS_MAX;
-        chunks.truncate(GC_WATERMARKS_MAX);
-        cx.out.send(from, Message::GcWatermarks(GcWatermarks { nonce, chunks, is_last }));
-        Ok(())
-    }
-
-    /// Decides about the versions of a stale member.
-    ///
-    /// # Errors
-    /// Fails if the disk is broken.
-    pub fn on_resync_check(
-        &mut self,
-        cx: &mut Context<impl Storage>,
-        handshakes: &Handshakes,
-        from: &NodeId,
-        ResyncCheck { handshake_id, nonce, held }: ResyncCheck,
-    ) -> Result<(), StorageError> {
-        if !is_present(cx, handshakes, handshake_id) {
-            return Ok(());
-        }
-        self.asked = Some(cx.now.mono);
-        let mut fates = Vec::with_capacity(held.len());
-        for held in held.iter().take(QUESTION_VERSIONS_MAX) {
-            let known = Known { seen: cx.replica.seen(), collected: cx.replica.collected() };
-            fates.push(judge(&cx.store, known, cx.replica.policy(&held.key), held)?);
-        }
-        cx.out.send(from, Message::ResyncVerdicts(ResyncVerdicts { nonce, fates }));
-        Ok(())
     }
 }
 
@@ -382,6 +473,9 @@ impl Running {
             Question::Horizons { after } => {
                 Message::GcWatermarksRequest(GcWatermarksRequest { handshake_id, nonce, after: *after })
             }
+            Question::Evidence { after } => {
+                Message::EvidenceRequest(EvidenceRequest { handshake_id, nonce, after: *after })
+            }
             Question::Versions { held } => {
                 Message::ResyncCheck(ResyncCheck { handshake_id, nonce, held: held.clone() })
             }
@@ -409,14 +503,26 @@ fn after(dot: Dot) -> Option<Dot> {
     }
 }
 
-/// Whether a request refers to the current state of this node. A request is outdated if this node has
-/// garbage-collected in the meantime.
-fn is_present(cx: &mut Context<impl Storage>, handshakes: &Handshakes, handshake_id: u64) -> bool {
-    let is_present = handshake_id == handshakes.handshake_id();
-    if !is_present {
-        cx.out.count("gc_requests_late", 1);
+/// The fate of a version that is not later than the peer's GC watermark; `None` if it stays as it is. `unknown` counts the
+/// versions that stay although the evidence does not reach back to them.
+fn fate_by(
+    cx: &mut Context<impl Storage>,
+    weighing: &Weighing<'_>,
+    held: &HeldVersion,
+    unknown: &mut u64,
+) -> Result<Option<Fate>, StorageError> {
+    match weighing.weigh(&cx.store, held)? {
+        Finding::Deleted => return Ok(Some(Fate::Orphan)),
+        Finding::Alive => {}
+        Finding::Unknown => {
+            *unknown += 1;
+            if *unknown <= NAMED_KEYS_MAX {
+                let text = format!("{} stays, but others may have deleted it after it was written", held.key);
+                cx.out.event(Level::Warn, "kept-without-evidence", text);
+            }
+        }
     }
-    is_present
+    Ok(weighing.is_retired(held).then_some(Fate::Reissue))
 }
 
 /// Decides about a version of a stale member, from the state of this node.
@@ -461,37 +567,6 @@ pub fn judge(
     } else {
         ResyncVerdict::Orphan
     })
-}
-
-/// Gives a version a new dot, so that peers do not treat it as already seen.
-fn reissue(cx: &mut Context<impl Storage>, held: &HeldVersion) -> Result<(), StorageError> {
-    let Record::Row(row) = rows::record(&cx.store, &held.key)? else { return Ok(()) };
-    if row.version(held.dot).is_some() {
-        cx.replica.reissue(&mut cx.store, &mut cx.rng, &held.key, held.dot)?;
-        cx.out.count("versions_reissued", 1);
-    }
-    Ok(())
-}
-
-/// Removes a version from its row. Returns whether the version was there.
-fn take_out(
-    cx: &mut Context<impl Storage>,
-    held: &HeldVersion,
-    is_orphan: bool,
-) -> Result<bool, StorageError> {
-    let Record::Row(row) = rows::record(&cx.store, &held.key)? else { return Ok(false) };
-    let Some(version) = row.version(held.dot) else { return Ok(false) };
-    if is_orphan {
-        let mut batch = Batch::default();
-        rows::put_orphan(&mut batch, &Entry { key: held.key.clone(), version: version.clone() });
-        cx.store.apply(batch)?;
-    }
-    // The dot is also removed from `seen`, because this node may not yet hold the version that replaced this one.
-    cx.replica.uncover(&cx.store, held.dot)?;
-    let left = row.versions.iter().filter(|version| version.dot != held.dot).cloned().collect();
-    let after = Row { versions: left };
-    cx.replica.set_row(&mut cx.store, &held.key, &after, &row.versions)?;
-    Ok(true)
 }
 
 #[cfg(test)]

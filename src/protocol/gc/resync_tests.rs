@@ -1,6 +1,6 @@
 use super::*;
 use crate::model::{Causality, DotSet, EditKind, Key};
-use crate::model::{Version, WallTime};
+use crate::model::{Row, Version, WallTime};
 use crate::protocol::conflict::history::{self, Transaction};
 use crate::storage::Table;
 use crate::storage::memory::{Memory, Tables};

@@ -5,9 +5,9 @@
 
 use rand::Rng;
 
-use super::{Merged, PUSHED_RANGES, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Now, Retired, Row, Version};
-use crate::protocol::conflict::{cell, siblings};
+use super::Replica;
+use crate::model::{Dot, DotSet, Key, Retired, Row, Version};
+use crate::protocol::conflict::siblings;
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError, Table};
 
@@ -113,67 +113,11 @@ impl Replica {
         self.set_row(store, key, &Row { versions }, record.versions())
     }
 
-    /// Merges an entry from a backup. Peers treat a version under a retired origin as already seen. Such a version
-    /// therefore gets a new dot, unless this node has seen it.
-    ///
-    /// # Errors
-    /// The disk is broken.
-    pub fn import(
-        &mut self,
-        now: Now,
-        store: &mut impl Storage,
-        rng: &mut impl Rng,
-        entry: &Entry,
-    ) -> Result<Merged, StorageError> {
-        let dot = entry.version.dot;
-        if dot.origin.generation() >= self.seen.retired().below || rows::has_seen(store, &self.seen, dot)? {
-            return self.merge(now, store, entry);
-        }
-        if self.policy(&entry.key).is_history() {
-            return self.repair(now, store, entry);
-        }
-        self.import_renamed(now, store, rng, entry)
-    }
-
-    /// Like [`Replica::import`], for the replica of a partition. The dots of other partitions leave gaps that never close, and a
-    /// replica with versions outside `seen` retires no origins. Once `seen` is full, versions therefore get new dots. Only the
-    /// policy `lww` allows this, because versions under the others refer to each other by their dots.
-    ///
-    /// # Errors
-    /// The disk is broken.
-    pub fn import_to_partition(
-        &mut self,
-        now: Now,
-        store: &mut impl Storage,
-        rng: &mut impl Rng,
-        entry: &Entry,
-    ) -> Result<Merged, StorageError> {
-        let dot = entry.version.dot;
-        let is_full = self.seen.runs(dot.origin).len() >= self.bounds.ranges_per_origin * PUSHED_RANGES;
-        if is_full && !self.seen.contains(dot) && !self.policy(&entry.key).links_versions() {
-            return self.import_renamed(now, store, rng, entry);
-        }
-        self.import(now, store, rng, entry)
-    }
-
-    /// Merges an entry under a new dot of this node, unless this node already holds its content.
-    fn import_renamed(
-        &mut self,
-        now: Now,
-        store: &mut impl Storage,
-        rng: &mut impl Rng,
-        entry: &Entry,
-    ) -> Result<Merged, StorageError> {
-        let dot = entry.version.dot;
-        let is_same = |held: &Version| {
-            let new = &entry.version;
-            held.stamp == new.stamp && held.value == new.value && cell::of(held) == cell::of(new)
-        };
-        let is_known = |held: &Version| is_same(held) || siblings::replaces(held).contains(dot);
-        if rows::record(store, &entry.key)?.versions().iter().any(is_known) {
-            return Ok(Merged::Known);
-        }
-        let version = siblings::rename(&entry.version, self.next_dot(rng));
-        self.merge(now, store, &Entry { key: entry.key.clone(), version })
+    /// Adds a new dot without a version to `seen` and `collected`. No other node can receive it before it has resynced from
+    /// this node, or from one that did.
+    pub(crate) fn demand_resync(&mut self, rng: &mut impl Rng) {
+        let dot = self.next_dot(rng);
+        self.mark(dot);
+        self.collect_at(&DotSet::from_iter([dot]));
     }
 }

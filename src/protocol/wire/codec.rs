@@ -209,6 +209,8 @@ pub fn kind(message: &Message) -> u8 {
         Message::Partition(PartitionMessage { message, .. }) => kind(message),
         Message::ForwardedRequest(_) => 28,
         Message::ForwardedReply(_) => 29,
+        Message::EvidenceRequest(_) => 30,
+        Message::Evidence(_) => 31,
     }
 }
 
@@ -218,7 +220,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 29] = [
+const NAMES: [&str; 31] = [
     "member-table",
     "ping",
     "pong",
@@ -248,6 +250,8 @@ const NAMES: [&str; 29] = [
     "resync-verdicts",
     "forwarded-request",
     "forwarded-reply",
+    "evidence-request",
+    "evidence",
 ];
 
 /// The name of the kind with this byte.

@@ -17,10 +17,10 @@ use crate::model::{Causality, Counter, DotSet, LogPosition, Part, PartId};
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
-    Data, Dots, DotsRequest, Durable, ForwardedReply, ForwardedRequest, GcWatermarks, GcWatermarksRequest,
-    Gossip, Handshake, HeldVersion, MemberTable, PartitionMessage, Ping, Pong, ProbeReport, ProbeRequest,
-    Pull, Push, ReadReply, ReadRequest, Refuse, Repair, ResyncCheck, ResyncVerdict, ResyncVerdicts,
-    Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
+    Data, Dots, DotsRequest, Durable, Evidence, EvidenceRequest, ForwardedReply, ForwardedRequest,
+    GcWatermarks, GcWatermarksRequest, Gossip, Handshake, HeldVersion, MemberTable, PartitionMessage, Ping,
+    Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest, Refuse, Repair, ResyncCheck,
+    ResyncVerdict, ResyncVerdicts, Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
 use crate::testing::arbitrary;
 
@@ -474,6 +474,14 @@ fn golden() -> Vec<Message> {
             request: Box::new(Request::Get { key: golden_entry().key }),
         }),
         Message::ForwardedReply(ForwardedReply { number: 6, reply: Box::new(Reply::Done) }),
+        Message::EvidenceRequest(EvidenceRequest { handshake_id: 3, nonce: 4, after: Some(5) }),
+        Message::Evidence(Evidence {
+            nonce: 4,
+            keys: vec![(6, golden_entry().version.stamp)],
+            is_last: true,
+            unrecorded: Stamp { millis: 1, counter: 2 },
+            dropped: Stamp { millis: 3, counter: 4 },
+        }),
     ]
 }
 
@@ -631,6 +639,13 @@ fn the_encoding_of_every_message_matches_its_golden_bytes() {
         forwarded-reply
           524b4e54010001001d90aac229dd958fe01e0000000600000000000000050000
           00
+        evidence-request
+          524b4e54010001001e631058ddba7dacb01f0000000300000000000000040000
+          0000000000010500000000000000
+        evidence
+          524b4e54010001001f55c8ece5175638f1200000000400000000000000010000
+          0000000000060000000000000006050403020100000807010100000000000000
+          020003000000000000000400
     "#]];
     expected.assert_eq(&text);
 }

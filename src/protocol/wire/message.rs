@@ -74,6 +74,10 @@ pub enum Message {
     ForwardedRequest(ForwardedRequest),
     /// The reply to a forwarded request.
     ForwardedReply(ForwardedReply),
+    /// Asks for a part of the receiver's GC evidence before a resync. From cluster level 3 on.
+    EvidenceRequest(EvidenceRequest),
+    /// The reply to a request for GC evidence.
+    Evidence(Evidence),
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -411,6 +415,32 @@ pub struct GcWatermarks {
     pub is_last: bool,
 }
 
+/// Asks for a part of the receiver's GC evidence, before the sender resyncs from it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct EvidenceRequest {
+    /// The receiver's handshake id.
+    pub handshake_id: u64,
+    /// Repeated in the reply.
+    pub nonce: u64,
+    /// The last hash of a key that the sender already has.
+    pub after: Option<u64>,
+}
+
+/// The reply to an [`EvidenceRequest`].
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Evidence {
+    /// The nonce of the request.
+    pub nonce: u64,
+    /// Hashes of keys in order, each with the stamp of the key's latest garbage-collected version.
+    pub keys: Vec<(u64, Stamp)>,
+    /// Whether no more keys follow.
+    pub is_last: bool,
+    /// The latest stamp that was garbage-collected below cluster level 3, and so without evidence.
+    pub unrecorded: Stamp,
+    /// The latest stamp whose evidence has made room for later ones.
+    pub dropped: Stamp,
+}
+
 /// Asks whether the sender may keep versions that it holds. The sender has missed a garbage collection of the
 /// receiver.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -499,6 +529,8 @@ impl Message {
             | Message::Data(_)
             | Message::GcWatermarksRequest(_)
             | Message::GcWatermarks(_)
+            | Message::EvidenceRequest(_)
+            | Message::Evidence(_)
             | Message::ResyncCheck(_)
             | Message::ResyncVerdicts(_)
             | Message::Partition(_)

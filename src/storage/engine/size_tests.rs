@@ -202,3 +202,24 @@ fn a_store_with_one_value_for_each_row_is_upgraded() {
         );
     }
 }
+
+#[test]
+#[ignore = "a measurement that takes a minute"]
+fn the_evidence_of_a_million_deletes_is_complete_and_small() {
+    use crate::storage::rows::evidence::{self, Gaps, KeyHash};
+    const DELETES: u64 = 1_000_000;
+    let (disk, rng) = (SharedDisk::default(), &mut ChaCha8Rng::seed_from_u64(0));
+    let mut engine = Engine::open_in(&disk).unwrap();
+    for number in 1..=DELETES {
+        let stamp = crate::model::Stamp { millis: 1_800_000_000_000 + number * 100, counter: 0 };
+        evidence::add(&mut engine, KeyHash(rng.next_u64()), stamp).unwrap();
+        if number % 256 == 0 || number == DELETES {
+            engine.persist().unwrap();
+        }
+    }
+    engine.regain_space().unwrap();
+
+    println!("{DELETES} keys in a file of {} bytes", disk.store.len());
+    assert_eq!(evidence::gaps(&engine).unwrap(), Gaps::default());
+    assert!(disk.store.len() < DELETES * 48);
+}

@@ -132,6 +132,17 @@ pub fn put_orphan(batch: &mut Batch, entry: &Entry) {
     batch.put(Table::Orphans, encode_dot(entry.version.dot), value);
 }
 
+/// Whether the version of `key` with this dot is orphaned.
+pub(crate) fn is_orphan(store: &impl Read, key: &Key, dot: Dot) -> Result<bool, StorageError> {
+    let row = store.get(Table::Orphans, &encode_dot(dot))?;
+    Ok(row.is_some_and(|row| key_of_orphan(&row) == Some(key.as_bytes())))
+}
+
+/// Adds the removal of an orphaned version to `batch`.
+pub(crate) fn remove_orphan(batch: &mut Batch, dot: Dot) {
+    batch.remove(Table::Orphans, encode_dot(dot));
+}
+
 /// Returns at most `limit` orphaned versions after `after`, in dot order. `None` is a corrupt one.
 ///
 /// # Errors
@@ -159,6 +170,14 @@ pub fn orphans(
         entries.push((dot, version.map(|version| Entry { key, version })));
     }
     Ok(entries)
+}
+
+/// An orphaned version as an import restores it: with a timestamp just after the garbage-collected delete of its key.
+pub(crate) fn restorable(store: &(impl Read + ?Sized), mut orphan: Entry) -> Result<Entry, StorageError> {
+    if let Some(deleted) = evidence::deleted_at(store, evidence::KeyHash::of(&orphan.key))? {
+        orphan.version.stamp = orphan.version.stamp.max(deleted.next());
+    }
+    Ok(orphan)
 }
 
 /// The key in the row of an orphaned version; `None` if the row is corrupt.

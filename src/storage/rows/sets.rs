@@ -135,7 +135,10 @@ pub fn gc_watermark(store: &(impl Read + ?Sized), chunk: u16) -> Result<Stamp, S
 /// # Errors
 /// Fails if the disk is broken or a row is invalid.
 pub fn gc_watermarks(store: &(impl Read + ?Sized)) -> Result<Vec<(u16, Stamp)>, StorageError> {
-    let rows = store.scan(Table::GcWatermarks, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)?;
+    // The rows of the GC evidence follow.
+    let end = CHUNKS.to_be_bytes();
+    let rows =
+        store.scan(Table::GcWatermarks, (Bound::Unbounded, Bound::Excluded(&end)), usize::MAX, false)?;
     let decode = |(chunk, stamp): &(Vec<u8>, Vec<u8>)| {
         Some((u16::from_be_bytes(chunk.as_slice().try_into().ok()?), decode_stamp(stamp)?))
     };

@@ -17,7 +17,7 @@ impl Handshakes {
     pub fn stable_cut(&self, cx: &Context<impl Storage>) -> (DotSet, Vec<NodeId>) {
         let membership_digest = cx.membership.membership_digest();
         let mut cut = cx.replica.seen().clone();
-        let mut unknown = Vec::new();
+        let mut unknown = self.outside_holders(cx);
         for peer in cx.membership.counted() {
             let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref());
             let is_present = |theirs: &&PeerState| Some(theirs.boot_count) == cx.membership.boot_count(&peer);
@@ -63,7 +63,20 @@ impl Handshakes {
                     && theirs.allows(retired)
             })
         };
-        cx.membership.counted().into_iter().filter(|peer| !agrees(peer)).collect()
+        let members = cx.membership.counted().into_iter().filter(|peer| !agrees(peer));
+        members.chain(self.outside_holders(cx)).collect()
+    }
+
+    /// The nodes that may hold keys of the partition, but are not among its members.
+    fn outside_holders(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
+        let members = cx.membership.counted();
+        self.holders.iter().filter(|holder| !members.contains(holder)).cloned().collect()
+    }
+
+    /// The origins that a peer has retired in its `seen`.
+    pub(crate) fn retired_in_seen(&self, peer: &NodeId) -> Retired {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        theirs.map(|theirs| theirs.covered.retired()).unwrap_or_default()
     }
 
     /// Whether a peer knows the same members and has seen everything that this node has seen.
@@ -125,12 +138,17 @@ impl Handshakes {
         (!accounts_for_cut(cx.replica.seen(), cx.replica.collected(), collected)).then_some(collected)
     }
 
-    /// Returns a reachable peer that this node must resync from, if there is one.
+    /// Returns a reachable peer that this node must resync from, if there is one. Prefers a peer that has seen what it
+    /// has collected, because it can tell deleted versions from new ones.
     pub fn find_ahead(&self, cx: &Context<impl Storage>) -> Option<NodeId> {
         if !self.by_peer.values().any(|handshake| handshake.is_behind) {
             return None;
         }
-        cx.membership.reachable().into_iter().find(|peer| self.behind(cx, peer).is_some())
+        let unseen = |peer: NodeId| {
+            let unseen = self.behind(cx, &peer)?.minus(&self.by_peer.get(&peer)?.theirs.as_ref()?.covered);
+            Some((unseen.retired(), unseen.count(), peer))
+        };
+        cx.membership.reachable().into_iter().filter_map(unseen).min().map(|(.., peer)| peer)
     }
 
     /// Whether a peer has garbage-collected exactly the same dots as this node. The answer does not change

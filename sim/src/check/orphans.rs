@@ -1,0 +1,82 @@
+//! DUR: a resync orphans a version only if a client may have deleted its own key later, or given it a deadline.
+//!
+//! Deletes that were garbage-collected below cluster level 3 have left no evidence. They excuse the versions before them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp};
+use reknit::protocol::Message;
+
+use super::promises::DUR;
+use super::{Dump, Finding};
+
+/// The deletes of a run, and the resyncs that lacked evidence.
+#[derive(Debug, Default)]
+pub(crate) struct OrphanChecker {
+    /// The keys of deletes and deadlines whose timestamps are unknown, by operation.
+    undated: BTreeMap<u64, Vec<Key>>,
+    /// The latest timestamp of the other ones, by key.
+    latest: BTreeMap<Key, Stamp>,
+    /// The latest timestamp that a node has collected without evidence.
+    unrecorded: Stamp,
+    /// Nodes that have not asked for evidence in their current resync.
+    without_evidence: BTreeSet<String>,
+    /// Keys that a node has checked without evidence.
+    unweighed: BTreeSet<Key>,
+}
+
+impl OrphanChecker {
+    /// A client sends a request.
+    pub(crate) fn invoked(&mut self, op: u64, request: &Request) {
+        let keys = match request {
+            Request::Delete { key, .. } | Request::Put { key, ttl: Some(_), .. } => vec![key.clone()],
+            Request::Add { key, lifetime, .. }
+            | Request::AddDecimal { key, lifetime, .. }
+            | Request::Expire { key, lifetime, .. }
+                if *lifetime != Lifetime::Keep =>
+            {
+                vec![key.clone()]
+            }
+            Request::Atomic { steps } => steps.iter().map(|step| step.key.clone()).collect(),
+            _ => return,
+        };
+        self.undated.insert(op, keys);
+    }
+
+    /// A node answers a request. Not for counters: the collector gives their deletes new timestamps.
+    pub(crate) fn answered(&mut self, op: u64, reply: &Reply) {
+        let (Reply::Written { id, .. } | Reply::Refused(Refusal::AckTimeout { id, .. })) = reply else {
+            return;
+        };
+        for key in self.undated.remove(&op).unwrap_or_default() {
+            let latest = self.latest.entry(key).or_default();
+            *latest = id.stamp.max(*latest);
+        }
+    }
+
+    /// A node sends a message.
+    pub(crate) fn sent(&mut self, node: &str, message: &Message) {
+        match message {
+            Message::GcWatermarksRequest(_) => drop(self.without_evidence.insert(node.to_owned())),
+            Message::EvidenceRequest(_) => drop(self.without_evidence.remove(node)),
+            Message::Evidence(part) => self.unrecorded = self.unrecorded.max(part.unrecorded),
+            Message::ResyncCheck(check) if self.without_evidence.contains(node) => {
+                self.unweighed.extend(check.held.iter().map(|held| held.key.clone()));
+            }
+            _ => {}
+        }
+    }
+
+    /// Judges the orphaned versions on a disk.
+    pub(crate) fn judge_dump(&self, disk: &Dump) -> Vec<Finding> {
+        let is_excused = |key: &Key, stamp: Stamp| {
+            stamp <= self.unrecorded
+                || self.unweighed.contains(key)
+                || self.latest.get(key).is_some_and(|latest| stamp <= *latest)
+                || self.undated.values().any(|keys| keys.contains(key))
+        };
+        let wrong = disk.orphans.iter().filter(|(key, stamp)| !is_excused(key, *stamp));
+        let text = |stamp| format!("orphaned the version @{stamp}, although nobody deleted its key later");
+        wrong.map(|(key, stamp)| Finding::of_key(DUR, key, text(stamp))).collect()
+    }
+}
