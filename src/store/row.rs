@@ -50,6 +50,23 @@ impl KeyRow {
         self.record.versions()
     }
 
+    /// The stored versions without the values that have expired. Only siblings expire one by one.
+    pub fn unexpired(&self) -> Cow<'_, [Version]> {
+        let versions = self.versions();
+        let has_expired = |version: &Version| !version.tombstone && !version.is_live_at(self.millis);
+        if !versions.iter().any(has_expired) {
+            return versions.into();
+        }
+        let has_value = self.policy != Policy::Siblings && self.exists();
+        let is_deleted_history =
+            self.policy.is_history() && order::greatest(versions).is_some_and(|version| version.tombstone);
+        match self.policy {
+            _ if has_value || is_deleted_history => versions.into(),
+            Policy::History(_) => Cow::default(),
+            _ => versions.iter().filter(|version| !has_expired(version)).cloned().collect(),
+        }
+    }
+
     pub fn is_corrupt(&self) -> bool {
         !self.record.is_sound()
     }

@@ -42,13 +42,14 @@ impl Store {
             if row.is_corrupt() {
                 return Err(store.corrupt_record(&row.key));
             }
-            Visit::until(add(page, &row.key, row.versions()))
+            let versions = row.unexpired();
+            Visit::until(!versions.is_empty() && add(page, &row.key, &versions))
         };
         let page = self.scan_page(span.clone(), false, T::default(), visit).await?;
         Ok((page.found, page.next.map(|(last, _)| span.after(Some(&last)))))
     }
 
-    /// All versions of the keys with a prefix, read in small pages.
+    /// The unexpired versions of the keys with a prefix, read in small pages.
     #[cfg(feature = "testing")]
     #[doc(hidden)]
     pub async fn export(&self, prefix: &[u8]) -> Result<Vec<Entry>, StoreError> {
