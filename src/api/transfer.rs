@@ -2,8 +2,8 @@
 //!
 //! An import adds the versions that this node has not seen and ignores the others. So repeating an import changes
 //! nothing, and an old export does not undo newer writes. `GET /export?orphaned` returns orphaned versions instead:
-//! versions that came back from an old disk or backup, and that could be deleted data. An operator who imports them
-//! confirms that they were not deleted.
+//! versions that came back from an old disk or backup, and whose keys were deleted later. They get timestamps after these
+//! deletes, so an import restores them.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;

@@ -56,7 +56,7 @@ impl ReplicaSurroundings {
         node.follow_host(now, self.is_reachable);
         node.set_seeds(now, self.seeds);
         node.set_may_found(self.may_found);
-        node.set_holders(self.holders.clone());
+        node.set_holders(self.holders);
         node.share_scrub(now, self.scrub_share);
         if self.founds {
             node.found_quorum(now);
