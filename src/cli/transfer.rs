@@ -8,6 +8,7 @@ use super::failure::CliFailure;
 use super::progress::ProgressLine;
 use super::show::print;
 use crate::client::{ClientError, HttpClient};
+use crate::storage::sync_parent;
 
 /// Bytes copied at a time.
 const PART_BYTES: usize = 64 << 10;
@@ -40,7 +41,7 @@ pub fn replace_file(
     write(part.as_file_mut())?;
     part.as_file().sync_all().map_err(failed)?;
     part.persist(file).map_err(|error| failed(error.error))?;
-    Ok(())
+    sync_parent(file).map_err(failed)
 }
 
 /// Copies a response to the file with this name.

@@ -10,6 +10,8 @@
 
 mod block;
 mod block_writer;
+mod compaction;
+mod data_file;
 mod database;
 mod deferred_syncs;
 mod directory;
@@ -17,6 +19,8 @@ mod errors;
 mod format1_tables;
 mod hash_index;
 mod held_writes;
+#[cfg(feature = "server")]
+mod inspection;
 mod key_filter;
 mod layer;
 mod log;
@@ -44,9 +48,9 @@ use arc_swap::ArcSwapOption;
 pub use super::format1::ConversionProgress;
 use super::memory::is_empty;
 use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use compaction::OwnedPlace;
 pub use deferred_syncs::{PendingSync, SyncRunner};
-use directory::Directory;
-use errors::{broken, caught};
+use errors::{broken, caught, quietly};
 use held_writes::HeldWrites;
 use layer::overlay;
 pub use place::Place;
@@ -56,6 +60,9 @@ use write_ahead::WriteAhead;
 pub use write_ahead::{
     Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver,
 };
+
+/// A turn without changes looks for removed files only once in this many turns.
+const IDLE_TURNS_MAX: u32 = 16;
 
 /// Storage in a redb file behind a write-ahead log.
 #[derive(Debug)]
@@ -70,16 +77,40 @@ pub struct Engine {
     /// The file of redb, until the first turn lets its changes through.
     held: Option<HeldWrites>,
     broken: Cell<bool>,
-    _place: Option<Directory>,
+    /// Number of turns since the files were last looked for.
+    idle_turns: u32,
+    place: Option<Arc<dyn OwnedPlace>>,
 }
 
 impl Drop for Engine {
     fn drop(&mut self) {
         self.reader.store.store(None);
+        if let Some(write_ahead) =
+            self.write_ahead.as_mut().filter(|_| self.held.is_none() && !self.broken.get())
+        {
+            // After a failure, the files are as valid as after a crash.
+            quietly(|| drop(write_ahead.end_run(&self.store)));
+        }
     }
 }
 
 impl Engine {
+    /// Gives the engine the place at which it was opened. It then compacts its file, and fails if a file is removed.
+    /// [`Engine::open`] does this by itself.
+    pub fn set_place(&mut self, place: impl Place + Send + Sync + 'static) {
+        let place = self.place.insert(Arc::new(place));
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.set_place(place.clone(), &self.store);
+        }
+    }
+
+    /// Lets [`Storage::has_space`] be `false` until the disk has this many free bytes.
+    pub fn await_free_bytes(&mut self, bytes: u64) {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.await_free_bytes(bytes);
+        }
+    }
+
     /// Hands all later flushes to `runner`, so that turns do not wait for them.
     pub fn set_flush_runner(&mut self, runner: FlushRunner) {
         if let Some(write_ahead) = &mut self.write_ahead {
@@ -89,7 +120,7 @@ impl Engine {
 
     /// Hands the syncs of later flushes to `runner`, so that a flush continues meanwhile.
     pub fn set_sync_runner(&mut self, runner: SyncRunner) {
-        self.store.file().set_runner(runner);
+        self.store.database().file().set_runner(runner);
     }
 
     /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
@@ -115,18 +146,27 @@ impl Engine {
 
     /// Lets the changes of the file through. Until then, the caller may still refuse the store and leave it unchanged.
     fn release(&mut self) -> Result<(), StorageError> {
-        self.held.take().map_or(Ok(()), |held| held.release().map_err(broken))
+        let Some(held) = self.held.take() else { return Ok(()) };
+        // A crash may have interrupted a compaction.
+        self.place.iter().for_each(|place| place.abandon_copy());
+        held.release().map_err(broken)?;
+        self.write_ahead.as_mut().map_or(Ok(()), |write_ahead| write_ahead.begin_run(&self.store))
     }
 
     fn write_turn(&mut self) -> Result<Duration, StorageError> {
         self.release()?;
+        self.idle_turns = if self.turn.is_begun() { 0 } else { (self.idle_turns + 1) % IDLE_TURNS_MAX };
         let pause = match &mut self.write_ahead {
             _ if !self.turn.is_begun() => Duration::ZERO,
             Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take())?,
             None => self.store.commit(self.turn.take(), None).map(|()| Duration::ZERO)?,
         };
+        if let Some(place) = self.place.as_ref().filter(|_| self.idle_turns == 0) {
+            place.check()?;
+        }
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.flush_if_old(&self.store)?;
+            write_ahead.continue_compaction(&self.store);
         }
         Ok(pause)
     }

@@ -6,6 +6,7 @@
 
 pub mod backup;
 mod batch;
+mod durable_names;
 pub mod engine;
 pub(crate) mod format;
 #[cfg_attr(
@@ -25,6 +26,8 @@ use std::time::Duration;
 
 use crate::model::PlacementError;
 pub use batch::{Batch, RowChange};
+#[cfg(feature = "server")]
+pub(crate) use durable_names::sync_parent;
 pub use table::Table;
 
 /// A storage failure. It ends the current run of the node. A restart reads the data that survived.

@@ -8,6 +8,8 @@ use crate::model::PartitionId;
 
 /// The partition and the table come before each key.
 const HEAD_BYTES: usize = 9;
+/// The position of the table's number in a key.
+pub(super) const TABLE_AT: usize = HEAD_BYTES - 1;
 
 /// Reads the rows of one partition. [`PartitionId::UNPLACED`] stands for the ordinary tables of the store.
 #[derive(Clone, Copy, Debug)]

@@ -73,7 +73,7 @@ pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Mo
 }
 
 /// The rules that the rows on a disk follow.
-pub(super) fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageError> {
+pub(crate) fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageError> {
     let Some(bytes) = store.get(Table::Meta, PLACEMENT)? else { return Ok(Placement::default()) };
     Placement::decode(&bytes)
         .ok_or_else(|| StorageError::Damaged("the placement rules on the disk are invalid".into()))

@@ -5,25 +5,30 @@
 //!
 //! ```text
 //! block: number of rows (2) | length of the prefix (2) | length of the template (1) | mask (8) |
-//!        prefix | template | start of each row (2) | rows
+//!        prefix | template | start of each row (2) | checksum (0 or 6) | rows
 //! row:   length of the suffix (2) | suffix of the key | bytes that differ from the template | rest of the value
 //! ```
 //!
 //! The template is the beginning of the first value. The mask has a bit for each of its bytes that differs between rows.
+
+mod checksum;
 
 use std::cmp::Ordering;
 use std::ops::Bound;
 
 use crate::storage::prefetch::prefetch;
 use crate::storage::{Range, RawRow, RowChange, StorageError};
+pub use checksum::{CHECKSUM_BYTES, add_checksum, is_state};
 
-/// Maximum size of a block with several rows, together with its key. It then fills a double page of redb. With single
-/// pages, bulk loads are a quarter slower.
-pub const BLOCK_BYTES_MAX: usize = 8192 - 12;
+/// Maximum size of a block with several rows, together with its key and before its checksum is added. It then fills a
+/// double page of redb. With single pages, bulk loads are a quarter slower.
+pub const BLOCK_BYTES_MAX: usize = 8192 - 12 - CHECKSUM_BYTES;
 /// Maximum number of rows in a block. It bounds the work for a change of one small row.
 const BLOCK_ROWS_MAX: usize = 480;
-const TEMPLATE_BYTES_MAX: usize = u64::BITS as usize;
+/// This leaves the highest bit of the mask free. Blocks of earlier releases may have one byte more.
+const TEMPLATE_BYTES_MAX: usize = u64::BITS as usize - 1;
 const PREFETCHED_KEYS_MAX: usize = 40;
+const MASK_AT: usize = 5;
 const HEADER_BYTES: usize = 13;
 /// The start of a row and the length of its suffix.
 const ROW_HEADER_BYTES: usize = 4;
@@ -39,6 +44,8 @@ pub struct BlockRow<'a> {
 #[derive(Debug)]
 pub struct Block<'a> {
     shared: SharedBytes<'a>,
+    /// Whether the mask has a bit beyond the template.
+    announces_checksum: bool,
     starts: &'a [[u8; 2]],
     rows: &'a [u8],
 }
@@ -47,12 +54,12 @@ impl<'a> Block<'a> {
     pub fn parse(mut bytes: &'a [u8]) -> Result<Block<'a>, StorageError> {
         let mut take = |length: usize| bytes.split_off(..length).ok_or_else(damaged);
         let header = take(HEADER_BYTES)?;
-        let mask = u64::from_be_bytes(header[5..].try_into().expect("eight bytes"));
+        let mask = u64::from_be_bytes(header[MASK_AT..].try_into().expect("eight bytes"));
         let prefix = take(number([header[2], header[3]]))?;
         let template = take(header[4].into())?;
         let starts = take(2 * number([header[0], header[1]]))?.as_chunks().0;
         let shared = SharedBytes { prefix, template, mask: mask & low_bits(template.len()) };
-        Ok(Block { shared, starts, rows: bytes })
+        Ok(Block { announces_checksum: shared.mask != mask, shared, starts, rows: bytes })
     }
 
     pub fn row_count(&self) -> usize {

@@ -8,11 +8,11 @@ use std::ops::Bound;
 
 use redb::ReadableTable;
 
-use super::block::{BLOCK_BYTES_MAX, Block, BlockLayout, BlockRow};
+use super::block::{BLOCK_BYTES_MAX, Block, BlockLayout, BlockRow, CHECKSUM_BYTES, add_checksum, is_state};
 use super::errors::broken;
 use super::sorted_changes::SortedChanges;
 use crate::storage::prefetch::prefetch_all;
-use crate::storage::{RawRow, RowChange, StorageError};
+use crate::storage::{RawRow, RowChange, StorageError, Table};
 
 /// Maximum number of blocks that share their rows.
 const GROUP_BLOCKS_MAX: usize = 16;
@@ -23,20 +23,39 @@ const GROUP_BYTES_MAX: usize = 256 << 10;
 
 type BlockTable<'a> = redb::Table<'a, &'static [u8], &'static [u8]>;
 
-/// Takes changes of one table in key order, and writes them. Stops after about `bytes_max` bytes of blocks, or after
-/// the last change. Returns the number of bytes.
+/// The sizes of written blocks, in bytes.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct WrittenBytes {
+    /// The pages that have changed.
+    pub pages: usize,
+    /// The space of the new blocks, less that of the blocks which they replace.
+    pub growth: i64,
+}
+
+/// Takes changes of one table in key order, and writes them. Stops after about `bytes_max` bytes of pages, or after
+/// the last change.
 pub fn write_changes(
     table: &mut BlockTable<'_>,
     changes: &mut SortedChanges<'_>,
     bytes_max: usize,
-) -> Result<usize, StorageError> {
+) -> Result<WrittenBytes, StorageError> {
     let mut group = BlockGroup::default();
-    let mut bytes = 0;
-    while let Some(first) = changes.peek().filter(|_| bytes < bytes_max) {
-        group.read(table, first.key, changes)?;
-        bytes += group.write(table)?;
+    let mut written = WrittenBytes::default();
+    while let Some(first) = changes.peek().filter(|_| written.pages < bytes_max) {
+        group.read(table, first, changes)?;
+        group.write(table, first.table, &mut written)?;
     }
-    Ok(bytes)
+    Ok(written)
+}
+
+/// The space that a block takes in the file. The size of a page is a power of two, and small blocks share pages.
+fn space(block: &[u8]) -> i64 {
+    (if is_large(block) { block.len().next_power_of_two() } else { block.len() }) as i64
+}
+
+/// Whether a block has a single row, and no space for others.
+fn is_large(block: &[u8]) -> bool {
+    block.len() > BLOCK_BYTES_MAX + CHECKSUM_BYTES
 }
 
 /// The rows of consecutive blocks, with changes applied.
@@ -44,6 +63,8 @@ pub fn write_changes(
 struct BlockGroup {
     /// The keys of the blocks that the group replaces.
     old_keys: Vec<Vec<u8>>,
+    /// The space of these blocks.
+    old_space: i64,
     bytes: Vec<u8>,
     /// For each row: the start of its key, the start of its value, and its end in `bytes`.
     rows: Vec<[usize; 3]>,
@@ -55,28 +76,30 @@ struct BlockGroup {
 }
 
 impl BlockGroup {
-    /// Reads the block that `key` belongs to, and further ones while the rows do not fit or are too few.
+    /// Reads the block that the `first` change belongs to, and further ones while the rows do not fit or are too few.
     fn read(
         &mut self,
         table: &BlockTable<'_>,
-        key: &[u8],
+        first: RowChange<'_>,
         changes: &mut SortedChanges<'_>,
     ) -> Result<(), StorageError> {
-        let mut blocks = table.lower_bound(Bound::Included(key)).map_err(broken)?;
+        let mut blocks = table.lower_bound(Bound::Included(first.key)).map_err(broken)?;
         let mut unchanged = 0;
         while let Some((key, block)) = blocks.next().map_err(broken)? {
             let (key, bytes) = (key.value(), block.value());
             prefetch_all(&bytes[..bytes.len().min(BLOCK_BYTES_MAX)]);
             let block = Block::parse(bytes)?;
+            // A new checksum must not cover up damage.
+            block.verify(first.table, key, is_state(first.table, key))?;
             if self.old_keys.is_empty() && self.patch(key, &block, changes)? {
+                self.old_space += space(bytes);
                 return Ok(());
             }
             unchanged += usize::from(changes.peek().is_none_or(|change| change.key > key));
-            // A large row is a block of its own, and has no space for others.
-            let is_large = bytes.len() > BLOCK_BYTES_MAX;
-            if !self.old_keys.is_empty() && (is_large || unchanged > UNCHANGED_BLOCKS_MAX) {
+            if !self.old_keys.is_empty() && (is_large(bytes) || unchanged > UNCHANGED_BLOCKS_MAX) {
                 break;
             }
+            self.old_space += space(bytes);
             self.merge(key, &block, changes)?;
             self.lay_out();
             let is_full = self.old_keys.len() == GROUP_BLOCKS_MAX || self.bytes.len() >= GROUP_BYTES_MAX;
@@ -189,19 +212,26 @@ impl BlockGroup {
         }
     }
 
-    /// Replaces the old blocks, and empties the group. Returns the size of the pages that this changes.
-    fn write(&mut self, table: &mut BlockTable<'_>) -> Result<usize, StorageError> {
-        let mut bytes = 0;
+    /// Replaces the old blocks, and empties the group.
+    fn write(
+        &mut self,
+        table: &mut BlockTable<'_>,
+        name: Table,
+        written: &mut WrittenBytes,
+    ) -> Result<(), StorageError> {
         if std::mem::take(&mut self.is_changed) {
-            let blocks = self.patched.take().map_or_else(|| self.encode(), |block| vec![block]);
-            bytes = blocks.iter().map(|(_, block)| block.len()).sum::<usize>().max(BLOCK_BYTES_MAX);
+            let mut blocks = self.patched.take().map_or_else(|| self.encode(), |block| vec![block]);
+            blocks.iter_mut().try_for_each(|(key, block)| add_checksum(name, key, block))?;
+            written.pages += blocks.iter().map(|(_, block)| block.len()).sum::<usize>().max(BLOCK_BYTES_MAX);
+            written.growth += blocks.iter().map(|(_, block)| space(block)).sum::<i64>() - self.old_space;
             replace(table, &self.old_keys, &blocks)?;
         }
         self.old_keys.clear();
+        self.old_space = 0;
         self.bytes.clear();
         self.rows.clear();
         self.layouts.clear();
-        Ok(bytes)
+        Ok(())
     }
 
     fn encode(&self) -> Vec<RawRow> {

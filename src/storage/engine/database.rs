@@ -2,18 +2,21 @@
 
 use std::iter::Peekable;
 use std::ops::{Bound, Deref};
-use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use redb::{
     Database, ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, ReadableTableMetadata,
-    StorageBackend, TableDefinition, TableError, TableHandle,
+    StorageBackend, TableDefinition, TableError, TableHandle, WriteTransaction,
 };
 
-use super::block::Block;
+use super::block::{Block, is_state};
 use super::block_writer::write_changes;
+use super::deferred_syncs::DeferredSyncs;
 use super::errors::{broken, caught, open_error, quietly};
 use super::layer::Rows;
 use super::sorted_changes::SortedChanges;
+use super::thin_file::{ThinFile, is_thin};
 use crate::storage::{Batch, Range, RawRow, StorageError, Table};
 
 type Bytes = &'static [u8];
@@ -22,6 +25,16 @@ type Bytes = &'static [u8];
 /// write-ahead log.
 const FLUSHED: TableDefinition<'static, (), u64> = TableDefinition::new("flushed");
 
+/// Numbers by name. Earlier releases ignore this table, so a number may be outdated.
+const NOTES: TableDefinition<'static, &str, u64> = TableDefinition::new("notes");
+/// The note with a turn that was durable in the write-ahead log.
+const LOGGED: &str = "logged";
+/// The note with the space that deleted blocks have left in the file, and that no later blocks have taken.
+const SPARE_BYTES: &str = "spare-bytes";
+
+/// Each transaction also writes the map of free pages, which takes about 1/16,000 of the file. It should therefore change
+/// at least the length of the file, divided by this number.
+const TRANSACTIONS_PER_FILE_MAX: u64 = 512;
 /// Maximum memory for cached pages. The default of redb is 1 GiB.
 const CACHE_BYTES_MAX: usize = 64 << 20;
 /// Number of rows of an earlier format that one transaction moves into blocks.
@@ -31,36 +44,89 @@ const UPGRADED_BYTES_MAX: usize = 4 << 20;
 
 /// The open database. redb may panic when it closes a damaged file, so dropping it catches panics.
 #[derive(Debug)]
-pub struct OpenDatabase(Option<Database>);
+pub struct OpenDatabase {
+    database: Option<Database>,
+    file: DeferredSyncs,
+    /// The size of the real file, if it is a thin one.
+    stored_bytes: Option<Arc<AtomicU64>>,
+    is_new: bool,
+}
 
 impl Deref for OpenDatabase {
     type Target = Database;
 
     fn deref(&self) -> &Database {
-        self.0.as_ref().expect("it is there until it is dropped")
+        self.database.as_ref().expect("it is there until it is dropped")
     }
 }
 
 impl Drop for OpenDatabase {
     fn drop(&mut self) {
-        let database = self.0.take();
+        let database = self.database.take();
         quietly(move || drop(database));
     }
 }
 
 impl OpenDatabase {
-    /// Opens the database in `file`, or creates one without tables if `file` is empty.
+    /// Opens the database in `file`, or creates one without tables in a thin file if `file` is empty.
     pub fn open(file: impl StorageBackend) -> Result<OpenDatabase, StorageError> {
+        if !is_thin(&file).map_err(broken)? {
+            return OpenDatabase::open_plain(file);
+        }
+        let file = ThinFile::open(file).map_err(broken)?;
+        let stored_bytes = file.stored_bytes();
+        let mut opened = OpenDatabase::open_plain(file)?;
+        opened.stored_bytes = Some(stored_bytes);
+        Ok(opened)
+    }
+
+    /// Like [`OpenDatabase::open`], for a plain file of redb.
+    pub fn open_plain(file: impl StorageBackend) -> Result<OpenDatabase, StorageError> {
+        let file = DeferredSyncs::new(file);
+        let is_new = file.len().map_err(broken)? == 0;
         // redb may panic on a damaged file.
         caught(|| {
-            let opened = Database::builder().set_cache_size(CACHE_BYTES_MAX).create_with_backend(file);
-            Ok(OpenDatabase(Some(opened.map_err(open_error)?)))
+            let opened =
+                Database::builder().set_cache_size(CACHE_BYTES_MAX).create_with_backend(file.clone());
+            Ok(OpenDatabase { database: Some(opened.map_err(open_error)?), file, stored_bytes: None, is_new })
         })
+    }
+
+    /// The file of redb.
+    pub fn file(&self) -> &DeferredSyncs {
+        &self.file
+    }
+
+    /// Whether the file was empty when it was opened.
+    pub fn is_new(&self) -> bool {
+        self.is_new
+    }
+
+    /// The size of the file on the disk.
+    pub fn file_bytes(&self) -> Result<u64, StorageError> {
+        let stored = self.stored_bytes.as_ref().map(|bytes| bytes.load(Ordering::SeqCst));
+        stored.map_or_else(|| self.file.len().map_err(broken), Ok)
+    }
+
+    /// The size of the changes that one transaction should write: `least`, or more in a large file.
+    pub fn transaction_bytes(&self, least: usize) -> usize {
+        let share = self.file.len().unwrap_or(0) / TRANSACTIONS_PER_FILE_MAX;
+        least.max(usize::try_from(share).unwrap_or(least))
+    }
+
+    /// Begins a transaction that commits in two phases, and stores the map of free pages.
+    ///
+    /// The header then names only pages whose sync has succeeded. So the file is valid even if it is opened from a page cache
+    /// with pages that the disk never got. After a crash, redb need not read and verify the whole file.
+    fn begin_transaction(&self) -> Result<WriteTransaction, StorageError> {
+        let mut write = self.begin_write().map_err(broken)?;
+        write.set_quick_repair(true);
+        Ok(write)
     }
 
     /// Creates all tables.
     pub fn lay_out(&self) -> Result<(), StorageError> {
-        let write = self.begin_write().map_err(broken)?;
+        let write = self.begin_transaction()?;
         for table in Table::ALL {
             write.open_table(definition(table)).map_err(broken)?;
         }
@@ -78,6 +144,40 @@ impl OpenDatabase {
         }
     }
 
+    /// A turn that was durable in the write-ahead log. `None` if only earlier releases have written to the file.
+    pub fn logged(&self) -> Result<Option<u64>, StorageError> {
+        self.note(LOGGED)
+    }
+
+    /// Stores that the write-ahead log durably has the turns up to this one.
+    pub fn set_logged(&self, turn: u64) -> Result<(), StorageError> {
+        let write = self.begin_transaction()?;
+        update_note(&write, LOGGED, |logged| logged.max(turn))?;
+        write.commit().map_err(broken)
+    }
+
+    /// An estimate of the space that a compaction would free.
+    pub fn spare_bytes(&self) -> Result<u64, StorageError> {
+        Ok(self.note(SPARE_BYTES)?.unwrap_or(0))
+    }
+
+    fn note(&self, name: &str) -> Result<Option<u64>, StorageError> {
+        match self.begin_read().map_err(broken)?.open_table(NOTES) {
+            Err(TableError::TableDoesNotExist(_)) => Ok(None),
+            table => Ok(table.map_err(broken)?.get(name).map_err(broken)?.map(|number| number.value())),
+        }
+    }
+
+    /// Prepares this database to replace `old`, whose rows it has. It gets the place of `old` in the write-ahead log.
+    pub fn adopt(&self, old: &OpenDatabase) -> Result<(), StorageError> {
+        self.file.share_runner(&old.file);
+        let (flushed, logged) = (old.flushed()?.unwrap_or(0), old.logged()?.unwrap_or(0));
+        let write = self.begin_transaction()?;
+        write.open_table(FLUSHED).map_err(broken)?.insert((), flushed).map_err(broken)?;
+        update_note(&write, LOGGED, |_| logged)?;
+        write.commit().map_err(broken)
+    }
+
     /// Takes changes from each table's list, and writes them in one durable transaction of about `bytes_max` bytes.
     /// Returns whether all changes are written. If so, it also stores `flushed`, the number of the
     /// last turn that the tables contain.
@@ -87,7 +187,7 @@ impl OpenDatabase {
         mut bytes_max: usize,
         flushed: Option<u64>,
     ) -> Result<bool, StorageError> {
-        let write = self.begin_write().map_err(broken)?;
+        let (write, mut growth) = (self.begin_transaction()?, 0);
         while let Some(changes) = tables.peek_mut() {
             let Some(first) = changes.peek() else {
                 tables.next();
@@ -97,11 +197,15 @@ impl OpenDatabase {
                 break;
             }
             let mut blocks = write.open_table(definition(first.table)).map_err(broken)?;
-            bytes_max = bytes_max.saturating_sub(write_changes(&mut blocks, changes, bytes_max)?);
+            let written = write_changes(&mut blocks, changes, bytes_max)?;
+            bytes_max = bytes_max.saturating_sub(written.pages);
+            growth += written.growth;
         }
+        update_note(&write, SPARE_BYTES, |spare| spare.saturating_add_signed(-growth))?;
         let is_complete = tables.peek().is_none();
         if let Some(turn) = flushed.filter(|_| is_complete) {
             write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
+            update_note(&write, LOGGED, |logged| logged.max(turn))?;
         }
         write.commit().map_err(broken)?;
         Ok(is_complete)
@@ -144,7 +248,7 @@ impl OpenDatabase {
         old: TableDefinition<'_, Bytes, Bytes>,
         table: Table,
     ) -> Result<(), StorageError> {
-        let write = self.begin_write().map_err(broken)?;
+        let write = self.begin_transaction()?;
         let mut source = write.open_table(old).map_err(broken)?;
         let (mut rows, mut count) = (Batch::default(), 0);
         while count < UPGRADED_ROWS_MAX && rows.as_bytes().len() < UPGRADED_BYTES_MAX {
@@ -163,6 +267,21 @@ impl OpenDatabase {
         }
         write.commit().map_err(broken)
     }
+}
+
+/// Changes a note. A missing one counts as zero.
+fn update_note(
+    write: &WriteTransaction,
+    name: &str,
+    update: impl FnOnce(u64) -> u64,
+) -> Result<(), StorageError> {
+    let mut notes = write.open_table(NOTES).map_err(broken)?;
+    let old = notes.get(name).map_err(broken)?.map(|number| number.value());
+    let new = update(old.unwrap_or(0));
+    if old != Some(new) {
+        notes.insert(name, new).map_err(broken)?;
+    }
+    Ok(())
 }
 
 /// One committed state of the tables. Many threads can read it at the same time.
@@ -185,9 +304,11 @@ impl DurableView {
         Ok(DurableView { tables: Default::default(), read: database.begin_read().map_err(broken)? })
     }
 
-    /// Opens every table to check that it exists.
+    /// Opens every table to check that it exists. Also verifies [`Table::Meta`], because a lookup can miss a damaged key.
     pub fn open_all(&self) -> Result<(), StorageError> {
-        Table::ALL.into_iter().try_for_each(|table| self.table(table).map(drop))
+        Table::ALL.into_iter().try_for_each(|table| self.table(table).map(drop))?;
+        self.range(Table::Meta, (Bound::Unbounded, Bound::Unbounded), false)?
+            .try_for_each(|row| row.map(drop))
     }
 
     fn table(&self, table: Table) -> Result<&ReadOnlyTable<Bytes, Bytes>, StorageError> {
@@ -219,9 +340,12 @@ impl DurableView {
             return Ok(None);
         }
         let mut cursor = blocks.lower_bound(Bound::Included(key)).map_err(broken)?;
-        let Some((_, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
+        let Some((block_key, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
         let block = Block::parse(block.value())?;
         block.prefetch_keys();
+        if is_state(table, key) {
+            block.verify(table, block_key.value(), true)?;
+        }
         let Ok(index) = block.search(key)? else { return Ok(None) };
         let mut value = Vec::new();
         block.read_value(index, &mut value)?;
@@ -242,7 +366,7 @@ impl DurableView {
             // The next block ends after the range, but may begin within it.
             cursor.next().map_err(broken)?;
         }
-        let mut scan = BlockScan { cursor, range, reverse, block: None, rows: 0..0, is_last: false };
+        let mut scan = BlockScan { cursor, table, range, reverse, block: None, rows: 0..0, is_last: false };
         Ok(Box::new(std::iter::from_fn(move || scan.next_row().transpose())))
     }
 }
@@ -250,6 +374,7 @@ impl DurableView {
 /// Reads the rows of a range block by block.
 struct BlockScan<'a> {
     cursor: redb::Cursor<'a, Bytes, Bytes>,
+    table: Table,
     range: Range<'a>,
     reverse: bool,
     block: Option<redb::AccessGuard<'a, Bytes>>,
@@ -276,8 +401,13 @@ impl BlockScan<'_> {
     fn next_block(&mut self) -> Result<(), StorageError> {
         let next = if self.reverse { self.cursor.prev() } else { self.cursor.next() };
         self.is_last = true;
-        let Some((_, bytes)) = next.map_err(broken)? else { return Ok(()) };
+        let Some((key, bytes)) = next.map_err(broken)? else { return Ok(()) };
         let block = Block::parse(self.block.insert(bytes).value())?;
+        let start = match self.range.0 {
+            Bound::Included(start) | Bound::Excluded(start) => start,
+            Bound::Unbounded => &[],
+        };
+        block.verify(self.table, key.value(), is_state(self.table, start))?;
         self.rows = block.rows_in(self.range)?;
         self.is_last = if self.reverse { self.rows.start > 0 } else { self.rows.end < block.row_count() };
         Ok(())
@@ -315,3 +445,7 @@ pub fn blocks_name(table: Table) -> &'static str {
         Table::Partitions => "partitions.blocks",
     }
 }
+
+#[cfg(test)]
+#[path = "database_tests.rs"]
+mod tests;

@@ -2,6 +2,8 @@
 //!
 //! A deferred sync returns at once. The next change of the file waits for it, so the disk gets all writes and syncs in
 //! their usual order. A crash therefore leaves a state that it could also leave during an ordinary sync.
+//!
+//! A transaction ends with a sync, a write of redb's header, and another sync. This write is deferred as well.
 
 use std::fmt;
 use std::io;
@@ -14,6 +16,9 @@ use redb::{BackendError, StorageBackend};
 
 use super::errors::broken;
 use crate::storage::StorageError;
+
+/// redb keeps its header in this many bytes at the start of its file.
+const HEADER_BYTES: u64 = 4096;
 
 /// Starts deferred syncs, for example on a thread. If it drops one, the next change of the file runs it.
 pub type SyncRunner = Box<dyn Fn(PendingSync) + Send + Sync>;
@@ -28,7 +33,7 @@ pub struct DeferredSyncs {
 #[derive(Default)]
 struct SyncState {
     is_deferring: AtomicBool,
-    /// The last deferred sync. If it has failed, it stays here, and all later changes fail, too.
+    /// The last deferred call. If it has failed, it stays here, and all later changes fail, too.
     last: ArcSwapOption<PendingSync>,
     runner: ArcSwapOption<SyncRunner>,
 }
@@ -37,6 +42,10 @@ struct SyncState {
 #[derive(Clone)]
 pub struct PendingSync {
     file: Arc<dyn StorageBackend>,
+    /// The deferred call that has to succeed first.
+    before: Option<Arc<PendingSync>>,
+    /// With a header, the call writes it instead of syncing.
+    header: Option<Arc<[u8]>>,
     result: Arc<OnceLock<io::Result<()>>>,
 }
 
@@ -47,7 +56,14 @@ impl PendingSync {
     }
 
     fn result(&self) -> &io::Result<()> {
-        self.result.get_or_init(|| self.file.sync_data())
+        self.result.get_or_init(|| {
+            self.before.as_deref().map_or(Ok(()), PendingSync::wait)?;
+            self.header.as_ref().map_or_else(|| self.file.sync_data(), |header| self.file.write(0, header))
+        })
+    }
+
+    fn wait(&self) -> io::Result<()> {
+        self.result().as_ref().copied().map_err(|error| io::Error::new(error.kind(), error.to_string()))
     }
 }
 
@@ -60,6 +76,11 @@ impl DeferredSyncs {
     /// Hands all later deferred syncs to `runner`.
     pub fn set_runner(&self, runner: SyncRunner) {
         self.state.runner.store(Some(Arc::new(runner)));
+    }
+
+    /// Hands all later deferred syncs to the runner of another file.
+    pub fn share_runner(&self, other: &DeferredSyncs) {
+        self.state.runner.store(other.state.runner.load_full());
     }
 
     /// Defers the syncs of `work`, and then waits for the last one.
@@ -75,10 +96,27 @@ impl DeferredSyncs {
     }
 
     fn wait(&self) -> io::Result<()> {
-        match self.state.last.load().as_deref().map(PendingSync::result) {
-            Some(Err(error)) => Err(io::Error::new(error.kind(), error.to_string())),
-            Some(Ok(())) | None => Ok(()),
+        self.state.last.load().as_deref().map_or(Ok(()), PendingSync::wait)
+    }
+
+    /// The last deferred call, if it has not ended yet.
+    fn pending(&self) -> io::Result<Option<Arc<PendingSync>>> {
+        match self.state.last.load_full() {
+            Some(last) if last.result.get().is_some() => last.wait().map(|()| None),
+            last => Ok(last),
         }
+    }
+
+    /// Defers a sync, or the write of a header.
+    fn defer(&self, before: Option<Arc<PendingSync>>, header: Option<&[u8]>) -> PendingSync {
+        let call = PendingSync {
+            file: self.file.clone(),
+            before,
+            header: header.map(Arc::from),
+            result: Arc::default(),
+        };
+        self.state.last.store(Some(Arc::new(call.clone())));
+        call
     }
 }
 
@@ -88,6 +126,9 @@ impl StorageBackend for DeferredSyncs {
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+        if offset < HEADER_BYTES {
+            self.wait()?;
+        }
         self.file.read(offset, out)
     }
 
@@ -97,12 +138,11 @@ impl StorageBackend for DeferredSyncs {
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.wait()?;
         if !self.state.is_deferring.load(Ordering::SeqCst) {
+            self.wait()?;
             return self.file.sync_data();
         }
-        let sync = PendingSync { file: self.file.clone(), result: Arc::default() };
-        self.state.last.store(Some(Arc::new(sync.clone())));
+        let sync = self.defer(self.pending()?, None);
         if let Some(run) = self.state.runner.load().as_deref() {
             run(sync);
         }
@@ -110,6 +150,11 @@ impl StorageBackend for DeferredSyncs {
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+        let is_header = offset == 0 && data.len() as u64 <= HEADER_BYTES;
+        if is_header && let Some(pending) = self.pending()? {
+            self.defer(Some(pending), Some(data));
+            return Ok(());
+        }
         self.wait()?;
         self.file.write(offset, data)
     }

@@ -9,7 +9,7 @@ fn a_deferred_sync_happens_before_the_next_change_and_before_the_end() {
     let counts = file.defer_during(|| {
         let steps: [&dyn Fn() -> io::Result<()>; 5] = [
             &|| file.sync_data(),
-            &|| file.write(0, b"x"),
+            &|| file.write(HEADER_BYTES, b"x"),
             &|| file.sync_data(),
             &|| file.set_len(2),
             &|| file.sync_data(),
@@ -20,6 +20,26 @@ fn a_deferred_sync_happens_before_the_next_change_and_before_the_end() {
     assert_eq!((counts.unwrap(), disk.syncs()), ([0, 1, 1, 2, 2], 3));
     file.sync_data().unwrap();
     assert_eq!(disk.syncs(), 4, "later syncs are not deferred");
+}
+
+#[test]
+fn a_header_between_two_syncs_is_written_later_and_only_if_the_first_one_succeeds() {
+    for fails in [false, true] {
+        let disk = SharedFile::default();
+        let file = DeferredSyncs::new(disk.clone());
+
+        let result = file.defer_during(|| {
+            file.sync_data().and(file.write(0, b"header")).and(file.sync_data()).unwrap();
+            assert_eq!((disk.syncs(), disk.len()), (0, 0));
+            disk.fail(fails);
+            Ok(())
+        });
+
+        assert_eq!(
+            (result.is_err(), disk.syncs(), disk.len()),
+            if fails { (true, 1, 0) } else { (false, 2, 6) }
+        );
+    }
 }
 
 #[test]

@@ -1,87 +1,128 @@
 //! A data directory: the file of the store, its temporary name during creation, its log, and a lock against a
 //! second process.
 
-use std::fs::{File, OpenOptions, TryLockError};
-use std::io;
+use std::fs::{File, Metadata, OpenOptions, TryLockError};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use redb::backends::FileBackend;
-
+use super::data_file::DataFile;
 use super::place::Place;
 use crate::storage::StorageError;
+use crate::storage::durable_names::{sync_directory, sync_parent};
 
 /// The file name of the store.
-const FILE: &str = "reknit.redb";
-/// The file name of the store during its creation.
+pub(super) const FILE: &str = "reknit.redb";
+/// The file name of the store during its creation, and of its compacted copy.
 const TEMPORARY: &str = "reknit.redb.new";
 /// The name that a scratch file has for a moment.
 const SCRATCH: &str = "reknit.scratch";
 /// The file names of the write-ahead log.
-const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
+pub(super) const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
 const LOCK: &str = "reknit.lock";
 
 /// A locked data directory. Dropping it releases the lock.
 #[derive(Debug)]
 pub(super) struct Directory {
+    /// The path as the user gave it.
+    shown: PathBuf,
     path: PathBuf,
+    /// The inode numbers of the files that were opened last.
+    store_inode: AtomicU64,
+    temporary_inode: AtomicU64,
+    log_inodes: [AtomicU64; 2],
     _lock: File,
 }
 
 impl Directory {
     /// Locks the directory, and creates it if necessary.
-    pub(super) fn lock(path: &Path) -> Result<Directory, StorageError> {
-        let failed = |error: io::Error| StorageError::Disk(format!("{}: {error}", path.display()));
-        if !path.is_dir() {
-            create(path).map_err(failed)?;
-        }
+    pub(super) fn lock(shown: &Path) -> Result<Directory, StorageError> {
+        let failed = |error: io::Error| StorageError::Disk(format!("{}: {error}", shown.display()));
+        let path = std::path::absolute(Path::new(".").join(shown)).map_err(failed)?;
+        std::fs::create_dir_all(&path).map_err(failed)?;
         let lock = OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK));
         let lock = lock.map_err(failed)?;
         match lock.try_lock() {
-            Ok(()) => Ok(Directory { path: path.to_owned(), _lock: lock }),
+            Ok(()) => Ok(Directory {
+                shown: shown.to_owned(),
+                path,
+                store_inode: AtomicU64::default(),
+                temporary_inode: AtomicU64::default(),
+                log_inodes: Default::default(),
+                _lock: lock,
+            }),
             Err(TryLockError::WouldBlock) => Err(StorageError::Locked),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         }
     }
 
     /// Creates an empty file without a name. The system frees its space when it is closed, also by a crash.
-    pub(super) fn scratch(&self) -> io::Result<FileBackend> {
+    pub(super) fn scratch(&self) -> io::Result<DataFile> {
         let path = self.path.join(SCRATCH);
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(true).open(&path)?;
         std::fs::remove_file(path)?;
-        backend(file)
+        DataFile::new(file)
+    }
+
+    /// Opens a file for reading and writing, and remembers its inode number.
+    fn open(&self, name: &str, options: &mut OpenOptions, number: &AtomicU64) -> io::Result<DataFile> {
+        let path = self.path.join(name);
+        let file = options.read(true).write(true).open(&path)?;
+        number.store(inode(&path.metadata()?), Ordering::SeqCst);
+        DataFile::new(file)
+    }
+
+    /// Fails if a name does not lead to the open file any more. `is_open` gets an inode number.
+    fn check_name(&self, name: &str, is_open: impl Fn(u64) -> bool) -> io::Result<()> {
+        let fate = match self.path.join(name).metadata() {
+            Ok(file) if !is_open(inode(&file)) => "replaced",
+            Ok(file) if file.len() == 0 => "emptied",
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => "removed",
+            Ok(_) | Err(_) => return Ok(()),
+        };
+        Err(io::Error::other(format!("{} was {fate} while it was in use", self.shown.join(name).display())))
     }
 }
 
 impl Place for Directory {
-    type File = FileBackend;
+    type File = DataFile;
 
     fn name(&self) -> String {
-        self.path.join(FILE).display().to_string()
+        self.shown.join(FILE).display().to_string()
     }
 
     fn holds_store(&self) -> io::Result<bool> {
         exists(&self.path.join(FILE))
     }
 
-    fn begin(&self) -> io::Result<FileBackend> {
-        for name in LOG.into_iter().chain([TEMPORARY]) {
-            let path = self.path.join(name);
-            if exists(&path)? {
-                std::fs::remove_file(path)?;
-            }
+    fn holds_log(&self, number: usize) -> io::Result<bool> {
+        has_content(&self.path.join(LOG[number]))
+    }
+
+    fn begin(&self) -> io::Result<DataFile> {
+        let temporary = self.path.join(TEMPORARY);
+        if exists(&temporary)? {
+            std::fs::remove_file(&temporary)?;
         }
-        sync(&self.path)?;
-        let new =
-            OpenOptions::new().read(true).write(true).create_new(true).open(self.path.join(TEMPORARY))?;
-        backend(new)
+        let file = self.open(TEMPORARY, OpenOptions::new().create_new(true), &self.temporary_inode)?;
+        if let Ok(replaced) = self.path.join(FILE).metadata() {
+            // Some file systems have no permissions.
+            let _ = std::fs::set_permissions(temporary, replaced.permissions());
+        }
+        Ok(file)
     }
 
     fn finish(&self) -> io::Result<()> {
         let temporary = self.path.join(TEMPORARY);
         File::open(&temporary)?.sync_all()?;
         std::fs::rename(temporary, self.path.join(FILE))?;
-        sync(&self.path)
+        self.store_inode.store(self.temporary_inode.load(Ordering::SeqCst), Ordering::SeqCst);
+        sync_directory(&self.path)
+    }
+
+    fn is_unfinished(&self) -> bool {
+        self.path.join(TEMPORARY).exists()
     }
 
     fn abandon(&self) {
@@ -89,45 +130,66 @@ impl Place for Directory {
         let _ = std::fs::remove_file(self.path.join(TEMPORARY));
     }
 
-    fn file(&self) -> io::Result<FileBackend> {
-        backend(OpenOptions::new().read(true).write(true).open(self.path.join(FILE))?)
+    fn is_replaceable(&self) -> bool {
+        // A rename would replace the link, and so move the data to another disk.
+        !self.path.join(FILE).is_symlink()
     }
 
-    fn log(&self, number: usize) -> io::Result<FileBackend> {
-        let path = self.path.join(LOG[number]);
-        let is_new = !exists(&path)?;
-        let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
+    fn file(&self) -> io::Result<DataFile> {
+        // An earlier process may have ended between a rename and its sync.
+        sync_directory(&self.path)?;
+        self.open(FILE, &mut OpenOptions::new(), &self.store_inode)
+    }
+
+    fn log(&self, number: usize) -> io::Result<DataFile> {
+        let is_new = !self.holds_log(number)?;
+        let file = self.open(
+            LOG[number],
+            OpenOptions::new().create(true).truncate(false),
+            &self.log_inodes[number],
+        )?;
         if is_new {
-            sync(&self.path)?;
+            sync_parent(&self.path.join(LOG[number]))?;
         }
-        backend(file)
+        Ok(file)
+    }
+
+    fn check_files(&self) -> io::Result<()> {
+        // Another thread may rename the temporary file at any moment.
+        let store = self.store_inode.load(Ordering::SeqCst);
+        self.check_name(FILE, |found| {
+            found == store || found == self.temporary_inode.load(Ordering::SeqCst)
+        })?;
+        let mut logs = LOG.into_iter().zip(&self.log_inodes);
+        logs.try_for_each(|(name, open)| self.check_name(name, |found| found == open.load(Ordering::SeqCst)))
     }
 }
 
 /// Whether the path exists. A broken symbolic link counts.
-fn exists(path: &Path) -> io::Result<bool> {
+pub(super) fn exists(path: &Path) -> io::Result<bool> {
     match path.symlink_metadata() {
         Ok(_) => Ok(true),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(false),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
         Err(error) => Err(error),
     }
 }
 
-fn backend(file: File) -> io::Result<FileBackend> {
-    FileBackend::new(file).map_err(io::Error::other)
+/// Whether a file exists and is not empty.
+pub(super) fn has_content(path: &Path) -> io::Result<bool> {
+    Ok(exists(path)? && path.metadata()?.len() > 0)
 }
 
-/// Creates a directory and makes it durable.
-fn create(path: &Path) -> io::Result<()> {
-    std::fs::create_dir_all(path)?;
-    match path.parent() {
-        Some(parent) if parent != Path::new("") => sync(parent),
-        Some(_) | None => sync(Path::new(".")),
-    }
+#[cfg(unix)]
+fn inode(file: &Metadata) -> u64 {
+    std::os::unix::fs::MetadataExt::ino(file)
 }
 
-/// Makes the file names in a directory durable.
-fn sync(directory: &Path) -> io::Result<()> {
-    // Other systems cannot sync a directory and do not need it.
-    if cfg!(unix) { File::open(directory)?.sync_all() } else { Ok(()) }
+/// Other systems do not let an open file be replaced.
+#[cfg(not(unix))]
+fn inode(_: &Metadata) -> u64 {
+    0
 }
+
+#[cfg(test)]
+#[path = "directory_tests.rs"]
+mod tests;

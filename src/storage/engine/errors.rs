@@ -61,6 +61,13 @@ pub fn broken(error: impl Into<redb::Error>) -> StorageError {
     }
 }
 
+/// The refusal of a store that has lost acknowledged writes. `found` is a sentence about the evidence.
+pub fn incomplete(found: &str) -> StorageError {
+    StorageError::Damaged(format!(
+        "{found}; put the files back, or move the directory away and start with seed nodes or a backup"
+    ))
+}
+
 /// Adds the name of the store to an error.
 pub fn name_it(name: &str, error: StorageError) -> StorageError {
     match error {

@@ -12,7 +12,7 @@ fn keys(numbers: Range<u32>) -> impl Iterator<Item = [u8; 4]> {
 }
 
 fn new_database() -> OpenDatabase {
-    let database = OpenDatabase::open(InMemoryBackend::new()).unwrap();
+    let database = OpenDatabase::open_plain(InMemoryBackend::new()).unwrap();
     database.lay_out().unwrap();
     database
 }

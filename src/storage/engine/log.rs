@@ -6,10 +6,13 @@
 //! A record fills whole sectors. The first byte of each sector says whether a record begins there, so no value
 //! can imitate a record. Turns are numbered without gaps. A torn record can therefore only be the last one, and a
 //! gap shows that an earlier record is damaged.
+//!
+//! A log that has lost its last records looks like a shorter one. redb therefore notes the last turn at an orderly stop. A file
+//! also never begins with zeros, and never gets shorter than it was at first.
 
 use redb::StorageBackend;
 
-use super::errors::broken;
+use super::errors::{broken, incomplete};
 use super::layer::Layer;
 use super::turn::Turn;
 use crate::storage::{Batch, StorageError};
@@ -74,16 +77,27 @@ struct ValidRecord {
 }
 
 impl Log {
-    /// Fills the first part of both files with zeros.
+    /// Fills the first part of both files with an empty record and zeros.
     ///
     /// # Errors
     /// Fails if the disk is full or broken.
     pub fn create(files: &[LogFile; 2], file_bytes_max: usize) -> Result<(), StorageError> {
         for file in files {
             fill(&**file, 0, first_length(file_bytes_max))?;
+            file.write(0, &encode(0, &[])).map_err(broken)?;
             file.sync_data().map_err(broken)?;
         }
         Ok(())
+    }
+
+    /// Whether a file contains the record of a turn.
+    ///
+    /// # Errors
+    /// Fails if the disk is broken.
+    pub fn has_turns(file: &dyn StorageBackend) -> Result<bool, StorageError> {
+        let mut found = Vec::new();
+        find_records(0, &read(file, 0, length(file)?)?, 0, &mut found);
+        Ok(!found.is_empty())
     }
 
     /// Opens a log and reads all turns after `flushed`, the last turn that redb holds.
@@ -150,6 +164,45 @@ impl Log {
         }
         log.length = length(&*log.files[log.active])?;
         Ok((log, replayed))
+    }
+
+    /// Checks that the log has lost nothing. `logged` is a turn that was durable after [`Log::create`] or [`Log::mark`].
+    ///
+    /// # Errors
+    /// [`StorageError::Damaged`] if a file was cut or overwritten.
+    pub fn verify(&self, logged: u64) -> Result<(), StorageError> {
+        if self.last_turn < logged {
+            let last = self.last_turn;
+            return Err(incomplete(&format!(
+                "the write-ahead log ends after turn {last}, but it had {logged} turns"
+            )));
+        }
+        for (number, file) in self.files.iter().enumerate() {
+            if length(&**file)? < first_length(self.file_bytes_max) {
+                return Err(incomplete(&format!("file {number} of the write-ahead log was cut")));
+            }
+            if read(&**file, 0, SECTOR_BYTES)? == [0; SECTOR_BYTES] {
+                return Err(incomplete(&format!("file {number} of the write-ahead log begins with zeros")));
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes the files what [`Log::verify`] expects. Earlier releases leave an unused file full of zeros.
+    ///
+    /// # Errors
+    /// Fails if the disk is broken.
+    pub fn mark(&mut self) -> Result<(), StorageError> {
+        for file in &self.files {
+            let old_length = length(&**file)?;
+            fill(&**file, old_length, old_length.max(first_length(self.file_bytes_max)))?;
+            // An earlier attempt may have left its sector only in the page cache, so each sector is written.
+            let first = Some(read(&**file, 0, SECTOR_BYTES)?).filter(|first| *first != [0; SECTOR_BYTES]);
+            file.write(0, &first.unwrap_or_else(|| encode(0, &[]))).map_err(broken)?;
+            file.sync_data().map_err(broken)?;
+        }
+        self.length = length(&*self.files[self.active])?;
+        Ok(())
     }
 
     /// The number of the last turn.

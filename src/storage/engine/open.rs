@@ -10,14 +10,14 @@ use std::sync::Arc;
 use redb::StorageBackend;
 
 use super::database::OpenDatabase;
-use super::deferred_syncs::DeferredSyncs;
-use super::directory::Directory;
-use super::errors::{broken, caught, name_it};
+use super::directory::{Directory, FILE, exists};
+use super::errors::{broken, caught, incomplete, name_it};
 use super::format1_tables::Format1Tables;
 use super::held_writes::HeldWrites;
+use super::log::Log;
 use super::place::Place;
 use super::snapshot::DurableState;
-use super::thin_file::{ThinFile, is_thin, later_layout};
+use super::thin_file::{is_thin, later_layout};
 use super::turn::Turn;
 use super::write_ahead::WriteAhead;
 use super::{Engine, Reader};
@@ -42,8 +42,19 @@ impl Engine {
     pub fn open(data_dir: &Path) -> Result<Engine, StorageError> {
         let directory = Directory::lock(data_dir)?;
         let mut engine = Engine::open_in(&directory)?;
-        engine._place = Some(directory);
+        engine.set_place(directory);
         Ok(engine)
+    }
+
+    /// Fails if `data_dir` has no store. Call it if the store must exist, because [`Engine::open`] would create a new one.
+    ///
+    /// # Errors
+    /// [`StorageError::Damaged`] if there is none.
+    pub fn check_exists(data_dir: &Path) -> Result<(), StorageError> {
+        let path = data_dir.join(FILE);
+        let found =
+            exists(&path).map_err(broken).and_then(|found| found.then_some(()).ok_or_else(missing_store));
+        found.map_err(|error| name_it(&path.display().to_string(), error))
     }
 
     /// Opens the store at `place`, or creates a new one. The caller must ensure that nobody else uses the
@@ -60,7 +71,9 @@ impl Engine {
     /// # Errors
     /// Returns the same errors as [`Engine::open`].
     pub fn open_with(backend: impl StorageBackend) -> Result<Engine, StorageError> {
-        OpenFile::plain(backend).and_then(OpenFile::into_engine).map_err(|error| name_it("the store", error))
+        OpenDatabase::open_plain(backend)
+            .and_then(|database| engine_of(database, None))
+            .map_err(|error| name_it("the store", error))
     }
 
     /// Converts the store in `data_dir` if it has format 1. Returns `None` if there is no such store. `policies` must be
@@ -85,15 +98,13 @@ impl Engine {
         policies: &Policies,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<Option<ConversionProgress>, StorageError> {
-        let mut convert = || {
-            if !place.holds_store().map_err(broken)?
-                || is_thin(&place.file().map_err(broken)?).map_err(broken)?
-            {
+        let mut attempt = || {
+            if !place.holds_store().map_err(broken)? || !is_plain(place)? {
                 return Ok(None);
             }
-            OpenFile::held(place)?.convert(place, Some(policies), &mut report)
+            convert(open_held(place)?.0, place, Some(policies), &mut report)
         };
-        convert().map_err(|error| name_it(&place.name(), error))
+        attempt().map_err(|error| name_it(&place.name(), error))
     }
 
     /// Creates a store in `data_dir` from a backup. The store appears only once it is complete.
@@ -132,24 +143,48 @@ impl Engine {
 
 fn open_or_create(place: &impl Place) -> Result<Engine, StorageError> {
     if !place.holds_store().map_err(broken)? {
+        check_vacant(place)?;
         create(place, |_| Ok::<_, StorageError>(()))?;
     }
-    let mut file = OpenFile::held(place)?;
-    if caught(|| Format1Tables::of(&file.database))?.is_some() {
-        file.convert(place, None, &mut |_| {})?;
-        file = OpenFile::held(place)?;
+    let (mut database, mut held) = open_held(place)?;
+    if caught(|| Format1Tables::of(&database))?.is_some() {
+        convert(database, place, None, &mut |_| {})?;
+        (database, held) = open_held(place)?;
     }
-    let mut engine = file.into_engine()?;
+    let mut engine = engine_of(database, Some(held))?;
     // A later release may have other files than these logs.
     format::of(&engine)?;
     if engine.store.flushed()?.is_none() {
+        check_no_turns(place)?;
         // The store is new, and must note at once that it gets a log.
         engine.release()?;
+    } else if let Some(number) = (0..2).find(|number| place.holds_log(*number).is_ok_and(|holds| !holds)) {
+        return Err(incomplete(&format!("file {number} of the write-ahead log is missing")));
     }
     let log = [Box::new(place.log(0).map_err(broken)?) as _, Box::new(place.log(1).map_err(broken)?) as _];
     engine.write_ahead = Some(caught(|| WriteAhead::open(&engine.store, log, place.log_file_bytes_max()))?);
     format::of(&engine)?;
     Ok(engine)
+}
+
+/// Fails if a place without a store has a log. A log is created after its store, so that store was lost.
+pub(super) fn check_vacant(place: &impl Place) -> Result<(), StorageError> {
+    let has_log = place.holds_log(0).map_err(broken)? || place.holds_log(1).map_err(broken)?;
+    if has_log { Err(missing_store()) } else { Ok(()) }
+}
+
+fn missing_store() -> StorageError {
+    incomplete("the file is missing, although the directory has been used")
+}
+
+/// Fails if there are turns in the log, beside a store that has never had a log.
+pub(super) fn check_no_turns(place: &impl Place) -> Result<(), StorageError> {
+    for number in 0..2 {
+        if place.holds_log(number).map_err(broken)? && Log::has_turns(&place.log(number).map_err(broken)?)? {
+            return Err(incomplete("the write-ahead log beside it belongs to another store"));
+        }
+    }
+    Ok(())
 }
 
 fn restore(
@@ -162,7 +197,7 @@ fn restore(
     let content = backup::inspect(&mut open()?)?;
     let (is_format_1, gap) = (content.is_format_1, content.coverage()?.gap(b""));
     let directory = Directory::lock(data_dir)?;
-    if directory.holds_store()? {
+    if directory.holds_store()? || check_vacant(&directory).is_err() {
         return Err(BackupError::NotEmpty);
     }
     create(&directory, |new| {
@@ -170,7 +205,7 @@ fn restore(
             return backup::restore(&mut open()?, new);
         }
         // A record refers to rows that come later in the backup.
-        let mut old = OpenFile::new(directory.scratch()?)?.into_engine()?;
+        let mut old = engine_of(OpenDatabase::open(directory.scratch()?)?, None)?;
         let size = backup::copy_rows(&mut open()?, &mut old)?.size;
         format1::convert(&old, new, policies, report)?;
         Ok(size)
@@ -183,83 +218,66 @@ fn create<T, E: From<StorageError>>(
     place: &impl Place,
     fill: impl FnOnce(&mut Engine) -> Result<T, E>,
 ) -> Result<T, E> {
-    let write = || fill(&mut OpenFile::new(place.begin().map_err(broken)?)?.into_engine()?);
+    let write = || fill(&mut engine_of(OpenDatabase::open(place.begin().map_err(broken)?)?, None)?);
     let result = write().inspect_err(|_| place.abandon())?;
     place.finish().map_err(broken)?;
     Ok(result)
 }
 
-/// An open redb file whose tables have not been looked at yet.
-struct OpenFile {
-    database: OpenDatabase,
-    file: DeferredSyncs,
-    held: Option<HeldWrites>,
-    is_new: bool,
+/// Whether the existing store at `place` is a plain file of redb, as those of format 1 are.
+pub(super) fn is_plain(place: &impl Place) -> Result<bool, StorageError> {
+    Ok(!is_thin(&place.file().map_err(broken)?).map_err(broken)?)
 }
 
-impl OpenFile {
-    /// Opens the existing store at `place`, and holds back all changes of its file.
-    fn held(place: &impl Place) -> Result<OpenFile, StorageError> {
-        let file = HeldWrites::new(place.file().map_err(broken)?);
-        if file.len().map_err(broken)? == 0 {
-            return Err(StorageError::Damaged("the file is empty".into()));
+/// Opens the existing store at `place`, and holds back all changes of its file.
+pub(super) fn open_held(place: &impl Place) -> Result<(OpenDatabase, HeldWrites), StorageError> {
+    let file = HeldWrites::new(place.file().map_err(broken)?);
+    if file.len().map_err(broken)? == 0 {
+        return Err(StorageError::Damaged("the file is empty".into()));
+    }
+    if let Some(layout) = later_layout(&file).map_err(broken)? {
+        return Err(format::too_new(&format!("the file has the layout {layout} of a later format")));
+    }
+    Ok((OpenDatabase::open(file.clone())?, file))
+}
+
+/// Replaces the file of `database` at `place` by a converted one, if it has format 1.
+fn convert(
+    database: OpenDatabase,
+    place: &impl Place,
+    policies: Option<&Policies>,
+    report: Report<'_>,
+) -> Result<Option<ConversionProgress>, StorageError> {
+    caught(|| {
+        let Some(old) = Format1Tables::of(&database)? else { return Ok(None) };
+        check_no_turns(place)?;
+        create(place, |new| format1::convert(&old, new, policies, report)).map(Some)
+    })
+}
+
+/// An engine without a write-ahead log. `held` is the file of `database`, if its changes are held back.
+fn engine_of(database: OpenDatabase, held: Option<HeldWrites>) -> Result<Engine, StorageError> {
+    let store = Arc::new(caught(|| {
+        if database.is_new() {
+            database.lay_out()?;
         }
-        if let Some(layout) = later_layout(&file).map_err(broken)? {
-            return Err(format::too_new(&format!("the file has the layout {layout} of a later format")));
+        if database.needs_upgrade()? {
+            // The moved rows would not fit into memory.
+            held.as_ref().map_or(Ok(()), HeldWrites::release).map_err(broken)?;
+            database.upgrade()?;
         }
-        Ok(OpenFile { held: Some(file.clone()), ..OpenFile::new(file)? })
-    }
-
-    fn new(file: impl StorageBackend) -> Result<OpenFile, StorageError> {
-        match is_thin(&file).map_err(broken)? {
-            true => OpenFile::plain(ThinFile::open(file).map_err(broken)?),
-            false => OpenFile::plain(file),
-        }
-    }
-
-    fn plain(file: impl StorageBackend) -> Result<OpenFile, StorageError> {
-        let file = DeferredSyncs::new(file);
-        let is_new = file.len().map_err(broken)? == 0;
-        Ok(OpenFile { database: OpenDatabase::open(file.clone())?, file, held: None, is_new })
-    }
-
-    /// Replaces this file at `place` by a converted one, if it has format 1.
-    fn convert(
-        self,
-        place: &impl Place,
-        policies: Option<&Policies>,
-        report: Report<'_>,
-    ) -> Result<Option<ConversionProgress>, StorageError> {
-        caught(|| {
-            let Some(old) = Format1Tables::of(&self.database)? else { return Ok(None) };
-            create(place, |new| format1::convert(&old, new, policies, report)).map(Some)
-        })
-    }
-
-    /// An engine without a write-ahead log.
-    fn into_engine(self) -> Result<Engine, StorageError> {
-        let OpenFile { database, file, held, is_new } = self;
-        let store = Arc::new(caught(|| {
-            if is_new {
-                database.lay_out()?;
-            }
-            if database.needs_upgrade()? {
-                // The moved rows would not fit into memory.
-                held.as_ref().map_or(Ok(()), HeldWrites::release).map_err(broken)?;
-                database.upgrade()?;
-            }
-            DurableState::new(database, file)
-        })?);
-        Ok(Engine {
-            turn: Turn::default(),
-            write_ahead: None,
-            reader: Reader { store: Arc::new(Some(store.clone()).into()) },
-            store,
-            held,
-            broken: Cell::new(false),
-            _place: None,
-        })
-    }
+        DurableState::new(database)
+    })?);
+    Ok(Engine {
+        turn: Turn::default(),
+        write_ahead: None,
+        reader: Reader { store: Arc::new(Some(store.clone()).into()) },
+        store,
+        held,
+        broken: Cell::new(false),
+        idle_turns: 0,
+        place: None,
+    })
 }
 
 #[cfg(test)]

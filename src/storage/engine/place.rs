@@ -23,18 +23,35 @@ pub trait Place {
     /// Fails if the disk cannot be read.
     fn holds_store(&self) -> std::io::Result<bool>;
 
-    /// Creates an empty file under the temporary name. Deletes the remains of an earlier attempt, and the log of
-    /// an earlier store.
+    /// Whether one of the two files of the write-ahead log exists and is not empty.
+    ///
+    /// # Errors
+    /// Fails if the disk cannot be read.
+    fn holds_log(&self, number: usize) -> std::io::Result<bool> {
+        Ok(self.log(number)?.len()? > 0)
+    }
+
+    /// Creates an empty file under the temporary name. Deletes the remains of an earlier attempt.
     ///
     /// # Errors
     /// Fails if the disk is full, broken or read-only.
     fn begin(&self) -> std::io::Result<Self::File>;
 
-    /// Renames the temporary file, durably and atomically. The file must be closed.
+    /// Renames the temporary file, durably and atomically. Open files keep their content.
     ///
     /// # Errors
     /// Fails if the disk is full, broken or read-only.
     fn finish(&self) -> std::io::Result<()>;
+
+    /// Whether the temporary file exists. After an error of [`Place::finish`], this shows that nothing was renamed.
+    fn is_unfinished(&self) -> bool {
+        false
+    }
+
+    /// Whether a compacted copy may replace the store.
+    fn is_replaceable(&self) -> bool {
+        true
+    }
 
     /// Deletes the temporary file if that is possible, because it will not be finished. The file must be closed.
     fn abandon(&self) {}
@@ -50,6 +67,14 @@ pub trait Place {
     /// # Errors
     /// Fails if the file cannot be opened for reading and writing.
     fn log(&self, number: usize) -> std::io::Result<Self::File>;
+
+    /// Checks that the next start would find the files that are open now.
+    ///
+    /// # Errors
+    /// Fails if one of them was removed or replaced.
+    fn check_files(&self) -> std::io::Result<()> {
+        Ok(())
+    }
 
     /// Intended maximum size of each of these two files in bytes.
     fn log_file_bytes_max(&self) -> usize {

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use arc_swap::{ArcSwap, Guard};
 
 use super::database::{DurableView, OpenDatabase};
-use super::deferred_syncs::DeferredSyncs;
 use super::key_filter::KeyFilter;
 use super::layer::{Layer, Rows, overlay};
 use super::row_cache::RowCache;
@@ -17,14 +16,11 @@ use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
 /// The rows of redb and the recent turns above them.
 #[derive(Debug)]
 pub struct DurableState {
-    // It is dropped first: the view must end before the database is closed.
     contents: ArcSwap<Contents>,
     /// The last turn that readers may see.
     last_turn: AtomicU64,
     /// The percentage of the oldest layer that its flush has written.
     percent_flushed: AtomicUsize,
-    database: OpenDatabase,
-    file: DeferredSyncs,
 }
 
 #[derive(Clone, Debug)]
@@ -38,11 +34,13 @@ struct Contents {
     /// `filter` and `cache` describe only the rows that no layer overrides. So they stay valid until a flush is complete.
     filter: KeyFilter,
     cache: Arc<RowCache>,
+    /// It is dropped last: the view must end before the database is closed.
+    database: Arc<OpenDatabase>,
 }
 
 impl Contents {
     /// The last committed state of redb, without recent turns.
-    fn committed(database: &OpenDatabase) -> Result<Contents, StorageError> {
+    fn committed(database: &Arc<OpenDatabase>) -> Result<Contents, StorageError> {
         let durable = Arc::new(DurableView::new(database)?);
         Ok(Contents {
             durable,
@@ -50,35 +48,47 @@ impl Contents {
             flushed: None,
             filter: KeyFilter::default(),
             cache: Arc::default(),
+            database: database.clone(),
         })
     }
 }
 
 impl DurableState {
-    /// A store without recent turns. `file` is the file of `database`.
+    /// A store without recent turns.
     ///
     /// # Errors
     /// Fails if a table is missing.
-    pub fn new(database: OpenDatabase, file: DeferredSyncs) -> Result<DurableState, StorageError> {
-        let contents = Contents::committed(&database)?;
+    pub fn new(database: OpenDatabase) -> Result<DurableState, StorageError> {
+        let contents = Contents::committed(&Arc::new(database))?;
         contents.durable.open_all()?;
         Ok(DurableState {
             contents: ArcSwap::from_pointee(contents),
             last_turn: 0.into(),
             percent_flushed: 0.into(),
-            database,
-            file,
         })
     }
 
-    /// The file of redb.
-    pub fn file(&self) -> &DeferredSyncs {
-        &self.file
+    /// The database that holds the rows at present.
+    pub fn database(&self) -> Arc<OpenDatabase> {
+        self.contents.load().database.clone()
+    }
+
+    /// Continues with another database that has the same rows. The old one is closed after its last snapshot. No flush may
+    /// run.
+    pub fn set_database(&self, database: OpenDatabase) -> Result<(), StorageError> {
+        let durable = Arc::new(DurableView::new(&database)?);
+        self.contents.store(Arc::new(Contents { durable, database: Arc::new(database), ..self.contents() }));
+        Ok(())
+    }
+
+    /// The layer that the next flush writes.
+    pub fn oldest_layer(&self) -> Arc<Layer> {
+        self.contents.load().layers[0].clone()
     }
 
     /// The number of the last turn that redb holds. `None` if the store has no write-ahead log yet.
     pub fn flushed(&self) -> Result<Option<u64>, StorageError> {
-        self.database.flushed()
+        self.database().flushed()
     }
 
     /// Replaces the recent turns. `last_turn` is the last one of them.
@@ -110,10 +120,11 @@ impl DurableState {
     /// A transaction replaces pages, and the next ones reuse them. Several small transactions therefore need less space than a large
     /// one. Until the last of them, the layer still overrides what redb holds, also after a crash.
     pub fn flush(&self, last_turn: u64, budget: impl Fn() -> usize) -> Result<bool, StorageError> {
-        let layers = self.contents.load().layers.clone();
-        let is_complete = self.file.defer_during(|| self.write(&layers[0], budget, Some(last_turn)))?;
+        let (layers, database) = (self.contents.load().layers.clone(), self.database());
+        let is_complete = database.file().defer_during(|| self.write(&layers[0], budget, Some(last_turn)))?;
         if is_complete {
-            let committed = Contents::committed(&self.database)?;
+            self.percent_flushed.store(100, Ordering::Relaxed);
+            let committed = Contents::committed(&database)?;
             let written = layers[0]
                 .batches(Table::Records)
                 .inspect(|batch| prefetch_all(batch.as_bytes()))
@@ -142,7 +153,7 @@ impl DurableState {
         let layer = Layer::default();
         layer.add(0, changes);
         self.write(&layer, || usize::MAX, flushed)?;
-        self.contents.store(Arc::new(Contents::committed(&self.database)?));
+        self.contents.store(Arc::new(Contents::committed(&self.database())?));
         Ok(())
     }
 
@@ -155,8 +166,9 @@ impl DurableState {
         let mut changes = Table::ALL.into_iter().map(|table| layer.last_changes(table)).peekable();
         let sizes =
             Table::ALL.map(|table| layer.batches(table).map(|batch| f64::from(batch.end())).sum::<f64>());
+        let database = self.database();
         while let bytes_max @ 1.. = budget() {
-            if self.database.commit(&mut changes, bytes_max, flushed)? {
+            if database.commit(&mut changes, bytes_max, flushed)? {
                 return Ok(true);
             }
             let table = sizes.len() - changes.len();
@@ -164,7 +176,7 @@ impl DurableState {
             let share = (sizes[..table].iter().sum::<f64>() + part) / sizes.iter().sum::<f64>();
             self.percent_flushed.store((share * 100.0) as usize, Ordering::Relaxed);
             // The view before keeps the replaced pages in use.
-            let durable = Arc::new(DurableView::new(&self.database)?);
+            let durable = Arc::new(DurableView::new(&database)?);
             self.contents.store(Arc::new(Contents { durable, flushed: None, ..self.contents() }));
         }
         Ok(false)

@@ -6,6 +6,7 @@
 
 use std::io;
 use std::ops::Bound;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use redb::{BackendError, StorageBackend};
@@ -36,7 +37,7 @@ pub struct ThinFile<F> {
     file: F,
     length: AtomicU64,
     /// The number of bytes after the header.
-    stored: AtomicU64,
+    stored: Arc<AtomicU64>,
     synced: AtomicU64,
     /// For each extent, the unit at which it ends in the real file. 0 if it is not there.
     extents: Vec<AtomicU32>,
@@ -71,7 +72,11 @@ impl<F: StorageBackend> ThinFile<F> {
         let stored = file.len()?.checked_sub(HEADER_BYTES).filter(|stored| *stored >= synced);
         let stored =
             stored.ok_or(io::Error::new(io::ErrorKind::UnexpectedEof, "the end of the file is missing"))?;
-        // A process that was killed may have left an unsynced header. Its free space must not be used before it is durable.
+        // The header may be only in the page cache, because a process was killed or a sync failed. In the second case, no
+        // sync writes it unless it changes. Neither its extents nor its free space may be used before it is durable.
+        let mut header = [0; HEADER_BYTES as usize];
+        file.read(0, &mut header)?;
+        file.write(0, &header)?;
         file.sync_data()?;
         let mut table = [[0; 4]; EXTENTS_MAX as usize];
         file.read(EXTENTS_AT, table.as_flattened_mut())?;
@@ -80,11 +85,16 @@ impl<F: StorageBackend> ThinFile<F> {
         Ok(ThinFile {
             file,
             length: length.into(),
-            stored: stored.into(),
+            stored: Arc::new(stored.into()),
             synced: synced.into(),
             extents,
             units,
         })
+    }
+
+    /// The number of bytes that the real file has after its header, now and later.
+    pub fn stored_bytes(&self) -> Arc<AtomicU64> {
+        self.stored.clone()
     }
 
     /// The position of a piece after the header, if its extent is in the real file.

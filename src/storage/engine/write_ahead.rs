@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
 use std::time::Duration;
 
+use super::compaction::{Compactor, OwnedPlace};
 use super::errors::caught;
 use super::log::{Log, LogFile};
 use super::snapshot::DurableState;
@@ -61,30 +62,55 @@ pub type TurnTimesObserver = Box<dyn FnMut(TurnTimes) + Send>;
 /// Runs flushes, for example on a thread. A flush that is dropped counts as failed.
 pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 
-/// Writes the oldest layer to redb.
+/// Writes the oldest layer to redb, and runs a step of a compaction.
 pub struct Flush {
     store: Arc<DurableState>,
-    last_turn: u64,
+    /// The last turn of the layer. `None` if there is only the step.
+    last_turn: Option<u64>,
     bytes_max: usize,
     free_space: FreeSpace,
+    compactor: Option<Box<Compactor>>,
     done: Sender<FlushResult>,
 }
 
-/// Contains the flush itself if it stopped for lack of space. It has to run again then.
-type FlushResult = Result<Option<Flush>, StorageError>;
+type FlushResult = Result<FlushEnd, StorageError>;
+
+enum FlushEnd {
+    /// The flush returns the compactor that it had.
+    Complete(Option<Box<Compactor>>),
+    /// The flush has to run again once the disk has space.
+    Stopped(Box<Flush>),
+}
 
 impl Flush {
     /// Writes the layer. The engine learns the result with its next turn.
-    pub fn run(self) {
+    pub fn run(mut self) {
+        let done = self.done.clone();
+        let result = caught(|| self.write());
+        // Drop the store before the result is sent, because the engine may wait for the result to close the store.
+        let result = result.map(move |is_complete| match is_complete {
+            true => FlushEnd::Complete(self.compactor.take()),
+            false => FlushEnd::Stopped(Box::new(self)),
+        });
+        let _ = done.send(result);
+    }
+
+    /// Returns `false` if it stopped for lack of space.
+    fn write(&mut self) -> Result<bool, StorageError> {
         let budget = || {
             let share = (self.free_space)().saturating_sub(FREE_BYTES_MIN) / FREE_SPACE_SHARE;
             share.min(self.bytes_max as u64) as usize
         };
-        let done = self.done.clone();
-        let result = caught(|| self.store.flush(self.last_turn, budget));
-        // Drop the store before the result is sent, because the engine may wait for the result to close the store.
-        let result = result.map(move |is_complete| (!is_complete).then_some(self));
-        let _ = done.send(result);
+        let layer = self.last_turn.map(|_| self.store.oldest_layer());
+        let is_complete = self.last_turn.map_or(Ok(true), |turn| self.store.flush(turn, budget))?;
+        match &mut self.compactor {
+            Some(compactor) if is_complete => {
+                compactor.step(&self.store, layer.as_deref(), &*self.free_space)?
+            }
+            Some(compactor) => compactor.give_up(),
+            None => {}
+        }
+        Ok(is_complete)
     }
 }
 
@@ -96,6 +122,8 @@ pub struct WriteAhead {
     /// The most recently queued flush, if it has not started yet.
     waiting: Option<Flush>,
     runner: Option<FlushRunner>,
+    /// `None` while a flush has it, and if the store is never compacted.
+    compactor: Option<Box<Compactor>>,
     /// Intended maximum size of a log file while no flush is late.
     file_bytes_max: usize,
     /// Whether the active file became full before the last flush had ended.
@@ -103,6 +131,8 @@ pub struct WriteAhead {
     free_space: FreeSpace,
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
+    /// If set, the disk counts as full until it has this many free bytes.
+    awaited_free_bytes: Option<u64>,
     clock: Option<FlushClock>,
     /// A full log file grows while writes would fill one of the usual size within a second.
     rate: WriteRate,
@@ -149,15 +179,20 @@ impl WriteAhead {
             }
         };
         let (log, replayed) = Log::open(files, file_bytes_max, flushed)?;
+        if let Some(logged) = store.database().logged()? {
+            log.verify(logged)?;
+        }
         let mut opened = WriteAhead {
             log,
             flushing: None,
             waiting: None,
             runner: None,
+            compactor: None,
             file_bytes_max,
             is_late: false,
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
+            awaited_free_bytes: None,
             clock: None,
             rate: WriteRate::new(file_bytes_max),
             observer: None,
@@ -167,10 +202,49 @@ impl WriteAhead {
         let mut layers = vec![Arc::new(replayed.active)];
         if let Some((frozen, last_turn)) = replayed.frozen {
             layers.insert(0, Arc::new(frozen));
-            opened.prepare_flush(store, last_turn);
+            opened.prepare_flush(store, Some(last_turn));
         }
         store.set_layers(layers, opened.log.last_turn());
         Ok(opened)
+    }
+
+    /// Prepares the log for the first turn of this run.
+    ///
+    /// # Errors
+    /// Fails if the disk is broken.
+    pub fn begin_run(&mut self, store: &DurableState) -> Result<(), StorageError> {
+        if store.database().logged()?.is_none() { self.log.mark() } else { Ok(()) }
+    }
+
+    /// Notes the last turn in redb, so that the next start notices if the log has lost it.
+    ///
+    /// # Errors
+    /// Fails if the disk is full or broken.
+    pub fn end_run(&mut self, store: &DurableState) -> Result<(), StorageError> {
+        self.waiting = None;
+        // If the flush has left the file unusable, the note fails, too.
+        let _ = self.wait_for_flush();
+        let (database, last_turn) = (store.database(), self.log.last_turn());
+        if database.logged()? < Some(last_turn) { database.set_logged(last_turn) } else { Ok(()) }
+    }
+
+    /// Lets flushes compact the store at `place`.
+    pub(super) fn set_place(&mut self, place: Arc<dyn OwnedPlace>, store: &DurableState) {
+        self.compactor = Some(Box::new(Compactor::new(place, self.file_bytes_max, store)));
+    }
+
+    /// Runs the next step of a compaction, unless a flush runs or is due.
+    pub fn continue_compaction(&mut self, store: &Arc<DurableState>) {
+        let has_work = self.compactor.as_deref().is_some_and(Compactor::has_work);
+        if has_work && self.flushing.is_none() && self.log.percent_full() < 100 {
+            self.prepare_flush(store, None);
+            self.start_flush();
+        }
+    }
+
+    /// Lets the disk count as full until it has this many free bytes.
+    pub fn await_free_bytes(&mut self, bytes: u64) {
+        self.awaited_free_bytes = Some(bytes);
     }
 
     /// Hands all later flushes to `runner`. Without a runner, turns wait for them.
@@ -298,7 +372,7 @@ impl WriteAhead {
         resize: impl FnOnce(usize, usize) -> usize,
     ) -> Result<(), StorageError> {
         store.freeze();
-        self.prepare_flush(store, self.log.last_turn());
+        self.prepare_flush(store, Some(self.log.last_turn()));
         (self.is_late, self.is_quiet, self.layer_began) = (false, false, None);
         self.log.switch(|now| resize(now, self.file_bytes_max))
     }
@@ -314,7 +388,7 @@ impl WriteAhead {
 
     /// Whether the disk has space for ordinary turns.
     pub fn has_space(&self) -> bool {
-        self.log.has_space() && !self.is_blocked()
+        self.log.has_space() && !self.is_blocked() && self.awaited_free_bytes.is_none()
     }
 
     /// Reserves space for the open turn, whose changes have `bytes` so far. If the disk has none, [`WriteAhead::has_space`]
@@ -340,6 +414,7 @@ impl WriteAhead {
     /// # Errors
     /// Fails if the log is broken, or if a flush that had to wait for space fails again.
     pub fn regain_space(&mut self) -> Result<bool, StorageError> {
+        self.awaited_free_bytes.take_if(|bytes| (self.free_space)() >= *bytes);
         self.grow_log()?;
         if !self.log.has_space() && self.flushing.is_none() {
             // redb holds all turns of the other file, so its space is unused.
@@ -353,24 +428,26 @@ impl WriteAhead {
         Ok(self.has_space())
     }
 
-    fn prepare_flush(&mut self, store: &Arc<DurableState>, last_turn: u64) {
+    fn prepare_flush(&mut self, store: &Arc<DurableState>, last_turn: Option<u64>) {
         let (done, flushing) = channel();
         self.flushing = Some(flushing);
-        let bytes_max = self.file_bytes_max / TRANSACTIONS_PER_FILE;
+        let bytes_max = store.database().transaction_bytes(self.file_bytes_max / TRANSACTIONS_PER_FILE);
         self.waiting = Some(Flush {
             store: store.clone(),
             last_turn,
             bytes_max,
             free_space: self.free_space.clone(),
+            compactor: None,
             done,
         });
     }
 
     fn start_flush(&mut self) {
-        match (self.waiting.take(), &mut self.runner) {
-            (None, _) => {}
-            (Some(flush), Some(run)) => run(flush),
-            (Some(flush), None) => flush.run(),
+        let Some(mut flush) = self.waiting.take() else { return };
+        flush.compactor = flush.compactor.take().or(self.compactor.take());
+        match &mut self.runner {
+            Some(run) => run(flush),
+            None => flush.run(),
         }
     }
 
@@ -391,13 +468,15 @@ impl WriteAhead {
     }
 
     fn flush_ended(&mut self, result: FlushResult) -> Result<(), StorageError> {
-        self.lacks_space = matches!(result, Ok(Some(_)));
-        if self.lacks_space {
-            self.waiting = result?;
-            return Ok(());
+        self.lacks_space = matches!(result, Ok(FlushEnd::Stopped(_)));
+        self.flushing.take_if(|_| !self.lacks_space);
+        match result? {
+            FlushEnd::Stopped(flush) => {
+                self.waiting = Some(*flush);
+                return Ok(());
+            }
+            FlushEnd::Complete(compactor) => self.compactor = compactor.or(self.compactor.take()),
         }
-        self.flushing = None;
-        result?;
         if self.is_quiet { self.log.shrink_inactive(self.file_bytes_max) } else { Ok(()) }
     }
 }

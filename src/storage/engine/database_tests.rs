@@ -1,0 +1,52 @@
+use super::*;
+use crate::storage::engine::Engine;
+use crate::storage::engine::shared_file::SharedFile;
+use crate::storage::{Read, Storage};
+
+const MARKER: &[u8] = b"the bytes that will be damaged";
+
+/// Opens a store after a crash, with a flipped bit in the value of this row.
+fn crashed_with_flipped_bit(table: Table, key: &[u8]) -> Engine {
+    let (file, copy) = (SharedFile::default(), SharedFile::default());
+    let mut engine = Engine::open_with(file.clone()).unwrap();
+    let mut batch = Batch::default();
+    batch.put(table, key, MARKER);
+    // The damaged page belongs to each of the last transactions, so redb has none to fall back to.
+    for turn in ["first", "second", "third"] {
+        batch.put(Table::Bodies, "intact", turn);
+        engine.apply(std::mem::take(&mut batch)).and_then(|()| engine.persist()).unwrap();
+    }
+    let mut bytes = vec![0; file.len() as usize];
+    file.read(0, &mut bytes).unwrap();
+    let at = bytes.windows(MARKER.len()).position(|found| found == MARKER).unwrap();
+    bytes[at] ^= 1;
+    copy.write(0, &bytes).unwrap();
+    Engine::open_with(copy).unwrap()
+}
+
+#[test]
+fn a_flipped_bit_in_a_record_does_not_prevent_the_start_after_a_crash() {
+    let engine = crashed_with_flipped_bit(Table::Records, b"key");
+
+    assert_eq!(engine.get(Table::Bodies, b"intact").unwrap().unwrap(), b"third");
+}
+
+#[test]
+fn damaged_state_is_neither_read_nor_given_a_new_checksum() {
+    let in_partition = [&[1; 8][..], &[Table::Meta as u8], b"key"].concat();
+    for (table, key) in
+        [(Table::Seen, &b"key"[..]), (Table::Members, b"key"), (Table::Partitions, &in_partition)]
+    {
+        let engine = || crashed_with_flipped_bit(table, key);
+        let (mut writer, mut batch) = (engine(), Batch::default());
+        batch.put(table, [0], "a neighbour");
+
+        let errors = [
+            engine().get(table, key).unwrap_err(),
+            engine().scan(table, (Bound::Unbounded, Bound::Unbounded), 1, false).unwrap_err(),
+            writer.apply(batch).and_then(|()| writer.persist()).unwrap_err(),
+        ];
+
+        assert!(errors.iter().all(|error| error.to_string().contains("fail their checksum")), "{errors:?}");
+    }
+}
