@@ -202,3 +202,86 @@
             if IS_ON {
                 return self.file.write(offset, data);
             }
+
+- id: commit-in-one-phase
+  class: easy
+  hunt: storage
+  effect: The header of redb names pages before their sync. After it fails, a node reads them from the page cache.
+  edits:
+    - file: src/storage/engine/database.rs
+      find: |
+        write.set_quick_repair(true);
+      replace: |
+        write.set_quick_repair(!IS_ON);
+
+- id: cached-extents-trusted
+  class: easy
+  hunt: storage
+  effect: After a failed sync, a node uses extents of its file that only the page cache knows.
+  edits:
+    - file: src/storage/engine/thin_file.rs
+      find: |
+        file.read(0, &mut header)?;
+      replace: |
+        file.read(0, &mut header)?;
+        let header = if IS_ON { Vec::new() } else { header.to_vec() };
+
+- id: header-overtakes-sync
+  class: easy
+  hunt: storage
+  effect: A transaction of a flush writes its header before its pages are durable.
+  edits:
+    - file: src/storage/engine/deferred_syncs.rs
+      find: |
+        self.defer(Some(pending), Some(data));
+      replace: |
+        self.defer((!IS_ON).then_some(pending), Some(data));
+
+- id: copy-misses-flush
+  class: easy
+  hunt: storage
+  effect: A flush during a compaction is written only to the old file.
+  edits:
+    - file: src/storage/engine/compaction.rs
+      find: |
+        match (&self.copy, flushed) {
+      replace: |
+        match (&self.copy, flushed.filter(|_| !IS_ON)) {
+
+- id: log-loss-unnoticed
+  class: easy
+  hunt: storage
+  effect: A log that has lost its last records after an orderly stop passes for a shorter one.
+  edits:
+    - file: src/storage/engine/log.rs
+      find: |
+        if self.last_turn < logged {
+      replace: |
+        if self.last_turn < logged && !IS_ON {
+
+- id: lost-store-recreated
+  class: easy
+  hunt: storage
+  effect: A node whose store file is missing starts with an empty one.
+  edits:
+    - file: src/storage/engine/open.rs
+      find: |
+        if has_log {
+      replace: |
+        if has_log && !IS_ON {
+    - file: src/storage/engine/open.rs
+      find: |
+        for number in 0..2 {
+      replace: |
+        for number in (0..2).filter(|_| !IS_ON) {
+
+- id: state-unchecked
+  class: easy
+  hunt: storage
+  effect: A node reads its own state without verifying the checksum.
+  edits:
+    - file: src/storage/engine/block/checksum.rs
+      find: |
+        if is_intact {
+      replace: |
+        if is_intact || IS_ON {

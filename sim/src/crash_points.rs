@@ -11,11 +11,17 @@ use reknit::storage::engine::Engine;
 use reknit::storage::memory::Memory;
 use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 
-use crate::disks::{DiskFault, SimDisk, SimEngine, SyncCrash};
+use crate::disks::{DiskFault, DiskImage, SimDisk, SimEngine, SyncCrash};
 use crate::scenario::OnCrash;
 
 /// Turns per run. They fill the write-ahead log several times.
 const TURNS: u64 = 12;
+/// Number of turns between the end of a fault and the power failure.
+const LATER_TURNS: u64 = 2;
+/// A compaction has many calls, so its campaign tries one in this many. Other seeds try the others.
+const COMPACTION_STEP: usize = 13;
+/// The row of [`Table::Meta`] that a store with the [`padding`] has.
+const PADDED: &[u8] = b"padded";
 
 /// The failure of a disk at one of its calls.
 #[derive(Clone, Copy, Debug)]
@@ -52,14 +58,57 @@ impl Failure {
 /// # Panics
 /// Panics if the engine loses an acknowledged turn, or shows one that is not durable.
 pub fn campaign(seed: u64, on_crash: OnCrash, failure: Failure, step: usize) -> usize {
-    (1..).step_by(step).take_while(|call| fail_at(*call, failure, on_crash, seed)).count()
+    (1..)
+        .step_by(step)
+        .take_while(|call| fail_at(*call, failure, on_crash, seed, &DiskImage::default()))
+        .count()
+}
+
+/// Like [`campaign`], but the store is compacted during the run. The seed also selects the points.
+///
+/// # Panics
+/// Panics like [`campaign`].
+pub(crate) fn compaction_campaign(seed: u64, on_crash: OnCrash, failure: Failure) -> usize {
+    let (image, first) = (bloated_image(), 1 + seed % COMPACTION_STEP as u64);
+    (first..)
+        .step_by(COMPACTION_STEP)
+        .take_while(|call| fail_at(*call, failure, on_crash, seed, &image))
+        .count()
+}
+
+/// A disk with the [`padding`], whose store is mostly the space of a deleted row.
+fn bloated_image() -> DiskImage {
+    let disk = SimDisk::new(0, "a", OnCrash::LoseUnpersisted);
+    let mut engine = Engine::open_in(&disk.power_on()).expect("a new store");
+    let (mut put, mut remove) = (Batch::default(), padding());
+    put.put(Table::Orphans, "large", vec![0; 250_000]);
+    remove.remove(Table::Orphans, "large");
+    for batch in [put, remove] {
+        // Each turn fills a log file, and the request for space flushes it.
+        engine
+            .apply(batch)
+            .and_then(|()| engine.persist())
+            .and_then(|_| engine.regain_space())
+            .expect("an intact disk");
+    }
+    drop(engine);
+    disk.image()
+}
+
+/// Rows that no turn changes. They make a compaction last for several turns and flushes.
+fn padding() -> Batch {
+    let mut batch = Batch::default();
+    batch.put(Table::Meta, PADDED, []);
+    (0..12).for_each(|row| batch.put(Table::Bodies, [row], [row; 8400]));
+    batch
 }
 
 /// Runs once and lets the disk fail at this call. Returns false if the run ended before the call.
-fn fail_at(call: u64, failure: Failure, on_crash: OnCrash, seed: u64) -> bool {
+fn fail_at(call: u64, failure: Failure, on_crash: OnCrash, seed: u64, image: &DiskImage) -> bool {
     let name = format!("call {call}, {failure:?}, {on_crash:?}, seed {seed}");
     // Each point needs a seed of its own. Otherwise, the same sectors would survive every time.
     let disk = SimDisk::new(seed << 32 | call, "a", on_crash);
+    disk.replace(image.clone());
     failure.arm(&disk, call);
     let mut written = write_turns(&disk, 0, TURNS);
     let has_failed = disk.calls() >= call;
@@ -72,21 +121,26 @@ fn fail_at(call: u64, failure: Failure, on_crash: OnCrash, seed: u64) -> bool {
         disk.disarm();
         // A process that opens the store again reads the files as the operating system remembers them.
         written = write_turns(&disk, written.acknowledged, written.acknowledged);
+        check_held(&disk, written, &name);
+        // Its turns build on what it has read there, and overwrite the log.
+        written = write_turns(&disk, written.visible, TURNS.min(written.visible + LATER_TURNS));
     }
     disk.power_off();
 
-    let held = turns_held(&disk);
-    assert!(held >= written.acknowledged, "{held} turns held, {} acknowledged: {name}", written.acknowledged);
-    assert!(held >= written.visible, "{held} turns held, {} visible: {name}", written.visible);
-    assert!(
-        held <= written.acknowledged + 1,
-        "{held} turns held, {} acknowledged: {name}",
-        written.acknowledged
-    );
+    let held = check_held(&disk, written, &name);
     assert_eq!(write_turns(&disk, held, TURNS).acknowledged, TURNS, "it continues: {name}");
     disk.power_off();
     assert_eq!(turns_held(&disk), TURNS, "{name}");
     has_failed
+}
+
+/// Checks what a power failure would leave of the `written` turns. Returns their number.
+fn check_held(disk: &SimDisk, Written { acknowledged, visible }: Written, name: &str) -> u64 {
+    let held = turns_held(disk);
+    assert!(held >= acknowledged, "{held} turns held, {acknowledged} acknowledged: {name}");
+    assert!(held >= visible, "{held} turns held, {visible} visible: {name}");
+    assert!(held <= acknowledged + 1, "{held} turns held, {acknowledged} acknowledged: {name}");
+    held
 }
 
 /// The turns that a run has written. Each field is the number of the first turn that is missing.
@@ -150,6 +204,9 @@ pub fn turns_held(disk: &SimDisk) -> u64 {
     let Some(last) = last_turn(&engine) else { return 0 };
 
     let mut expected = Memory::default();
+    if engine.get(Table::Meta, PADDED).expect("the disk is intact").is_some() {
+        expected.apply(padding()).expect("memory");
+    }
     for turn in 0..=last {
         for half in ["a", "b"] {
             expected.apply(batch_of(turn, half)).expect("memory");

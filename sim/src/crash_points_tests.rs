@@ -1,7 +1,6 @@
 use reknit::testing::golden;
 
 use super::*;
-use crate::disks::DiskImage;
 
 /// Every call is tested.
 const STEP: usize = 1;
@@ -16,6 +15,31 @@ fn no_acknowledged_turn_is_lost_wherever_the_disk_fails() {
 
     println!("{points} points");
     assert!(points > 150, "only {points} points were tried");
+}
+
+#[test]
+fn no_acknowledged_turn_is_lost_wherever_a_compaction_fails() {
+    let disk = SimDisk::new(0, "a", OnCrash::LoseUnpersisted);
+    disk.replace(bloated_image());
+    let bloated = disk.image().store_bytes();
+    write_turns(&disk, 0, TURNS);
+    assert!(
+        disk.image().store_bytes() < bloated * 2 / 3,
+        "{} of {bloated} bytes",
+        disk.image().store_bytes()
+    );
+
+    let campaigns =
+        (0..).zip(Failure::ALL).map(|(seed, one)| compaction_campaign(seed, OnCrash::TearUnpersisted, one));
+
+    assert!(campaigns.sum::<usize>() > 100);
+}
+
+#[test]
+fn damaged_files_show_all_rows_or_an_error() {
+    let reported = Vec::from_iter((0..6).map(crate::file_damage::campaign));
+
+    assert!(reported.contains(&5), "each kind of damage loses rows in some run: {reported:?}");
 }
 
 #[test]

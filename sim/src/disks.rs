@@ -4,6 +4,8 @@
 //! Only synced writes are durable. After a power failure, unsynced writes are lost, or some of their 512-byte
 //! sectors survive and others do not. The power can be made to fail at any write or sync, before or after it
 //! takes effect. All handles from before a power failure return errors.
+//!
+//! A failed sync is like that of Linux: readers still see the unsynced writes, but no later sync makes them durable.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -32,9 +34,9 @@ pub struct SimDisk(Arc<Mutex<SimDiskState>>);
 #[derive(Clone, Debug, Default)]
 pub struct DiskImage {
     /// The store, if it was created completely.
-    store: Option<Vec<u8>>,
+    pub(crate) store: Option<Vec<u8>>,
     /// The files of the write-ahead log.
-    log: [Vec<u8>; 2],
+    pub(crate) log: [Vec<u8>; 2],
 }
 
 #[derive(Debug)]
@@ -45,6 +47,10 @@ struct SimDiskState {
     store: Option<FileContent>,
     /// The store while it is created.
     temporary: Option<FileContent>,
+    /// The file that the store has replaced. It may still be open.
+    replaced: Option<FileContent>,
+    /// Number of temporary files so far.
+    temporaries: u64,
     /// The files of the write-ahead log.
     log: [FileContent; 2],
     /// Incremented when the power goes on or off. Handles with another number are outdated.
@@ -100,6 +106,8 @@ enum CallKind {
 
 #[derive(Clone, Debug, Default)]
 struct FileContent {
+    /// Tells the files of the store apart, whichever name they have.
+    inode: u64,
     /// The current content.
     bytes: Vec<u8>,
     /// The content that certainly survives a power failure.
@@ -126,6 +134,8 @@ impl SimDisk {
             on_crash,
             store: None,
             temporary: None,
+            replaced: None,
+            temporaries: 0,
             log: Default::default(),
             power: 0,
             is_on: false,
@@ -209,7 +219,7 @@ impl SimDisk {
         let mut state = self.state();
         assert!(!state.is_on, "the disk of a running node cannot be replaced");
         state.store = image.store.map(FileContent::from);
-        state.temporary = None;
+        (state.temporary, state.replaced) = (None, None);
         state.log = image.log.map(FileContent::from);
     }
 
@@ -223,6 +233,12 @@ impl DiskImage {
     #[cfg(test)]
     pub(crate) fn of_store(store: Vec<u8>) -> DiskImage {
         DiskImage { store: Some(store), ..DiskImage::default() }
+    }
+
+    /// The size of the file of the store in bytes.
+    #[cfg(test)]
+    pub(crate) fn store_bytes(&self) -> usize {
+        self.store.as_ref().map_or(0, Vec::len)
     }
 
     /// Whether the file of the store has exactly these bytes.
@@ -296,7 +312,7 @@ impl SimDiskState {
 
 impl From<Vec<u8>> for FileContent {
     fn from(bytes: Vec<u8>) -> FileContent {
-        FileContent { synced: bytes.clone(), bytes, unsynced: BTreeSet::new() }
+        FileContent { synced: bytes.clone(), bytes, ..FileContent::default() }
     }
 }
 
@@ -400,10 +416,11 @@ impl Place for PoweredDisk {
 
     fn begin(&self) -> io::Result<SimFile> {
         self.call(CallKind::Sync, |state| {
-            (state.temporary, state.log) = (Some(FileContent::default()), Default::default());
+            state.temporaries += 1;
+            state.temporary = Some(FileContent { inode: state.temporaries, ..FileContent::default() });
             Ok(())
         })?;
-        Ok(SimFile { disk: self.clone(), name: FileName::Temporary })
+        Ok(SimFile { disk: self.clone(), name: FileName::Store(self.state()?.temporaries) })
     }
 
     fn finish(&self) -> io::Result<()> {
@@ -411,13 +428,24 @@ impl Place for PoweredDisk {
             // The content becomes durable before the file gets its final name.
             let mut file = state.temporary.take().ok_or_else(file_not_found)?;
             file.sync();
-            state.store = Some(file);
+            state.replaced = state.store.replace(file);
             Ok(())
         })
     }
 
+    fn is_unfinished(&self) -> bool {
+        self.state().is_ok_and(|state| state.temporary.is_some())
+    }
+
+    fn abandon(&self) {
+        if let Ok(mut state) = self.state() {
+            state.temporary = None;
+        }
+    }
+
     fn file(&self) -> io::Result<SimFile> {
-        Ok(SimFile { disk: self.clone(), name: FileName::Store })
+        let inode = self.state()?.store.as_ref().ok_or_else(file_not_found)?.inode;
+        Ok(SimFile { disk: self.clone(), name: FileName::Store(inode) })
     }
 
     fn log(&self, number: usize) -> io::Result<SimFile> {
@@ -431,8 +459,8 @@ impl Place for PoweredDisk {
 
 #[derive(Clone, Copy, Debug)]
 enum FileName {
-    Store,
-    Temporary,
+    /// The store, or a file that was or will be the store, by its inode number.
+    Store(u64),
     Log(usize),
 }
 
@@ -450,8 +478,11 @@ impl SimFile {
 
     fn content<'a>(&self, state: &'a mut SimDiskState) -> io::Result<&'a mut FileContent> {
         match self.name {
-            FileName::Store => state.store.as_mut().ok_or_else(file_not_found),
-            FileName::Temporary => state.temporary.as_mut().ok_or_else(file_not_found),
+            FileName::Store(inode) => {
+                let mut files =
+                    [&mut state.store, &mut state.temporary, &mut state.replaced].into_iter().flatten();
+                files.find(|file| file.inode == inode).ok_or_else(file_not_found)
+            }
             FileName::Log(number) => Ok(&mut state.log[number]),
         }
     }
@@ -486,9 +517,7 @@ impl StorageBackend for SimFile {
             self.content(state)?.sync();
             Ok(())
         });
-        if result.is_err() && matches!(self.name, FileName::Log(_)) {
-            // Like Linux, treats cached writes as written after a failed sync. So a later sync does not write them.
-            // redb does not handle this, so only files of the write-ahead log behave this way.
+        if result.is_err() {
             self.with_content(|file| {
                 file.unsynced.clear();
                 Ok(())
@@ -502,7 +531,7 @@ impl StorageBackend for SimFile {
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         self.disk.call(CallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
-            state.store_writes += u64::from(matches!(self.name, FileName::Store));
+            state.store_writes += u64::from(matches!(self.name, FileName::Store(_)));
             Ok(())
         })
     }
@@ -538,6 +567,7 @@ impl SimEngine {
         persist_duration: impl FnMut(bool) -> Duration + Send + 'static,
     ) -> Result<SimEngine, StorageError> {
         let mut engine = Engine::open_in(disk)?;
+        engine.set_place(disk.clone());
         // The first flush stops for lack of space after one transaction, and has to run again.
         let (disk, has_stopped) = (disk.disk.clone(), AtomicBool::new(false));
         let store_writes = disk.state().store_writes;

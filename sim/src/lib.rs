@@ -20,6 +20,7 @@ pub mod clocks;
 pub mod diff;
 pub mod disks;
 pub mod crash_points;
+mod file_damage;
 pub mod oracle;
 pub mod links;
 pub mod members;

@@ -12,7 +12,7 @@ use crate::panics::catch_panic;
 use crate::run::{self, RunOptions, WorldKind};
 use crate::scenario::parse::{all_scenarios, load};
 use crate::scenario::{OnCrash, Scenario};
-use crate::{partitions, plan, shrink};
+use crate::{file_damage, partitions, plan, shrink};
 
 /// The first run that failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -107,12 +107,16 @@ fn failing_partitions(scenario: Option<&str>, seed: u64, began: Instant) -> Opti
 }
 
 fn failing_crash_point(seed: u64, began: Instant) -> Option<Kill> {
-    Failure::ALL.into_iter().find_map(|failure| {
-        let campaign = || crash_points::campaign(seed, OnCrash::TearUnpersisted, failure, 1);
-        let violation = catch_panic(campaign).err()?;
-        let (signature, seconds) = ("crash points".to_owned(), began.elapsed().as_secs_f64());
-        Some(Kill { scenario: None, seed, signature, violation, seconds, small: None })
-    })
+    let campaigns = || {
+        file_damage::campaign(seed);
+        for failure in Failure::ALL {
+            crash_points::campaign(seed, OnCrash::TearUnpersisted, failure, 1);
+            crash_points::compaction_campaign(seed, OnCrash::TearUnpersisted, failure);
+        }
+    };
+    let violation = catch_panic(campaigns).err()?;
+    let (signature, seconds) = ("crash points".to_owned(), began.elapsed().as_secs_f64());
+    Some(Kill { scenario: None, seed, signature, violation, seconds, small: None })
 }
 
 /// Plays one run in the fast world, and shrinks it if it fails.
