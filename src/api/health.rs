@@ -84,11 +84,16 @@ pub struct ProbeOk {
     status: &'static str,
 }
 
+/// The answer to a probe that succeeds.
+pub(super) fn probe_ok() -> Response {
+    json(&ProbeOk { status: "ok" })
+}
+
 /// `GET /livez`: fails only if the node's loop has ended. A restart helps then.
 pub async fn livez(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
     match tokio::time::timeout(PROBE_TIMEOUT, state.status()).await {
         Ok(Err(problem)) if problem.code() == Code::Stopped => Err(problem),
-        Ok(_) | Err(_) => Ok(json(&ProbeOk { status: "ok" })),
+        Ok(_) | Err(_) => Ok(probe_ok()),
     }
 }
 
@@ -106,7 +111,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         Mode::Normal if state.store.expects_contact() && status.dots_seen == 0 => {
             Err(Problem::new(Code::Syncing, "this node is new and waits for its seed nodes"))
         }
-        Mode::Normal | Mode::ReadOnly => Ok(json(&ProbeOk { status: "ok" })),
+        Mode::Normal | Mode::ReadOnly => Ok(probe_ok()),
         Mode::Draining => Err(Problem::new(Code::Draining, "this node is stopping")),
         Mode::Syncing => {
             Err(Problem::new(Code::Syncing, "this node is new and still doing its initial sync"))

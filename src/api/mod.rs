@@ -47,6 +47,7 @@ mod scrape;
 mod server_tests;
 mod siblings;
 mod sizes;
+mod starting;
 pub(crate) mod state;
 mod sync;
 mod tags;
@@ -78,6 +79,7 @@ pub use crate::store::{
 pub use problem::{Code, Problem};
 pub(crate) use restore::RestoreSummary;
 pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
+pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
 pub(crate) use transfer::write_line as write_export_line;
 

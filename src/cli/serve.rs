@@ -22,7 +22,7 @@ use tokio::time::timeout;
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
 use crate::model::{Reply, Request};
-use crate::server::{Server, ServerError};
+use crate::server::{Server, ServerError, check_data};
 use crate::storage::engine::Engine;
 use crate::store::Store;
 use logging::{LogHandle, announce, print_line, start_log, targets};
@@ -86,7 +86,10 @@ impl Args for ServeArguments {
         command
             .after_help(HELP)
             .arg(Arg::new("CONFIG").value_parser(value_parser!(PathBuf)).help("Configuration file (YAML)"))
-            .arg(switch("check-config", "Check the configuration and exit"))
+            .arg(switch(
+                "check-config",
+                "Check the configuration and the stored data, change nothing, and exit",
+            ))
             .arg(switch("print-config", "Print the configuration with the source of each value, and exit"))
             .arg(
                 restore
@@ -119,8 +122,11 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         return Ok(());
     }
     if arguments.get_flag("check-config") {
-        let warnings = config.check_start(arguments.get_one::<PathBuf>("restore").map(PathBuf::as_path));
-        warnings.map_err(NodeFailure::Config)?.iter().for_each(|warning| eprintln!("warning: {warning}"));
+        let backup = arguments.get_one::<PathBuf>("restore").map(PathBuf::as_path);
+        let mut warnings = config.check_start(backup).map_err(NodeFailure::Config)?;
+        let data = check_data(&config, backup).map_err(ConfigError::Contradiction);
+        warnings.extend(data.map_err(NodeFailure::Config)?);
+        warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
         print_line("the configuration is valid");
         return Ok(());
     }

@@ -2,9 +2,11 @@
 //! the log and the process's limits belong to the program.
 #![allow(clippy::disallowed_methods, reason = "a server starts its own tasks")]
 
+mod data_check;
 mod error;
 mod node_loop;
 mod process;
+mod slow_start;
 
 use std::fmt;
 
@@ -13,6 +15,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::config::Config;
 use crate::store::{ClusterMember, NodeEvents, Store, StoreError};
+pub(crate) use data_check::check_data;
 pub use error::ServerError;
 pub(crate) use node_loop::rng;
 use process::{NodeCredentials, NodeProcess};

@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 use super::error::ServerError;
 use crate::config::Config;
 use crate::driver::tokio_world::{
-    ClusterIdentity, LoopThread, StorageMetrics, SystemClock, TcpNetwork, connect_engine, spawn_loop,
+    Ballast, ClusterIdentity, LoopThread, StorageMetrics, SystemClock, TcpNetwork, connect_engine, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, RequestEnvelope};
 use crate::model::{Now, Placement};
@@ -59,8 +59,8 @@ impl LoopParts {
     ) -> Result<LoopThread, ServerError> {
         let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
         let step = format!("open the data in {}", config.data_dir.display());
-        let config = config.clone();
-        let open_node = move |retries| {
+        let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
+        let try_open = move |retries| {
             reader.set(None);
             let mut engine = open_engine(&config.data_dir, retries)?;
             connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
@@ -73,14 +73,19 @@ impl LoopParts {
             reader.set(Some(disk));
             Ok(node)
         };
+        let open_node = move |retries| match try_open(retries) {
+            Err(StorageError::Full(_)) if ballast.as_ref().is_some_and(Ballast::release) => try_open(retries),
+            opened => opened,
+        };
         let node = open_node(0).map_err(|error: StorageError| ServerError::start(&step, error))?;
         let reopen = move || open_node(LOCKED_RETRIES);
         spawn_loop(node, clock, network, envelopes, notifier, reopen).map_err(ServerError::of_loop)
     }
 }
 
-/// Opens the disk, with retries while a reader still uses it.
+/// Opens the disk, with retries while a reader still uses it. The store was created before the identity of the cluster.
 fn open_engine(data_dir: &Path, retries: u32) -> Result<Engine, StorageError> {
+    Engine::check_exists(data_dir)?;
     for _ in 0..retries {
         match Engine::open(data_dir) {
             Err(StorageError::Locked) => std::thread::sleep(LOCKED_PAUSE),

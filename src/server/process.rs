@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
+use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
 use crate::config::Config;
 use crate::driver::tokio_world::{
@@ -63,11 +64,9 @@ impl NodeProcess {
         let tls = config.read_tls().map_err(|error| ServerError::start("read the certificates", error))?;
         let secrets = config.cluster_secrets();
         let secrets = secrets.map_err(|error| ServerError::start("read the cluster secret", error))?;
-        let is_new = !config.data_dir.exists();
+        let probes = answer_probes(&listener, tls.clone(), SLOW_AFTER);
+        let _probes = probes.map_err(|error| ServerError::start("answer probes", error))?;
         let cluster = open_identity(config)?;
-        if is_new {
-            keep_private(&config.data_dir)?;
-        }
         let clock = SystemClock::start();
         let reader = SharedReader::default();
         let notifier = DurableNotifier::default();
@@ -263,9 +262,13 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
 /// Reads the identity of the cluster, or creates one. If the node has seed nodes, a new identity is provisional: the
 /// node gives it up when it joins their cluster. Data of format 1 is converted first, and its members count like seed nodes.
 fn open_identity(config: &Config) -> Result<ClusterIdentity, ServerError> {
+    let is_new = !config.data_dir.exists();
     let has_members = conversion::convert(&config.data_dir, &config.policies).map_err(|error| {
         ServerError::start(&format!("open the data in {}", config.data_dir.display()), error)
     })?;
+    if is_new {
+        keep_private(&config.data_dir)?;
+    }
     let credentials = ClusterCredentials::new(rng(), has_seeds(config) || has_members);
     let identity = ClusterIdentity::open(&config.data_dir, credentials);
     identity.map_err(|error| ServerError::start("read the identity of the cluster", error))

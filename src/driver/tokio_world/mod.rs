@@ -3,6 +3,7 @@
 //! Sockets belong to the I/O runtime, and the loop has its own thread. A slow disk therefore never blocks a
 //! connection. Peers connect to the same port as clients: see [`peers::Peers::accept`].
 
+mod ballast;
 mod clock;
 mod counters;
 pub mod cluster_identity;
@@ -25,6 +26,7 @@ mod thread;
 pub(crate) mod testbed;
 
 pub use authentication::{ClusterKeys, RefusedPeer};
+pub(crate) use ballast::Ballast;
 pub use clock::SystemClock;
 pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::{mpsc, oneshot};
 
+use super::ballast::{self, Ballast};
 use super::clock::SystemClock;
 use super::counters::PeerCounter;
 use super::network::TcpNetwork;
@@ -88,9 +89,19 @@ pub fn spawn_loop<N: StateMachine + Send + 'static>(
 
 /// Gives an engine the threads, the clock and the free space of this host. `data_dir` contains its files.
 pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock, metrics: &StorageMetrics) {
-    engine.set_flush_runner(flush_runner());
+    let (ballast, free_space) = (Ballast::of(&data_dir), free_space(data_dir));
+    let free_bytes = free_space.clone();
+    let renew_ballast = move || ballast.as_ref().is_none_or(|ballast| ballast.renew(free_bytes()));
+    if !renew_ballast() {
+        engine.await_free_bytes(ballast::FREE_BYTES_MIN);
+    }
+    let mut run_flush = flush_runner();
+    engine.set_flush_runner(Box::new(move |flush| {
+        renew_ballast();
+        run_flush(flush);
+    }));
     engine.set_sync_runner(sync_runner());
-    engine.set_free_space(free_space(data_dir));
+    engine.set_free_space(free_space);
     engine.set_flush_clock(Box::new(move || clock.now().mono.0));
     engine.set_times_observer(metrics.observer());
 }

@@ -43,6 +43,12 @@ impl Coverage {
         }
     }
 
+    /// The placement rules that the rows follow.
+    #[cfg(feature = "server")]
+    pub(crate) fn placement(&self) -> &Placement {
+        &self.placement
+    }
+
     pub(crate) fn is_complete(&self, partition: PartitionId) -> bool {
         self.complete.contains(&partition)
     }
