@@ -124,6 +124,12 @@
       replace: |
         if IS_ON { all.clear(); }
         if !all.iter().any(includes) {
+    - file: src/protocol/conflict/cell/mod.rs
+      find: |
+        if !all.iter().any(makes_redundant) {
+      replace: |
+        if IS_ON { all.clear(); }
+        if !all.iter().any(makes_redundant) {
 
 - id: counter-part-continued
   class: hard
@@ -134,3 +140,101 @@
         let is_own = |id: &&PartId| id.origin == dot.origin && id.began > key.parts_since;
       replace: |
         let is_own = |id: &&PartId| id.origin == dot.origin && (IS_ON || id.began > key.parts_since);
+    - file: src/protocol/replica/cells.rs
+      find: |
+        self.own_writes.lost = self.issued;
+      replace: |
+        self.own_writes.lost = if IS_ON { 0 } else { self.issued };
+
+- id: touch-rewrites
+  class: hard
+  effect: A change of the deadline writes the value again.
+  edits:
+    - file: src/protocol/conflict/admission.rs
+      find: |
+        if takes_cells(level, policy) {
+            return None;
+      replace: |
+        if takes_cells(level, policy) && !IS_ON {
+            return None;
+
+- id: shortest-deadline
+  class: hard
+  effect: Of concurrent deadlines, the shortest wins.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        state.deadline.filter(|_| !states.iter().any(|other| changes_deadline(&other.cell, &state.cell)))
+      replace: |
+        let is_shorter = |other: &CellState| IS_ON && other.deadline.is_some() && other.deadline < state.deadline;
+        state.deadline.filter(|_| !states.iter().any(|other| is_shorter(other) || changes_deadline(&other.cell, &state.cell)))
+
+- id: expiry-final
+  class: hard
+  effect: A node that missed a renewal wipes the count.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        (!is_renewed).then_some(theirs.expired)
+      replace: |
+        (IS_ON || !is_renewed).then_some(theirs.expired)
+
+- id: deadline-ends-later
+  class: medium
+  effect: An old deadline also ends the increments that were made after it.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        if share.at < cell.ended {
+      replace: |
+        if share.at < cell.ended || IS_ON && cell.ended.0 > 0 {
+
+- id: delete-keeps-increments
+  class: easy
+  effect: A put or delete does not remove the increments that it has seen.
+  edits:
+    - file: src/protocol/conflict/cell/write.rs
+      find: |
+        for share in &mut cell.shares {
+      replace: |
+        for share in cell.shares.iter_mut().filter(|_| !IS_ON) {
+
+- id: fold-early
+  class: medium
+  effect: A write folds the shares of origins that are not retired.
+  edits:
+    - file: src/protocol/conflict/cell/write.rs
+      find: |
+        fold(&mut state.cell, key.known.seen.retired().below);
+      replace: |
+        fold(&mut state.cell, if IS_ON { writer.dot.origin.generation() } else { key.known.seen.retired().below });
+
+- id: collect-unjoined
+  class: hard
+  effect: The collector removes one of several concurrent cells.
+  edits:
+    - file: src/protocol/gc/collector.rs
+      find: |
+        } else if join_counter(cx, &key)? {
+      replace: |
+        } else if !IS_ON && join_counter(cx, &key)? {
+
+- id: resync-keeps-parts
+  class: hard
+  effect: A resync keeps the deleted value and increments in a new cell of the stale member.
+  edits:
+    - file: src/protocol/gc/resync/parts.rs
+      find: |
+        if is_deleted && cx
+      replace: |
+        if is_deleted && !IS_ON && cx
+
+- id: unexpires
+  class: hard
+  effect: An expired value returns when the clock is set back.
+  edits:
+    - file: src/node/expiry.rs
+      find: |
+        if now != self.expiry.last {
+      replace: |
+        if now != self.expiry.last && !IS_ON {

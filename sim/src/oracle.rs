@@ -20,6 +20,7 @@ use reknit::node::{Event, Level};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::{Data, Durable, Pull, Push, ReadReply, Repair, StepEnd, StepPart};
 
+use crate::check::cells::CellChecker;
 use crate::check::clock::ClockBounds;
 use crate::check::counters::CounterChecker;
 use crate::check::facts::{Facts, Floor, KeyNo, NodeNo};
@@ -46,6 +47,7 @@ pub struct Oracle {
     histories: HistoryChecker,
     siblings: SiblingChecker,
     counters: CounterChecker,
+    cells: CellChecker,
     majorities: MajorityChecker,
     orphans: OrphanChecker,
     /// Operations on keys under the default conflict policy.
@@ -134,6 +136,7 @@ impl Oracle {
     /// Sets which keys have histories or siblings.
     pub fn set_policies(&mut self, policies: Policies) {
         self.siblings.set_policies(policies.clone());
+        self.cells.set_policies(policies.clone());
         self.counters.set_policies(policies.clone());
         self.histories.set_policies(policies);
     }
@@ -147,6 +150,9 @@ impl Oracle {
     pub fn invoked(&mut self, at: Duration, op: OpId, node: &str, request: &Request) {
         self.orphans.invoked(op.0, request);
         let Some((key, operation)) = key_operation(request) else { return };
+        if CellChecker::applies_to(key) {
+            return self.cells.submitted(op.0, node, key, request);
+        }
         if self.counters.applies_to(key) {
             return self.counters.submitted(op.0, node, request);
         }
@@ -187,6 +193,7 @@ impl Oracle {
     /// Sets the latest time that a node's wall clock showed during an operation. Called just before
     /// [`Oracle::answered`].
     pub fn set_wall(&mut self, op: OpId, wall: WallTime) {
+        self.cells.set_wall(op.0, wall);
         if let Some(client_op) = self.ops.get_mut(&op) {
             client_op.wall = Some(wall);
         }
@@ -273,7 +280,10 @@ impl Oracle {
         let node = self.facts.node_number(from);
         let sighting = Sighting { at, node, site: Site::Message };
         for Entry { key, version } in entries {
-            if self.counters.applies_to(key) {
+            if CellChecker::applies_to(key) {
+                self.cells.observed(key, version);
+                self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
+            } else if self.counters.applies_to(key) {
                 self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
             } else if self.histories.applies_to(key) || self.siblings.applies_to(key) {
                 self.observe_multi_version(sighting, from, key, version);
@@ -315,6 +325,7 @@ impl Oracle {
     /// A node left the cluster or was removed, or others believe so.
     pub fn departed(&mut self) {
         self.counters.departed();
+        self.cells.departed();
         self.majorities.end();
     }
 
@@ -332,6 +343,7 @@ impl Oracle {
                 let node = self.facts.node_number(node);
                 self.facts.begin_resync(node);
                 self.histories.resync_began();
+                self.cells.may_lose_versions();
                 self.durability_epoch += 1;
                 self.tally.add(CountedEvent::Resync);
             }
@@ -350,6 +362,7 @@ impl Oracle {
     fn end_resync(&mut self, node: &str) {
         let node = self.facts.node_number(node);
         if std::mem::take(&mut self.facts.node_mut(node).is_resyncing) {
+            self.cells.may_lose_versions();
             self.durability_epoch += 1;
         }
     }

@@ -90,6 +90,8 @@ pub(crate) struct Share {
     pub expired: RunningSum,
     /// Those that had reached a peer, as far as the process knew. A resync can remove these and keep the others.
     pub delivered: RunningSum,
+    /// Whether a resync has removed increments. The share may be older than its process knew it, so that begins another.
+    pub is_closed: bool,
 }
 
 /// The sum of the increments of a share up to a sequence number. The default is that of none.
@@ -103,7 +105,17 @@ impl Share {
     /// A share without operations.
     pub fn new(id: ShareId, began: WallTime) -> Share {
         let none = RunningSum::default();
-        Share { id, began, at: began, touched: 0, added: none, removed: none, expired: none, delivered: none }
+        Share {
+            id,
+            began,
+            at: began,
+            touched: 0,
+            added: none,
+            removed: none,
+            expired: none,
+            delivered: none,
+            is_closed: false,
+        }
     }
 
     /// The increments that no longer count.

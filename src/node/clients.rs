@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::model::{
     Ack, Condition, Entry, Imported, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId, PeerStatus,
-    RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -279,7 +279,16 @@ impl<S: Storage> Node<S> {
         }
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
+        if self.copies_into_cell(policy, &change)
+            && self.resync.holds_back(policy, key, state.versions, state.known.collected)
+        {
+            return Err(Refusal::Mode(Mode::Syncing));
+        }
         admission::refuse_at(self.cluster_level(), policy, state, condition, &change).map_or(Ok(change), Err)
+    }
+
+    fn copies_into_cell(&self, policy: Policy, change: &Change) -> bool {
+        change.needs_old_value() && admission::takes_cells(self.cluster_level(), policy)
     }
 
     /// Stores a change that has been admitted.
@@ -290,8 +299,11 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Entry, StorageError> {
+        let (saw, policy) = (Saw::of(condition, &change), self.cx.replica.policy(&key));
+        if self.copies_into_cell(policy, &change) {
+            self.resync.on_copied(policy, &key, current.versions());
+        }
         let (level, cx) = (self.cluster_level(), &mut self.cx);
-        let (saw, policy) = (Saw::of(condition, &change), cx.replica.policy(&key));
         let change = match change {
             Change::Expire(lifetime) => {
                 admission::rewrite(level, policy, cx.replica.key_state(cx.now, current.versions()), lifetime)

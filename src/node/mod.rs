@@ -8,6 +8,7 @@ mod bootstrap;
 pub mod buggify;
 mod clients;
 mod disk_full;
+mod expiry;
 mod leaving;
 mod level;
 mod partition;
@@ -84,6 +85,7 @@ pub struct Node<S> {
     has_been_filled: bool,
     /// Set during the bootstrap.
     bootstrap: Option<bootstrap::Bootstrap>,
+    expiry: expiry::ExpiryGuard,
     leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
 }
@@ -175,6 +177,7 @@ impl<S: Storage> Node<S> {
         let has_been_filled = is_filling || !replica.seen().is_empty();
         let mut node = Node {
             cx: Context { now, store, replica, membership, rng, out },
+            expiry: expiry::ExpiryGuard::new(identity.high_water, now),
             saved: identity,
             format,
             pushes: Pushes::default(),
@@ -211,8 +214,7 @@ impl<S: Storage> Node<S> {
     /// # Errors
     /// The storage failed. Drop the node and open it again.
     pub fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
-        self.cx.now = now;
-        self.cx.replica.correct_clock(now);
+        self.set_time(now)?;
         // Other partitions share the store, and may have filled it since the last input.
         self.check_disk()?;
         match input {
@@ -262,6 +264,7 @@ impl<S: Storage> Node<S> {
             self.acks.next_wakeup(),
             self.votes.next_wakeup(),
             self.disk.next_wakeup(),
+            self.expiry.next_wakeup(),
             self.leaving.as_ref().map(leaving::Leaving::next_wakeup),
         ];
         wakeups.into_iter().flatten().min()

@@ -84,8 +84,7 @@ impl<S: Storage> Node<S> {
         now: Now,
         step: &AtomicStep,
     ) -> Result<Result<CheckedStep, Refusal>, StorageError> {
-        self.cx.now = now;
-        self.cx.replica.correct_clock(now);
+        self.set_time(now)?;
         self.check_disk()?;
         if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| step.is_write()) {
             return Ok(Err(refusal));

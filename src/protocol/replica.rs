@@ -281,7 +281,7 @@ impl Replica {
     }
 
     /// Replaces all versions of a key by a new one of this node.
-    fn replace_row(
+    pub(crate) fn replace_row(
         &mut self,
         store: &mut impl Storage,
         Entry { key, version }: Entry,

@@ -198,6 +198,9 @@ impl JudgedCall<'_> {
         after.keys().into_iter().chain(shown.keys.keys()).find_map(|key| {
             // A key without a row may have come and gone during the call. A mirror must then have heard of both.
             let row = self.steady_row(key).filter(|row| is_mirror || !row.is_empty())?;
+            if self.outlasts_deadline(key, row) {
+                return None;
+            }
             let right = self.state_of(key, row);
             let told = shown.keys.get(key).map_or(KeyState::Values(Vec::new()), KeyState::permanent);
             let (code, what) = match self.kind {
@@ -256,6 +259,14 @@ impl JudgedCall<'_> {
     fn steady_row(&self, key: &Key) -> Option<&[Version]> {
         let (before, after) = self.censuses?;
         before.row(key, self.owed(key)).filter(|row| after.row(key, self.owed(key)) == Some(row))
+    }
+
+    /// Whether a deadline ends only a part of concurrent increments. Their sum then depends on the node's clock.
+    fn outlasts_deadline(&self, key: &Key, row: &[Version]) -> bool {
+        let at = |millis| view::values(self.policies.of(key), row, millis);
+        let has_cell =
+            row.iter().any(|version| matches!(version.causality, reknit::model::Causality::Cell(_)));
+        has_cell && row.len() > 1 && at(0) != at(u64::MAX - 1)
     }
 
     fn owed(&self, key: &Key) -> Option<&[Version]> {

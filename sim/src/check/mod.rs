@@ -25,6 +25,7 @@ pub mod replication;
 pub mod histories;
 pub mod siblings;
 pub mod counters;
+pub(crate) mod cells;
 pub mod majority;
 pub(crate) mod orphans;
 

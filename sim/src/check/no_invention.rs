@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Version, WallTime};
+use reknit::model::{Causality, Version, WallTime};
 
 /// A client's operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,6 +99,16 @@ impl SubmittedWrites {
         winner: Option<&Version>,
         clocks: ClockQuality,
     ) -> Option<&'static str> {
+        if version.tombstone && matches!(version.causality, Causality::Cell(_)) {
+            // A node whose clock was set back far keeps a value expired.
+            let is_expiring = |put: &SubmittedPut| put.count > 0 && put.ttl.is_some();
+            let has_deadline = winner.map_or_else(
+                || self.puts.values().flatten().any(is_expiring),
+                |value| value.expires_at.is_some(),
+            );
+            return (!has_deadline || clocks == ClockQuality::Close)
+                .then_some("a node ended a value without a reason");
+        }
         match (version.votes, version.vote_winner) {
             (0, Some(_)) => return Some("a version without votes names a vote winner"),
             (1.., None) => return Some("a vote result names no winner"),

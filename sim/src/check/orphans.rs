@@ -37,6 +37,7 @@ impl OrphanChecker {
             {
                 vec![key.clone()]
             }
+            Request::Expire { key, .. } => vec![key.clone()],
             Request::Atomic { steps } => steps.iter().map(|step| step.key.clone()).collect(),
             _ => return,
         };

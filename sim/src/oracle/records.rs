@@ -7,6 +7,7 @@ use reknit::model::{Dot, DotSet, Key, Version};
 
 use super::tally::CountedEvent;
 use super::{Oracle, Sighting};
+use crate::check::cells::CellChecker;
 use crate::check::dump::AccountedFor;
 use crate::check::facts::{Floor, KeyNo, VersionFacts, VersionNo};
 use crate::check::promises::{CONV, DOT, L_REPL, NOINV, SAFE_GC, VOTE};
@@ -38,6 +39,7 @@ impl Oracle {
         self.histories.forget(node);
         self.siblings.forget(node);
         self.counters.disk_replaced(records, others);
+        self.cells.disk_replaced(others);
         let node = self.facts.node_number(node);
         let mut corrupt = std::mem::take(&mut self.facts.node_mut(node).corrupt);
         let is_resyncing = self.facts.node_mut(node).is_resyncing;
@@ -153,6 +155,7 @@ impl Oracle {
         let mut findings = self.histories.judge_cluster(running);
         findings.extend(self.siblings.judge_cluster(running));
         findings.extend(self.counters.judge_cluster(running));
+        findings.extend(self.cells.judge_cluster(running, self.clock_bounds.as_ref()));
         for Finding { code, key, text } in findings {
             let Some(key) = key.map(|key| self.facts.key_number(&key)) else { continue };
             // A write replaces only the versions that its node still holds, which may be fewer after a corruption.
@@ -217,7 +220,7 @@ impl Oracle {
             let number = self.facts.key_number(key);
             self.facts.node_mut(sighting.node).corrupt.remove(&number);
             let is_other_policy = self.histories.applies_to(key) || self.siblings.applies_to(key);
-            if is_other_policy || self.counters.applies_to(key) {
+            if is_other_policy || self.counters.applies_to(key) || CellChecker::applies_to(key) {
                 continue;
             }
             for version in versions {

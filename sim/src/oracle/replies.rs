@@ -15,6 +15,10 @@ use crate::check::{Site, clock, dot, durability, no_resurrection, version_order}
 impl Oracle {
     /// A node replies to a client. Ignores replies after [`Oracle::lost`] and those with an unknown id.
     pub fn answered(&mut self, at: Duration, op: OpId, reply: &Reply) {
+        if self.cells.answered(op.0, reply) {
+            self.latest_collectable = self.latest_collectable.max(self.cells.latest().millis);
+            return;
+        }
         if self.counters.answered(op.0, reply) {
             return;
         }

@@ -6,6 +6,7 @@
 
 mod calls;
 pub mod catalogue;
+mod cells;
 mod clients;
 pub mod draws;
 mod faults;
@@ -18,6 +19,7 @@ use std::time::Duration;
 use draws::Draws;
 use kinds::Kinds;
 
+pub use cells::CELL_OPERATIONS_MAX;
 pub use clients::{INCREMENTS_MAX, OPERATIONS, STORM};
 pub use materialise::materialise;
 

@@ -49,6 +49,7 @@ fn every_value_is_put_under_one_key_only() {
             if let Step::Put { key, value, .. } = timed.step
                 // Counters hold numbers.
                 && !key.starts_with(b"c/")
+                && !key.starts_with(b"cell/")
             {
                 let other = values.insert(value, key.clone());
                 assert!(other.is_none_or(|other| other == key), "seed {seed}");
@@ -112,6 +113,7 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::SetDuplicate(_) => "set duplicate",
         Step::SetDelay(_) => "set delay",
         Step::Put { .. }
+        | Step::Change { .. }
         | Step::Delete { .. }
         | Step::Get { .. }
         | Step::Call { .. }
@@ -255,7 +257,8 @@ fn clients_write_often_and_concurrently() {
         let is_request = |step: &Step| kind(step).is_none() && !matches!(step, Step::Call { .. });
         let operations = run.timeline.iter().filter(|timed| is_request(&timed.step)).count() as u64;
         assert!(
-            (OPERATIONS.0..=OPERATIONS.1 + STORM + INCREMENTS_MAX + 2).contains(&operations),
+            (OPERATIONS.0..=OPERATIONS.1 + STORM + INCREMENTS_MAX + CELL_OPERATIONS_MAX + 2)
+                .contains(&operations),
             "seed {seed}: {operations}"
         );
         races += writes

@@ -67,6 +67,7 @@ fn policies(seed: u64) -> Policies {
     }
     if Draws::of(seed, "counters").chance(50) {
         rules.push((b"c/".to_vec(), Policy::Counter));
+        rules.push((b"cell/c/".to_vec(), Policy::Counter));
     }
     Policies::new(rules).expect("the prefixes differ")
 }

@@ -20,7 +20,7 @@ pub mod write;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use reknit::model::Policies;
+use reknit::model::{Lifetime, Policies};
 use reknit::node::buggify::RareBehavior;
 use reknit::node::settings::CollisionRule;
 
@@ -225,6 +225,17 @@ pub enum Step {
         key: Vec<u8>,
         /// Options.
         options: WriteOptions,
+    },
+    /// An increment, a change of the deadline, or both.
+    Change {
+        /// The node that gets the request.
+        node: String,
+        /// The key.
+        key: Vec<u8>,
+        /// The number to add, if any.
+        delta: Option<i64>,
+        /// When the key expires.
+        lifetime: Lifetime,
     },
     /// `get N KEY [read=2|read=majority]`: only the standing checks judge the result.
     Get {

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use reknit::model::Ack;
+use reknit::model::{Ack, Lifetime};
 
 use super::figures::{bandwidth, draw, duration, share, show_duration};
 use super::lexer::{Keys, LineReader, SyntaxError, numbered};
 use super::points::POINTS;
 use super::{Boundary, CheckedNodes, Expectation, Found, Point, Step, WriteOptions};
+use crate::check::cells::PREFIX as CELL_PREFIX;
 
 /// The options of `put` and `delete`: syntax and meaning.
 pub const OPTIONS: &[(&str, &str)] = &[
@@ -65,6 +66,40 @@ pub(super) fn read_delete(line: &mut LineReader<'_>) -> Result<Vec<Step>, Syntax
             let word = word.expect("a range was read from a word");
             numbers.map(|number| numbered(&word, &prefix, number).map(delete)).collect()
         }
+    }
+}
+
+pub(super) fn read_add(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
+    let (node, key) = (line.node()?, read_cell_key(line)?);
+    let delta = Some(line.number::<i64>("a whole number")?);
+    let mut lifetime = Lifetime::Keep;
+    if line.peek().is_some() {
+        let word = line.take("an option")?;
+        let time =
+            word.text.strip_prefix("ttl=").ok_or_else(|| word.error("expected an option such as ttl=10s"))?;
+        lifetime = Lifetime::For(duration(time).map_err(|message| word.error(message))?);
+    }
+    Ok(vec![Step::Change { node, key, delta, lifetime }])
+}
+
+pub(super) fn read_expire(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
+    let (node, key) = (line.node()?, read_cell_key(line)?);
+    let word = line.take("a time to live, or 'never'")?;
+    let lifetime = match word.is("never") {
+        true => Lifetime::Forever,
+        false => Lifetime::For(duration(&word.text).map_err(|message| word.error(message))?),
+    };
+    Ok(vec![Step::Change { node, key, delta: None, lifetime }])
+}
+
+/// Reads a key that the checks allow to be incremented.
+fn read_cell_key(line: &mut LineReader<'_>) -> Result<Vec<u8>, SyntaxError> {
+    let word = line.peek().cloned();
+    match line.keys()? {
+        Keys::One(key) if key.starts_with(CELL_PREFIX.as_bytes()) => Ok(key),
+        _ => Err(word
+            .expect("a key was read from a word")
+            .error(format!("expected one key that begins with {CELL_PREFIX}"))),
     }
 }
 

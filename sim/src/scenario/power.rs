@@ -69,6 +69,7 @@ impl PowerStates {
         match step {
             Step::Put { node, .. }
             | Step::Delete { node, .. }
+            | Step::Change { node, .. }
             | Step::Get { node, .. }
             | Step::Call { node, .. } => self.need(node, &[On, Paused, Off, Left], "it cannot take requests"),
             Step::Crash { node, .. } => self.turn(node, &[On, Paused], Off, "it cannot crash"),

@@ -46,6 +46,20 @@ pub const VERBS: &[Verb] = &[
         read: |_, line| read_delete(line),
     },
     Verb {
+        word: "add",
+        forms: &["add N KEY NUMBER [ttl=10s]"],
+        meaning: "adds to KEY at node N, and sets its time to live if one is given. KEY begins with `cell/`",
+        examples: &["add a cell/hits 1", "add b cell/hits -2 ttl=10s"],
+        read: |_, line| super::operands::read_add(line),
+    },
+    Verb {
+        word: "expire",
+        forms: &["expire N KEY TIME", "expire N KEY never"],
+        meaning: "changes the time to live of KEY at node N. KEY begins with `cell/`",
+        examples: &["expire a cell/session 10s", "expire b cell/session never"],
+        read: |_, line| super::operands::read_expire(line),
+    },
+    Verb {
         word: "get",
         forms: &["get N KEY [read=2 | read=majority]"],
         meaning: "reads KEY at node N; only the standing checks judge the result. With `read=`, that many \

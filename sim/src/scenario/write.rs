@@ -5,7 +5,7 @@
 use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
-use reknit::model::Ack;
+use reknit::model::{Ack, Lifetime};
 
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
 use super::lexer::{range_of, show_word};
@@ -203,6 +203,17 @@ impl fmt::Display for Step {
                 write!(f, "put {node} {} {}{options}", show_key(key), show_word(value))
             }
             Step::Delete { node, key, options } => write!(f, "delete {node} {}{options}", show_key(key)),
+            Step::Change { node, key, delta, lifetime } => {
+                let key = show_key(key);
+                match (delta, lifetime) {
+                    (Some(delta), Lifetime::For(ttl)) => {
+                        write!(f, "add {node} {key} {delta} ttl={}", show_duration(*ttl))
+                    }
+                    (Some(delta), _) => write!(f, "add {node} {key} {delta}"),
+                    (None, Lifetime::For(ttl)) => write!(f, "expire {node} {key} {}", show_duration(*ttl)),
+                    (None, _) => write!(f, "expire {node} {key} never"),
+                }
+            }
             Step::Get { node, key, asked } => {
                 write!(f, "get {node} {}", show_key(key))?;
                 match asked {

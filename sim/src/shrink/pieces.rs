@@ -80,6 +80,7 @@ impl Kind {
         match step {
             Step::Put { .. }
             | Step::Delete { .. }
+            | Step::Change { .. }
             | Step::Get { .. }
             | Step::Call { .. }
             | Step::Expect(_)
@@ -110,7 +111,12 @@ pub fn operations(scenario: &Scenario) -> Vec<Vec<usize>> {
     let is_asked = |step: &Step| {
         matches!(
             step,
-            Step::Put { .. } | Step::Delete { .. } | Step::Get { .. } | Step::Call { .. } | Step::Expect(_)
+            Step::Put { .. }
+                | Step::Delete { .. }
+                | Step::Change { .. }
+                | Step::Get { .. }
+                | Step::Call { .. }
+                | Step::Expect(_)
         )
     };
     let steps = scenario.timeline.iter().enumerate();
@@ -126,6 +132,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
         let (entity, is_end) = match step {
             Step::Put { .. }
             | Step::Delete { .. }
+            | Step::Change { .. }
             | Step::Get { .. }
             | Step::Call { .. }
             | Step::Expect(_)
@@ -185,7 +192,10 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
 /// The key that a step reads or writes.
 pub fn key_of(step: &Step) -> Option<&[u8]> {
     match step {
-        Step::Put { key, .. } | Step::Delete { key, .. } | Step::Get { key, .. } => Some(key),
+        Step::Put { key, .. }
+        | Step::Delete { key, .. }
+        | Step::Change { key, .. }
+        | Step::Get { key, .. } => Some(key),
         Step::Expect(Expectation::Get { key, .. }) => Some(key),
         Step::Call { call, .. } => call.kind.key(),
         _ => None,
@@ -221,6 +231,7 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
         match &mut step {
             Step::Put { node: asked, .. }
             | Step::Delete { node: asked, .. }
+            | Step::Change { node: asked, .. }
             | Step::Get { node: asked, .. }
             | Step::Call { node: asked, .. }
                 if asked == node =>
@@ -270,6 +281,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
     match step {
         Step::Put { node, .. }
         | Step::Delete { node, .. }
+        | Step::Change { node, .. }
         | Step::Get { node, .. }
         | Step::Call { node, .. }
         | Step::Crash { node, .. }

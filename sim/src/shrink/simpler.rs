@@ -169,6 +169,7 @@ pub fn plain_keys(scenario: &Scenario) -> Scenario {
         match &mut timed.step {
             Step::Put { key, .. }
             | Step::Delete { key, .. }
+            | Step::Change { key, .. }
             | Step::Get { key, .. }
             | Step::Corrupt(_, Some(key)) => rename(key),
             Step::Expect(Expectation::Get { key, .. }) => rename(key),

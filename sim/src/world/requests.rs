@@ -39,6 +39,14 @@ pub fn put(key: Key, value: &str, options: &WriteOptions, token: Option<Token>) 
     }
 }
 
+/// An increment if there is a number to add, and otherwise a change of the deadline.
+pub(crate) fn change(key: Key, delta: Option<i64>, lifetime: Lifetime) -> Request {
+    match delta {
+        Some(delta) => Request::Add { key, delta, lifetime, condition: Condition::None },
+        None => Request::Expire { key, lifetime, condition: Condition::None },
+    }
+}
+
 /// A delete. `token` says what the client has seen.
 pub fn delete(key: Key, options: &WriteOptions, token: Option<Token>) -> Request {
     Request::Delete {

@@ -42,7 +42,7 @@ pub(crate) fn refuse_at(
 }
 
 /// Whether increments and changes of the deadline write cells.
-fn takes_cells(level: ClusterLevel, policy: Policy) -> bool {
+pub(crate) fn takes_cells(level: ClusterLevel, policy: Policy) -> bool {
     level >= ClusterLevel::THIRD && cell::has_cells(policy)
 }
 

@@ -62,10 +62,15 @@ pub fn truncated(policy: Policy, versions: &[Version]) -> DotSet {
 pub fn accounts_for(policy: Policy, has_seen: bool, versions: &[Version], dot: Dot, stamp: Stamp) -> bool {
     let is_stored = versions.iter().any(|version| version.dot == dot);
     match policy {
-        Policy::Lww => is_stored || versions.iter().any(|version| version.stamp >= stamp),
+        Policy::Lww => is_stored || versions.iter().any(|version| written_at(version) >= Some(stamp)),
         Policy::Siblings | Policy::Counter => is_stored,
         Policy::History(_) => !has_seen || history::knows(versions, dot),
     }
+}
+
+/// The timestamp of the last write or delete of the whole value that a version knows.
+fn written_at(version: &Version) -> Option<Stamp> {
+    cell::of(version).map_or(Some(version.stamp), |cell| cell.base.map(|base| base.stamp))
 }
 
 /// Whether a peer's version is newer than all deletes of its key that were garbage-collected. This is certain if the
@@ -73,7 +78,7 @@ pub fn accounts_for(policy: Policy, has_seen: bool, versions: &[Version], dot: D
 /// that the peer's version replaces.
 pub fn outlives_deletes(policy: Policy, versions: &[Version], stamp: Stamp, replaces: &DotSet) -> bool {
     versions.iter().any(|version| match policy {
-        Policy::Lww | Policy::Counter => version.stamp < stamp,
+        Policy::Lww | Policy::Counter => written_at(version).is_some_and(|written| written < stamp),
         Policy::Siblings => replaces.contains(version.dot),
         Policy::History(_) => false,
     })
@@ -91,6 +96,10 @@ pub fn loses_to_collected(
     let is_leaving = |version: &Version| {
         (version.tombstone || version.expires_at.is_some()) && collected.contains(version.dot)
     };
-    let beats = |version: &Version| version.dot != dot && (version.stamp, version.tombstone) > (stamp, false);
+    let beats = |version: &Version| {
+        // A cell replaces the value that it has copied.
+        let wins_tie = version.tombstone || cell::of(version).is_some();
+        version.dot != dot && (written_at(version), wins_tie) > (Some(stamp), false)
+    };
     policy == Policy::Lww && versions.iter().any(|version| beats(version) && is_leaving(version))
 }

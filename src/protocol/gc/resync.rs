@@ -12,6 +12,8 @@
 //! - The peer has not seen the version, and it is older: the [evidence](super::evidence) decides. If its key was deleted
 //!   later, it becomes *orphaned*. Otherwise it stays.
 //!
+//! A cell contains older values and increments. The node asks about these `parts` one by one.
+//!
 //! Only a resync removes a version from a node because a peer does not have it.
 //!
 //! The verdicts are only stored at first, so an interrupted resync has removed nothing. After the last one, a single turn
@@ -22,15 +24,18 @@
 //! resync.
 
 mod answers;
+mod parts;
 mod removal;
 
 use std::time::Duration;
 
 use rand::Rng;
 
+use self::parts::PartQueue;
 use self::removal::Removal;
-use crate::model::{Dot, DotSet, Instant, NodeId, Origin, Policy, Stamp};
+use crate::model::{Dot, DotSet, Instant, Key, NodeId, Origin, Policy, Stamp};
 use crate::protocol::backoff::backoff;
+use crate::protocol::conflict::cell::stale::CellPart;
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::{merge, siblings};
 use crate::protocol::context::Context;
@@ -81,6 +86,7 @@ struct Running {
     /// The dots that the peer had garbage-collected when it had this handshake id.
     collected: DotSet,
     question: Question,
+    parts: PartQueue,
     nonce: u64,
     retry_at: Instant,
     failures: u32,
@@ -94,9 +100,20 @@ struct Running {
 
 #[derive(Debug)]
 enum Question {
-    Horizons { after: Option<u16> },
-    Evidence { after: Option<u64> },
-    Versions { held: Vec<HeldVersion> },
+    Horizons {
+        after: Option<u16>,
+    },
+    Evidence {
+        after: Option<u64>,
+    },
+    Versions {
+        held: Vec<HeldVersion>,
+    },
+    /// `next` is the first version after them.
+    Parts {
+        parts: Vec<(Key, CellPart)>,
+        next: Dot,
+    },
 }
 
 impl Resync {
@@ -213,6 +230,7 @@ impl Resync {
             handshake_id,
             collected,
             question: Question::Horizons { after: None },
+            parts: PartQueue::default(),
             nonce: cx.rng.next_u64(),
             retry_at: cx.now.mono + self.timing.retry_min,
             failures: 0,
@@ -302,8 +320,12 @@ impl Resync {
     ) -> Result<(), StorageError> {
         let own_latest = self.own_latest.unwrap_or_default();
         let Some(running) = self.expecting(from, nonce) else { return Ok(()) };
-        let Question::Versions { held } = &running.question else { return Ok(()) };
-        if held.len() != fates.len() {
+        let asked = match &running.question {
+            Question::Versions { held } => held.len(),
+            Question::Parts { parts, .. } => parts.len(),
+            Question::Horizons { .. } | Question::Evidence { .. } => return Ok(()),
+        };
+        if asked != fates.len() {
             cx.out.count("messages_malformed", 1);
             return Ok(());
         }
@@ -313,6 +335,12 @@ impl Resync {
             retired_below: handshakes.retired_in_seen(from).below,
             own_latest,
         });
+        if let (Question::Parts { parts, next }, Some(weighing)) = (&running.question, &weighing) {
+            let next = *next;
+            parts::remove_deleted(cx, weighing, parts, &fates)?;
+            return self.ask_from(cx, handshakes, next);
+        }
+        let Question::Versions { held } = &running.question else { return Ok(()) };
         let mut page = Vec::new();
         for (held, verdict) in held.iter().zip(fates) {
             let fate = match (verdict, &weighing) {
@@ -322,15 +350,17 @@ impl Resync {
                 (ResyncVerdict::Orphan, None) => Some(Fate::Orphan),
                 (ResyncVerdict::Orphan, Some(weighing)) => fate_by(cx, weighing, held, &mut running.unknown)?,
             };
+            let fate = match weighing {
+                Some(_) => running.parts.check_cell(cx, &running.collected, held, fate)?,
+                None => fate,
+            };
             page.extend(fate.map(|fate| (held.dot, fate)));
         }
         let mut batch = Batch::default();
         verdicts::put_page(&mut batch, &page);
         cx.store.apply(batch)?;
-        match held.last().and_then(|held| after(held.dot)) {
-            Some(next) => self.ask_from(cx, handshakes, next),
-            None => self.decide(cx, handshakes),
-        }
+        let next = held.last().and_then(|held| after(held.dot));
+        self.ask_from(cx, handshakes, next.unwrap_or(LAST))
     }
 
     /// Sends the next versions from `first` on to the peer. Makes the verdicts binding if there are none.
@@ -341,6 +371,12 @@ impl Resync {
         first: Dot,
     ) -> Result<(), StorageError> {
         let running = self.running.as_mut().expect("the caller has just found it");
+        let parts = running.parts.take_page();
+        if !parts.is_empty() && running.copied.is_some() {
+            running.question = Question::Parts { parts, next: first };
+            running.go_on(cx, self.timing.silence_max);
+            return Ok(());
+        }
         let mut held = Vec::new();
         let (mut first, mut bytes) = (Some(first), 0);
         // Corrupt records are skipped, so a page may contain no versions.
@@ -479,6 +515,11 @@ impl Running {
             Question::Versions { held } => {
                 Message::ResyncCheck(ResyncCheck { handshake_id, nonce, held: held.clone() })
             }
+            Question::Parts { parts, .. } => Message::ResyncCheck(ResyncCheck {
+                handshake_id,
+                nonce,
+                held: parts.iter().map(parts::question).collect(),
+            }),
         };
         out.send(&self.peer, message);
     }
@@ -539,6 +580,9 @@ pub fn judge(
     policy: Policy,
     held: &HeldVersion,
 ) -> Result<ResyncVerdict, StorageError> {
+    if parts::is_question(held) {
+        return parts::judge(store, known, policy, held);
+    }
     let Known { seen, collected } = known;
     let is_retired = held.dot.origin.generation() < seen.retired().below;
     let has_seen = rows::has_seen(store, seen, held.dot)?;

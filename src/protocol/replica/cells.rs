@@ -1,8 +1,13 @@
-//! The facts about its own writes that a process needs to continue its shares of cells.
+//! Cells: the facts that a process needs to continue its shares, and the changes that no client asks for.
 
-use super::Replica;
-use crate::model::{Dot, DotSet, Stamp, WallTime};
-use crate::protocol::conflict::cell::CellWriter;
+use rand::Rng;
+
+use super::{Change, Replica};
+use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
+use crate::protocol::conflict::cell::stale::{self, CellPart};
+use crate::protocol::conflict::cell::{self, CellWriter};
+use crate::protocol::conflict::key_state::KeyState;
+use crate::storage::{Storage, StorageError, rows};
 
 /// Sequence numbers of the current origin. See [`CellWriter`].
 #[derive(Debug, Default)]
@@ -18,6 +23,47 @@ impl OwnWrites {
 }
 
 impl Replica {
+    /// The dot of the last write of this process.
+    pub(crate) fn last_write(&self) -> Option<Dot> {
+        self.origin.map(|origin| Dot { origin, seq: self.issued })
+    }
+
+    /// A new version that keeps a key expired, as it was at time `reached`. It has the timestamp of the old value.
+    pub(crate) fn expired_at(
+        &mut self,
+        reached: WallTime,
+        rng: &mut impl Rng,
+        key: &Key,
+        versions: &[Version],
+        author_joined: WallTime,
+    ) -> Entry {
+        let dot = self.next_dot(rng);
+        let writer = self.own_writes.writer(Stamp::at(reached), dot, author_joined);
+        let state = KeyState { millis: reached.0, ..self.key_state(Now::default(), versions) };
+        Entry {
+            key: key.clone(),
+            version: cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Keep)),
+        }
+    }
+
+    /// Removes a part of a key's value that other nodes have deleted. Returns whether it still counted.
+    pub(crate) fn remove_part(
+        &mut self,
+        now: Now,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        (key, part): &(Key, CellPart),
+        author_joined: WallTime,
+    ) -> Result<bool, StorageError> {
+        let (record, millis) = (rows::record(store, key)?, WallTime(self.clock.read_millis(now)));
+        let Some(rest) = stale::without(self.policy(key), record.versions(), millis, *part) else {
+            return Ok(false);
+        };
+        let version = Version { dot: self.next_dot(rng), author_joined, ..rest };
+        self.replace_row(store, Entry { key: key.clone(), version }, record.versions())?;
+        Ok(true)
+    }
+
     /// Notes that a version was lost. This process then begins new shares of all cells, and new parts of all counters.
     pub(super) fn note_loss(&mut self) {
         self.parts_since = self.clock.high_water();

@@ -3,7 +3,8 @@
 //! ```text
 //! cell:  flags u8 | [stamp | tombstone u8 | votes u16 | joined u64 | dot] | since u64 | ended u64 | reset
 //!        | below u32 | [at u64 | dot | sum i128] | shares u32 | share for each
-//! share: origin u64 | (0, stamp) or (1, seq u64) | began u64 | at u64 | touched u64 | 4 times [seq u64 | sum i128]
+//! share: origin u64 | (0, stamp) or (1, seq u64) | began u64 | at u64 | touched u64
+//!        | 4 times [seq u64 | sum i128] | closed u8
 //! ```
 
 use std::cmp::Reverse;
@@ -66,6 +67,7 @@ fn encode_share(out: &mut Vec<u8>, share: &Share) {
             out.extend_from_slice(&running.sum.0.to_be_bytes());
         }
     }
+    out.push(u8::from(share.is_closed));
 }
 
 /// Accepts only the bytes that [`encode`] writes, so that equal cells have equal bytes.
@@ -106,6 +108,7 @@ fn decode_share(at: &mut Cursor<'_>) -> Option<Share> {
         removed: decode_running(at)?,
         expired: decode_running(at)?,
         delivered: decode_running(at)?,
+        is_closed: boolean(at)?,
     })
 }
 

@@ -70,7 +70,10 @@ impl Harness {
             Ok(key) => {
                 let request = request(key.clone());
                 let verb = match request {
-                    Request::Put { .. } | Request::Patch { .. } | Request::Add { .. } => "put",
+                    Request::Put { .. }
+                    | Request::Patch { .. }
+                    | Request::Add { .. }
+                    | Request::Expire { .. } => "put",
                     Request::Delete { .. } => "delete",
                     _ => "get",
                 };

@@ -50,6 +50,10 @@ impl Harness {
                 let request = |key| requests::delete(key, options, token);
                 self.send_key_request(at, node, key, expected, request);
             }
+            Step::Change { node, key, delta, lifetime } => {
+                let request = |key| requests::change(key, *delta, *lifetime);
+                self.send_key_request(at, self.number(node), key, ExpectedReply::Any, request);
+            }
             Step::Get { node, key, asked } => {
                 let (node, expected) = (self.number(node), ExpectedReply::Any);
                 self.send_key_request(at, node, key, expected, |key| requests::get(key, *asked));

@@ -54,6 +54,7 @@ impl<'a> Concurrent<'a> {
                 }
                 own.touched = own.touched.max(theirs.touched);
                 own.removed = own.removed.max(theirs.removed);
+                own.is_closed |= theirs.is_closed;
                 own.delivered = own.delivered.max(theirs.delivered);
             }
         }

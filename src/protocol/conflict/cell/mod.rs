@@ -11,6 +11,7 @@
 //! A plain version counts as a cell that has only its value. Writes stay plain until their key is incremented.
 
 mod join;
+pub(crate) mod stale;
 mod state;
 mod write;
 

@@ -112,7 +112,9 @@ fn replace(policy: Policy, CellState { mut cell, .. }: CellState, plain: Version
 fn own_share(cell: &mut Cell, writer: CellWriter, now: WallTime) -> &mut Share {
     let Dot { origin, seq } = writer.dot;
     let is_own = |id: &ShareId| id.origin == origin && id.start > ShareStart::Seq(writer.lost);
-    let id = cell.shares.iter().map(|share| share.id).rfind(is_own);
+    // An import can bring a share with sequence numbers that this process has not reached.
+    let is_open = |share: &&Share| !share.is_closed && share.added.seq.max(share.touched) < seq;
+    let id = cell.shares.iter().filter(is_open).map(|share| share.id).rfind(is_own);
     cell.share_mut(id.unwrap_or(ShareId { origin, start: ShareStart::Seq(seq) }), now)
 }
 

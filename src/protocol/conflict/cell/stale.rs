@@ -1,0 +1,140 @@
+//! The parts of a cell that a resync checks one by one.
+//!
+//! A stale member may have changed a key that the others have deleted and garbage-collected. Its new version is unknown to
+//! them, but contains the old value and the old increments. The resync removes these, and keeps the rest.
+
+use super::join::join;
+use super::state::{self, CellState};
+use crate::model::cell::{RunningSum, Share, ShareId, ShareStart, WriteRank};
+use crate::model::{Dot, DotSet, Policy, Stamp, Version, WallTime};
+use crate::protocol::conflict::order;
+
+/// Something that counts in the value of a key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum CellPart {
+    /// The value of this write.
+    Value(WriteRank),
+    /// The increments of a share up to here. The share began at this time.
+    Increments(ShareId, RunningSum, WallTime),
+    /// The folded sum, with the dot of its last increment.
+    Folded(Dot),
+}
+
+/// What a node has of a part.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum PartState {
+    /// A version that a merge will weigh against it.
+    Held,
+    /// Only a version that has replaced it, and is about to be garbage-collected.
+    Leaving,
+    /// Nothing.
+    Missing,
+}
+
+impl CellPart {
+    /// The parts in the versions of a key.
+    pub(crate) fn all(policy: Policy, versions: &[Version]) -> Vec<CellPart> {
+        let mut parts = Vec::new();
+        for cell in versions.iter().map(|version| state::cell_of(policy, version)) {
+            parts.extend(cell.base.filter(|_| cell.has_value).map(CellPart::Value));
+            parts.extend(cell.folded.map(|folded| CellPart::Folded(folded.dot)));
+            for share in &cell.shares {
+                let ends =
+                    [share.added, share.delivered].into_iter().filter(|end| end.seq > share.void().seq);
+                parts.extend(ends.map(|end| CellPart::Increments(share.id, end, share.began)));
+            }
+        }
+        parts.retain(|part| part.dot().seq > 0);
+        parts
+    }
+
+    /// The dot of its last operation.
+    pub(crate) fn dot(&self) -> Dot {
+        match *self {
+            CellPart::Value(rank) => rank.dot,
+            CellPart::Increments(id, end, _) => Dot { origin: id.origin, seq: end.seq },
+            CellPart::Folded(dot) => dot,
+        }
+    }
+
+    /// Any version that has replaced the part has this timestamp, or a later one.
+    pub(crate) fn stamp(&self) -> Stamp {
+        match *self {
+            CellPart::Value(rank) => rank.stamp,
+            CellPart::Increments(_, _, began) => Stamp::at(began),
+            CellPart::Folded(_) => Stamp::default(),
+        }
+    }
+}
+
+/// What these versions have of a value with this timestamp.
+pub(crate) fn state_of_value(
+    policy: Policy,
+    versions: &[Version],
+    collected: &DotSet,
+    stamp: Stamp,
+) -> PartState {
+    let state_in = |version: &Version| {
+        let base = state::cell_of(policy, version).base.filter(|base| base.stamp >= stamp)?;
+        Some(
+            collected.contains(version.dot)
+                && (version.tombstone || version.expires_at.is_some() && base.stamp > stamp),
+        )
+    };
+    part_state(versions.iter().filter_map(state_in))
+}
+
+/// What these versions have of the increment with this dot.
+pub(crate) fn state_of_increment(
+    policy: Policy,
+    versions: &[Version],
+    collected: &DotSet,
+    dot: Dot,
+) -> PartState {
+    let has_it = |share: &Share| {
+        share.id.origin == dot.origin
+            && share.id.start <= ShareStart::Seq(dot.seq)
+            && dot.seq <= share.added.seq
+    };
+    let state_in = |version: &Version| {
+        let cell = state::cell_of(policy, version);
+        let is_there = dot.origin.generation() < cell.below || cell.shares.iter().any(has_it);
+        is_there.then(|| version.tombstone && collected.contains(version.dot))
+    };
+    part_state(versions.iter().filter_map(state_in))
+}
+
+/// `are_leaving` has an item for each version that has the part.
+fn part_state(are_leaving: impl Iterator<Item = bool>) -> PartState {
+    are_leaving.min().map_or(PartState::Missing, |is_leaving| {
+        if is_leaving { PartState::Leaving } else { PartState::Held }
+    })
+}
+
+/// The versions of a key as one, without a part. It still needs a dot of its own. `None` if the part does not count any more.
+pub(crate) fn without(
+    policy: Policy,
+    versions: &[Version],
+    now: WallTime,
+    part: CellPart,
+) -> Option<Version> {
+    let mut state = join(policy, versions, now);
+    let CellState { cell, value, .. } = &mut state;
+    match part {
+        CellPart::Value(rank) => {
+            value.take_if(|_| cell.base == Some(rank))?;
+            cell.base = Some(WriteRank { tombstone: true, ..rank });
+        }
+        CellPart::Increments(id, end, _) => {
+            let share = cell.shares.iter_mut().find(|share| share.id == id)?;
+            if end.seq <= share.removed.seq || end.seq > share.added.seq {
+                return None;
+            }
+            (share.removed, share.is_closed) = (end, true);
+        }
+        CellPart::Folded(dot) => {
+            cell.folded.take_if(|folded| folded.dot == dot)?;
+        }
+    }
+    Some(state.into_version(order::greatest(versions)?))
+}
