@@ -66,7 +66,6 @@ pub mod http;
 #[cfg(feature = "server")]
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod api;
-#[cfg(feature = "server")]
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod redis;
 #[cfg(feature = "server")]

@@ -17,8 +17,8 @@ use crate::node::{self, Time, app};
 
 /// Maximum time for one connection.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The endings of command names that close the connection, or have another number of replies than one.
-const IRREGULAR: [&[u8]; 4] = [b"subscribe", b"quit", b"post", b"host:"];
+/// The endings of command names that close the connection, block it, or have another number of replies than one.
+const IRREGULAR: [&[u8]; 5] = [b"subscribe", b"quit", b"post", b"host:", b"wait"];
 
 /// One port for all inputs. A new one for each would use up the ports of the machine.
 static LISTENER: LazyLock<std::net::TcpListener> = LazyLock::new(|| {

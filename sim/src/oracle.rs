@@ -266,6 +266,8 @@ impl Oracle {
             | Message::Partition(_)
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_)
+            | Message::NoticeBatch(_)
+            | Message::NoticeReceipt(_)
             | Message::Ping(_)
             | Message::Pong(_)
             | Message::Refuse(_)
@@ -460,6 +462,10 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Atomic { .. }
         | Request::Cursor { .. }
         | Request::KeepCursor { .. }
+        | Request::Procedure(_)
+        | Request::Broadcast(_)
+        | Request::Listen
+        | Request::Copies { .. }
         | Request::Partitions { .. } => None,
     }
 }

@@ -91,7 +91,7 @@ fn an_invalid_line_of_a_tokens_file_is_named_with_the_reason() {
     let error = |text: &str| Tokens::parse(text).map(drop).unwrap_err();
 
     assert_eq!(error("# fine\n\nci read").0, 3);
-    assert_eq!(error("ci fly 00").1, "unknown scope `fly`; use read, write or admin");
+    assert_eq!(error("ci fly 00").1, "unknown scope `fly`; use read, write, script or admin");
     assert_eq!(error("ci read 00").1, "the hash must have 64 hexadecimal digits");
     let twice = line("ci", "read", "a", "") + &line("ci", "read", "b", "");
     assert_eq!(error(&twice).1, "the name ci is used twice");

@@ -11,7 +11,7 @@ const DIFFERENT: &[&str] = &[
     // Reads of partitions do not use the reader that this test takes away.
     "reads_fail_while_the_disk_is_being_reopened",
     // `docs/redis.md` names this difference.
-    "expired_keys_do_not_count",
+    "a_transaction_lists_and_flushes",
 ];
 /// Tests of the data on one node's disk.
 const OWN_DISK: &[&str] = &["orphaned_versions", "the_digest_", "a_backup_is_complete"];

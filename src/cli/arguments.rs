@@ -271,7 +271,7 @@ pub enum ClientCommand {
 
 #[derive(Args)]
 pub struct ImportArguments {
-    /// File to import; `-` reads standard input
+    /// File to import, or redis://HOST; `-` reads standard input
     pub file: PathBuf,
     /// Format of the file
     #[arg(long, default_value = "auto")]
@@ -316,7 +316,7 @@ pub enum ImportFormat {
 pub struct TokenArguments {
     /// Name of the token
     pub name: String,
-    /// Comma-separated list of read, write and admin
+    /// Comma-separated list of read, write, script and admin
     #[arg(long, default_value = "read")]
     pub scopes: String,
     /// Limit the token to keys that start with this prefix

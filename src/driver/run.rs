@@ -219,6 +219,8 @@ impl TurnInputs {
         self.envelope_bytes += match &envelope.request {
             Request::Put { value, .. } => value.len(),
             Request::Atomic { steps } => steps.iter().map(crate::model::steps::AtomicStep::size).sum(),
+            Request::Procedure(procedure) => procedure.size(),
+            Request::Broadcast(notices) => notices.iter().map(crate::model::notice::Notice::size).sum(),
             Request::Import { entries } => entries.iter().map(|entry| entry.version.value.len()).sum(),
             _ => 0,
         };

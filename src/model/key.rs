@@ -7,10 +7,12 @@ use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use serde::{Deserialize, Serialize};
 
+use super::key_space;
+
 /// A valid key: 1 to [`Key::BYTES_MAX`] bytes, ordered bytewise. Cheap to clone.
 ///
-/// A key has no leading `/`, no NUL byte, and no empty, `.` or `..` segment. A trailing `/` is part of the
-/// key.
+/// A key has no leading `/`, and no empty, `.` or `..` segment. A trailing `/` is part of the key. A NUL byte occurs
+/// only in the marks with which [`Key::named`] stores all other names.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "Bytes", into = "Bytes")]
 pub struct Key(Bytes);
@@ -27,7 +29,7 @@ pub enum KeyError {
         /// Its length after percent-decoding.
         bytes: usize,
     },
-    /// The key contains a NUL byte.
+    /// The key contains a NUL byte that is no mark of [`Key::named`].
     #[error("the key holds a NUL byte")]
     Nul,
     /// The key contains an empty segment, as in `a//b`.
@@ -70,6 +72,31 @@ impl Key {
         Key::new(bytes)
     }
 
+    /// The key that Redis clients know by this name in this database. Any bytes are a name.
+    ///
+    /// # Errors
+    /// The name with its marks is too long, or there is no such database.
+    pub fn named(database: u8, name: &Bytes) -> Result<Key, KeyError> {
+        if database == 0 && check_plain(name).is_ok() {
+            return Ok(Key(name.clone()));
+        }
+        Key::try_from(Bytes::from(key_space::stored(database, name)))
+    }
+
+    /// The database and the name. Reverses [`Key::named`].
+    pub fn name(&self) -> (u8, Bytes) {
+        if !self.is_marked() {
+            return (0, self.0.clone());
+        }
+        let (database, name) = key_space::name(&self.0);
+        (database, name.into())
+    }
+
+    /// Whether the key has marks. Such keys exist from cluster level 3 on.
+    pub(crate) fn is_marked(&self) -> bool {
+        self.0.contains(&0)
+    }
+
     /// The bytes of the key.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
@@ -100,6 +127,13 @@ pub fn encode(bytes: &[u8]) -> String {
 }
 
 fn check(bytes: &[u8]) -> Result<(), KeyError> {
+    match check_plain(bytes) {
+        Err(KeyError::Nul) if key_space::is_stored(bytes) => Ok(()),
+        checked => checked,
+    }
+}
+
+fn check_plain(bytes: &[u8]) -> Result<(), KeyError> {
     if bytes.is_empty() {
         return Err(KeyError::Empty);
     }

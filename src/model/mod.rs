@@ -12,11 +12,14 @@ pub mod dots;
 #[cfg(feature = "server")]
 pub(crate) mod duration;
 pub mod key;
+pub(crate) mod key_space;
 pub mod log_position;
 pub mod member;
 pub mod member_placement;
+pub mod notice;
 pub mod placement;
 pub mod policy;
+pub mod procedure;
 pub mod request;
 pub mod row;
 mod status;

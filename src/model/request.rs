@@ -9,11 +9,14 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::amount::Amount;
+use super::dot::Dot;
 use super::dots::DotSet;
 use super::key::Key;
 use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
+use super::notice::Notice;
 use super::placement::PartitionId;
+use super::procedure::Procedure;
 use super::steps::{AtomicStep, StepCondition, StepOutcome};
 use super::time::Stamp;
 use super::timing::Timing;
@@ -324,6 +327,41 @@ pub enum Request {
     /// Returns what needs attention about the copies and moves of partitions.
     #[serde(skip)]
     PlacementProblems,
+    /// Runs a procedure, and carries out the request that it plans. The reply is that of this request, or [`Reply::Done`].
+    #[serde(skip)]
+    Procedure(Procedure<Request>),
+    /// Sends notices to all other members. The reply counts those that are reachable.
+    #[serde(skip)]
+    Broadcast(Vec<Notice>),
+    /// Waits for the next notices of other members.
+    #[serde(skip)]
+    Listen,
+    /// Counts the reachable members that have the writes of this process.
+    #[serde(skip)]
+    Copies {
+        /// The last write of interest; `None` for the latest one.
+        through: Option<Dot>,
+    },
+}
+
+impl Request {
+    /// Whether the request names a key that earlier releases cannot decode.
+    pub(crate) fn has_marked_key(&self) -> bool {
+        match self {
+            Request::Put { key, .. }
+            | Request::Patch { key, .. }
+            | Request::Add { key, .. }
+            | Request::AddDecimal { key, .. }
+            | Request::Expire { key, .. }
+            | Request::Delete { key, .. }
+            | Request::Get { key }
+            | Request::Read { key, .. }
+            | Request::Explain { key } => key.is_marked(),
+            Request::Import { entries } => entries.iter().any(|entry| entry.key.is_marked()),
+            Request::Atomic { steps } => steps.iter().any(|step| step.key.is_marked()),
+            _ => false,
+        }
+    }
 }
 
 /// A range of records in key order.
@@ -481,6 +519,17 @@ pub enum Reply {
     /// Missing copies and stuck moves, each with what to do about it.
     #[serde(skip)]
     PlacementProblems(Vec<String>),
+    /// Notices of other members, in the order of each.
+    #[serde(skip)]
+    Notices(Vec<Notice>),
+    /// The result of a [`Request::Copies`].
+    #[serde(skip)]
+    Copies {
+        /// The last write that was counted.
+        through: Option<Dot>,
+        /// The number of other members that have it and all before it.
+        members: usize,
+    },
 }
 
 /// The reason why a request was not carried out as requested.

@@ -15,6 +15,9 @@ use super::version::{Version, VersionId};
 pub const STEPS_MAX: usize = 1000;
 /// Maximum size of the keys and values of all steps, and of the values that they read. Both fit into a message.
 pub const STEPS_BYTES_MAX: usize = Version::VALUE_BYTES_MAX + (128 << 10);
+/// Maximum number of steps of a transaction, and their size. Beyond [`STEPS_BYTES_MAX`], they cannot be forwarded.
+pub(crate) const TRANSACTION_STEPS_MAX: usize = 65_536;
+pub(crate) const TRANSACTION_BYTES_MAX: usize = 8 << 20;
 
 /// A condition on one key, and what happens to the key if the conditions of all steps hold.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -96,6 +99,23 @@ impl AtomicStep {
         steps.iter().filter(|step| step.is_write()).map(|step| &step.key).find(|key| !written.insert(*key))
     }
 
+    /// Whether this step goes on where the one before it ends: increments follow a write of their key, and a change of the
+    /// deadline follows an increment.
+    pub(crate) fn continues(&self, before: &AtomicStep) -> bool {
+        use StepAction::{Add, AddDecimal, Delete, Expire, Put};
+        let may_follow = matches!(
+            (&before.action, &self.action),
+            (Put { .. } | Delete | Add(_) | AddDecimal(_), Add(_) | AddDecimal(_))
+                | (Add(_) | AddDecimal(_), Expire(_))
+        );
+        may_follow && self.key == before.key && self.condition == StepCondition::None
+    }
+
+    /// The steps in groups, of which each continues its first step.
+    pub(crate) fn chains(steps: &[AtomicStep]) -> impl Iterator<Item = &[AtomicStep]> {
+        steps.chunk_by(|before, step| step.continues(before))
+    }
+
     /// Whether a node can carry out these steps. It checks this itself, because they may come from a peer.
     pub fn are_valid(steps: &[AtomicStep]) -> bool {
         let fits = |step: &AtomicStep| match &step.action {
@@ -105,9 +125,10 @@ impl AtomicStep {
             }
             _ => true,
         };
-        (1..=STEPS_MAX).contains(&steps.len())
+        let mut written = BTreeSet::new();
+        (1..=TRANSACTION_STEPS_MAX).contains(&steps.len())
             && steps.iter().all(fits)
-            && steps.iter().map(AtomicStep::size).sum::<usize>() <= STEPS_BYTES_MAX
-            && AtomicStep::written_twice(steps).is_none()
+            && steps.iter().map(AtomicStep::size).sum::<usize>() <= TRANSACTION_BYTES_MAX
+            && AtomicStep::chains(steps).all(|chain| !chain[0].is_write() || written.insert(&chain[0].key))
     }
 }

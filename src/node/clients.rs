@@ -5,8 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, Entry, Imported, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId, PeerStatus,
-    Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    Ack, Condition, Dot, DotSet, Entry, Imported, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
+    PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -18,6 +18,7 @@ use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
+use super::procedure::ProcedureRows;
 use super::steps::StepReplicas;
 use super::{Level, Node, scan};
 
@@ -37,6 +38,21 @@ const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO 
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_request(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+        let request = match request {
+            Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?,
+            request => Some(request),
+        };
+        match request.as_ref().and_then(|request| self.refuses_keys(request)) {
+            Some(refusal) => self.cx.out.reply(id, Reply::Refused(refusal)),
+            None => match request {
+                Some(request) => self.carry_out(id, request)?,
+                None => self.cx.out.reply(id, Reply::Done),
+            },
+        }
+        Ok(())
+    }
+
+    fn carry_out(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
         match request {
             Request::Put { key, value, content_type, ttl, condition, ack, timeout } => {
                 assert!(value.len() <= Version::VALUE_BYTES_MAX, "the API checks sizes");
@@ -116,6 +132,13 @@ impl<S: Storage> Node<S> {
                 let reply = self.run_steps(self.cx.now, steps)?;
                 self.cx.out.reply(id, reply);
             }
+            Request::Procedure(_) => self.on_request(id, request)?,
+            Request::Broadcast(notices) => {
+                let members = self.broadcasts.add(&mut self.cx, notices);
+                self.cx.out.reply(id, Reply::Count(members as u64));
+            }
+            Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
+            Request::Copies { through } => self.on_copies(id, through),
             // The cursors of a node without partitions are short.
             Request::Cursor { .. } => self.cx.out.reply(id, Reply::Cursor(None)),
             Request::KeepCursor { .. } => self.cx.out.reply(id, Reply::CursorKept(None)),
@@ -123,6 +146,18 @@ impl<S: Storage> Node<S> {
             Request::PlacementProblems => self.cx.out.reply(id, Reply::PlacementProblems(Vec::new())),
         }
         Ok(())
+    }
+
+    fn on_copies(&mut self, id: RequestId, through: Option<Dot>) {
+        let latest = |origin| Dot { origin, seq: self.cx.replica.seen().last(origin) };
+        let through = through.or_else(|| self.cx.replica.origin().map(latest));
+        let mut dots = DotSet::default();
+        if let Some(last) = through.filter(|last| last.seq > 0) {
+            dots.insert_run(last.origin, 1, last.seq);
+        }
+        let peers = self.cx.membership.data_peers();
+        let members = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
+        self.cx.out.reply(id, Reply::Copies { through, members });
     }
 
     fn on_list(&mut self, id: RequestId, query: &RecordQuery) -> Result<(), StorageError> {

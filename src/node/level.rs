@@ -1,7 +1,7 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
 use super::{Level, Node};
-use crate::model::{ClusterLevel, Now};
+use crate::model::{ClusterLevel, Now, Refusal, Request};
 use crate::storage::format::{self, Format};
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError};
@@ -10,6 +10,16 @@ impl<S: Storage> Node<S> {
     /// The cluster level that this node has stored. It sends and writes nothing that needs a higher one.
     pub fn cluster_level(&self) -> ClusterLevel {
         self.handshakes.level()
+    }
+
+    /// Refuses a request with a key that some members cannot decode.
+    pub(crate) fn refuses_keys(&self, request: &Request) -> Option<Refusal> {
+        let level = self.cluster_level();
+        (level < ClusterLevel::THIRD && request.has_marked_key()).then(|| {
+            let what = "a key that is no plain path, or belongs to another database than 0,";
+            let text = format!("{what} needs cluster level 3, but the level is {level}; see `reknit status`");
+            Refusal::Policy(text.into())
+        })
     }
 
     /// Raises the level of a partition's replica to that of the node which holds it.

@@ -13,6 +13,7 @@ mod leaving;
 mod level;
 mod partition;
 mod peers;
+pub(crate) mod procedure;
 pub mod scan;
 pub mod settings;
 mod state_machine;
@@ -26,6 +27,7 @@ use self::buggify::RareBehavior;
 use crate::model::{Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState, Request, Version};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
+use crate::protocol::broadcast::Broadcasts;
 use crate::protocol::conflict::vote::Votes;
 use crate::protocol::context::Context;
 use crate::protocol::gc::collector::{self, Collector};
@@ -63,6 +65,7 @@ pub struct Node<S> {
     /// The format of the rows. The replica of a partition leaves it to the node that holds it.
     format: Format,
     pushes: Pushes,
+    broadcasts: Broadcasts,
     acks: Acks,
     pulls: Pulls,
     votes: Votes,
@@ -181,6 +184,7 @@ impl<S: Storage> Node<S> {
             saved: identity,
             format,
             pushes: Pushes::default(),
+            broadcasts: Broadcasts::default(),
             acks: Acks::default(),
             resync: Resync::new(timing.clone()),
             collector: Collector::new(timing.tombstone_grace, now),
@@ -234,6 +238,7 @@ impl<S: Storage> Node<S> {
         if !self.settings.buggify.strike(RareBehavior::HoldPush, now, &mut self.cx.rng) {
             self.pushes.send_fresh(&mut self.cx, &self.handshakes);
         }
+        self.broadcasts.send_due(&mut self.cx);
         self.save()?;
         let persist_takes = self.cx.store.persist()?;
         self.pulls.on_persisted(&mut self.cx);
@@ -262,6 +267,7 @@ impl<S: Storage> Node<S> {
             self.retirement.next_wakeup(),
             self.bootstrap.as_ref().map(|bootstrap| bootstrap.stalls_at),
             self.acks.next_wakeup(),
+            self.broadcasts.next_wakeup(),
             self.votes.next_wakeup(),
             self.disk.next_wakeup(),
             self.expiry.next_wakeup(),
@@ -304,6 +310,9 @@ impl<S: Storage> Node<S> {
         self.tick_membership();
         if is_due(self.acks.next_wakeup(), self.cx.now) {
             self.acks.on_tick(&mut self.cx)?;
+        }
+        if is_due(self.broadcasts.next_wakeup(), self.cx.now) {
+            self.broadcasts.send_due(&mut self.cx);
         }
         Ok(())
     }

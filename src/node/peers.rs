@@ -45,6 +45,8 @@ impl<S: Storage> Node<S> {
             }
             Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
             Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
+            Message::NoticeBatch(batch) => self.broadcasts.on_batch(cx, from, batch),
+            Message::NoticeReceipt(receipt) => self.broadcasts.on_receipt(from, receipt),
             Message::Data(_)
             | Message::Partition(_)
             | Message::ForwardedRequest(_)

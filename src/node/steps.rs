@@ -1,9 +1,11 @@
 //! Atomic steps. The node checks all of them before it writes the first. They are one input, so they share a storage
 //! transaction: readers of this node and a restart see all writes or none. Peers receive them as separate versions.
 
+use bytes::Bytes;
+
 use super::Node;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
-use crate::model::{Ack, Condition, Key, Lifetime, Mode, Now, Refusal, Reply};
+use crate::model::{Ack, Amount, Condition, Key, Lifetime, Mode, Now, Refusal, Reply};
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::replica::Change;
@@ -29,8 +31,9 @@ pub(crate) trait StepReplicas {
             return Ok(Reply::Refused(Refusal::Policy("the atomic steps exceed their limits".into())));
         }
         let (mut checked, mut bytes) = (Vec::new(), 0);
-        for (index, step) in (0..).zip(&steps) {
-            let found = match self.with_replica(now, &step.key, |node| node.check_step(now, step))? {
+        for chain in AtomicStep::chains(&steps) {
+            let (index, step) = (checked.len() as u32, &chain[0]);
+            let found = match self.with_replica(now, &step.key, |node| node.check_chain(now, chain))? {
                 Ok(found) => found,
                 // Another node may carry out the steps.
                 Err(refusal @ (Refusal::Mode(_) | Refusal::DiskFull)) => return Ok(Reply::Refused(refusal)),
@@ -43,6 +46,7 @@ pub(crate) trait StepReplicas {
                 return Ok(Reply::StepRefused { index, refusal });
             }
             checked.push(found);
+            checked.extend(chain[1..].iter().map(|_| CheckedStep::default()));
         }
         let mut outcomes = Vec::with_capacity(steps.len());
         for (step, CheckedStep { condition, outcome }) in steps.into_iter().zip(checked) {
@@ -71,6 +75,7 @@ impl<S: Storage> StepReplicas for Node<S> {
 }
 
 /// A step that may be carried out.
+#[derive(Default)]
 struct CheckedStep {
     /// The condition for its write.
     condition: Condition,
@@ -79,12 +84,14 @@ struct CheckedStep {
 }
 
 impl<S: Storage> Node<S> {
-    fn check_step(
+    /// Checks steps that continue each other. Returns the result of the first one.
+    fn check_chain(
         &mut self,
         now: Now,
-        step: &AtomicStep,
+        chain: &[AtomicStep],
     ) -> Result<Result<CheckedStep, Refusal>, StorageError> {
         self.set_time(now)?;
+        let step = &chain[0];
         self.check_disk()?;
         if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| step.is_write()) {
             return Ok(Err(refusal));
@@ -115,9 +122,35 @@ impl<S: Storage> Node<S> {
         {
             return Ok(Err(refusal));
         }
+        if chain.len() > 1 {
+            let old = view::shown(policy, state.versions, state.millis).map(|version| version.value.clone());
+            if let Err(refusal) = self.check_increments(old, chain) {
+                return Ok(Err(refusal));
+            }
+        }
         let is_read = step.action == StepAction::Read;
         let values = if is_read { view::values(policy, state.versions, state.millis) } else { Vec::new() };
         Ok(Ok(CheckedStep { condition, outcome: StepOutcome { written: None, values } }))
+    }
+
+    /// Checks each increment of a chain against the value that the steps before it leave.
+    fn check_increments(&self, mut value: Option<Bytes>, chain: &[AtomicStep]) -> Result<(), Refusal> {
+        for step in chain {
+            let sum = match &step.action {
+                StepAction::Add(delta) => Amount::add_integer(value.as_deref(), *delta)?,
+                StepAction::AddDecimal(delta) => Amount::add_decimal(value.as_deref(), *delta)?,
+                action => {
+                    value =
+                        if let StepAction::Put { value, .. } = action { Some(value.clone()) } else { None };
+                    continue;
+                }
+            };
+            value = Some(sum.to_string().into());
+            // The policy and the cluster level must allow increments.
+            let change = change_of(step.action.clone()).expect("an increment is a change");
+            self.admit_write(&step.key, &Record::Absent, &Condition::None, change)?;
+        }
+        Ok(())
     }
 
     fn write_step(

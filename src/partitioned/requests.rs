@@ -18,6 +18,7 @@ use crate::model::{
     Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, RecordQuery, Refusal, Reply, Request,
     RequestId, Timing,
 };
+use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Output, scan};
 use crate::protocol::Message;
@@ -83,6 +84,15 @@ impl<S: Storage> PartitionedNode<S> {
         recipient: Recipient,
         request: Request,
     ) -> Result<(), StorageError> {
+        if let Request::Procedure(procedure) = &request {
+            return match self.plan(self.main.read_millis(now).max(self.clock.millis), procedure)? {
+                Some(request) => self.on_request(now, recipient, request),
+                None => self.answer(now, recipient, Reply::Done),
+            };
+        }
+        if let Some(refusal) = self.main.refuses_keys(&request) {
+            return self.answer(now, recipient, Reply::Refused(refusal));
+        }
         let mode = self.main.membership().me().mode;
         let takes_no_writes = matches!(mode, Mode::ReadOnly | Mode::Draining);
         if takes_no_writes && is_write(&request) && matches!(recipient, Recipient::Client(_)) {

@@ -6,10 +6,12 @@ use std::collections::BTreeSet;
 use super::PartitionedNode;
 use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{ClusterLevel, Key, MemberState, NodeId, Now, PartitionId, Refusal, Request};
+use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
-use crate::storage::partition::PartitionStore;
-use crate::storage::{Storage, StorageError};
+use crate::storage::partition::{PartitionReader, PartitionStore};
+use crate::storage::rows::{self, Record};
+use crate::storage::{Read, Storage, StorageError};
 
 impl<S: Storage> PartitionedNode<S> {
     /// Whether this node can carry out a request of a partition.
@@ -88,6 +90,24 @@ fn needs_third_level(request: &Request) -> bool {
     match request {
         Request::Atomic { steps } => steps.iter().any(is_new),
         _ => matches!(request, Request::AddDecimal { .. } | Request::Expire { .. }),
+    }
+}
+
+impl<S: Storage> ProcedureRows for PartitionedNode<S> {
+    fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
+        let partition = self.own.placement.partition_of(key.as_bytes());
+        if partition == PartitionId::UNPLACED {
+            return self.main.record(key);
+        }
+        let rows = PartitionReader::new(self.store(), partition);
+        if !self.serves(partition) || rows::is_filling(&rows)? {
+            return Ok(None);
+        }
+        rows::record(&rows, key).map(Some)
+    }
+
+    fn all_keys(&self) -> Option<&dyn Read> {
+        None
     }
 }
 

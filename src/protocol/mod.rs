@@ -2,6 +2,7 @@
 
 pub mod anti_entropy;
 pub mod backoff;
+pub(crate) mod broadcast;
 pub mod changes;
 pub mod conflict;
 pub mod context;

@@ -1,133 +1,282 @@
-//! The supported commands, with the number of their arguments and the rights that they need.
+//! The supported commands: their arguments, the rights that they need, and their implementations.
 
-use super::reply::{Reply, count, list, simple, text};
-use crate::store::TokenScope;
+use bytes::Bytes;
+
+use super::arguments::CommandArguments;
+use super::call::{CommandCall, CommandFunction, database};
+use super::reply::{RedisReply, ReplyError, ReplyResult, ok, quoted, simple, text};
+use super::rights::ClientRights;
+use super::rights::NeededRight::{self, Nothing, Read, Script, Token, Write};
+#[cfg(feature = "lua")]
+use super::scripts::{eval, script};
+use super::{keys, listing, relay, strings};
+use CommandKind::{Blind, Control, Listing, Reads, Session, Writes};
 
 /// A command.
-#[derive(Debug)]
-pub struct CommandSpec {
+pub(super) struct CommandSpec {
     /// The name in lower case.
     pub name: &'static str,
-    /// The fewest arguments after the name.
-    pub arguments_min: usize,
-    /// The most arguments after the name.
-    pub arguments_max: usize,
-    /// The scope that a token needs. `None` for commands that need no token.
-    pub scope: Option<TokenScope>,
-    /// The positions of the first and the last key, and the distance between two keys. Zero for commands without keys;
-    /// -1 for the last argument.
-    keys: (i64, i64, i64),
+    /// The number of words with the name; if negative, the least number.
+    pub arity: i64,
+    pub right: NeededRight,
+    pub keys: KeyPlaces,
+    pub kind: CommandKind,
 }
 
-const MANY: usize = usize::MAX;
-const READ: Option<TokenScope> = Some(TokenScope::Read);
-const WRITE: Option<TokenScope> = Some(TokenScope::Write);
-const NONE: (i64, i64, i64) = (0, 0, 0);
-const ONE: (i64, i64, i64) = (1, 1, 1);
-const ALL: (i64, i64, i64) = (1, -1, 1);
+/// The way in which a command runs alone. In `MULTI` and in scripts, all functions run in one transaction.
+#[derive(Clone, Copy)]
+pub(super) enum CommandKind {
+    /// On a snapshot.
+    Reads(CommandFunction),
+    /// In the node's turn.
+    Writes(CommandFunction),
+    /// Like `Writes`, but its usual forms need no old value, and then run outside the node.
+    Blind(CommandFunction),
+    /// Page by page: see `listing`.
+    Listing,
+    /// It concerns the client or the server, and no keys. In `MULTI`, it runs after the transaction.
+    Session,
+    /// Like `Session`, but `MULTI` does not queue it.
+    Control,
+}
+
+/// The places of the keys among the words of a command.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum KeyPlaces {
+    None,
+    /// From the first argument to this place, or to the end for -1, with this distance.
+    Range {
+        last: i64,
+        step: usize,
+    },
+    /// After their number, which is the second argument.
+    Counted,
+}
+
+const NONE: KeyPlaces = KeyPlaces::None;
+const ONE: KeyPlaces = KeyPlaces::Range { last: 1, step: 1 };
+const TWO: KeyPlaces = KeyPlaces::Range { last: 2, step: 1 };
+const ALL: KeyPlaces = KeyPlaces::Range { last: -1, step: 1 };
+const PAIRS: KeyPlaces = KeyPlaces::Range { last: -1, step: 2 };
 
 const fn command(
     name: &'static str,
-    (arguments_min, arguments_max): (usize, usize),
-    scope: Option<TokenScope>,
-    keys: (i64, i64, i64),
+    arity: i64,
+    right: NeededRight,
+    keys: KeyPlaces,
+    kind: CommandKind,
 ) -> CommandSpec {
-    CommandSpec { name, arguments_min, arguments_max, scope, keys }
+    CommandSpec { name, arity, right, keys, kind }
 }
 
 /// All commands, by name.
-pub const COMMANDS: &[CommandSpec] = &[
-    command("append", (2, 2), WRITE, ONE),
-    command("auth", (1, 2), None, NONE),
-    command("client", (1, MANY), None, NONE),
-    command("command", (0, MANY), None, NONE),
-    command("config", (2, MANY), READ, NONE),
-    command("dbsize", (0, 0), READ, NONE),
-    command("decr", (1, 1), WRITE, ONE),
-    command("decrby", (2, 2), WRITE, ONE),
-    command("del", (1, MANY), WRITE, ALL),
-    command("echo", (1, 1), READ, NONE),
-    command("exists", (1, MANY), READ, ALL),
-    command("expire", (2, 6), WRITE, ONE),
-    command("expireat", (2, 6), WRITE, ONE),
-    command("expiretime", (1, 1), READ, ONE),
-    command("get", (1, 1), READ, ONE),
-    command("getdel", (1, 1), WRITE, ONE),
-    command("getex", (1, 3), WRITE, ONE),
-    command("getset", (2, 2), WRITE, ONE),
-    command("hello", (0, MANY), None, NONE),
-    command("incr", (1, 1), WRITE, ONE),
-    command("incrby", (2, 2), WRITE, ONE),
-    command("info", (0, MANY), READ, NONE),
-    command("keys", (1, 1), READ, NONE),
-    command("mget", (1, MANY), READ, ALL),
-    command("mset", (2, MANY), WRITE, (1, -1, 2)),
-    command("persist", (1, 1), WRITE, ONE),
-    command("pexpire", (2, 6), WRITE, ONE),
-    command("pexpireat", (2, 6), WRITE, ONE),
-    command("pexpiretime", (1, 1), READ, ONE),
-    command("ping", (0, 1), READ, NONE),
-    command("psetex", (3, 3), WRITE, ONE),
-    command("psubscribe", (1, MANY), READ, NONE),
-    command("pttl", (1, 1), READ, ONE),
-    command("publish", (2, 2), WRITE, NONE),
-    command("punsubscribe", (0, MANY), READ, NONE),
-    command("quit", (0, 0), None, NONE),
-    command("randomkey", (0, 0), READ, NONE),
-    command("reset", (0, 0), None, NONE),
-    command("scan", (1, MANY), READ, NONE),
-    command("select", (1, 1), READ, NONE),
-    command("set", (2, MANY), WRITE, ONE),
-    command("setex", (3, 3), WRITE, ONE),
-    command("setnx", (2, 2), WRITE, ONE),
-    command("strlen", (1, 1), READ, ONE),
-    command("subscribe", (1, MANY), READ, NONE),
-    command("time", (0, 0), READ, NONE),
-    command("ttl", (1, 1), READ, ONE),
-    command("type", (1, 1), READ, ONE),
-    command("unlink", (1, MANY), WRITE, ALL),
-    command("unsubscribe", (0, MANY), READ, NONE),
+pub(super) const COMMANDS: &[CommandSpec] = &[
+    command("append", 3, Write, ONE, Writes(strings::append)),
+    command("auth", -2, Nothing, NONE, Session),
+    command("client", -2, Nothing, NONE, Session),
+    command("command", -1, Nothing, NONE, Session),
+    command("config", -2, Read, NONE, Session),
+    command("copy", -3, Write, TWO, Writes(keys::copy)),
+    command("dbsize", 1, Read, NONE, Listing),
+    command("decr", 2, Write, ONE, Blind(strings::increment)),
+    command("decrby", 3, Write, ONE, Blind(strings::increment)),
+    command("del", -2, Write, ALL, Writes(keys::delete)),
+    command("discard", 1, Token, NONE, Control),
+    command("echo", 2, Token, NONE, Reads(echo)),
+    command("eval", -3, Script, KeyPlaces::Counted, Writes(eval)),
+    command("eval_ro", -3, Script, KeyPlaces::Counted, Writes(eval)),
+    command("evalsha", -3, Script, KeyPlaces::Counted, Writes(eval)),
+    command("evalsha_ro", -3, Script, KeyPlaces::Counted, Writes(eval)),
+    command("exec", 1, Token, NONE, Control),
+    command("exists", -2, Read, ALL, Reads(keys::exists)),
+    command("expire", -3, Write, ONE, Writes(keys::expire)),
+    command("expireat", -3, Write, ONE, Writes(keys::expire)),
+    command("expiretime", 2, Read, ONE, Reads(keys::time_to_live)),
+    command("flushall", -1, Write, NONE, Listing),
+    command("flushdb", -1, Write, NONE, Listing),
+    command("get", 2, Read, ONE, Reads(strings::get)),
+    command("getdel", 2, Write, ONE, Writes(strings::getdel)),
+    command("getex", -2, Write, ONE, Writes(strings::getex)),
+    command("getrange", 4, Read, ONE, Reads(strings::getrange)),
+    command("getset", 3, Write, ONE, Writes(strings::set)),
+    command("hello", -1, Nothing, NONE, Session),
+    command("incr", 2, Write, ONE, Blind(strings::increment)),
+    command("incrby", 3, Write, ONE, Blind(strings::increment)),
+    command("incrbyfloat", 3, Write, ONE, Blind(strings::increment)),
+    command("info", -1, Read, NONE, Session),
+    command("keys", 2, Read, NONE, Listing),
+    command("mget", -2, Read, ALL, Reads(strings::mget)),
+    command("move", 3, Write, ONE, Writes(keys::copy)),
+    command("mset", -3, Write, PAIRS, Blind(strings::mset)),
+    command("msetnx", -3, Write, PAIRS, Writes(strings::mset)),
+    command("multi", 1, Token, NONE, Control),
+    command("persist", 2, Write, ONE, Writes(keys::persist)),
+    command("pexpire", -3, Write, ONE, Writes(keys::expire)),
+    command("pexpireat", -3, Write, ONE, Writes(keys::expire)),
+    command("pexpiretime", 2, Read, ONE, Reads(keys::time_to_live)),
+    command("ping", -1, Token, NONE, Reads(echo)),
+    command("psetex", 4, Write, ONE, Blind(strings::set)),
+    command("psubscribe", -2, Read, NONE, Session),
+    command("pttl", 2, Read, ONE, Reads(keys::time_to_live)),
+    command("publish", 3, Write, NONE, Blind(relay::publish)),
+    command("pubsub", -2, Read, NONE, Session),
+    command("punsubscribe", -1, Read, NONE, Session),
+    command("quit", -1, Nothing, NONE, Control),
+    command("randomkey", 1, Read, NONE, Listing),
+    command("rename", 3, Write, TWO, Writes(keys::rename)),
+    command("renamenx", 3, Write, TWO, Writes(keys::rename)),
+    command("reset", 1, Nothing, NONE, Control),
+    command("scan", -2, Read, NONE, Listing),
+    command("script", -2, Script, NONE, Reads(script)),
+    command("select", 2, Token, NONE, Reads(select)),
+    command("set", -3, Write, ONE, Blind(strings::set)),
+    command("setex", 4, Write, ONE, Blind(strings::set)),
+    command("setnx", 3, Write, ONE, Writes(strings::set)),
+    command("setrange", 4, Write, ONE, Writes(strings::setrange)),
+    command("strlen", 2, Read, ONE, Reads(strings::strlen)),
+    command("subscribe", -2, Read, NONE, Session),
+    command("substr", 4, Read, ONE, Reads(strings::getrange)),
+    command("time", 1, Token, NONE, Reads(time)),
+    command("touch", -2, Read, ALL, Reads(keys::exists)),
+    command("ttl", 2, Read, ONE, Reads(keys::time_to_live)),
+    command("type", 2, Read, ONE, Reads(keys::exists)),
+    command("unlink", -2, Write, ALL, Writes(keys::delete)),
+    command("unsubscribe", -1, Read, NONE, Session),
+    command("unwatch", 1, Token, NONE, Session),
+    command("wait", 3, Token, NONE, Session),
+    command("watch", -2, Read, ALL, Control),
+];
+
+/// The types of Redis that are missing here, with their commands.
+const MISSING_TYPES: [(&str, &str); 5] = [
+    (
+        "hashes",
+        "hdel hexists hexpire hget hgetall hgetdel hgetex hincrby hincrbyfloat hkeys hlen hmget hmset hpersist hpexpire \
+         hpttl hrandfield hscan hset hsetex hsetnx hstrlen httl hvals",
+    ),
+    (
+        "lists",
+        "blmove blmpop blpop brpop brpoplpush lindex linsert llen lmove lmpop lpop lpos lpush lpushx lrange lrem lset \
+         ltrim rpop rpoplpush rpush rpushx",
+    ),
+    (
+        "sets",
+        "sadd scard sdiff sdiffstore sinter sintercard sinterstore sismember smembers smismember smove spop srandmember \
+         srem sscan sunion sunionstore",
+    ),
+    (
+        "sorted sets",
+        "bzmpop bzpopmax bzpopmin zadd zcard zcount zdiff zdiffstore zincrby zinter zintercard zinterstore zlexcount zmpop \
+         zmscore zpopmax zpopmin zrandmember zrange zrangebylex zrangebyscore zrangestore zrank zrem zremrangebylex \
+         zremrangebyrank zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion zunionstore",
+    ),
+    (
+        "streams",
+        "xack xadd xautoclaim xclaim xdel xgroup xinfo xlen xpending xrange xread xreadgroup xrevrange xsetid xtrim",
+    ),
 ];
 
 /// The command with this name, in any case.
-pub fn find(name: &[u8]) -> Option<&'static CommandSpec> {
-    let at = COMMANDS.binary_search_by(|command| {
-        let name = name.iter().map(u8::to_ascii_lowercase);
-        command.name.bytes().cmp(name)
-    });
+pub(super) fn find(name: &[u8]) -> Option<&'static CommandSpec> {
+    let at = COMMANDS
+        .binary_search_by(|command| command.name.bytes().cmp(name.iter().map(u8::to_ascii_lowercase)));
     at.ok().map(|at| &COMMANDS[at])
 }
 
+/// The command of a request, if it has the right number of arguments and the client may use it. A client without rights
+/// has not authenticated.
+pub(super) fn admit(
+    request: &[Bytes],
+    rights: Option<&ClientRights>,
+) -> Result<&'static CommandSpec, ReplyError> {
+    let name = request.first().map_or(&b""[..], |name| name);
+    let spec = find(name).ok_or_else(|| unknown(name))?;
+    if !spec.takes(request.len()) {
+        return Err(CommandArguments::new(spec.name, request).wrong_count());
+    }
+    if spec.right != Nothing {
+        rights.ok_or("NOAUTH Authentication required.")?.allow(spec.right)?;
+    }
+    Ok(spec)
+}
+
+fn unknown(name: &[u8]) -> ReplyError {
+    let is_named = |names: &str| names.split(' ').any(|known| name.eq_ignore_ascii_case(known.as_bytes()));
+    let reason = match MISSING_TYPES.iter().find(|(_, names)| is_named(names)) {
+        Some((kind, _)) => format!("Reknit has no {kind}, only strings"),
+        None => "docs/redis.md lists the supported ones".to_owned(),
+    };
+    ReplyError(format!("ERR unknown command {}; {reason}", quoted(name)))
+}
+
+/// Runs a command that a script calls.
+pub(super) fn run_for_script(
+    call: &mut CommandCall<'_, '_>,
+    request: &[Bytes],
+    is_read_only: bool,
+) -> ReplyResult {
+    let spec = admit(request, Some(call.rights))?;
+    let function = spec.function().filter(|_| spec.right != Script);
+    let function = function.ok_or("ERR This Redis command is not allowed from script")?;
+    if is_read_only && spec.right == Write {
+        return Err("ERR Write commands are not allowed from read-only scripts.".into());
+    }
+    function(call, &mut CommandArguments::new(spec.name, request))
+}
+
 impl CommandSpec {
-    /// The description that `COMMAND` returns.
-    pub fn describe(&self) -> Reply {
-        let fixed = i64::try_from(self.arguments_min + 1).unwrap_or(i64::MAX);
-        let arity = if self.arguments_min == self.arguments_max { fixed } else { -fixed };
-        let flag = match self.scope {
-            Some(TokenScope::Write) => "write",
-            Some(_) => "readonly",
-            None => "fast",
+    pub fn takes(&self, words: usize) -> bool {
+        if self.arity < 0 { words as i64 >= -self.arity } else { words as i64 == self.arity }
+    }
+
+    /// The implementation in a transaction.
+    pub fn function(&self) -> Option<CommandFunction> {
+        match self.kind {
+            Reads(function) | Writes(function) | Blind(function) => Some(function),
+            Listing => Some(listing::list),
+            Session | Control => None,
+        }
+    }
+
+    /// The names of the keys in a request of this command.
+    pub fn key_names<'a>(&self, request: &'a [Bytes]) -> impl Iterator<Item = &'a Bytes> {
+        let counted = || usize::try_from(super::arguments::number(request.get(2)?).ok()?).ok();
+        let (first, count, step) = match self.keys {
+            KeyPlaces::None => (0, 0, 1),
+            KeyPlaces::Range { last, step } => (1, usize::try_from(last).unwrap_or(usize::MAX), step),
+            KeyPlaces::Counted => (3, counted().unwrap_or(0), 1),
         };
-        let (first, last, step) = self.keys;
-        let numbers = [first, last, step].map(Reply::Integer);
-        let head = [text(self.name), Reply::Integer(arity), list(vec![simple(flag)])];
-        list(head.into_iter().chain(numbers).collect())
+        request.iter().skip(first).take(count).step_by(step)
     }
 }
 
-/// The reply to `COMMAND` and its subcommands.
-pub fn describe(subcommand: Option<&str>, names: &[bytes::Bytes]) -> Option<Reply> {
-    let all = || COMMANDS.iter().map(CommandSpec::describe).collect();
-    Some(match subcommand {
-        None => list(all()),
-        Some("COUNT") => count(COMMANDS.len()),
-        Some("LIST") => list(COMMANDS.iter().map(|command| text(command.name)).collect()),
-        Some("INFO") if names.is_empty() => list(all()),
-        Some("INFO") => {
-            let describe = |name: &bytes::Bytes| find(name).map_or(Reply::Array(None), CommandSpec::describe);
-            list(names.iter().map(describe).collect())
-        }
-        Some("DOCS") => Reply::Map(Vec::new()),
-        Some(_) => return None,
-    })
+/// `PING` and `ECHO`.
+fn echo(_: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    match arguments.rest() {
+        [] => Ok(simple("PONG")),
+        [word] => Ok(RedisReply::Bulk(word.clone())),
+        _ => Err(arguments.wrong_count()),
+    }
+}
+
+/// `SELECT` succeeds at every cluster level. Some clients ignore its error, and would then flush database 0.
+fn select(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    call.database = database(arguments.bytes()?)?;
+    Ok(ok())
+}
+
+/// `TIME`: seconds and microseconds.
+fn time(call: &mut CommandCall<'_, '_>, _: &mut CommandArguments<'_>) -> ReplyResult {
+    let now = call.transaction.now().0;
+    Ok(RedisReply::Array(vec![text((now / 1000).to_string()), text((now % 1000 * 1000).to_string())]))
+}
+
+#[cfg(not(feature = "lua"))]
+use no_scripts as eval;
+#[cfg(not(feature = "lua"))]
+use no_scripts as script;
+
+#[cfg(not(feature = "lua"))]
+fn no_scripts(_: &mut CommandCall<'_, '_>, _: &mut CommandArguments<'_>) -> ReplyResult {
+    Err("ERR this node was built without the feature `lua`, and runs no scripts".into())
 }

@@ -2,171 +2,200 @@
 
 use std::io;
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::time::timeout;
-use tokio_io_timeout::TimeoutStream;
+use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
+use tokio::sync::{Semaphore, SemaphorePermit};
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
 
-use super::RedisServer;
-use super::reply::{Reply, ReplyError, encode, error};
-use super::request::{REQUEST_BYTES_MAX, RequestReader, SMALL_BYTES_MAX};
-use super::session::RedisSession;
-use super::strings::Plan;
-use super::write::PendingWrites;
+use super::clients::ClientEvent;
+use super::reply::{Protocol, RedisReply};
+use super::request::{RequestReader, SMALL_BYTES_MAX};
+use super::session::{RedisSession, ReplySink};
 use crate::driver::tokio_world::tls::Io;
 
 /// Size of the read buffer, in bytes.
 const READ_BYTES: usize = 16 << 10;
 /// Replies are written once they have this many bytes.
 const WRITE_BYTES: usize = 64 << 10;
-/// Maximum time for which a client may read nothing while the server has something to write.
-const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-/// Maximum time to receive the rest of a large request.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
-/// Maximum number of commands whose writes wait for the disk together.
-const PIPELINED_MAX: usize = 512;
+/// Maximum time without progress while a reply is written, while a large request arrives, or before a client authenticates.
+const PROGRESS_TIMEOUT: Duration = Duration::from_secs(30);
+/// Maximum time for which a closing connection discards input. Unread input would make the kernel drop the last reply.
+const LINGER_TIMEOUT: Duration = Duration::from_secs(2);
+/// Maximum number of connections that send a request larger than [`SMALL_BYTES_MAX`] at the same time.
+const LARGE_REQUESTS_MAX: usize = 64;
+/// Maximum size of the requests that a client sends ahead while it reads no replies.
+const BACKLOG_BYTES_MAX: usize = 256 << 20;
+/// The same for all clients together.
+const BACKLOGS_BYTES_MAX: usize = 512 << 20;
+
+/// The memory that all connections share.
+pub(super) struct ConnectionBudget {
+    large_requests: Semaphore,
+    backlog_bytes: Semaphore,
+}
+
+impl Default for ConnectionBudget {
+    fn default() -> ConnectionBudget {
+        let (large_requests, backlog_bytes) =
+            (Semaphore::new(LARGE_REQUESTS_MAX), Semaphore::new(BACKLOGS_BYTES_MAX));
+        ConnectionBudget { large_requests, backlog_bytes }
+    }
+}
+
+impl ReplySink for BytesMut {
+    fn add(&mut self, reply: RedisReply, protocol: Protocol) {
+        reply.encode(protocol, self);
+    }
+
+    fn is_full(&self) -> bool {
+        self.len() >= WRITE_BYTES
+    }
+}
 
 /// Serves a client until it disconnects or the node stops.
-///
-/// # Errors
-/// The connection failed.
-pub async fn serve(server: &Arc<RedisServer>, number: u64, stream: impl Io + 'static) -> io::Result<()> {
-    let mut stream = TimeoutStream::new(stream);
-    stream.set_write_timeout(Some(WRITE_TIMEOUT));
-    let mut stream = Box::pin(stream);
-    let mut session = RedisSession::new(server, number);
-    let mut reader = RequestReader::default();
-    let mut output = BytesMut::new();
-    let mut input = BytesMut::with_capacity(READ_BYTES);
-    let mut permit = None;
+pub(super) async fn serve(
+    mut session: RedisSession,
+    stream: impl Io + 'static,
+    budget: &ConnectionBudget,
+    shutdown: &CancellationToken,
+) -> io::Result<()> {
+    let (stream, mut writer) = tokio::io::split(stream);
+    let (reader, mut output) = (RequestReader::default(), BytesMut::new());
+    let mut input =
+        ClientInput { stream, reader, budget, large: None, backlog: None, received: 0, has_ended: false };
     // Each poll of a token locks it, so every connection has its own.
-    let mut shutdown = pin!(server.shutdown.child_token().cancelled_owned());
-    while !session.is_closing {
-        let buffered = reader.buffered_bytes();
-        let limit = if session.is_known() { REQUEST_BYTES_MAX } else { SMALL_BYTES_MAX };
-        if buffered > limit {
-            let problem = format!("ERR Protocol error: the request has more than {limit} bytes");
-            encode(error(problem), session.protocol, &mut output);
-            return stream.write_all(&output).await;
-        }
-        if buffered <= SMALL_BYTES_MAX {
-            permit = None;
-        } else if permit.is_none() {
-            permit = Some(server.large_requests.acquire().await.expect("it is never closed"));
-        }
-        input.reserve(READ_BYTES);
-        let received = async {
-            match permit {
-                None => stream.read_buf(&mut input).await,
-                Some(_) => timeout(REQUEST_TIMEOUT, stream.read_buf(&mut input)).await?,
-            }
-        };
-        let protocol = session.protocol;
-        let count = tokio::select! {
-            biased;
-            count = received => count?,
-            () = &mut shutdown => return Ok(()),
-            messages = session.next_messages() => {
-                let messages = messages.unwrap_or_else(|ReplyError(text)| vec![error(text)]);
-                messages.into_iter().for_each(|message| encode(message, protocol, &mut output));
-                stream.write_all(&output.split()).await?;
-                stream.flush().await?;
-                continue;
-            }
-        };
-        if count == 0 {
+    let mut shutdown = pin!(shutdown.child_token().cancelled_owned());
+    loop {
+        let was_known = session.is_known();
+        input.reader.is_known = was_known;
+        // One command may authenticate the client, and so change the limit for the next.
+        let mut requests = input.reader.by_ref().take(if was_known { usize::MAX } else { 1 });
+        let has_more = session.run(&mut requests, &mut output).await || !was_known && !output.is_empty();
+        session.take_messages(&mut output);
+        session.counters.add(ClientEvent::ByteIn, std::mem::take(&mut input.received));
+        session.counters.add(ClientEvent::ByteOut, output.len());
+        input.send(&mut writer, &mut output).await?;
+        if session.is_closing() {
+            writer.shutdown().await?;
+            let _ = timeout(LINGER_TIMEOUT, tokio::io::copy(&mut input.stream, &mut tokio::io::sink())).await;
             return Ok(());
         }
-        reader.feed(input.split().freeze());
-        run_commands(server, &mut session, &mut reader, &mut stream, &mut output).await?;
-    }
-    Ok(())
-}
-
-/// Runs all complete commands that have arrived.
-async fn run_commands(
-    server: &RedisServer,
-    session: &mut RedisSession,
-    reader: &mut RequestReader,
-    stream: &mut (impl AsyncWriteExt + Unpin),
-    output: &mut BytesMut,
-) -> io::Result<()> {
-    let mut pending: Vec<PendingWrites<'_>> = Vec::new();
-    while !session.is_closing {
-        let request = match reader.next() {
-            Ok(Some(request)) if request.is_empty() => continue,
-            Ok(Some(request)) => request,
-            Ok(None) => break,
-            Err(problem) => {
-                session.is_closing = true;
-                finish(server, session, &mut pending, output).await;
-                write_reply(Err(problem), session, output);
-                break;
+        if session.is_blocked() {
+            tokio::select! {
+                biased;
+                () = session.unblock(&mut output) => {}
+                () = &mut shutdown => return Ok(()),
+                ended = input.until_end() => return ended,
             }
-        };
-        // A write waits for the disk together with the writes before it. All other commands run after these writes,
-        // because a client must read what it has written.
-        let result = match session.plan(request) {
-            Ok((command, mut arguments, plan)) => match plan {
-                Plan::Writes(writes) if writes.is_short() && pending.len() < PIPELINED_MAX => {
-                    match server.try_send(writes).await {
-                        Ok(sent) => {
-                            pending.push(sent);
-                            continue;
-                        }
-                        Err(writes) => {
-                            finish(server, session, &mut pending, output).await;
-                            server.write(writes).await
-                        }
-                    }
-                }
-                plan => {
-                    finish(server, session, &mut pending, output).await;
-                    match plan {
-                        Plan::Writes(writes) => server.write(writes).await,
-                        Plan::Set(commands, outcome) => server.set(commands, outcome).await,
-                        Plan::Other if command.name.ends_with("subscribe") => {
-                            session.subscribe(command.name, &mut arguments).await.map(|mut replies| {
-                                let last = replies.pop().expect("every command has a reply");
-                                replies.into_iter().for_each(|reply| write_reply(Ok(reply), session, output));
-                                last
-                            })
-                        }
-                        Plan::Other => session.run(command.name, arguments).await,
-                    }
-                }
-            },
-            Err(problem) => {
-                finish(server, session, &mut pending, output).await;
-                Err(problem)
+        } else if has_more {
+            tokio::task::yield_now().await;
+        } else if input.has_ended {
+            return Ok(());
+        } else {
+            tokio::select! {
+                biased;
+                received = input.receive() => received?,
+                () = &mut shutdown => return Ok(()),
+                () = session.wait_for_messages() => {}
             }
-        };
-        write_reply(result, session, output);
-        if output.len() >= WRITE_BYTES {
-            stream.write_all(&output.split()).await?;
         }
     }
-    finish(server, session, &mut pending, output).await;
-    stream.write_all(&output.split()).await?;
-    stream.flush().await
 }
 
-/// Waits for all pending writes, and adds their replies.
-async fn finish(
-    server: &RedisServer,
-    session: &RedisSession,
-    pending: &mut Vec<PendingWrites<'_>>,
-    output: &mut BytesMut,
-) {
-    for writes in pending.drain(..) {
-        write_reply(server.finish(writes).await, session, output);
+struct ClientInput<'a, S> {
+    stream: ReadHalf<S>,
+    reader: RequestReader,
+    budget: &'a ConnectionBudget,
+    large: Option<SemaphorePermit<'a>>,
+    backlog: Option<SemaphorePermit<'a>>,
+    /// Bytes that are not counted yet.
+    received: usize,
+    has_ended: bool,
+}
+
+impl<S: Io> ClientInput<'_, S> {
+    /// Waits for more bytes, when no complete command is left.
+    async fn receive(&mut self) -> io::Result<()> {
+        let is_large = self.reader.buffered_bytes() > SMALL_BYTES_MAX;
+        if self.backlog.take().is_some() | (!is_large && self.large.take().is_some()) {
+            // The memory goes back with its permit.
+            self.reader.input = BytesMut::from(&self.reader.input[..]);
+        }
+        if is_large && self.large.is_none() {
+            self.large = Some(self.budget.large_requests.acquire().await.expect("it is never closed"));
+        }
+        if is_large || !self.reader.is_known {
+            timeout(PROGRESS_TIMEOUT, self.read()).await?
+        } else {
+            self.read().await
+        }
     }
-}
 
-fn write_reply(result: Result<Reply, ReplyError>, session: &RedisSession, output: &mut BytesMut) {
-    let reply = result.unwrap_or_else(|ReplyError(text)| error(text));
-    encode(reply, session.protocol, output);
+    async fn read(&mut self) -> io::Result<()> {
+        self.reader.input.reserve(READ_BYTES);
+        let count = self.stream.read_buf(&mut self.reader.input).await?;
+        self.received += count;
+        self.has_ended = count == 0;
+        Ok(())
+    }
+
+    /// Reads commands that cannot run yet. Waits forever at the limit, and at the end of the stream.
+    async fn read_ahead(&mut self) -> io::Result<()> {
+        let wanted = self.reader.input.len() + READ_BYTES;
+        if self.has_ended || !self.reader.is_known || wanted > BACKLOG_BYTES_MAX {
+            return std::future::pending().await;
+        }
+        let held = self.backlog.as_ref().map_or(SMALL_BYTES_MAX, |held| held.num_permits() + SMALL_BYTES_MAX);
+        if wanted > held {
+            let more = self
+                .budget
+                .backlog_bytes
+                .acquire_many((wanted - held) as u32)
+                .await
+                .expect("it is never closed");
+            match &mut self.backlog {
+                Some(held) => held.merge(more),
+                None => self.backlog = Some(more),
+            }
+        }
+        self.read().await
+    }
+
+    /// Waits until the client has gone.
+    async fn until_end(&mut self) -> io::Result<()> {
+        while !self.has_ended {
+            self.read_ahead().await?;
+        }
+        // A client that has only closed its own direction still wants a reply that comes soon.
+        sleep(LINGER_TIMEOUT).await;
+        Ok(())
+    }
+
+    /// Writes all replies. It reads meanwhile, because some clients read only after they have sent a whole pipeline.
+    async fn send(&mut self, writer: &mut WriteHalf<S>, output: &mut BytesMut) -> io::Result<()> {
+        let (is_large, mut is_sent) = (output.len() > 2 * WRITE_BYTES, output.is_empty());
+        while !is_sent {
+            let write = async {
+                if !output.is_empty() && writer.write_buf(output).await? == 0 {
+                    return Err(io::Error::from(io::ErrorKind::WriteZero));
+                }
+                if output.is_empty() {
+                    writer.flush().await?;
+                }
+                Ok(output.is_empty())
+            };
+            tokio::select! {
+                biased;
+                is_whole = write => is_sent = is_whole?,
+                read = async { timeout(PROGRESS_TIMEOUT, self.read_ahead()).await } => read??,
+            }
+        }
+        if is_large {
+            *output = BytesMut::new();
+        }
+        Ok(())
+    }
 }

@@ -1,66 +1,100 @@
-//! Patterns of `KEYS`, `SCAN` and `CONFIG GET`: `*`, `?`, `[a-z]`, `[^a]` and `\` before a literal character.
+//! Patterns of keys, channels and settings: `*`, `?`, `[a-z]`, `[^a]` and `\` before a literal character.
 
-/// Whether `text` matches `pattern`.
-///
-/// Only the last `*` is tried again with a longer match, so the time is at most the product of both lengths.
-pub fn matches(pattern: &[u8], text: &[u8]) -> bool {
-    let (mut at, mut read) = (0, 0);
-    let mut star: Option<(usize, usize)> = None;
-    while read < text.len() {
-        if pattern.get(at) == Some(&b'*') {
-            star = Some((at + 1, read));
-            at += 1;
-        } else if let Some(next) = one(&pattern[at..], text[read]) {
-            (at, read) = (at + next, read + 1);
-        } else if let Some((after, from)) = star {
-            star = Some((after, from + 1));
-            (at, read) = (after, from + 1);
-        } else {
-            return false;
-        }
-    }
-    pattern[at..].iter().all(|byte| *byte == b'*')
+use super::reply::ReplyError;
+
+/// Maximum size of a pattern and of a channel, in bytes. A match takes at most the product of both lengths.
+pub(super) const PATTERN_BYTES_MAX: usize = 2048;
+
+/// A pattern in which each part takes one step to compare.
+#[derive(Clone, Debug)]
+pub(super) struct Glob(Vec<GlobPart>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum GlobPart {
+    Byte(u8),
+    AnyByte,
+    /// One bit for each byte.
+    Class(Box<[u64; 4]>),
+    Star,
 }
 
-/// The length of the first part of `pattern` if it matches `byte`.
-fn one(pattern: &[u8], byte: u8) -> Option<usize> {
-    match pattern {
-        [] => None,
-        [b'?', ..] => Some(1),
-        [b'\\', literal, ..] => (*literal == byte).then_some(2),
-        [b'[', class @ ..] => {
-            // A `]` right after the bracket closes the class, as in Redis.
-            let end = class.iter().position(|byte| *byte == b']').unwrap_or(class.len());
-            let (is_negated, class) = match &class[..end] {
-                [b'^', rest @ ..] => (true, rest),
-                rest => (false, rest),
+impl Glob {
+    /// Fails if the pattern is too long.
+    pub fn new(mut pattern: &[u8]) -> Result<Glob, ReplyError> {
+        check_length("pattern", pattern)?;
+        let mut parts = Vec::new();
+        loop {
+            let part;
+            (part, pattern) = match pattern {
+                [] => return Ok(Glob(parts)),
+                [b'*', rest @ ..] => (GlobPart::Star, rest),
+                [b'?', rest @ ..] => (GlobPart::AnyByte, rest),
+                [b'[', b'^', rest @ ..] => class(rest, true),
+                [b'[', rest @ ..] => class(rest, false),
+                [b'\\', byte, rest @ ..] | [byte, rest @ ..] => (GlobPart::Byte(*byte), rest),
             };
-            let is_in = is_in_class(class, byte);
-            (is_in != is_negated).then_some((end + 2).min(pattern.len()))
+            parts.push(part);
         }
-        [literal, ..] => (*literal == byte).then_some(1),
+    }
+
+    /// Only the last `*` is tried again with a longer match.
+    pub fn matches(&self, text: &[u8]) -> bool {
+        let (mut at, mut read) = (0, 0);
+        let mut star: Option<(usize, usize)> = None;
+        while let Some(&byte) = text.get(read) {
+            let fits = match self.0.get(at) {
+                Some(GlobPart::Star) => {
+                    at += 1;
+                    star = Some((at, read));
+                    continue;
+                }
+                Some(GlobPart::Byte(expected)) => *expected == byte,
+                Some(GlobPart::AnyByte) => true,
+                Some(GlobPart::Class(bits)) => bits[usize::from(byte / 64)] >> (byte % 64) & 1 == 1,
+                None => false,
+            };
+            (at, read) = match &mut star {
+                _ if fits => (at + 1, read + 1),
+                Some((after, from)) => {
+                    *from += 1;
+                    (*after, *from)
+                }
+                None => return false,
+            };
+        }
+        self.0[at..].iter().all(|part| *part == GlobPart::Star)
+    }
+
+    /// The bytes with which every match begins.
+    pub fn prefix(&self) -> Vec<u8> {
+        self.0
+            .iter()
+            .map_while(|part| if let GlobPart::Byte(byte) = part { Some(*byte) } else { None })
+            .collect()
     }
 }
 
-fn is_in_class(mut class: &[u8], byte: u8) -> bool {
-    while let [first, rest @ ..] = class {
-        if let [b'-', last, after @ ..] = rest {
-            if (*first.min(last)..=*first.max(last)).contains(&byte) {
-                return true;
-            }
-            class = after;
-        } else {
-            if *first == byte {
-                return true;
-            }
-            class = rest;
-        }
+/// Refuses a pattern or a channel that is too long.
+pub(super) fn check_length(what: &str, name: &[u8]) -> Result<(), ReplyError> {
+    if name.len() <= PATTERN_BYTES_MAX {
+        return Ok(());
     }
-    false
+    Err(ReplyError(format!("ERR the {what} has {} bytes; the limit is {PATTERN_BYTES_MAX}", name.len())))
 }
 
-/// The bytes with which every match of `pattern` begins.
-pub fn literal_prefix(pattern: &[u8]) -> &[u8] {
-    let end = pattern.iter().position(|byte| b"*?[\\".contains(byte));
-    &pattern[..end.unwrap_or(pattern.len())]
+/// Reads a class up to its `]`, or to the end of the pattern. Returns the rest, too.
+fn class(mut pattern: &[u8], is_negated: bool) -> (GlobPart, &[u8]) {
+    let mut bits = [0_u64; 4];
+    let rest = loop {
+        let (first, last);
+        (first, last, pattern) = match pattern {
+            [b'\\', byte, rest @ ..] => (*byte, *byte, rest),
+            [] => break pattern,
+            [b']', rest @ ..] => break rest,
+            [first, b'-', last, rest @ ..] => (*first.min(last), *first.max(last), rest),
+            [byte, rest @ ..] => (*byte, *byte, rest),
+        };
+        (first..=last).for_each(|byte| bits[usize::from(byte / 64)] |= 1 << (byte % 64));
+    };
+    (GlobPart::Class(Box::new(bits.map(|word| if is_negated { !word } else { word }))), rest)
 }

@@ -1,17 +1,112 @@
-//! Commands for keys: deleting, times to live, and listings.
+//! Commands for named keys: deleting, copying, and times to live.
 
-use std::time::Duration;
+use super::arguments::{CommandArguments, SYNTAX_ERROR, TimeUnit};
+use super::call::{CommandCall, database};
+use super::reply::{ReplyError, ReplyResult, count, ok, simple};
+use crate::model::WallTime;
 
-use super::RedisServer;
-use super::arguments::CommandArguments;
-use super::glob::{literal_prefix, matches};
-use super::reply::{Reply, ReplyError, count, list, simple};
-use super::write::{WriteOutcome, Writes};
-use crate::model::{Condition, Key, Lifetime, Version};
-use crate::store::{Cause, KeyRow, KeySpan, StoreError, Update, Visit, delete, remaining};
+/// `DEL` and `UNLINK`.
+pub(super) fn delete(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let mut deleted = 0;
+    for key in call.keys(arguments.rest())? {
+        deleted += usize::from(call.transaction.delete(&key)?);
+    }
+    Ok(count(deleted))
+}
 
-/// Maximum number of keys in the reply to `KEYS`.
-const KEYS_MAX: usize = 100_000;
+/// `EXISTS`, `TOUCH` and `TYPE`. No key is ever evicted, so a touch changes nothing.
+pub(super) fn exists(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let mut found = 0;
+    for key in call.keys(arguments.rest())? {
+        let exists = call.transaction.exists(&key)?;
+        call.count_lookup(exists);
+        found += usize::from(exists);
+    }
+    Ok(match arguments.command {
+        "type" => simple(if found > 0 { "string" } else { "none" }),
+        _ => count(found),
+    })
+}
+
+/// `RENAME` and `RENAMENX`.
+pub(super) fn rename(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (from, to) = (call.key(arguments.bytes()?)?, call.key(arguments.bytes()?)?);
+    let value = call.transaction.get(&from)?.ok_or("ERR no such key")?;
+    let replaces = arguments.command == "rename";
+    let applies = from != to && (replaces || !call.transaction.exists(&to)?);
+    if applies {
+        call.transaction.put(&to, value)?;
+        call.transaction.delete(&from)?;
+    }
+    Ok(if replaces { ok() } else { count(applies) })
+}
+
+/// `COPY` and `MOVE`.
+pub(super) fn copy(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (name, second, moves) = (arguments.bytes()?, arguments.bytes()?, arguments.command == "move");
+    let (mut target, new_name) = if moves { (database(second)?, name) } else { (call.database, second) };
+    let mut replaces = false;
+    while let Some(option) = arguments.option() {
+        match option.as_str() {
+            "REPLACE" => replaces = true,
+            "DB" => target = database(arguments.bytes()?)?,
+            _ => return Err(SYNTAX_ERROR.into()),
+        }
+    }
+    let (from, to) = (call.key(name)?, call.shared.key(call.rights, target, new_name)?);
+    if from == to {
+        return Err("ERR source and destination objects are the same".into());
+    }
+    let Some(value) = call.transaction.get(&from)? else { return Ok(count(0)) };
+    if !replaces && call.transaction.exists(&to)? {
+        return Ok(count(0));
+    }
+    call.transaction.put(&to, value)?;
+    if moves {
+        call.transaction.delete(&from)?;
+    }
+    Ok(count(1))
+}
+
+/// `TTL`, `PTTL`, `EXPIRETIME` and `PEXPIRETIME`.
+pub(super) fn time_to_live(
+    call: &mut CommandCall<'_, '_>,
+    arguments: &mut CommandArguments<'_>,
+) -> ReplyResult {
+    let (key, unit) = (call.key(arguments.bytes()?)?, TimeUnit::of_command(arguments.command));
+    let Some(value) = call.look_up(&key)? else { return Ok(count(-2)) };
+    let Some(deadline) = value.deadline else { return Ok(count(-1)) };
+    // The node that holds a key may have a slower clock.
+    let millis = if unit.is_absolute {
+        deadline.0
+    } else {
+        deadline.0.saturating_sub(call.transaction.now().0).max(1)
+    };
+    let unit = unit.millis.unsigned_abs();
+    Ok(count(millis.saturating_add(unit / 2) / unit))
+}
+
+/// `EXPIRE`, `PEXPIRE`, `EXPIREAT` and `PEXPIREAT`.
+pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (key, time) = (call.key(arguments.bytes()?)?, arguments.bytes()?);
+    let options = ExpireOptions::read(arguments)?;
+    let (time, unit) = (super::arguments::number(time)?, TimeUnit::of_command(arguments.command));
+    let deadline = arguments.deadline(time, unit, call.transaction.now())?;
+    let applies = call.transaction.get(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
+    if applies {
+        call.transaction.expire(&key, Some(deadline))?;
+    }
+    Ok(count(applies))
+}
+
+pub(super) fn persist(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    let applies = call.transaction.get(&key)?.is_some_and(|old| old.deadline.is_some());
+    if applies {
+        call.transaction.expire(&key, None)?;
+    }
+    Ok(count(applies))
+}
 
 /// The conditions of `EXPIRE`.
 #[derive(Default)]
@@ -26,124 +121,8 @@ struct ExpireOptions {
     if_earlier: bool,
 }
 
-impl RedisServer {
-    /// Runs a command for keys. `None` if `name` is no such command.
-    pub(super) async fn run_key_command(
-        &self,
-        name: &str,
-        arguments: &mut CommandArguments,
-    ) -> Result<Option<Reply>, ReplyError> {
-        Ok(Some(match name {
-            "del" | "unlink" => {
-                let requests = arguments.keys()?.into_iter().map(|key| delete(key, Condition::Exists));
-                self.write(Writes { requests: requests.collect(), outcome: WriteOutcome::Count }).await?
-            }
-            "exists" => {
-                let mut found = 0;
-                for key in arguments.keys()? {
-                    found += usize::from(!self.store.live_values(&key).await?.is_empty());
-                }
-                count(found)
-            }
-            "type" => {
-                let is_there = !self.store.live_values(&arguments.key()?).await?.is_empty();
-                simple(if is_there { "string" } else { "none" })
-            }
-            "expiretime" | "pexpiretime" => {
-                let version = self.store.read_single(&arguments.key()?).await?;
-                let unit = if name == "expiretime" { 1000 } else { 1 };
-                Reply::Integer(match version.map(|version| version.expires_at) {
-                    None => -2,
-                    Some(None) => -1,
-                    Some(Some(deadline)) => i64::try_from(deadline.0 / unit).unwrap_or(i64::MAX),
-                })
-            }
-            "ttl" | "pttl" => self.time_to_live(name, &arguments.key()?).await?,
-            "expire" | "pexpire" | "expireat" | "pexpireat" => self.expire(name, arguments).await?,
-            "persist" => {
-                let persist = |old: Option<&Version>| {
-                    let old = old.filter(|old| old.expires_at.is_some());
-                    Ok(old.map_or(Update::Nothing, |_| Update::Touch(Lifetime::Forever)))
-                };
-                count(usize::from(self.update(&arguments.key()?, persist).await?.1))
-            }
-            "keys" => {
-                let pattern = arguments.bytes()?;
-                arguments.check_prefix(literal_prefix(&pattern))?;
-                list(self.keys(pattern).await?.iter().map(key_reply).collect())
-            }
-            "scan" => self.scan(arguments).await?,
-            "dbsize" => {
-                arguments.check_prefix(b"")?;
-                count(usize::try_from(self.store.cluster_key_count().await?).unwrap_or(usize::MAX))
-            }
-            "randomkey" => {
-                arguments.check_prefix(b"")?;
-                let random = getrandom::u64().unwrap_or_default();
-                self.store.random_key(random).await?.as_ref().map_or(Reply::Null, key_reply)
-            }
-            _ => return Ok(None),
-        }))
-    }
-
-    /// All keys that match a pattern.
-    async fn keys(&self, pattern: bytes::Bytes) -> Result<Vec<Key>, StoreError> {
-        let span = KeySpan::prefix(literal_prefix(&pattern));
-        let add = move |keys: &mut Vec<Key>, row: KeyRow| {
-            if matches(&pattern, row.key.as_bytes()) && row.exists() {
-                keys.push(row.key);
-            }
-            if keys.len() > KEYS_MAX {
-                return Err(StoreError::new(
-                    Cause::TooLarge(KEYS_MAX),
-                    "more than 100000 keys match; use SCAN",
-                ));
-            }
-            Ok(Visit::default())
-        };
-        self.store.scan_all(span, Vec::new(), add).await
-    }
-
-    async fn time_to_live(&self, name: &str, key: &Key) -> Result<Reply, ReplyError> {
-        let version = self.store.read_single(key).await?;
-        let now = self.store.now();
-        Ok(Reply::Integer(match version.map(|version| remaining(&version, now)) {
-            None => -2,
-            Some(None) => -1,
-            Some(Some(time)) => {
-                let millis = i64::try_from(time.as_millis()).unwrap_or(i64::MAX);
-                if name == "ttl" { (millis + 500) / 1000 } else { millis }
-            }
-        }))
-    }
-
-    async fn expire(&self, name: &str, arguments: &mut CommandArguments) -> Result<Reply, ReplyError> {
-        let (key, time) = (arguments.key()?, arguments.number()?);
-        let unit = match name {
-            "expire" => "EX",
-            "pexpire" => "PX",
-            "expireat" => "EXAT",
-            _ => "PXAT",
-        };
-        let Lifetime::For(time) = arguments.until(unit, time, self.store.now())? else {
-            return Err("ERR syntax error".into());
-        };
-        let options = ExpireOptions::read(arguments)?;
-        let expire = |old: Option<&Version>| {
-            let Some(old) = old else { return Ok(Update::Nothing) };
-            let applies = options.apply(time, remaining(old, self.store.now()));
-            Ok(match applies {
-                false => Update::Nothing,
-                true if time.is_zero() => Update::Delete,
-                true => Update::Touch(Lifetime::For(time)),
-            })
-        };
-        Ok(count(usize::from(self.update(&key, expire).await?.1)))
-    }
-}
-
 impl ExpireOptions {
-    fn read(arguments: &mut CommandArguments) -> Result<ExpireOptions, ReplyError> {
+    fn read(arguments: &mut CommandArguments<'_>) -> Result<ExpireOptions, ReplyError> {
         let mut options = ExpireOptions::default();
         while let Some(option) = arguments.option() {
             *match option.as_str() {
@@ -164,16 +143,11 @@ impl ExpireOptions {
         Ok(options)
     }
 
-    /// Whether a value with this remaining time gets the new one.
-    fn apply(&self, new: Duration, left: Option<Duration>) -> bool {
-        (!self.if_forever || left.is_none())
-            && (!self.if_limited || left.is_some())
-            && (!self.if_later || left.is_some_and(|left| new > left))
-            && (!self.if_earlier || left.is_none_or(|left| new < left))
+    /// Whether a value with the old deadline gets the new one.
+    fn apply(&self, new: WallTime, old: Option<WallTime>) -> bool {
+        (!self.if_forever || old.is_none())
+            && (!self.if_limited || old.is_some())
+            && (!self.if_later || old.is_some_and(|old| new > old))
+            && (!self.if_earlier || old.is_none_or(|old| new < old))
     }
-}
-
-/// A key in a reply.
-pub fn key_reply(key: &Key) -> Reply {
-    Reply::BulkString(Some(key.clone().into()))
 }

@@ -1,17 +1,44 @@
 //! Replies, and their encoding in RESP2 and RESP3.
 
+use std::fmt;
+
 use bytes::{Bytes, BytesMut};
-use resp_rs::{resp2, resp3};
 
 use crate::model::{Mode, Refusal};
 use crate::store::{Cause, StoreError};
 
+/// Maximum size of one reply, in bytes.
+pub(super) const REPLY_BYTES_MAX: usize = 32 << 20;
+
 /// A reply to a command. Clients of RESP2 get the nearest type that it has.
-pub type Reply = resp3::Frame;
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum RedisReply {
+    /// A status, such as `OK`.
+    Status(Bytes),
+    /// An error. The first word is its kind.
+    Error(String),
+    /// A number.
+    Integer(i64),
+    /// A value.
+    Bulk(Bytes),
+    /// No value.
+    Null,
+    /// No list: the reply of an `EXEC` after a watched key has changed.
+    NullArray,
+    /// A list.
+    Array(Vec<RedisReply>),
+    /// A list without an order.
+    Set(Vec<RedisReply>),
+    /// Names and values in turn.
+    Map(Vec<RedisReply>),
+    /// A message of a subscription.
+    Push(Vec<RedisReply>),
+}
 
 /// The version of the protocol that a client speaks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Protocol {
+pub(super) enum Protocol {
     /// RESP2, with which every connection starts.
     #[default]
     Resp2,
@@ -19,36 +46,111 @@ pub enum Protocol {
     Resp3,
 }
 
-/// `OK`.
-pub fn ok() -> Reply {
+/// The text of an error reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ReplyError(pub String);
+
+pub(super) type ReplyResult = Result<RedisReply, ReplyError>;
+
+pub(super) fn ok() -> RedisReply {
     simple("OK")
 }
 
-/// A status.
-pub fn simple(text: &'static str) -> Reply {
-    Reply::SimpleString(Bytes::from_static(text.as_bytes()))
+pub(super) fn simple(text: &'static str) -> RedisReply {
+    RedisReply::Status(Bytes::from_static(text.as_bytes()))
 }
 
-/// A text.
-pub fn text(text: impl Into<String>) -> Reply {
-    Reply::BulkString(Some(Bytes::from(text.into())))
+pub(super) fn text(text: impl Into<String>) -> RedisReply {
+    RedisReply::Bulk(Bytes::from(text.into()))
 }
 
-/// An error. The first word is its kind.
-pub fn error(text: impl Into<String>) -> Reply {
-    let text: String = text.into();
-    // A line break would end the error, and the client would read the rest as further replies.
-    Reply::Error(Bytes::from(text.replace(['\r', '\n'], " ")))
+pub(super) fn count(number: impl TryInto<i64>) -> RedisReply {
+    RedisReply::Integer(number.try_into().unwrap_or(i64::MAX))
 }
 
-/// A number, such as a count of keys.
-pub fn count(number: usize) -> Reply {
-    Reply::Integer(i64::try_from(number).unwrap_or(i64::MAX))
+pub(super) fn map(pairs: impl IntoIterator<Item = (&'static str, RedisReply)>) -> RedisReply {
+    RedisReply::Map(pairs.into_iter().flat_map(|(name, value)| [text(name), value]).collect())
 }
 
-/// A list.
-pub fn list(items: Vec<Reply>) -> Reply {
-    Reply::Array(Some(items))
+/// A client's word inside an error.
+pub(super) fn quoted(word: &[u8]) -> String {
+    format!("'{}'", word[..word.len().min(64)].escape_ascii())
+}
+
+impl RedisReply {
+    /// About the size of the encoded reply.
+    pub(super) fn size(&self) -> usize {
+        16 + match self {
+            RedisReply::Status(bytes) | RedisReply::Bulk(bytes) => bytes.len(),
+            RedisReply::Error(text) => text.len(),
+            RedisReply::Integer(_) | RedisReply::Null | RedisReply::NullArray => 0,
+            RedisReply::Array(items)
+            | RedisReply::Set(items)
+            | RedisReply::Map(items)
+            | RedisReply::Push(items) => items.iter().map(RedisReply::size).sum(),
+        }
+    }
+
+    /// Appends the reply to `out`.
+    pub(super) fn encode(&self, protocol: Protocol, out: &mut BytesMut) {
+        let is_resp3 = protocol == Protocol::Resp3;
+        let (tag, count, items) = match self {
+            RedisReply::Status(text) => return line(out, b'+', text),
+            RedisReply::Error(text) => return line(out, b'-', text.as_bytes()),
+            RedisReply::Integer(number) => return header(out, b':', *number),
+            RedisReply::Bulk(value) => {
+                header(out, b'$', value.len());
+                out.extend_from_slice(value);
+                return out.extend_from_slice(b"\r\n");
+            }
+            RedisReply::Null | RedisReply::NullArray if is_resp3 => return out.extend_from_slice(b"_\r\n"),
+            RedisReply::Null => return header(out, b'$', -1),
+            RedisReply::NullArray => return header(out, b'*', -1),
+            RedisReply::Set(items) if is_resp3 => (b'~', items.len(), items),
+            RedisReply::Map(items) if is_resp3 => (b'%', items.len() / 2, items),
+            RedisReply::Push(items) if is_resp3 => (b'>', items.len(), items),
+            RedisReply::Array(items)
+            | RedisReply::Set(items)
+            | RedisReply::Map(items)
+            | RedisReply::Push(items) => (b'*', items.len(), items),
+        };
+        header(out, tag, count);
+        items.iter().for_each(|item| item.encode(protocol, out));
+    }
+}
+
+fn header(out: &mut BytesMut, tag: u8, number: impl itoa::Integer) {
+    out.extend_from_slice(&[tag]);
+    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
+    out.extend_from_slice(b"\r\n");
+}
+
+fn line(out: &mut BytesMut, tag: u8, text: &[u8]) {
+    out.extend_from_slice(&[tag]);
+    let start = out.len();
+    out.extend_from_slice(text);
+    // A line break would end the text, and the client would read the rest as further replies.
+    out[start..].iter_mut().filter(|byte| matches!(byte, b'\r' | b'\n')).for_each(|byte| *byte = b' ');
+    out.extend_from_slice(b"\r\n");
+}
+
+/// One line in the manner of `redis-cli`: `OK`, `(error) ERR …`, `7`, `"text"`, `(nil)`, `[7, "text"]`.
+impl fmt::Display for RedisReply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            RedisReply::Status(text) => text.escape_ascii().fmt(f),
+            RedisReply::Error(text) => write!(f, "(error) {text}"),
+            RedisReply::Integer(number) => number.fmt(f),
+            RedisReply::Bulk(value) => write!(f, "\"{}\"", value.escape_ascii()),
+            RedisReply::Null | RedisReply::NullArray => f.write_str("(nil)"),
+            RedisReply::Array(items)
+            | RedisReply::Set(items)
+            | RedisReply::Map(items)
+            | RedisReply::Push(items) => {
+                write!(f, "[{}]", items.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
+            }
+        }
+    }
 }
 
 impl From<StoreError> for ReplyError {
@@ -66,47 +168,14 @@ impl From<StoreError> for ReplyError {
     }
 }
 
-/// The text of an error reply.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplyError(pub String);
-
 impl From<&str> for ReplyError {
     fn from(text: &str) -> ReplyError {
         ReplyError(text.to_owned())
     }
 }
 
-/// Appends a reply to `out`.
-pub fn encode(reply: Reply, protocol: Protocol, out: &mut BytesMut) {
-    let bytes = match (reply, protocol) {
-        // The most frequent replies are the same in both protocols, and need no buffer of their own.
-        (Reply::SimpleString(text), _) => return append(out, &[b"+", &text, b"\r\n"]),
-        (Reply::BulkString(Some(value)), _) => {
-            return append(
-                out,
-                &[b"$", itoa::Buffer::new().format(value.len()).as_bytes(), b"\r\n", &value, b"\r\n"],
-            );
-        }
-        (reply, Protocol::Resp2) => resp2::frame_to_bytes(&to_resp2(reply)),
-        (reply, Protocol::Resp3) => resp3::frame_to_bytes(&reply),
-    };
-    out.extend_from_slice(&bytes);
-}
-
-fn append(out: &mut BytesMut, parts: &[&[u8]]) {
-    parts.iter().for_each(|part| out.extend_from_slice(part));
-}
-
-fn to_resp2(reply: Reply) -> resp2::Frame {
-    let all = |items: Vec<Reply>| resp2::Frame::Array(Some(items.into_iter().map(to_resp2).collect()));
-    match reply {
-        Reply::SimpleString(text) => resp2::Frame::SimpleString(text),
-        Reply::Error(text) => resp2::Frame::Error(text),
-        Reply::Integer(number) => resp2::Frame::Integer(number),
-        Reply::BulkString(bytes) => resp2::Frame::BulkString(bytes),
-        Reply::Array(Some(items)) | Reply::Push(items) | Reply::Set(items) => all(items),
-        Reply::Map(pairs) => all(pairs.into_iter().flat_map(|(name, value)| [name, value]).collect()),
-        // No command returns one of the other types.
-        _ => resp2::Frame::BulkString(None),
+impl From<ReplyResult> for RedisReply {
+    fn from(result: ReplyResult) -> RedisReply {
+        result.unwrap_or_else(|ReplyError(text)| RedisReply::Error(text))
     }
 }

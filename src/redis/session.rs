@@ -1,238 +1,541 @@
-//! One client: its rights, its protocol, and the commands about the connection.
+//! One client: its database, its open transaction, and the order of its commands.
 
+use std::collections::BTreeMap;
+use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::RedisServer;
-use super::arguments::CommandArguments;
-use super::catalogue::{self, CommandSpec};
-use super::reply::{Protocol, Reply, ReplyError, count, list, ok, simple, text};
-use super::settings;
-use super::strings::Plan;
+use super::catalogue::{self, CommandKind, KeyPlaces};
+use super::clients::{ClientCounters, ClientEvent};
+use super::handshake::ClientIdentity;
+use super::job::{RedisCommand, RedisJob};
+use super::listing::KeyListing;
+use super::pipeline::{JobClient, Pipeline};
+use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
+use super::shared::RedisShared;
 use super::subscriptions::Subscriptions;
-use crate::store::Grant;
+use super::{describe, info, relay};
+use crate::model::{Instant, Key, Refusal};
+use crate::store::{Cause, KeyMark, Store};
 
-/// A client.
+/// Maximum size of the commands between `MULTI` and `EXEC`.
+const QUEUED_BYTES_MAX: usize = 32 << 20;
+/// Maximum number of keys that a client watches.
+const WATCHED_MAX: usize = 65_536;
+/// Number of keys in each part of a `DEL` or an `MSET` that is too large for one transaction.
+const PART_KEYS: usize = 1000;
+/// The first and the longest pause between two looks of `WAIT` at the other nodes.
+const WAIT_PAUSES: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(50));
+
+/// The Redis protocol of one node, without a socket. Clones share scripts, cursors and subscriptions.
+#[derive(Clone)]
+pub struct RedisService(pub(super) Arc<RedisShared>);
+
+impl RedisService {
+    /// Serves a store. `seed` decides all random choices.
+    pub fn new(store: Store, seed: u64) -> RedisService {
+        RedisService(Arc::new(RedisShared::new(store, seed, None)))
+    }
+
+    /// A new client. On a node without tokens, it has all rights.
+    pub fn connect(&self) -> RedisSession {
+        self.connect_from(String::new())
+    }
+
+    pub(super) fn connect_from(&self, address: String) -> RedisSession {
+        let identity = ClientIdentity::new(&self.0, address);
+        let (shared, counters) = (Arc::clone(&self.0), Arc::clone(&identity.counters));
+        RedisSession { shared, counters, state: SessionState::new(identity) }
+    }
+
+    /// Delivers the messages of other nodes to the subscribers, until the store is closed.
+    pub async fn relay(&self) {
+        relay::run(&self.0).await;
+    }
+}
+
+/// A client of a [`RedisService`].
 pub struct RedisSession {
-    server: Arc<RedisServer>,
-    number: u64,
-    /// The protocol of the replies.
-    pub protocol: Protocol,
-    /// The client's rights. `None` until it has authenticated.
-    grant: Option<Arc<Grant>>,
-    name: Bytes,
+    shared: Arc<RedisShared>,
+    pub(super) counters: Arc<ClientCounters>,
+    state: SessionState,
+}
+
+/// Takes the replies for a client.
+pub(super) trait ReplySink: Send {
+    fn add(&mut self, reply: RedisReply, protocol: Protocol);
+
+    /// Whether the replies have to be sent before further commands run.
+    fn is_full(&self) -> bool;
+}
+
+impl ReplySink for Vec<RedisReply> {
+    fn add(&mut self, reply: RedisReply, _: Protocol) {
+        self.push(reply);
+    }
+
+    fn is_full(&self) -> bool {
+        false
+    }
+}
+
+struct SessionState {
+    identity: ClientIdentity,
+    database: u8,
+    /// Set between `MULTI` and `EXEC`.
+    queue: Option<CommandQueue>,
+    watched: BTreeMap<Key, KeyMark>,
     subscriptions: Option<Subscriptions>,
-    /// Whether the connection closes after the next reply.
-    pub is_closing: bool,
+    /// The number of nodes for which `WAIT` waits, and its deadline.
+    waits_for: Option<(i64, Option<Instant>)>,
+    is_closing: bool,
+}
+
+#[derive(Default)]
+struct CommandQueue {
+    commands: Vec<RedisCommand>,
+    bytes: usize,
+    /// Whether a command was refused, so that `EXEC` must fail.
+    is_spoiled: bool,
 }
 
 impl RedisSession {
-    /// A client that has just connected. On a node without tokens, it has all rights.
-    pub fn new(server: &Arc<RedisServer>, number: u64) -> RedisSession {
-        RedisSession {
-            server: Arc::clone(server),
-            number,
-            protocol: Protocol::default(),
-            grant: server.store.tokens().authenticate(None).ok().as_deref().map(own_copy),
-            name: Bytes::new(),
-            subscriptions: None,
-            is_closing: false,
+    /// Runs a command, and returns its reply. `SUBSCRIBE` and its relatives have one reply for each channel.
+    pub async fn ask(&mut self, command: Vec<Bytes>) -> Vec<RedisReply> {
+        self.ask_all(vec![command]).await
+    }
+
+    /// Runs commands as a pipeline, and returns all replies.
+    pub async fn ask_all(&mut self, commands: Vec<Vec<Bytes>>) -> Vec<RedisReply> {
+        let (mut commands, mut replies) = (commands.into_iter().map(Ok), Vec::new());
+        while self.run(&mut commands, &mut replies).await && !self.is_closing() {
+            self.unblock(&mut replies).await;
         }
-    }
-
-    /// Whether the client has authenticated, or does not need to.
-    pub fn is_known(&self) -> bool {
-        self.grant.is_some()
-    }
-
-    /// Finds the command of a request, and checks the number of its arguments and the client's rights. Returns the
-    /// writes of the command, if it needs no old value.
-    ///
-    /// # Errors
-    /// The command is unknown, or the client may not use it.
-    pub fn plan(
-        &self,
-        request: Vec<Bytes>,
-    ) -> Result<(&'static CommandSpec, CommandArguments, Plan), ReplyError> {
-        let mut arguments = request.into_iter();
-        let name = arguments.next().unwrap_or_default();
-        let Some(command) = catalogue::find(&name) else {
-            let name: String = String::from_utf8_lossy(&name).chars().take(64).collect();
-            return Err(ReplyError(format!(
-                "ERR unknown command '{name}'; docs/redis.md lists the supported ones"
-            )));
-        };
-        if !(command.arguments_min..=command.arguments_max).contains(&arguments.len()) {
-            return Err(ReplyError(format!("ERR wrong number of arguments for '{}' command", command.name)));
-        }
-        let grant = match (command.scope, &self.grant) {
-            (None, _) => Grant::everything(),
-            (Some(_), None) => return Err("NOAUTH Authentication required.".into()),
-            (Some(_), Some(grant)) if grant.name().is_some() && grant.revoked.is_cancelled() => {
-                return Err("NOAUTH the token was revoked".into());
-            }
-            (Some(scope), Some(grant)) => {
-                grant.allow(scope)?;
-                grant.clone()
-            }
-        };
-        let mut arguments = CommandArguments::new(command.name, grant, arguments);
-        let plan = self.server.plan(command.name, &mut arguments)?;
-        Ok((command, arguments, plan))
-    }
-
-    /// Runs a command that begins or ends subscriptions. Returns one reply for each channel.
-    pub async fn subscribe(
-        &mut self,
-        name: &str,
-        arguments: &mut CommandArguments,
-    ) -> Result<Vec<Reply>, ReplyError> {
-        let subscriptions = self.subscriptions.take();
-        let mut subscriptions = subscriptions.unwrap_or_else(|| Subscriptions::new(&self.server.publisher));
-        let replies = subscriptions.change(&self.server.store, name, arguments).await;
-        self.subscriptions = Some(subscriptions).filter(|subscriptions| !subscriptions.is_empty());
         replies
     }
 
-    /// Waits for messages of the subscriptions. Waits forever if there are none.
-    ///
-    /// # Errors
-    /// The disk failed, or the client's token was revoked. A revoked token closes the connection.
-    pub async fn next_messages(&mut self) -> Result<Vec<Reply>, ReplyError> {
-        let (Some(subscriptions), Some(grant)) = (&mut self.subscriptions, &self.grant) else {
+    /// Waits for messages of the client's subscriptions. An error is the last one: the client has to connect again.
+    pub async fn messages(&mut self) -> Vec<RedisReply> {
+        let mut messages = Vec::new();
+        while messages.is_empty() {
+            self.wait_for_messages().await;
+            self.take_messages(&mut messages);
+        }
+        messages
+    }
+
+    /// Runs requests in order. An error among them ends the session. Returns `false` if none is left, and `true` if the
+    /// client waits, closes, or has to get its replies first.
+    pub(super) async fn run(
+        &mut self,
+        requests: &mut (impl Iterator<Item = Result<Vec<Bytes>, ReplyError>> + Send),
+        sink: &mut impl ReplySink,
+    ) -> bool {
+        let RedisSession { shared, counters, state } = self;
+        let mut run = SessionRun { pipeline: Pipeline::new(shared, counters), shared, counters, state, sink };
+        let is_paused = loop {
+            if run.state.is_closing
+                || run.state.waits_for.is_some()
+                || run.sink.is_full()
+                || run.pipeline.is_full()
+            {
+                break true;
+            }
+            match requests.next() {
+                None => break false,
+                Some(Ok(words)) => run.request(words).await,
+                Some(Err(error)) => {
+                    run.state.is_closing = true;
+                    run.reply(Err(error));
+                }
+            }
+        };
+        run.finish().await;
+        is_paused
+    }
+
+    pub(super) fn is_closing(&self) -> bool {
+        self.state.is_closing
+    }
+
+    /// Whether the client has authenticated, or does not need to.
+    pub(super) fn is_known(&self) -> bool {
+        self.state.identity.rights.is_some()
+    }
+
+    pub(super) fn is_blocked(&self) -> bool {
+        self.state.waits_for.is_some()
+    }
+
+    /// Waits for the reply to a `WAIT`, if one has begun.
+    pub(super) async fn unblock(&mut self, sink: &mut impl ReplySink) {
+        if let Some((nodes, deadline)) = self.state.waits_for.take() {
+            sink.add(wait(&self.shared.store, nodes, deadline).await.into(), self.state.identity.protocol);
+        }
+    }
+
+    /// Waits until there may be messages. Waits forever without subscriptions.
+    pub(super) async fn wait_for_messages(&mut self) {
+        let (Some(subscriptions), Some(rights)) = (&self.state.subscriptions, &self.state.identity.rights)
+        else {
             return std::future::pending().await;
         };
         tokio::select! {
             biased;
-            () = grant.revoked.cancelled() => {
-                self.is_closing = true;
-                Err("NOAUTH the token was revoked".into())
-            }
-            messages = subscriptions.next(grant) => messages,
+            () = rights.revoked() => {}
+            () = subscriptions.inbox.filled() => {}
         }
     }
 
-    /// Runs a command that has one reply, and is no blind write.
-    pub async fn run(
-        &mut self,
-        name: &'static str,
-        mut arguments: CommandArguments,
-    ) -> Result<Reply, ReplyError> {
-        if let Some(reply) = self.server.run_string_command(name, &mut arguments).await? {
-            return Ok(reply);
-        }
-        if let Some(reply) = self.server.run_key_command(name, &mut arguments).await? {
-            return Ok(reply);
-        }
-        match name {
-            "ping" if self.subscriptions.is_some() && self.protocol == Protocol::Resp2 => {
-                // Clients of RESP2 take every reply for a message while they have subscriptions.
-                Ok(list(vec![text("pong"), Reply::BulkString(Some(arguments.bytes().unwrap_or_default()))]))
-            }
-            "ping" if arguments.len() == 0 => Ok(simple("PONG")),
-            "ping" | "echo" => Ok(Reply::BulkString(Some(arguments.bytes()?))),
-            "quit" => {
-                self.is_closing = true;
-                Ok(ok())
-            }
-            "select" if arguments.number()? == 0 => Ok(ok()),
-            "select" => Err("ERR DB index is out of range: there is only database 0".into()),
-            "reset" => {
-                *self = RedisSession::new(&self.server, self.number);
-                Ok(simple("RESET"))
-            }
-            "auth" => {
-                // The user name of `AUTH user token` is ignored: the token identifies the client.
-                let first = arguments.bytes()?;
-                let token = if arguments.len() == 0 { first } else { arguments.bytes()? };
-                self.authenticate(&token).map(|()| ok())
-            }
-            "hello" => self.hello(&mut arguments),
-            "client" => self.client(&mut arguments),
-            "command" => {
-                let subcommand = arguments.option();
-                let names = (0..arguments.len()).map(|_| arguments.bytes()).collect::<Result<Vec<_>, _>>()?;
-                catalogue::describe(subcommand.as_deref(), &names).ok_or_else(|| unknown_subcommand(name))
-            }
-            "publish" => {
-                let (channel, message) = (arguments.bytes()?, arguments.bytes()?);
-                // The prefix of a token limits channels as it limits keys.
-                self.grant.iter().try_for_each(|grant| grant.allow_keys(&channel))?;
-                Ok(count(self.server.publisher.publish(channel, message)))
-            }
-            "config" => settings::config(&mut arguments),
-            "time" => Ok(settings::time(self.server.store.now())),
-            _ => settings::info(&self.server.store).await,
+    pub(super) fn take_messages(&mut self, sink: &mut impl ReplySink) {
+        self.state.take_messages(sink);
+    }
+}
+
+impl Drop for RedisSession {
+    fn drop(&mut self) {
+        self.shared.clients.lock().remove(self.state.identity.id);
+    }
+}
+
+impl fmt::Debug for RedisService {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RedisService").finish_non_exhaustive()
+    }
+}
+
+impl fmt::Debug for RedisSession {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RedisSession").field("id", &self.state.identity.id).finish_non_exhaustive()
+    }
+}
+
+impl SessionState {
+    fn new(identity: ClientIdentity) -> SessionState {
+        let watched = BTreeMap::new();
+        SessionState {
+            identity,
+            database: 0,
+            queue: None,
+            watched,
+            subscriptions: None,
+            waits_for: None,
+            is_closing: false,
         }
     }
 
-    fn authenticate(&mut self, token: &[u8]) -> Result<(), ReplyError> {
-        let grant = self.server.store.tokens().authenticate(Some(token));
-        let grant = grant.map_err(|_| ReplyError::from("WRONGPASS this node does not know the token"))?;
-        self.grant = Some(own_copy(&grant));
+    fn client(&self) -> JobClient<'_> {
+        let rights = self.identity.rights.as_ref().expect("commands for keys need a token");
+        JobClient { rights, database: self.database }
+    }
+
+    /// Ends the session if a message is missing, or if the token was revoked.
+    fn take_messages(&mut self, sink: &mut impl ReplySink) {
+        let Some(subscriptions) = &self.subscriptions else { return };
+        let (mut messages, lost) = subscriptions.inbox.take();
+        let mut error = lost.map(ReplyError::from);
+        if let Err(revoked) = self.client().rights.allow(super::rights::NeededRight::Token) {
+            (messages, error) = (Vec::new(), Some(revoked.into()));
+        }
+        if error.is_some() || subscriptions.len() == 0 {
+            self.subscriptions = None;
+        }
+        self.is_closing |= error.is_some();
+        for message in messages.into_iter().chain(error.map(|error| Err(error).into())) {
+            sink.add(message, self.identity.protocol);
+        }
+    }
+}
+
+/// A session while it runs a batch of requests.
+struct SessionRun<'a, S> {
+    shared: &'a Arc<RedisShared>,
+    counters: &'a ClientCounters,
+    state: &'a mut SessionState,
+    pipeline: Pipeline<'a>,
+    sink: &'a mut S,
+}
+
+/// Gives replies to a sink, and counts the errors.
+fn output<'a>(
+    sink: &'a mut impl ReplySink,
+    identity: &'a ClientIdentity,
+) -> impl FnMut(RedisReply) + Send + 'a {
+    |reply| {
+        identity.counters.add(ClientEvent::Error, usize::from(matches!(reply, RedisReply::Error(_))));
+        sink.add(reply, identity.protocol);
+    }
+}
+
+impl<S: ReplySink> SessionRun<'_, S> {
+    async fn request(&mut self, words: Vec<Bytes>) {
+        let command = match catalogue::admit(&words, self.state.identity.rights.as_ref()) {
+            Ok(spec) => RedisCommand { spec, words },
+            Err(error) => return self.refuse(error),
+        };
+        self.counters.add(ClientEvent::Command, 1);
+        let (name, state) = (command.spec.name, &*self.state);
+        // Clients of RESP2 take every reply for a message while they have subscriptions.
+        let is_listening = state.subscriptions.is_some() && state.identity.protocol == Protocol::Resp2;
+        match command.spec.kind {
+            CommandKind::Control => Box::pin(self.control(command)).await,
+            _ if state.queue.is_some() => match self.enqueue(command) {
+                Ok(()) => self.reply(Ok(simple("QUEUED"))),
+                Err(error) => self.refuse(error),
+            },
+            CommandKind::Reads(_) if name == "ping" && is_listening => {
+                let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
+                self.reply(Ok(RedisReply::Array(vec![text("pong"), word])));
+            }
+            CommandKind::Reads(_) => {
+                // A client must read what it has written.
+                self.finish().await;
+                let result = self.pipeline.view(&RedisJob::Single(command), self.state.client()).await;
+                let reply = result.map(|(reply, database)| {
+                    self.state.database = database;
+                    reply
+                });
+                self.reply(reply.map_err(ReplyError::from));
+            }
+            CommandKind::Writes(_) | CommandKind::Blind(_) if self.may_need_parts(&command) => {
+                let reply = Box::pin(self.run_in_parts(command)).await;
+                self.reply(reply);
+            }
+            CommandKind::Writes(_) | CommandKind::Blind(_) => self.send(RedisJob::Single(command)).await,
+            CommandKind::Listing | CommandKind::Session => Box::pin(self.run_alone(command)).await,
+        }
+    }
+
+    fn reply(&mut self, reply: ReplyResult) {
+        if self.pipeline.is_empty() {
+            output(self.sink, &self.state.identity)(reply.into());
+        } else {
+            self.pipeline.add_reply(reply.into());
+        }
+    }
+
+    /// Answers a command that cannot run. Inside `MULTI`, none of the others will.
+    fn refuse(&mut self, error: ReplyError) {
+        if let Some(queue) = &mut self.state.queue {
+            *queue = CommandQueue { is_spoiled: true, ..CommandQueue::default() };
+        }
+        self.reply(Err(error));
+    }
+
+    async fn send(&mut self, job: RedisJob) {
+        self.pipeline.send(job, self.state.client(), &mut output(self.sink, &self.state.identity)).await;
+    }
+
+    async fn finish(&mut self) {
+        if !self.pipeline.is_empty() {
+            self.pipeline.finish(&mut output(self.sink, &self.state.identity)).await;
+        }
+    }
+
+    fn enqueue(&mut self, command: RedisCommand) -> Result<(), ReplyError> {
+        let JobClient { rights, .. } = self.state.client();
+        let queue = self.state.queue.as_ref().expect("a transaction is open");
+        // A `SELECT` can change the database of a key. The command checks its keys again when it runs.
+        if !queue.commands.last().is_some_and(|last| last.spec.name == "select") {
+            for name in command.spec.key_names(&command.words) {
+                self.shared.key(rights, self.state.database, name)?;
+            }
+        }
+        let queue = self.state.queue.as_mut().expect("a transaction is open");
+        queue.bytes += command.size();
+        if queue.bytes > QUEUED_BYTES_MAX {
+            return Err("ERR the commands of a transaction can have at most 32 MiB".into());
+        }
+        queue.commands.extend((!queue.is_spoiled).then_some(command));
         Ok(())
     }
 
-    /// Runs `HELLO [version [AUTH user token] [SETNAME name]]`.
-    fn hello(&mut self, arguments: &mut CommandArguments) -> Result<Reply, ReplyError> {
-        let mut protocol = self.protocol;
-        if arguments.len() > 0 {
-            protocol = match arguments.number() {
-                Ok(2) => Protocol::Resp2,
-                Ok(3) => Protocol::Resp3,
-                _ => return Err("NOPROTO unsupported protocol version".into()),
-            };
-        }
-        while let Some(option) = arguments.option() {
-            match option.as_str() {
-                "AUTH" => {
-                    let _user = arguments.bytes()?;
-                    self.authenticate(&arguments.bytes()?)?;
-                }
-                "SETNAME" => self.name = arguments.bytes()?,
-                _ => return Err("ERR syntax error in HELLO".into()),
-            }
-        }
-        if !self.is_known() {
-            return Err("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client".into());
-        }
-        self.protocol = protocol;
-        let version = if protocol == Protocol::Resp3 { 3 } else { 2 };
-        let number = Reply::Integer(i64::try_from(self.number).unwrap_or(i64::MAX));
-        let facts = [
-            ("server", text("redis")),
-            ("version", text(settings::REDIS_VERSION)),
-            ("proto", Reply::Integer(version)),
-            ("id", number),
-            ("mode", text("standalone")),
-            ("role", text("master")),
-            ("modules", Reply::Array(Some(Vec::new()))),
-        ];
-        Ok(Reply::Map(facts.into_iter().map(|(name, value)| (text(name), value)).collect()))
-    }
-
-    fn client(&mut self, arguments: &mut CommandArguments) -> Result<Reply, ReplyError> {
-        match arguments.option().unwrap_or_default().as_str() {
-            "ID" => Ok(Reply::Integer(i64::try_from(self.number).unwrap_or(i64::MAX))),
-            "GETNAME" if self.name.is_empty() => Ok(Reply::Null),
-            "GETNAME" => Ok(Reply::BulkString(Some(self.name.clone()))),
-            "SETNAME" => {
-                self.name = arguments.bytes()?;
+    async fn control(&mut self, command: RedisCommand) {
+        let state = &mut *self.state;
+        let reply = match (command.spec.name, state.queue.is_some()) {
+            ("multi", true) => Err("ERR MULTI calls can not be nested".into()),
+            ("multi", false) => {
+                state.queue = Some(CommandQueue::default());
                 Ok(ok())
             }
-            // Hints without an effect here.
-            "SETINFO" | "NO-EVICT" | "NO-TOUCH" => Ok(ok()),
-            _ => Err(unknown_subcommand("client")),
+            ("exec", true) => return self.exec().await,
+            ("exec", false) => Err("ERR EXEC without MULTI".into()),
+            ("discard", true) => {
+                (state.queue, state.watched) = Default::default();
+                Ok(ok())
+            }
+            ("discard", false) => Err("ERR DISCARD without MULTI".into()),
+            ("watch", true) => Err("ERR WATCH inside MULTI is not allowed".into()),
+            ("watch", false) => self.watch(command.arguments().rest()).await,
+            ("quit", _) => {
+                state.is_closing = true;
+                Ok(ok())
+            }
+            _ => {
+                self.finish().await;
+                let state = &mut *self.state;
+                (state.database, state.queue, state.watched, state.subscriptions) = Default::default();
+                state.identity.reset(self.shared);
+                Ok(simple("RESET"))
+            }
+        };
+        self.reply(reply);
+    }
+
+    async fn watch(&mut self, names: &[Bytes]) -> ReplyResult {
+        self.finish().await;
+        if self.state.watched.len() + names.len() > WATCHED_MAX {
+            return Err(ReplyError(format!("ERR a client can watch at most {WATCHED_MAX} keys")));
         }
+        for name in names {
+            let key = self.shared.key(self.state.client().rights, self.state.database, name)?;
+            let mark = self.shared.store.mark(&key).await?;
+            self.state.watched.entry(key).or_insert(mark);
+        }
+        Ok(ok())
+    }
+
+    async fn exec(&mut self) {
+        let CommandQueue { commands, is_spoiled, .. } = self.state.queue.take().unwrap_or_default();
+        let watched = std::mem::take(&mut self.state.watched);
+        if is_spoiled {
+            return self.reply(Err("EXECABORT Transaction discarded because of previous errors.".into()));
+        }
+        let for_session =
+            commands.iter().enumerate().filter(|(_, command)| command.spec.function().is_none());
+        let for_session: Vec<_> = for_session.map(|(place, command)| (place, command.clone())).collect();
+        let selects = commands.iter().any(|command| command.spec.name == "select");
+        let job = RedisJob::Exec { commands, watched };
+        if for_session.is_empty() && !selects {
+            return self.send(job).await;
+        }
+        self.finish().await;
+        let (mut reply, database) = match self.pipeline.run(job, self.state.client()).await {
+            Ok(outcome) => outcome,
+            Err(error) => return self.reply(Err(error.into())),
+        };
+        self.state.database = database;
+        let mut further = Vec::new();
+        if let RedisReply::Array(replies) = &mut reply {
+            for (place, command) in for_session {
+                let mut own = self.session_command(&command).await.into_iter();
+                replies[place] = match self.state.waits_for.take() {
+                    // As in Redis, a transaction does not wait.
+                    Some(_) => wait(&self.shared.store, 0, None).await.into(),
+                    None => own.next().unwrap_or(RedisReply::Null),
+                };
+                further.extend(own);
+            }
+        }
+        std::iter::once(reply).chain(further).for_each(|reply| self.reply(Ok(reply)));
+    }
+
+    /// Whether a command could be refused as one transaction, although each of its keys can be written alone.
+    fn may_need_parts(&self, command: &RedisCommand) -> bool {
+        let words_max = if self.shared.store.is_partitioned() { 2 } else { PART_KEYS };
+        command.words.len() > words_max && matches!(command.spec.name, "del" | "unlink" | "mset")
+    }
+
+    /// Runs a `DEL` or an `MSET` as one transaction. If it is too large, or no node holds all keys, it runs in parts.
+    async fn run_in_parts(&mut self, command: RedisCommand) -> ReplyResult {
+        self.finish().await;
+        let (client, is_placed) = (self.state.client(), self.shared.store.is_partitioned());
+        match self.pipeline.run(RedisJob::Single(command.clone()), client).await {
+            Ok((reply, _)) => return Ok(reply),
+            Err(error) => match error.cause() {
+                Cause::TooLarge(_) | Cause::Refused(Refusal::TooLargeToForward(_)) => {}
+                Cause::Refused(Refusal::Policy(_)) if is_placed => {}
+                _ => return Err(error.into()),
+            },
+        }
+        let step = if let KeyPlaces::Range { step, .. } = command.spec.keys { step } else { 1 };
+        let (mut sum, mut other) = (0, None);
+        let mut add = |reply| match reply {
+            RedisReply::Integer(deleted) => sum += deleted,
+            _ if matches!(other, Some(RedisReply::Error(_))) => {}
+            reply => other = Some(reply),
+        };
+        for part in command.words[1..].chunks(step * if is_placed { 1 } else { PART_KEYS }) {
+            let part = RedisCommand { spec: command.spec, words: [&command.words[..1], part].concat() };
+            self.pipeline.send(RedisJob::Single(part), client, &mut add).await;
+            if self.pipeline.is_full() {
+                self.pipeline.finish(&mut add).await;
+            }
+        }
+        self.pipeline.finish(&mut add).await;
+        Ok(other.unwrap_or(RedisReply::Integer(sum)))
+    }
+
+    /// Runs a command that has no part in a pipeline.
+    async fn run_alone(&mut self, command: RedisCommand) {
+        self.finish().await;
+        if matches!(command.spec.kind, CommandKind::Listing) {
+            let JobClient { rights, database } = self.state.client();
+            let listing = KeyListing::read(self.shared, rights, database, &mut command.arguments());
+            let shared = self.shared;
+            return self.reply(async { listing?.run(shared).await }.await);
+        }
+        let replies = self.session_command(&command).await;
+        if command.spec.name.contains("unsubscribe") {
+            // No message of a channel may follow the end of its subscription.
+            self.state.take_messages(self.sink);
+        }
+        replies.into_iter().for_each(|reply| self.reply(Ok(reply)));
+    }
+
+    /// Runs a command that concerns no keys. `WAIT` has no reply yet.
+    async fn session_command(&mut self, command: &RedisCommand) -> Vec<RedisReply> {
+        let (shared, state, arguments) = (self.shared, &mut *self.state, &mut command.arguments());
+        let reply = match command.spec.name {
+            name if name.ends_with("subscribe") => {
+                let (id, rights) = (state.identity.id, state.client().rights.clone());
+                let subscriptions =
+                    state.subscriptions.get_or_insert_with(|| Subscriptions::new(shared, id, rights));
+                if name.contains("un") {
+                    return subscriptions.remove(arguments);
+                }
+                return subscriptions.add(arguments).await.unwrap_or_else(|error| vec![Err(error).into()]);
+            }
+            "wait" => match (arguments.number(), arguments.number().map(u64::try_from)) {
+                (Ok(nodes), Ok(Ok(millis))) => {
+                    let deadline = shared.store.uptime() + Duration::from_millis(millis);
+                    state.waits_for = Some((nodes, (millis > 0).then_some(deadline)));
+                    return Vec::new();
+                }
+                (Err(error), _) | (_, Err(error)) => Err(error),
+                (_, Ok(Err(_))) => Err("ERR timeout is negative".into()),
+            },
+            "unwatch" => {
+                state.watched.clear();
+                Ok(ok())
+            }
+            "auth" => state.identity.auth(shared, arguments.rest()),
+            "hello" => state.identity.hello(shared, arguments),
+            "client" => state.identity.client(shared, arguments),
+            "command" => describe::command(arguments),
+            "config" => describe::config(shared, arguments),
+            "pubsub" => relay::pubsub(shared, state.client().rights, arguments).await,
+            _ => Ok(info::info(shared, arguments).await),
+        };
+        if let (Some(subscriptions), Some(rights)) = (&state.subscriptions, &state.identity.rights) {
+            subscriptions.inbox.set_rights(rights.clone());
+        }
+        vec![reply.into()]
     }
 }
 
-/// Each command clones the rights of its session. With a copy, sessions on different processors share no counter.
-fn own_copy(grant: &Grant) -> Arc<Grant> {
-    Arc::new(grant.clone())
-}
-
-fn unknown_subcommand(command: &str) -> ReplyError {
-    ReplyError(format!("ERR unknown subcommand of '{command}'"))
+/// Waits until this many other nodes have all writes that this node has made so far. Returns their number.
+async fn wait(store: &Store, nodes: i64, deadline: Option<Instant>) -> ReplyResult {
+    let (mut through, mut pause) = (None, WAIT_PAUSES.0);
+    loop {
+        let copies = store.copies(&mut through).await?;
+        let left = deadline.map_or(Duration::MAX, |deadline| deadline.since(store.uptime()));
+        if copies as i64 >= nodes || left.is_zero() {
+            return Ok(count(copies));
+        }
+        store.sleep(pause.min(left)).await;
+        pause = (pause * 3 / 2).min(WAIT_PAUSES.1);
+    }
 }

@@ -1,218 +1,220 @@
-//! Commands for values: `GET`, `SET` and their relatives.
+//! Commands for values: `GET`, `SET`, `INCR` and their relatives.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 
-use super::RedisServer;
-use super::arguments::CommandArguments;
-use super::reply::{Reply, ReplyError, count, list, ok};
-use super::write::{WriteOutcome, Writes};
-use crate::model::{Condition, Key, Lifetime, Request, Version, WallTime};
-use crate::store::{BYTES_TYPE, Update, put};
+use super::arguments::{CommandArguments, SYNTAX_ERROR, TimeUnit, number};
+use super::call::CommandCall;
+use super::reply::{REPLY_BYTES_MAX, RedisReply, ReplyError, ReplyResult, count, ok};
+use crate::model::{Amount, Key, WallTime};
+use crate::store::{Increment, LiveValue};
 
-/// Maximum size of the values in one reply, in bytes.
-const REPLY_BYTES_MAX: usize = 32 << 20;
-
-/// A command whose arguments were read.
-pub enum Plan {
-    /// Writes that need no old value.
-    Writes(Writes),
-    /// A `SET` or one of its relatives that needs old values.
-    Set(Vec<SetCommand>, WriteOutcome),
-    /// Any other command. Its arguments are still unread.
-    Other,
-}
-
-/// The arguments of `SET`.
-pub struct SetCommand {
-    key: Key,
-    value: Bytes,
-    lifetime: Lifetime,
-    condition: Condition,
+/// The options of `SET` and `GETEX`.
+#[derive(Default)]
+struct SetOptions<'a> {
+    /// `XX` or `NX`: whether the key must exist.
+    must_exist: Option<bool>,
     returns_old: bool,
+    /// `KEEPTTL` of `SET`, or `PERSIST` of `GETEX`.
+    has_no_time: bool,
+    time: Option<(TimeUnit, &'a Bytes)>,
 }
 
-impl RedisServer {
-    /// Reads the arguments of a command that writes values and needs no old one.
-    ///
-    /// # Errors
-    /// The arguments are invalid.
-    pub(super) fn plan(&self, name: &str, arguments: &mut CommandArguments) -> Result<Plan, ReplyError> {
-        let now = || self.store.now();
-        let (commands, outcome) = match name {
-            "set" => {
-                let mut command = SetCommand::new(arguments.key()?, arguments.bytes()?);
-                command.read_options(arguments, now)?;
-                (vec![command], WriteOutcome::Ok)
-            }
-            "setnx" => {
-                let command = SetCommand::new(arguments.key()?, arguments.bytes()?);
-                (vec![SetCommand { condition: Condition::Absent, ..command }], WriteOutcome::Count)
-            }
-            "setex" | "psetex" => {
-                let key = arguments.key()?;
-                let lifetime = arguments.lifetime(if name == "setex" { "EX" } else { "PX" }, now())?;
-                (vec![SetCommand { lifetime, ..SetCommand::new(key, arguments.bytes()?) }], WriteOutcome::Ok)
-            }
-            "mset" if arguments.len().is_multiple_of(2) => {
-                let mut commands = Vec::with_capacity(arguments.len() / 2);
-                while arguments.len() > 0 {
-                    commands.push(SetCommand::new(arguments.key()?, arguments.bytes()?));
-                }
-                (commands, WriteOutcome::Ok)
-            }
-            "incr" | "decr" | "incrby" | "decrby" => {
-                let key = arguments.key()?;
-                let number = if name.ends_with("by") { arguments.number()? } else { 1 };
-                let delta = if name.starts_with("incr") { Some(number) } else { number.checked_neg() };
-                let delta = delta.ok_or(ReplyError::from("ERR decrement would overflow"))?;
-                let request =
-                    Request::Add { key, delta, lifetime: Lifetime::Keep, condition: Condition::None };
-                return Ok(Plan::Writes(Writes { requests: vec![request], outcome: WriteOutcome::Number }));
-            }
-            "mset" => return Err("ERR wrong number of arguments for 'mset' command".into()),
-            _ => return Ok(Plan::Other),
-        };
-        commands.iter().try_for_each(|command| self.store.check_size(&command.value))?;
-        // A key with concurrent values keeps those that a write has not read.
-        let needs_old = |command: &SetCommand| {
-            let is_relative = command.returns_old || command.lifetime == Lifetime::Keep;
-            is_relative || self.store.keeps_unread(&command.key)
-        };
-        if commands.iter().any(needs_old) {
-            return Ok(Plan::Set(commands, outcome));
-        }
-        let requests = commands.into_iter().map(|command| {
-            let SetCommand { key, value, lifetime, condition, .. } = command;
-            let ttl = if let Lifetime::For(time) = lifetime { Some(time) } else { None };
-            put(key, value, BYTES_TYPE.to_owned(), ttl, condition)
-        });
-        Ok(Plan::Writes(Writes { requests: requests.collect(), outcome }))
-    }
-
-    /// Runs a `SET` or one of its relatives that needs old values. Only `MSET` has several, and none with a condition.
-    pub(super) async fn set(
-        &self,
-        commands: Vec<SetCommand>,
-        outcome: WriteOutcome,
-    ) -> Result<Reply, ReplyError> {
-        let mut reply = Reply::Null;
-        for SetCommand { key, value, lifetime, condition, returns_old } in commands {
-            let set = |old: Option<&Version>| {
-                let holds = match condition {
-                    Condition::Absent => old.is_none(),
-                    Condition::Exists => old.is_some(),
-                    _ => true,
-                };
-                Ok(if holds { Update::Put(value.clone(), lifetime) } else { Update::Nothing })
-            };
-            let (old, is_set) = self.update(&key, set).await?;
-            reply = match outcome {
-                _ if returns_old => value_reply(old),
-                WriteOutcome::Count => count(usize::from(is_set)),
-                _ if is_set => ok(),
-                _ => Reply::Null,
-            };
-        }
-        Ok(reply)
-    }
-
-    /// Runs a command for values that is no blind write. `None` if `name` is no such command.
-    pub(super) async fn run_string_command(
-        &self,
-        name: &str,
-        arguments: &mut CommandArguments,
-    ) -> Result<Option<Reply>, ReplyError> {
-        if name == "mget" {
-            return self.mget(arguments.keys()?).await.map(Some);
-        }
-        if !["get", "strlen", "getset", "getdel", "getex", "append"].contains(&name) {
-            return Ok(None);
-        }
-        let key = arguments.key()?;
-        let reply = match name {
-            "get" => value_reply(self.store.read_single(&key).await?),
-            "strlen" => count(self.store.read_single(&key).await?.map_or(0, |version| version.value.len())),
-            "getset" => {
-                let value = arguments.bytes()?;
-                self.store.check_size(&value)?;
-                value_reply(self.update(&key, |_| Ok(Update::Put(value.clone(), Lifetime::Forever))).await?.0)
-            }
-            "getdel" => {
-                let delete = |old: Option<&Version>| Ok(old.map_or(Update::Nothing, |_| Update::Delete));
-                value_reply(self.update(&key, delete).await?.0)
-            }
-            "getex" => self.getex(&key, arguments).await?,
-            _ => self.append(&key, arguments.bytes()?).await?,
-        };
-        Ok(Some(reply))
-    }
-
-    async fn mget(&self, keys: Vec<Key>) -> Result<Reply, ReplyError> {
-        let (mut values, mut bytes) = (Vec::with_capacity(keys.len()), 0);
-        for key in keys {
-            let version = self.store.read_single(&key).await?;
-            bytes += version.as_ref().map_or(0, |version| version.value.len());
-            if bytes > REPLY_BYTES_MAX {
-                return Err("ERR these values have more than 32 MiB together; ask for fewer keys".into());
-            }
-            values.push(value_reply(version));
-        }
-        Ok(list(values))
-    }
-
-    async fn getex(&self, key: &Key, arguments: &mut CommandArguments) -> Result<Reply, ReplyError> {
-        let lifetime = match arguments.option().as_deref() {
-            None => return Ok(value_reply(self.store.read_single(key).await?)),
-            Some("PERSIST") => Lifetime::Forever,
-            Some(option @ ("EX" | "PX" | "EXAT" | "PXAT")) => arguments.lifetime(option, self.store.now())?,
-            Some(_) => return Err("ERR syntax error".into()),
-        };
-        arguments.end()?;
-        let touch = |old: Option<&Version>| Ok(old.map_or(Update::Nothing, |_| Update::Touch(lifetime)));
-        Ok(value_reply(self.update(key, touch).await?.0))
-    }
-
-    async fn append(&self, key: &Key, end: Bytes) -> Result<Reply, ReplyError> {
-        let joined = |old: Option<&Version>| {
-            let old = old.map(|old| old.value.clone()).unwrap_or_default();
-            let mut value = BytesMut::with_capacity(old.len() + end.len());
-            value.extend_from_slice(&old);
-            value.extend_from_slice(&end);
-            value.freeze()
-        };
-        let append = |old: Option<&Version>| Ok(Update::Put(joined(old), Lifetime::Keep));
-        let (old, _) = self.update(key, append).await?;
-        Ok(count(joined(old.as_ref()).len()))
-    }
-}
-
-impl SetCommand {
-    fn new(key: Key, value: Bytes) -> SetCommand {
-        let (lifetime, condition) = (Lifetime::Forever, Condition::None);
-        SetCommand { key, value, lifetime, condition, returns_old: false }
-    }
-
-    fn read_options(
-        &mut self,
-        arguments: &mut CommandArguments,
-        now: impl Fn() -> WallTime,
-    ) -> Result<(), ReplyError> {
+impl<'a> SetOptions<'a> {
+    fn read(arguments: &mut CommandArguments<'a>) -> Result<SetOptions<'a>, ReplyError> {
+        let mut options = SetOptions::default();
         while let Some(option) = arguments.option() {
-            match (option.as_str(), self.lifetime, &self.condition) {
-                ("NX", _, Condition::None) => self.condition = Condition::Absent,
-                ("XX", _, Condition::None) => self.condition = Condition::Exists,
-                ("GET", ..) => self.returns_old = true,
-                ("KEEPTTL", Lifetime::Forever, _) => self.lifetime = Lifetime::Keep,
-                (option @ ("EX" | "PX" | "EXAT" | "PXAT"), Lifetime::Forever, _) => {
-                    self.lifetime = arguments.lifetime(option, now())?;
+            let unit = TimeUnit::of_option(&option);
+            match (arguments.command, option.as_str(), unit) {
+                ("set", "NX", _) if options.must_exist != Some(true) => options.must_exist = Some(false),
+                ("set", "XX", _) if options.must_exist != Some(false) => options.must_exist = Some(true),
+                ("set", "GET", _) => options.returns_old = true,
+                ("set", "KEEPTTL", _) | ("getex", "PERSIST", _) if options.time.is_none() => {
+                    options.has_no_time = true;
                 }
-                _ => return Err("ERR syntax error".into()),
+                (_, _, Some(unit))
+                    if !options.has_no_time && options.time.is_none_or(|(old, _)| old == unit) =>
+                {
+                    options.time = Some((unit, arguments.bytes()?));
+                }
+                _ => return Err(SYNTAX_ERROR.into()),
             }
         }
-        Ok(())
+        Ok(options)
+    }
+
+    fn deadline(
+        &self,
+        call: &mut CommandCall<'_, '_>,
+        arguments: &CommandArguments<'_>,
+    ) -> Result<Option<WallTime>, ReplyError> {
+        let Some((unit, time)) = self.time else { return Ok(None) };
+        if unit.is_absolute {
+            call.transaction.require_turn();
+        }
+        match number(time)? {
+            ..=0 => Err(arguments.invalid_time()),
+            time => arguments.deadline(time, unit, call.transaction.now()).map(Some),
+        }
     }
 }
 
-fn value_reply(version: Option<Version>) -> Reply {
-    version.map_or(Reply::Null, |version| Reply::BulkString(Some(version.value)))
+pub(super) fn get(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    call.look_up(&key).map(value_reply)
+}
+
+pub(super) fn mget(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (mut values, mut bytes) = (Vec::with_capacity(arguments.len()), 0);
+    for key in call.keys(arguments.rest())? {
+        let value = value_reply(call.look_up(&key)?);
+        bytes += value.size();
+        if bytes > REPLY_BYTES_MAX {
+            return Err("ERR these values have more than 32 MiB together; ask for fewer keys".into());
+        }
+        values.push(value);
+    }
+    Ok(RedisReply::Array(values))
+}
+
+pub(super) fn strlen(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    Ok(count(call.look_up(&key)?.map_or(0, |value| value.bytes.len())))
+}
+
+/// `GETRANGE` and `SUBSTR`. Negative places count from the end.
+pub(super) fn getrange(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (key, first, last) = (call.key(arguments.bytes()?)?, arguments.number()?, arguments.number()?);
+    let value = call.look_up(&key)?.map(|value| value.bytes).unwrap_or_default();
+    let length = value.len() as i64;
+    let place = |place: i64| if place < 0 { (place + length).max(0) } else { place };
+    let (start, end) = (place(first), place(last).min(length - 1));
+    let is_empty = start > end || first < 0 && last < 0 && first > last;
+    Ok(RedisReply::Bulk(if is_empty { Bytes::new() } else { value.slice(start as usize..=end as usize) }))
+}
+
+/// `SET`, `SETNX`, `SETEX`, `PSETEX` and `GETSET`.
+pub(super) fn set(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (key, mut value) = (call.key(arguments.bytes()?)?, arguments.bytes()?);
+    let options = match arguments.command {
+        "set" => SetOptions::read(arguments)?,
+        "setnx" => SetOptions { must_exist: Some(false), ..SetOptions::default() },
+        "getset" => SetOptions { returns_old: true, ..SetOptions::default() },
+        name => {
+            let time = std::mem::replace(&mut value, arguments.bytes()?);
+            SetOptions { time: Some((TimeUnit::of_command(name), time)), ..SetOptions::default() }
+        }
+    };
+    let mut deadline = options.deadline(call, arguments)?;
+    let old = if options.returns_old { call.look_up(&key)? } else { None };
+    let applies = match options.must_exist {
+        Some(must_exist) => call.transaction.exists(&key)? == must_exist,
+        None => true,
+    };
+    if applies {
+        if options.has_no_time {
+            deadline = call.transaction.get(&key)?.and_then(|old| old.deadline);
+        }
+        call.transaction.put(&key, LiveValue::new(value.clone(), deadline))?;
+    }
+    Ok(match applies {
+        _ if options.returns_old => value_reply(old),
+        _ if arguments.command == "setnx" => count(applies),
+        true => ok(),
+        false => RedisReply::Null,
+    })
+}
+
+/// `MSET` and `MSETNX`.
+pub(super) fn mset(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (pairs, []) = arguments.rest().as_chunks::<2>() else { return Err(arguments.wrong_count()) };
+    let keys = call.keys(pairs.iter().map(|[name, _]| name))?;
+    pairs.iter().try_for_each(|[_, value]| call.shared.store.check_size(value))?;
+    let is_conditional = arguments.command == "msetnx";
+    for key in keys.iter().filter(|_| is_conditional) {
+        if call.transaction.exists(key)? {
+            return Ok(count(0));
+        }
+    }
+    for (key, [_, value]) in keys.iter().zip(pairs) {
+        call.transaction.put(key, LiveValue::new(value.clone(), None))?;
+    }
+    Ok(if is_conditional { count(1) } else { ok() })
+}
+
+pub(super) fn getdel(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    let old = call.look_up(&key)?;
+    call.transaction.delete(&key)?;
+    Ok(value_reply(old))
+}
+
+pub(super) fn getex(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (key, options) = (call.key(arguments.bytes()?)?, SetOptions::read(arguments)?);
+    let Some(old) = call.look_up(&key)? else { return Ok(RedisReply::Null) };
+    let deadline = options.deadline(call, arguments)?;
+    if deadline.is_some() || options.has_no_time && old.deadline.is_some() {
+        call.transaction.expire(&key, deadline)?;
+    }
+    Ok(RedisReply::Bulk(old.bytes))
+}
+
+pub(super) fn append(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    let old = call.transaction.get(&key)?;
+    let offset = old.as_ref().map_or(0, |old| old.bytes.len());
+    overwrite(call, &key, old, offset, arguments.bytes()?)
+}
+
+pub(super) fn setrange(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let (key, offset, part) = (call.key(arguments.bytes()?)?, arguments.number()?, arguments.bytes()?);
+    let offset = usize::try_from(offset).map_err(|_| ReplyError::from("ERR offset is out of range"))?;
+    let old = call.transaction.get(&key)?;
+    if part.is_empty() {
+        return Ok(count(old.map_or(0, |old| old.bytes.len())));
+    }
+    overwrite(call, &key, old, offset, part)
+}
+
+/// Writes bytes from an offset on. Zeros fill a gap before it. Returns the new length.
+fn overwrite(
+    call: &mut CommandCall<'_, '_>,
+    key: &Key,
+    old: Option<LiveValue>,
+    offset: usize,
+    part: &[u8],
+) -> ReplyResult {
+    let (end, limit) = (offset.saturating_add(part.len()), call.shared.store.value_bytes_max());
+    if end > limit {
+        return Err(ReplyError(format!("ERR string exceeds maximum allowed size ({limit} bytes)")));
+    }
+    let (mut bytes, deadline) = old.map(|old| (old.bytes.to_vec(), old.deadline)).unwrap_or_default();
+    let length = bytes.len().max(end);
+    bytes.resize(length, 0);
+    bytes[offset..end].copy_from_slice(part);
+    call.transaction.put(key, LiveValue::new(bytes.into(), deadline))?;
+    Ok(count(length))
+}
+
+/// `INCR`, `DECR`, `INCRBY`, `DECRBY` and `INCRBYFLOAT`.
+pub(super) fn increment(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    let increment = match arguments.command {
+        "incr" => Increment::Integer(1),
+        "decr" => Increment::Integer(-1),
+        "incrby" => Increment::Integer(arguments.number()?),
+        "decrby" => {
+            Increment::Integer(arguments.number()?.checked_neg().ok_or("ERR decrement would overflow")?)
+        }
+        _ => Increment::Decimal(Amount::parse(arguments.bytes()?).ok_or("ERR value is not a valid float")?),
+    };
+    sum_reply(arguments.command, call.transaction.add(&key, increment)?)
+}
+
+/// The reply to an increment that has made this sum.
+pub(super) fn sum_reply(command: &str, sum: Bytes) -> ReplyResult {
+    if command == "incrbyfloat" { Ok(RedisReply::Bulk(sum)) } else { number(&sum).map(RedisReply::Integer) }
+}
+
+fn value_reply(value: Option<LiveValue>) -> RedisReply {
+    value.map_or(RedisReply::Null, |value| RedisReply::Bulk(value.bytes))
 }

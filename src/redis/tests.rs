@@ -1,32 +1,35 @@
 //! Conversations between a client and a node. The client types its commands as lines.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
+
+use tokio_util::sync::CancellationToken;
 
 use super::*;
 use crate::api::Tokens;
 use crate::api::testbed::{Bed, BedSetup};
 use crate::model::{Policies, Policy};
+use crate::store::Store;
 
 /// A client with its own connection.
-struct Client(DuplexStream);
+pub(super) struct Client(pub DuplexStream);
 
 impl Client {
-    fn of(bed: &Bed) -> Client {
-        Client::at(&Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new())))
+    pub fn of(bed: &Bed) -> Client {
+        Client::at(&service(bed))
     }
 
-    fn at(server: &Arc<RedisServer>) -> Client {
-        let (client, stream) = duplex(1 << 20);
-        let server = Arc::clone(server);
-        tokio::spawn(async move { connection::serve(&server, 1, stream).await });
+    pub fn at(service: &RedisService) -> Client {
+        let ((client, stream), session) = (duplex(1 << 16), service.connect());
+        tokio::spawn(async move {
+            connection::serve(session, stream, &Default::default(), &CancellationToken::new()).await
+        });
         Client(client)
     }
 
     /// Sends lines in one packet, and returns the replies. Each line break of the protocol becomes a space.
-    async fn ask(&mut self, lines: &str) -> String {
+    pub async fn ask(&mut self, lines: &str) -> String {
         let lines: Vec<&str> = lines.split(" | ").collect();
         // The last command marks the end of the replies.
         let request = format!("{}\r\nECHO the-end\r\n", lines.join("\r\n"));
@@ -45,19 +48,27 @@ impl Client {
     }
 }
 
-/// Runs commands without a task of their own.
-pub(crate) async fn ask_store(store: &Store, lines: &str) -> String {
-    let (client, stream) = duplex(1 << 20);
-    let (server, mut client) =
-        (Arc::new(RedisServer::new(store.clone(), CancellationToken::new())), Client(client));
-    tokio::select! {
-        biased;
-        replies = client.ask(lines) => replies,
-        ended = connection::serve(&server, 1, stream) => panic!("{ended:?}"),
-    }
+pub(super) fn service(bed: &Bed) -> RedisService {
+    RedisService::new(bed.state.store.clone(), 1)
 }
 
-async fn ask(lines: &str) -> String {
+/// Runs commands without a connection. The replies have the form of [`Client::ask`].
+pub(crate) async fn ask_session(session: &mut RedisSession, lines: &str) -> String {
+    let commands = lines.split(" | ").map(|line| request::split_words(line.as_bytes()).unwrap()).collect();
+    let mut output = bytes::BytesMut::new();
+    session
+        .ask_all(commands)
+        .await
+        .iter()
+        .for_each(|reply| reply.encode(reply::Protocol::Resp2, &mut output));
+    String::from_utf8_lossy(&output).trim_end().replace("\r\n", " ")
+}
+
+pub(crate) async fn ask_store(store: &Store, lines: &str) -> String {
+    ask_session(&mut RedisService::new(store.clone(), 1).connect(), lines).await
+}
+
+pub(super) async fn ask(lines: &str) -> String {
     Client::of(&Bed::new()).ask(lines).await
 }
 
@@ -173,13 +184,13 @@ fn a_step_of_a_scan_can_be_repeated() {
 #[tokio::test]
 async fn clients_learn_about_the_server_in_both_protocols() {
     assert_eq!(
-        ask("PING | PING hi | SELECT 0 | SELECT 1 | CONFIG GET save").await,
-        "+PONG $2 hi +OK -ERR DB index is out of range: there is only database 0 *2 $4 save $0"
+        ask("PING | PING hi | SELECT 0 | SELECT 16 | CONFIG GET save").await,
+        "+PONG $2 hi +OK -ERR DB index is out of range *2 $4 save $0"
     );
     let reply = ask("HELLO 3 | GET a | CONFIG GET databases").await;
     assert!(reply.starts_with("%7 $6 server $5 redis"), "{reply}");
-    assert!(reply.ends_with("_ %1 $9 databases $1 1"), "{reply}");
-    assert!(ask("LPUSH a 1").await.starts_with("-ERR unknown command 'LPUSH'"));
+    assert!(reply.ends_with("_ %1 $9 databases $2 16"), "{reply}");
+    assert_eq!(ask("LPUSH a 1").await, "-ERR unknown command 'LPUSH'; Reknit has no lists, only strings");
 }
 
 #[tokio::test]
@@ -216,7 +227,7 @@ async fn a_set_replaces_the_concurrent_values_that_the_node_has() {
 
 #[tokio::test]
 async fn publish_counts_the_subscriptions_that_receive_the_message() {
-    let server = Arc::new(RedisServer::new(Bed::new().state.store.clone(), CancellationToken::new()));
+    let server = service(&Bed::new());
     let (mut one, mut two) = (Client::at(&server), Client::at(&server));
     let replies = one.ask("SUBSCRIBE a b a | PSUBSCRIBE a* | PING").await;
     let channels = "*3 $9 subscribe $1 a :1 *3 $9 subscribe $1 b :2 *3 $9 subscribe $1 a :2";
@@ -236,23 +247,6 @@ async fn expired_keys_do_not_count() {
     assert_eq!(client.ask("DBSIZE").await, ":2");
 }
 
-#[tokio::test]
-async fn a_request_that_is_no_command_ends_the_connection() {
-    let cases = [
-        (&b"*1\r\n:5\r\n"[..], "expected an array of bulk strings"),
-        (b"*1\r\n*1\r\n*1\r\n$1\r\na\r\n", "expected an array of bulk strings"),
-        (b"*99999999999999\r\n", "invalid bulk length or invalid multibulk length"),
-        (b"*2\r\n$3\r\nGET\r\nfoo\r\n", "expected '$', got 'f'"),
-    ];
-    for (request, problem) in cases {
-        let mut client = Client::of(&Bed::new());
-        client.0.write_all(request).await.unwrap();
-        let mut reply = String::new();
-        client.0.read_to_string(&mut reply).await.unwrap();
-        assert_eq!(reply, format!("-ERR Protocol error: {problem}\r\n"));
-    }
-}
-
 #[test]
 fn patterns_match_as_in_redis() {
     let cases = [
@@ -269,9 +263,14 @@ fn patterns_match_as_in_redis() {
         ("a*b*c", "a1b2b3c", true),
         ("[", "[", false),
         ("*a", "aaaa", true),
+        ("[\\]]", "]", true),
     ];
     for (pattern, text, expected) in cases {
-        assert_eq!(glob::matches(pattern.as_bytes(), text.as_bytes()), expected, "{pattern} {text}");
+        assert_eq!(
+            glob::Glob::new(pattern.as_bytes()).unwrap().matches(text.as_bytes()),
+            expected,
+            "{pattern} {text}"
+        );
     }
 }
 
@@ -319,7 +318,7 @@ async fn a_counter_with_a_time_to_live_limits_a_rate() {
 #[tokio::test]
 async fn a_subscriber_hears_messages_and_changed_keys() {
     let bed = Bed::new();
-    let server = Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new()));
+    let server = service(&bed);
     let (mut subscriber, mut client) = (Client::at(&server), Client::at(&server));
     let reply = subscriber.ask("SUBSCRIBE news | PSUBSCRIBE __keyspace@0__:app/*").await;
     assert_eq!(reply, "*3 $9 subscribe $4 news :1 *3 $10 psubscribe $20 __keyspace@0__:app/* :2");
@@ -344,7 +343,7 @@ async fn a_subscriber_hears_only_what_its_token_allows() {
     std::fs::write(&file, format!("{reader_line}\n{writer_line}\n")).unwrap();
     let tokens = Tokens::read(file.path()).unwrap();
     let bed = Bed::guarded(tokens.clone());
-    let server = Arc::new(RedisServer::new(bed.state.store.clone(), CancellationToken::new()));
+    let server = service(&bed);
     let (mut subscriber, mut client) = (Client::at(&server), Client::at(&server));
     subscriber.ask(&format!("AUTH {reader} | PSUBSCRIBE *")).await;
 

@@ -10,6 +10,7 @@
 
 mod agreement;
 mod calls;
+mod census;
 mod cluster;
 mod count;
 mod cursor;
@@ -18,8 +19,10 @@ mod error;
 mod feed;
 mod first_contact;
 mod history;
+mod key_edit;
 mod lagging;
 mod list;
+mod notices;
 mod options;
 mod orphans;
 mod prefix_delete;
@@ -32,6 +35,8 @@ mod state;
 mod steps;
 #[cfg(feature = "server")]
 mod tokens;
+mod transact;
+mod transaction;
 mod transfer;
 mod value;
 mod waiter;
@@ -41,6 +46,7 @@ mod write;
 
 pub(crate) use agreement::SharedSettings;
 pub use calls::Page;
+pub(crate) use census::Census;
 pub use cluster::{ClusterMember, NodeEvent, NodeEvents};
 pub(crate) use cursor::invalid as invalid_cursor;
 pub use disk::SharedReader;
@@ -49,6 +55,7 @@ pub(crate) use error::Cause;
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
 pub(crate) use history::{HistoryStep, KeyHistory};
+pub(crate) use key_edit::{Increment, LiveValue};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
 pub use options::{ListOptions, Mutation, ReadOptions};
 pub(crate) use orphans::OrphanPosition;
@@ -62,6 +69,8 @@ pub use state::{Store, StoreParts};
 pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
+pub(crate) use transact::{PendingTransaction, TransactionOrder};
+pub(crate) use transaction::{KeyMark, Transaction};
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };
@@ -69,9 +78,7 @@ pub use value::{KeyValue, Tag};
 pub(crate) use waiter_table::KeySelection;
 pub use watch::{Changes, Watch};
 pub use write::TTL_MAX;
-pub(crate) use write::{
-    ACK_TIMEOUT, ATTEMPTS_MAX, BYTES_TYPE, Update, contended, delete, put, remaining, written,
-};
+pub(crate) use write::{ACK_TIMEOUT, ATTEMPTS_MAX, BYTES_TYPE, contended, delete, put, remaining, written};
 
 // The protocols show these to operators.
 pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;

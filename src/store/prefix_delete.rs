@@ -19,6 +19,15 @@ const STEP_KEYS_MAX: usize = 1024;
 impl Store {
     /// Deletes the keys that start with `prefix`, and returns their number.
     pub(crate) async fn delete_all(&self, prefix: &[u8]) -> Result<u64, StoreError> {
+        self.delete_all_except(prefix, None).await
+    }
+
+    /// Like [`Store::delete_all`], but spares the keys that start with `except`.
+    pub(crate) async fn delete_all_except(
+        &self,
+        prefix: &[u8],
+        except: Option<&'static [u8]>,
+    ) -> Result<u64, StoreError> {
         let permit = Arc::clone(&self.0.prefix_deletes).try_acquire_owned().map_err(|_| {
             let text = "too many prefixes are being deleted, or this node is stopping; nothing was changed";
             StoreError::new(Cause::Busy(PREFIX_DELETES_MAX as usize), text)
@@ -26,7 +35,7 @@ impl Store {
         let (store, span, (sender, result)) = (self.clone(), KeySpan::prefix(prefix), oneshot::channel());
         self.0.tasks.spawn(Box::pin(async move {
             let mut deleted = 0;
-            let ended = store.delete_steps(span, &mut deleted).await.map_err(|error| match deleted {
+            let ended = store.delete_steps(span, except, &mut deleted).await.map_err(|error| match deleted {
                 0 => error,
                 _ => {
                     let text = format!("deleted {deleted} keys, but not all: {error}; repeat the request");
@@ -39,8 +48,16 @@ impl Store {
         result.await.unwrap_or_else(|_| Err(StoreError::panicked()))
     }
 
-    async fn delete_steps(&self, mut span: KeySpan, deleted: &mut u64) -> Result<(), StoreError> {
-        let add = |deletes: &mut Vec<Request>, row: KeyRow| {
+    async fn delete_steps(
+        &self,
+        mut span: KeySpan,
+        except: Option<&'static [u8]>,
+        deleted: &mut u64,
+    ) -> Result<(), StoreError> {
+        let add = move |deletes: &mut Vec<Request>, row: KeyRow| {
+            if let Some(group) = except.filter(|group| row.key.as_bytes().starts_with(group)) {
+                return Ok(Visit { is_full: false, group: Some(group.to_vec()) });
+            }
             if row.exists() {
                 // Another client may delete the key first. A corrupt record has no value that a condition could find.
                 let condition = if row.is_corrupt() { Condition::None } else { Condition::Exists };

@@ -8,9 +8,20 @@ use super::state::Store;
 use crate::model::Key;
 use crate::protocol::changes;
 
+type KeyFilter<'a> = &'a (dyn Fn(&Key) -> bool + Sync);
+
 impl Store {
     /// One of the live keys after a random place in the change log of a random partition.
     pub(crate) async fn random_key(&self, random: u64) -> Result<Option<Key>, StoreError> {
+        self.random_key_of(random, &|_| true).await
+    }
+
+    /// Like [`Store::random_key`], among some of the keys.
+    pub(crate) async fn random_key_of(
+        &self,
+        random: u64,
+        is_wanted: KeyFilter<'_>,
+    ) -> Result<Option<Key>, StoreError> {
         let mut partitions = self.partitions_below(b"");
         let first = random as usize % partitions.len();
         partitions.rotate_left(first);
@@ -21,7 +32,7 @@ impl Store {
             let end = end.first().and_then(|part| changes::decode(part.cursor.as_ref()?));
             let middle = end.map(|end| changes::encode(&changes::at_random_place(&end, random >> 16)));
             for start in [middle.map(cursor), Some(beginning)].into_iter().flatten() {
-                if let Some(key) = self.live_key_after(start, random >> 32).await? {
+                if let Some(key) = self.live_key_after(start, random >> 32, is_wanted).await? {
                     return Ok(Some(key));
                 }
             }
@@ -30,14 +41,20 @@ impl Store {
     }
 
     /// One of the next live keys in a change log.
-    async fn live_key_after(&self, mut after: FeedCursor, random: u64) -> Result<Option<Key>, StoreError> {
+    async fn live_key_after(
+        &self,
+        mut after: FeedCursor,
+        random: u64,
+        is_wanted: KeyFilter<'_>,
+    ) -> Result<Option<Key>, StoreError> {
         loop {
             let (parts, millis) = self.changes_after(&after, SMALL_STEP, false).await?;
             after.advance(&parts);
             let is_end = parts.iter().all(|part| part.is_whole || part.cursor.is_none());
             let records = parts.into_iter().flat_map(|part| part.changes);
             let rows = records.map(|record| KeyRow::of(record, &self.0.policies, millis));
-            let mut live: Vec<Key> = rows.filter(KeyRow::exists).map(|row| row.key).collect();
+            let mut live: Vec<Key> =
+                rows.filter(KeyRow::exists).map(|row| row.key).filter(is_wanted).collect();
             if !live.is_empty() {
                 return Ok(Some(live.swap_remove(random as usize % live.len())));
             }

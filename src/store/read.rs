@@ -77,9 +77,7 @@ impl Store {
             let record = rows::record(disk, key)?;
             // The causality context belongs to the same snapshot as the values.
             let context = has_token.then(|| disk::context(disk, record.versions())).transpose()?;
-            // The time matters only for deadlines.
-            let may_expire = !matches!(record.versions(), [] | [Version { expires_at: None, .. }]);
-            let millis = if may_expire { disk::read_millis(disk, self.now())? } else { 0 };
+            let millis = if KeyRow::may_expire(&record) { disk::read_millis(disk, self.now())? } else { 0 };
             Ok((KeyRow::new(key.clone(), record, &self.0.policies, millis), context, is_filling))
         })?;
         match row.record {
@@ -172,7 +170,7 @@ impl Store {
     }
 
     /// The hybrid time against which deadlines are checked.
-    pub(super) fn millis(&self) -> Result<u64, StoreError> {
+    pub(crate) fn millis(&self) -> Result<u64, StoreError> {
         self.snapshot(|disk| disk::read_millis(disk, self.now()))
     }
 

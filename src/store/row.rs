@@ -35,6 +35,11 @@ impl KeyRow {
         KeyRow { policy: policies.of(&key), key, record, millis }
     }
 
+    /// Whether the time matters for a read of this record.
+    pub(super) fn may_expire(record: &Record) -> bool {
+        !matches!(record.versions(), [] | [Version { expires_at: None, .. }])
+    }
+
     /// The row in a reply of the node.
     pub fn of(KeyRecord { key, versions }: KeyRecord, policies: &Policies, millis: u64) -> KeyRow {
         let record = match versions {

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use crate::model::RecordQuery;
+use crate::model::{Key, RecordQuery};
 use crate::storage::Range;
 
 /// The keys from `from` (inclusive) to `to` (exclusive), in one direction.
@@ -65,6 +65,10 @@ impl KeySpan {
 
     pub(super) fn is_empty(&self) -> bool {
         self.to.as_ref().is_some_and(|to| *to <= self.from)
+    }
+
+    pub(super) fn contains(&self, key: &Key) -> bool {
+        *self.from <= *key.as_bytes() && self.to.as_deref().is_none_or(|to| key.as_bytes() < to)
     }
 
     pub(super) fn is_reverse(&self) -> bool {

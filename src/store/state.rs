@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
-use tokio::sync::{Semaphore, SemaphorePermit, oneshot, watch};
+use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch};
 
 use super::agreement::LastLook;
 use super::disk::SharedReader;
@@ -15,7 +15,9 @@ use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
-use crate::model::{Key, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime};
+use crate::model::{
+    Instant, Key, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime,
+};
 use crate::storage::{Read, StorageError, Table, rows};
 
 /// Maximum time to wait for the node's reply, in addition to what the request itself allows.
@@ -27,6 +29,8 @@ pub(super) const PREFIX_DELETES_MAX: u32 = 64;
 /// Maximum number of requests of batches, pipelines and embedding programs that wait for the node. The rest of its
 /// mailbox is left to single HTTP requests.
 const QUOTA_MAX: usize = MAILBOX_MAX * 3 / 4;
+/// Number of locks at which transactions take turns. Keys share them.
+const KEY_TURNS: usize = 256;
 
 /// The keys and values of a cluster, as one node serves them. Clones share the node.
 ///
@@ -81,6 +85,9 @@ pub(super) struct StoreState {
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
     pub last_look: LastLook,
+    /// Whether this node is known to have the highest cluster level. A level never falls.
+    pub has_latest_level: AtomicBool,
+    key_turns: [Mutex<()>; KEY_TURNS],
     scans: Arc<Semaphore>,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
@@ -133,6 +140,8 @@ impl StoreParts {
             is_filled: AtomicBool::new(false),
             expects_contact: AtomicBool::new(false),
             last_look: LastLook::default(),
+            has_latest_level: AtomicBool::new(false),
+            key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
@@ -206,8 +215,10 @@ impl Store {
         &self,
         read: impl FnOnce(&dyn Read) -> Result<T, StorageError>,
     ) -> Result<T, StoreError> {
-        let is_closed = || *self.0.is_closed.borrow();
-        self.0.reader.read(read).map_err(|error| if is_closed() { NoAnswer::Stopped.into() } else { error })
+        self.0
+            .reader
+            .read(read)
+            .map_err(|error| if self.is_closed() { NoAnswer::Stopped.into() } else { error })
     }
 
     /// Like [`Store::snapshot`]. `read` also learns whether the snapshot may lack keys, because this node is still
@@ -269,6 +280,30 @@ impl Store {
         self.0.reader.set(None);
     }
 
+    pub(crate) fn is_closed(&self) -> bool {
+        *self.0.is_closed.borrow()
+    }
+
+    /// Waits until no other transaction that had to fetch this key runs.
+    pub(super) async fn key_turn(&self, key: &Key) -> MutexGuard<'_, ()> {
+        self.0.key_turns[xxhash_rust::xxh3::xxh3_64(key.as_bytes()) as usize % KEY_TURNS].lock().await
+    }
+
+    /// Runs a task to its end.
+    pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.0.tasks.spawn(Box::pin(task));
+    }
+
+    /// The time of the monotonic clock.
+    pub(crate) fn uptime(&self) -> Instant {
+        self.0.clock.now().mono
+    }
+
+    /// The size of the largest value, in bytes.
+    pub(crate) fn value_bytes_max(&self) -> usize {
+        self.0.value_bytes_max
+    }
+
     /// Waits until the store is closed.
     pub(super) async fn closed(&self) -> StoreError {
         // The sender lives as long as `self`.
@@ -290,7 +325,7 @@ impl Store {
     }
 
     /// Whether nodes hold only some of the keys.
-    pub(super) fn is_partitioned(&self) -> bool {
+    pub(crate) fn is_partitioned(&self) -> bool {
         !self.0.placement.is_empty()
     }
 

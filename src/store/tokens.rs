@@ -10,7 +10,7 @@ use subtle::ConstantTimeEq;
 use tokio_util::sync::CancellationToken;
 
 use super::error::{Cause, StoreError};
-use crate::model::key;
+use crate::model::{key, key_space};
 
 /// Maximum number of tokens of a node.
 pub const TOKENS_MAX: usize = 1000;
@@ -26,6 +26,8 @@ pub enum TokenScope {
     Write,
     /// Everything, including changes of the members, backups, imports and exports.
     Admin,
+    /// Run Lua scripts. Their commands need the other scopes as usual.
+    Script,
 }
 
 /// One line of the tokens file: `name scopes hash [prefix]`.
@@ -194,7 +196,8 @@ impl TokenScope {
             "read" => Ok(TokenScope::Read),
             "write" => Ok(TokenScope::Write),
             "admin" => Ok(TokenScope::Admin),
-            _ => Err(format!("unknown scope `{name}`; use read, write or admin")),
+            "script" => Ok(TokenScope::Script),
+            _ => Err(format!("unknown scope `{name}`; use read, write, script or admin")),
         }
     }
 }
@@ -205,6 +208,7 @@ impl fmt::Display for TokenScope {
             TokenScope::Read => "read",
             TokenScope::Write => "write",
             TokenScope::Admin => "admin",
+            TokenScope::Script => "script",
         })
     }
 }
@@ -266,12 +270,12 @@ impl Grant {
         ))
     }
 
-    /// Checks for access to all keys that start with `begin`.
+    /// Checks for access to all keys that start with `begin`. A prefix that names no database holds in each of them.
     ///
     /// # Errors
     /// The token is limited to another prefix.
     pub(crate) fn allow_keys(&self, begin: &[u8]) -> Result<(), StoreError> {
-        if begin.starts_with(&self.prefix) {
+        if begin.starts_with(&self.prefix) || key_space::split_database(begin).1.starts_with(&self.prefix) {
             return Ok(());
         }
         let detail = format!("this token is limited to keys that start with {}", key::encode(&self.prefix));

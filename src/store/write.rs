@@ -1,5 +1,6 @@
 //! Writes of one key: their limits, and those that depend on the old value.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,16 +22,6 @@ pub(crate) const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const BYTES_TYPE: &str = "application/octet-stream";
 /// How often a write is tried again if another client changes the key between read and write.
 pub(crate) const ATTEMPTS_MAX: usize = 1000;
-
-/// The change of a key after its old value is known.
-pub(crate) enum Update {
-    /// The key stays as it is.
-    Nothing,
-    Put(Bytes, Lifetime),
-    /// Only the time at which the value expires changes.
-    Touch(Lifetime),
-    Delete,
-}
 
 impl Store {
     /// Checks a write and gives it to the node, which handles writes in this order. [`Store::finish`] waits for it.
@@ -73,47 +64,25 @@ impl Store {
         self.policy(key).has_causality_tokens()
     }
 
-    /// Changes a key depending on its old value. Returns the old value, and whether the key was changed.
-    pub(crate) async fn update<E: From<StoreError>>(
-        &self,
-        key: &Key,
-        change: impl Fn(Option<&Version>) -> Result<Update, E>,
-    ) -> Result<(Option<Version>, bool), E> {
-        let has_cells = self.level()? >= ClusterLevel::THIRD;
+    /// Changes a deadline with requests that nodes below cluster level 3 can forward.
+    async fn rewrite_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
         let request = |values: &[Version], unchanged| {
-            let old = values.first();
-            let ttl = |lifetime| match lifetime {
+            let old = match values {
+                [] => return Ok(None),
+                [old] => old,
+                _ => return Err(StoreError::siblings(key, values.len())),
+            };
+            let ttl = match lifetime {
                 Lifetime::Forever => None,
                 Lifetime::For(time) => Some(time),
-                Lifetime::Keep => old.and_then(|old| remaining(old, self.now())),
+                Lifetime::Keep => remaining(old, self.now()),
             };
-            Ok(match (change(old)?, old) {
-                (Update::Nothing, _) | (Update::Touch(_), None) => None,
-                (Update::Put(value, lifetime), _) => {
-                    Some(put(key.clone(), value, BYTES_TYPE.to_owned(), ttl(lifetime), unchanged))
-                }
-                (Update::Touch(_), _) if values.len() > 1 => {
-                    return Err(StoreError::siblings(key, values.len()).into());
-                }
-                (Update::Touch(lifetime), _) if has_cells => {
-                    Some(Request::Expire { key: key.clone(), lifetime, condition: Condition::Exists })
-                }
-                // A node below cluster level 3 may have to forward the request.
-                (Update::Touch(lifetime), _) if self.policy(key) == Policy::Counter => {
-                    Some(Request::Add { key: key.clone(), delta: 0, lifetime, condition: Condition::Exists })
-                }
-                (Update::Touch(lifetime), Some(old)) => Some(put(
-                    key.clone(),
-                    old.value.clone(),
-                    old.content_type.clone(),
-                    ttl(lifetime),
-                    unchanged,
-                )),
-                (Update::Delete, _) => Some(delete(key.clone(), unchanged)),
-            })
+            Ok(Some(match self.policy(key) == Policy::Counter {
+                true => Request::Add { key: key.clone(), delta: 0, lifetime, condition: Condition::Exists },
+                false => put(key.clone(), old.value.clone(), old.content_type.clone(), ttl, unchanged),
+            }))
         };
-        let (values, reply) = self.rewrite::<E>(key, Duration::ZERO, request).await?;
-        Ok((values.into_iter().next(), reply.is_some()))
+        Ok(self.rewrite(key, Duration::ZERO, request).await?.1.is_some())
     }
 
     /// Reads a key, and writes it unless another client has changed it since; then it begins again. `request` gets the
@@ -154,7 +123,7 @@ impl Store {
     /// Changes the deadline of a key. Returns whether the key has a value.
     pub(crate) async fn change_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
         if self.level()? < ClusterLevel::THIRD {
-            return Ok(self.update(key, |_| Ok::<_, StoreError>(Update::Touch(lifetime))).await?.1);
+            return self.rewrite_deadline(key, lifetime).await;
         }
         match self
             .write_for_value(Request::Expire { key: key.clone(), lifetime, condition: Condition::Exists })
@@ -167,7 +136,12 @@ impl Store {
 
     /// The cluster level that this node has stored.
     pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
-        self.snapshot(|disk| Ok(format::of(disk)?.level()))
+        if self.0.has_latest_level.load(Ordering::Relaxed) {
+            return Ok(ClusterLevel::LATEST);
+        }
+        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
+        self.0.has_latest_level.store(level == ClusterLevel::LATEST, Ordering::Relaxed);
+        Ok(level)
     }
 
     async fn write_for_value(&self, request: Request) -> Result<Version, StoreError> {

@@ -212,4 +212,6 @@ mod behaviour_tests;
 #[cfg(test)]
 mod fault_tests;
 #[cfg(test)]
+mod redis_tests;
+#[cfg(test)]
 mod tests;

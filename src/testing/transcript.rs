@@ -420,7 +420,11 @@ impl Play {
                 format!("ask-held {}", dots.join(" "))
             }
             Message::ResyncVerdicts(ResyncVerdicts { fates, .. }) => format!("judged {fates:?}"),
-            Message::Partition(_) | Message::ForwardedRequest(_) | Message::ForwardedReply(_) => {
+            Message::NoticeBatch(_)
+            | Message::NoticeReceipt(_)
+            | Message::Partition(_)
+            | Message::ForwardedRequest(_)
+            | Message::ForwardedReply(_) => {
                 format!("{message:?}")
             }
             Message::Data(_) => unreachable!("it was unwrapped"),
@@ -505,6 +509,8 @@ impl Play {
             | Reply::Cursor(_)
             | Reply::CursorKept(_)
             | Reply::PlacementProblems(_)
+            | Reply::Notices(_)
+            | Reply::Copies { .. }
             | Reply::Partitions(_) => {
                 format!("{reply:?}")
             }

@@ -106,6 +106,8 @@ impl Oracle {
             | Reply::StepRefused { .. }
             | Reply::Cursor(_)
             | Reply::CursorKept(_)
+            | Reply::Notices(_)
+            | Reply::Copies { .. }
             | Reply::Partitions(_)
             | Reply::Done => {
                 let text = "got the reply to another kind of request";

@@ -36,6 +36,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Partition(_)
         | Message::ForwardedRequest(_)
         | Message::ForwardedReply(_)
+        | Message::NoticeBatch(_)
+        | Message::NoticeReceipt(_)
         | Message::Handshake(_)
         | Message::DotsRequest(_)
         | Message::Dots(_)

@@ -82,6 +82,8 @@ pub fn status(reply: &Reply) -> u16 {
         | Reply::StepRefused { .. }
         | Reply::Cursor(_)
         | Reply::CursorKept(_)
+        | Reply::Notices(_)
+        | Reply::Copies { .. }
         | Reply::Partitions(_)
         | Reply::Done => 200,
         Reply::Value(Some(_)) => 200,

@@ -211,6 +211,8 @@ pub fn kind(message: &Message) -> u8 {
         Message::ForwardedReply(_) => 29,
         Message::EvidenceRequest(_) => 30,
         Message::Evidence(_) => 31,
+        Message::NoticeBatch(_) => 32,
+        Message::NoticeReceipt(_) => 33,
     }
 }
 
@@ -220,7 +222,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 31] = [
+const NAMES: [&str; 33] = [
     "member-table",
     "ping",
     "pong",
@@ -252,6 +254,8 @@ const NAMES: [&str; 31] = [
     "forwarded-reply",
     "evidence-request",
     "evidence",
+    "notice-batch",
+    "notice-receipt",
 ];
 
 /// The name of the kind with this byte.
@@ -261,7 +265,7 @@ pub fn name_of(kind: u8) -> &'static str {
 
 /// Whether a frame carries data. Control frames are sent before data frames.
 pub fn is_data(frame: &[u8]) -> bool {
-    matches!(frame.get(KIND_AT), Some(4 | 7 | 17 | 20 | 28 | 29))
+    matches!(frame.get(KIND_AT), Some(4 | 7 | 17 | 20 | 28 | 29 | 32))
 }
 
 /// Whether an uncompressed frame contains a whole [`Message::Partition`]. Its kind is that of the inner message.

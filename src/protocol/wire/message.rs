@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::model::notice::Notice;
 use crate::model::{
     Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp,
 };
@@ -78,6 +79,10 @@ pub enum Message {
     EvidenceRequest(EvidenceRequest),
     /// The reply to a request for GC evidence.
     Evidence(Evidence),
+    /// Notices for the receiver's clients. From cluster level 3 on.
+    NoticeBatch(NoticeBatch),
+    /// The reply to a batch of notices.
+    NoticeReceipt(NoticeReceipt),
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -319,6 +324,28 @@ pub struct ForwardedReply {
     pub reply: Box<Reply>,
 }
 
+/// Consecutive notices of one process.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NoticeBatch {
+    /// Drawn once by the sending process.
+    pub run: u64,
+    /// The number of the first notice that the receiver has not confirmed.
+    pub confirmed: u64,
+    /// The number of the first notice in this batch. It is greater than `confirmed` if the sender has dropped some.
+    pub first: u64,
+    /// The notices.
+    pub notices: Vec<Notice>,
+}
+
+/// The reply to a [`NoticeBatch`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NoticeReceipt {
+    /// The `run` of the batch.
+    pub run: u64,
+    /// The number of the next notice that the sender of this reply expects.
+    pub next: u64,
+}
+
 /// Opens a sync session.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SyncOpen {
@@ -535,6 +562,8 @@ impl Message {
             | Message::ResyncVerdicts(_)
             | Message::Partition(_)
             | Message::ForwardedRequest(_)
+            | Message::NoticeBatch(_)
+            | Message::NoticeReceipt(_)
             | Message::ForwardedReply(_) => false,
         }
     }

@@ -172,6 +172,8 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         | Reply::StepRefused { .. }
         | Reply::Cursor(_)
         | Reply::CursorKept(_)
+        | Reply::Notices(_)
+        | Reply::Copies { .. }
         | Reply::Partitions(_)
         | Reply::Done
         | Reply::Refused(_) => None,

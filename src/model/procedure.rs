@@ -1,0 +1,80 @@
+//! Procedures: code that reads keys inside a turn of the node, and decides on one request. Nothing happens between its
+//! reads and that request, so a busy key needs no retries.
+
+use std::fmt;
+use std::ops::Bound;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::key::Key;
+use super::version::Version;
+
+/// The rows of a node, with the changes of its current turn.
+pub(crate) trait TurnReader {
+    /// The hybrid time, in milliseconds. Deadlines are checked against it, and times to live count from it.
+    fn millis(&self) -> u64;
+
+    /// The stored versions of a key. `None` if only another node can tell.
+    fn versions(&mut self, key: &Key) -> Option<Vec<Version>>;
+
+    /// The first rows of a range, at least one if there is one. A corrupt row has no versions. `None` if this node does
+    /// not have all keys.
+    fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>>;
+}
+
+type PlanFunction<R> = dyn Fn(&mut dyn TurnReader) -> Option<R> + Send + Sync;
+
+/// Plans a request of the type `R`. It never leaves its process. Only its clones are equal to it.
+pub struct Procedure<R> {
+    plan: Arc<PlanFunction<R>>,
+    /// The size of its arguments.
+    bytes: usize,
+}
+
+impl<R> Procedure<R> {
+    pub(crate) fn new(
+        bytes: usize,
+        plan: impl Fn(&mut dyn TurnReader) -> Option<R> + Send + Sync + 'static,
+    ) -> Procedure<R> {
+        Procedure { plan: Arc::new(plan), bytes }
+    }
+
+    /// The same procedure, which also shows `observe` each request that it plans. The simulator judges writes by them.
+    #[doc(hidden)]
+    pub fn inspect(self, observe: impl Fn(&R) + Send + Sync + 'static) -> Procedure<R>
+    where
+        R: 'static,
+    {
+        Procedure::new(self.bytes, move |reader| self.plan(reader).inspect(&observe))
+    }
+
+    /// The request to carry out next, if there is one.
+    pub(crate) fn plan(&self, reader: &mut dyn TurnReader) -> Option<R> {
+        (self.plan)(reader)
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.bytes
+    }
+}
+
+impl<R> Clone for Procedure<R> {
+    fn clone(&self) -> Procedure<R> {
+        Procedure { plan: Arc::clone(&self.plan), bytes: self.bytes }
+    }
+}
+
+impl<R> PartialEq for Procedure<R> {
+    fn eq(&self, other: &Procedure<R>) -> bool {
+        Arc::ptr_eq(&self.plan, &other.plan)
+    }
+}
+
+impl<R> Eq for Procedure<R> {}
+
+impl<R> fmt::Debug for Procedure<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Procedure({} bytes)", self.bytes)
+    }
+}

@@ -1,0 +1,91 @@
+//! The connected clients, and what they have done.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use bytes::Bytes;
+
+use crate::model::Instant;
+
+/// Something that is counted for `INFO`.
+#[derive(Clone, Copy)]
+pub(super) enum ClientEvent {
+    Command,
+    Error,
+    Hit,
+    Miss,
+    ByteIn,
+    ByteOut,
+}
+
+/// Each client has its own counters, so that processors share none.
+#[derive(Default)]
+pub(super) struct ClientCounters([AtomicU64; 6]);
+
+impl ClientCounters {
+    pub fn add(&self, event: ClientEvent, count: usize) {
+        if count > 0 {
+            self.0[event as usize].fetch_add(count as u64, Ordering::Relaxed);
+        }
+    }
+
+    fn get(&self, event: ClientEvent) -> u64 {
+        self.0[event as usize].load(Ordering::Relaxed)
+    }
+}
+
+/// A client as `CLIENT LIST` shows it.
+pub(super) struct ClientRecord {
+    pub address: String,
+    pub since: Instant,
+    pub name: Bytes,
+    pub library: (Bytes, Bytes),
+    pub counters: Arc<ClientCounters>,
+}
+
+#[derive(Default)]
+pub(super) struct ClientTable {
+    /// The number of clients that have ever connected, and so the id of the last one.
+    pub received: u64,
+    /// The number of connections that were refused, because there were too many.
+    pub rejected: u64,
+    pub connected: BTreeMap<u64, ClientRecord>,
+    /// The sums of the clients that have left.
+    gone: ClientCounters,
+}
+
+impl ClientTable {
+    /// Adds a client, and returns its id.
+    pub fn add(&mut self, since: Instant, address: String, counters: Arc<ClientCounters>) -> u64 {
+        self.received += 1;
+        let record =
+            ClientRecord { address, since, name: Bytes::new(), library: Default::default(), counters };
+        self.connected.insert(self.received, record);
+        self.received
+    }
+
+    pub fn remove(&mut self, id: u64) {
+        let Some(record) = self.connected.remove(&id) else { return };
+        for (sum, own) in self.gone.0.iter_mut().zip(&record.counters.0) {
+            *sum.get_mut() += own.load(Ordering::Relaxed);
+        }
+    }
+
+    /// The sum of all clients since the start.
+    pub fn total(&self, event: ClientEvent) -> u64 {
+        self.gone.get(event) + self.connected.values().map(|client| client.counters.get(event)).sum::<u64>()
+    }
+
+    /// The line of a client in `CLIENT LIST`.
+    pub fn line(&self, id: u64, now: Instant) -> String {
+        let Some(client) = self.connected.get(&id) else { return String::new() };
+        let [name, library, version] =
+            [&client.name, &client.library.0, &client.library.1].map(|word| String::from_utf8_lossy(word));
+        let (age, commands) = (now.since(client.since).as_secs(), client.counters.get(ClientEvent::Command));
+        let address = &client.address;
+        format!(
+            "id={id} addr={address} name={name} age={age} tot-cmds={commands} lib-name={library} lib-ver={version}\n"
+        )
+    }
+}

@@ -1,0 +1,111 @@
+//! Accepts the connections of Redis clients.
+#![allow(clippy::disallowed_methods, reason = "a server needs clocks and tasks")]
+
+use std::io;
+use std::net::SocketAddr;
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use socket2::{SockRef, TcpKeepalive};
+use tokio::io::AsyncWriteExt;
+use tokio::net::{TcpListener, TcpStream};
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::connection::{self, ConnectionBudget};
+use super::session::RedisService;
+use super::shared::RedisShared;
+use crate::driver::tokio_world::Tls;
+use crate::store::Store;
+
+/// Pause after the kernel refused to accept a connection, for example for lack of file descriptors.
+const ACCEPT_RETRY: Duration = Duration::from_millis(200);
+/// Maximum time for a TLS handshake.
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Maximum time for commands in progress to finish after a shutdown.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// The kernel probes a client that is silent for this time, and then at this interval. It closes the connection of one
+/// that has vanished.
+const KEEPALIVE: (Duration, Duration) = (Duration::from_secs(60), Duration::from_secs(10));
+
+/// The state that all connections share.
+struct RedisServer {
+    service: RedisService,
+    budget: ConnectionBudget,
+    tls: Option<Tls>,
+    shutdown: CancellationToken,
+}
+
+/// Serves Redis clients until `shutdown` is cancelled. With certificates, the port speaks TLS only.
+pub async fn serve(
+    listener: TcpListener,
+    store: impl Into<Store>,
+    tls: Option<Tls>,
+    connections_max: usize,
+    shutdown: CancellationToken,
+) {
+    let listens = listener.local_addr().ok().map(|address| (address.port(), connections_max));
+    let service =
+        RedisService(Arc::new(RedisShared::new(store.into(), getrandom::u64().unwrap_or_default(), listens)));
+    let budget = ConnectionBudget::default();
+    let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
+    let mut relay = pin!(async {
+        service.relay().await;
+        std::future::pending::<()>().await;
+    });
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            biased;
+            () = shutdown.cancelled() => break,
+            Some(_) = connections.join_next() => {}
+            accepted = listener.accept() => match accepted {
+                Ok((stream, _)) if connections.len() >= connections_max => {
+                    service.0.clients.lock().rejected += 1;
+                    connections.spawn(refuse(stream));
+                }
+                Ok((stream, address)) => {
+                    let server = Arc::clone(&server);
+                    connections.spawn(async move {
+                        if let Err(error) = server.run(stream, address).await {
+                            tracing::debug!("a Redis connection ended: {error}");
+                        }
+                    });
+                }
+                Err(error) => {
+                    tracing::warn!(event = "accept-failed", "cannot accept a Redis connection: {error}");
+                    sleep(ACCEPT_RETRY).await;
+                }
+            },
+            () = &mut relay => {}
+        }
+    }
+    drop(listener);
+    let all = async { while connections.join_next().await.is_some() {} };
+    // The remaining connections end with the process.
+    let _ = timeout(DRAIN_TIMEOUT, all).await;
+}
+
+async fn refuse(mut stream: TcpStream) {
+    // The client may have gone already.
+    let _ = timeout(ACCEPT_RETRY, stream.write_all(b"-ERR max number of clients reached\r\n")).await;
+}
+
+impl RedisServer {
+    async fn run(&self, stream: TcpStream, address: SocketAddr) -> io::Result<()> {
+        // Replies are written whole, so Nagle's algorithm would only delay them.
+        stream.set_nodelay(true)?;
+        SockRef::from(&stream)
+            .set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE.0).with_interval(KEEPALIVE.1))?;
+        let session = self.service.connect_from(address.to_string());
+        match &self.tls {
+            None => connection::serve(session, stream, &self.budget, &self.shutdown).await,
+            Some(tls) => {
+                let stream = timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??;
+                connection::serve(session, stream, &self.budget, &self.shutdown).await
+            }
+        }
+    }
+}

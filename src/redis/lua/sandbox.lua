@@ -1,0 +1,324 @@
+-- Builds the globals of scripts. Returns them, and the function that runs a script.
+--
+-- A function of C gets no chance to check the limits. Those that can run long are replaced, or pay in advance.
+local host = ...
+local error, ipairs, pcall, select, tonumber, tostring, type, unpack =
+  error, ipairs, pcall, select, tonumber, tostring, type, unpack
+local concat, floor, format, rep, sub = table.concat, math.floor, string.format, string.rep, string.sub
+local search, spend = host.search, host.spend
+
+-- The state of the running script.
+local command, random_state
+
+-- rawset and table.insert would change a table, so a library is a userdata.
+local function sealed(fields)
+  local proxy = newproxy(true)
+  local meta = getmetatable(proxy)
+  meta.__index, meta.__metatable = fields, false
+  meta.__newindex = function() error("Attempt to modify a readonly table", 2) end
+  return proxy
+end
+
+local function copy(from, names)
+  local to = {}
+  for name in string.gmatch(names, "%S+") do to[name] = from[name] end
+  return to
+end
+
+local function text(value, place, name)
+  if type(value) == "string" then return value end
+  if type(value) == "number" then return tostring(value) end
+  error(format("bad argument #%d to '%s' (string expected, got %s)", place, name, type(value)), 3)
+end
+
+local function integer(value, default)
+  if value == nil and default then return default end
+  local number = tonumber(value)
+  if not number or number ~= number then error("bad argument (number expected, got " .. type(value) .. ")", 3) end
+  return number < 0 and -floor(-number) or floor(number)
+end
+
+local globals = copy(_G, "_VERSION assert error getmetatable ipairs next pairs rawequal rawget rawset select setmetatable tonumber type")
+
+-- Errors. A handler runs after the stack has unwound: inside the hook, nothing would count its steps.
+
+local function checked(ok, ...)
+  if ok then return true, ... end
+  return false, host.caught((...))
+end
+
+local function with_text(ok, ...)
+  if not ok and type((...)) == "table" and type(rawget((...), "err")) == "string" then return false, (...).err end
+  return ok, ...
+end
+
+local function handled(handler, ok, ...)
+  if ok then return true, ... end
+  return false, (select(2, checked(pcall(handler, (...)))))
+end
+
+function globals.pcall(...) return with_text(checked(pcall(...))) end
+function globals.xpcall(work, handler) return handled(handler, checked(pcall(work))) end
+
+-- Addresses differ from run to run.
+function globals.tostring(value)
+  local kind, meta = type(value), getmetatable(value)
+  local has_address = kind == "table" or kind == "function" or kind == "userdata"
+  if has_address and not (type(meta) == "table" and rawget(meta, "__tostring")) then return kind .. ": 0x0" end
+  return tostring(value)
+end
+
+function globals.unpack(list, first, last)
+  if type(list) ~= "table" then error("bad argument #1 to 'unpack' (table expected, got " .. type(list) .. ")", 2) end
+  first, last = integer(first, 1), integer(last, #list)
+  if first > last then return end
+  if last - first >= 8000 or first <= -2^31 or last >= 2^31 - 1 then error("too many results to unpack", 2) end
+  return unpack(list, first, last)
+end
+
+-- Strings.
+
+local strings = copy(string, "byte char format len lower reverse sub upper")
+
+local function find(subject, pattern, first, is_plain)
+  if first < 0 then first = #subject + first + 1 end
+  first = first < 1 and 1 or first > #subject and #subject + 1 or first
+  if is_plain then return search(subject, pattern, first, "plain") end
+  if sub(pattern, 1, 1) == "^" then return search(subject, sub(pattern, 2), first, "here") end
+  return search(subject, pattern, first, nil)
+end
+
+-- The captures of a match, or the whole match if the pattern has none.
+local function captures(subject, first, last, ...)
+  if not first then return nil end
+  if select("#", ...) == 0 then return sub(subject, first, last) end
+  return ...
+end
+
+local function or_nil(first, ...) return first, ... end
+
+function strings.find(subject, pattern, first, is_plain)
+  return or_nil(find(text(subject, 1, "find"), text(pattern, 2, "find"), integer(first, 1), is_plain))
+end
+
+function strings.match(subject, pattern, first)
+  subject = text(subject, 1, "match")
+  return captures(subject, find(subject, text(pattern, 2, "match"), integer(first, 1)))
+end
+
+function strings.gmatch(subject, pattern)
+  subject, pattern = text(subject, 1, "gmatch"), text(pattern, 2, "gmatch")
+  local at = 1
+  local function advance(first, last, ...)
+    if not first then return end
+    at = last < first and first + 1 or last + 1
+    return captures(subject, first, last, ...)
+  end
+  return function() return advance(search(subject, pattern, at, nil)) end
+end
+
+local function expand(template, whole, ...)
+  local parts, at = {}, 1
+  while true do
+    local percent = search(template, "%", at, "plain")
+    parts[#parts + 1] = sub(template, at, percent and percent - 1)
+    if not percent then return concat(parts) end
+    local sign = sub(template, percent + 1, percent + 1)
+    local index = tonumber(sign)
+    if index and index > select("#", ...) then error("invalid capture index", 0) end
+    parts[#parts + 1] = index == 0 and whole or index and (select(index, ...)) or sign
+    at = percent + 2
+  end
+end
+
+local function replacement(subject, with, first, last, ...)
+  if not first then return end
+  local whole, new = sub(subject, first, last), nil
+  if type(with) == "table" then
+    new = with[(captures(subject, first, last, ...))]
+  elseif type(with) == "function" then
+    new = with(captures(subject, first, last, ...))
+  else
+    new = expand(with, whole, captures(subject, first, last, ...))
+  end
+  if new and type(new) ~= "string" and type(new) ~= "number" then
+    error("invalid replacement value (a " .. type(new) .. ")", 0)
+  end
+  return first, last, new or whole
+end
+
+function strings.gsub(subject, pattern, with, most)
+  subject, pattern = text(subject, 1, "gsub"), text(pattern, 2, "gsub")
+  if type(with) ~= "table" and type(with) ~= "function" then with = text(with, 3, "gsub") end
+  most = integer(most, #subject + 1)
+  local mode = nil
+  if sub(pattern, 1, 1) == "^" then pattern, mode, most = sub(pattern, 2), "here", most < 1 and most or 1 end
+  local parts, copied, at, count = {}, 0, 1, 0
+  while count < most do
+    local first, last, new = replacement(subject, with, search(subject, pattern, at, mode))
+    if not first then break end
+    parts[#parts + 1] = sub(subject, copied + 1, first - 1)
+    parts[#parts + 1] = new
+    copied, at, count = last, last < first and first + 1 or last + 1, count + 1
+  end
+  parts[#parts + 1] = sub(subject, copied + 1)
+  return concat(parts), count
+end
+
+function strings.rep(part, count)
+  part, count = text(part, 1, "rep"), integer(count)
+  if part == "" or count < 1 then return "" end
+  spend(count * #part / 16)
+  return rep(part, count)
+end
+
+globals.string = sealed(strings)
+local of_strings = getmetatable("")
+of_strings.__index, of_strings.__metatable = strings, false
+
+-- Tables.
+
+local tables = copy(table, "getn maxn remove")
+local insert, sort = table.insert, table.sort
+
+function tables.concat(list, separator, first, last)
+  if type(list) == "table" then spend(#list) end
+  return concat(list, separator, first, last)
+end
+
+function tables.insert(list, ...)
+  if select("#", ...) == 2 and type(list) == "table" then
+    local place = integer((...))
+    if place <= -2^31 or place >= 2^31 then error("bad argument #2 to 'insert' (position out of bounds)", 2) end
+    if place < #list then spend((#list - place) / 4) end
+  end
+  return insert(list, ...)
+end
+
+local function less(left, right) return left < right end
+
+function tables.sort(list, order)
+  order = order or less
+  -- The order may be a function of C.
+  return sort(list, function(left, right) return order(left, right) end)
+end
+
+globals.table = sealed(tables)
+
+-- Numbers. The generator is that of Park and Miller.
+
+local numbers = copy(math, [[abs acos asin atan atan2 ceil cos cosh deg exp floor fmod frexp huge ldexp log log10 max min
+  mod modf pi pow rad sin sinh sqrt tan tanh]])
+
+function numbers.randomseed(seed) random_state = integer(seed) % 2147483646 + 1 end
+
+function numbers.random(low, high)
+  random_state = random_state * 48271 % 2147483647
+  local fraction = (random_state - 1) / 2147483646
+  if not low then return fraction end
+  if not high then low, high = 1, low end
+  low, high = integer(low), integer(high)
+  if low > high then error("bad argument to 'random' (interval is empty)", 2) end
+  return low + floor(fraction * (high - low + 1))
+end
+
+globals.math = sealed(numbers)
+
+local bit = {}
+for _, name in ipairs({ "tobit", "bnot", "bswap" }) do
+  bit[name] = function(number) return host.bits(name, number, 0) end
+end
+for _, name in ipairs({ "lshift", "rshift", "arshift", "rol", "ror" }) do
+  bit[name] = function(number, count) return host.bits(name, number, count) end
+end
+for _, name in ipairs({ "band", "bor", "bxor" }) do
+  bit[name] = function(first, ...)
+    local result = host.bits("tobit", first, 0)
+    for _, number in ipairs({ ... }) do result = host.bits(name, result, number) end
+    return result
+  end
+end
+
+function bit.tohex(number, digits)
+  digits = integer(digits, 8)
+  local all = format(digits < 0 and "%08X" or "%08x", bit.tobit(number) % 2^32)
+  return sub(all, math.max(9 - math.abs(digits), 1))
+end
+
+globals.bit = sealed(bit)
+
+-- Formats.
+
+globals.cjson = sealed({
+  null = host.null,
+  encode = function(value) return host.json_encode(value) end,
+  decode = function(json) return host.json_decode(text(json, 1, "decode")) end,
+})
+
+globals.cmsgpack = sealed({
+  pack = function(...)
+    local parts = { ... }
+    for place = 1, select("#", ...) do parts[place] = host.pack(parts[place]) end
+    return concat(parts)
+  end,
+  unpack = function(bytes)
+    bytes = text(bytes, 1, "unpack")
+    local values, count, offset = {}, 0, 0
+    while offset < #bytes do
+      count = count + 1
+      values[count], offset = host.unpack(bytes, offset)
+    end
+    return globals.unpack(values, 1, count)
+  end,
+})
+
+-- Redis. Effects are always what is replicated, and scripts do not write to the node's log.
+
+local redis = {
+  LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3, REDIS_VERSION = "7.2.0", REDIS_VERSION_NUM = 0x070200,
+  log = function() end,
+  replicate_commands = function() return true end,
+  sha1hex = function(value) return host.sha1hex(text(value, 1, "sha1hex")) end,
+  status_reply = function(status) return { ok = text(status, 1, "status_reply") } end,
+}
+
+function redis.pcall(...) return command({ ... }, select("#", ...)) end
+
+function redis.call(...)
+  local reply = command({ ... }, select("#", ...))
+  if type(reply) == "table" and reply.err then error(reply) end
+  return reply
+end
+
+function redis.error_reply(message)
+  message = text(message, 1, "error_reply")
+  if sub(message, 1, 1) == "-" then message = sub(message, 2) end
+  return { err = search(message, " ", 1, "plain") and message or "ERR " .. message }
+end
+
+function redis.setresp(version)
+  if version ~= 2 then error("scripts get replies in RESP2 only", 2) end
+end
+
+globals.redis = sealed(redis)
+globals.server = globals.redis
+
+-- A script cannot name its environment, so nothing can store a field there.
+globals._G = sealed(globals)
+setmetatable(globals, {
+  __index = function(_, name)
+    error("Script attempted to access nonexistent global variable '" .. globals.tostring(name) .. "'", 2)
+  end,
+})
+local environment = setmetatable({}, {
+  __index = globals,
+  __newindex = function() error("Attempt to modify a readonly table", 2) end,
+})
+
+return environment, function(script, run_command, keys, values, seed)
+  command, globals.KEYS, globals.ARGV = run_command, keys, values
+  numbers.randomseed(seed)
+  local ok, result = checked(pcall(script))
+  command, globals.KEYS, globals.ARGV = nil, nil, nil
+  return ok, result
+end

@@ -1,0 +1,89 @@
+//! The rights of a client. Without the feature `server` there are no tokens, and everybody has all rights.
+
+#[cfg(feature = "server")]
+pub(super) use with_tokens::ClientRights;
+#[cfg(not(feature = "server"))]
+pub(super) use without_tokens::ClientRights;
+
+/// The right that a command needs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum NeededRight {
+    /// Not even a token.
+    Nothing,
+    /// Any token.
+    Token,
+    Read,
+    Write,
+    Script,
+    Admin,
+}
+
+#[cfg(feature = "server")]
+mod with_tokens {
+    use std::sync::Arc;
+
+    use super::NeededRight;
+    use crate::store::{Cause, Grant, Store, StoreError, TokenScope};
+
+    #[derive(Clone)]
+    pub struct ClientRights(Arc<Grant>);
+
+    impl ClientRights {
+        /// The rights of a token, or of a client without one. `None` if it has none.
+        pub fn of(store: &Store, token: Option<&[u8]>) -> Option<ClientRights> {
+            // With a copy, sessions on different processors share no counter.
+            Some(ClientRights(Arc::new(Grant::clone(&*store.tokens().authenticate(token).ok()?))))
+        }
+
+        pub fn allow(&self, right: NeededRight) -> Result<(), StoreError> {
+            if self.0.name().is_some() && self.0.revoked.is_cancelled() {
+                return Err(StoreError::new(Cause::Unauthorized, "the token was revoked"));
+            }
+            self.0.allow(match right {
+                NeededRight::Nothing | NeededRight::Token => return Ok(()),
+                NeededRight::Read => TokenScope::Read,
+                NeededRight::Write => TokenScope::Write,
+                NeededRight::Script => TokenScope::Script,
+                NeededRight::Admin => TokenScope::Admin,
+            })
+        }
+
+        /// Checks for access to all keys or channels that begin with these bytes.
+        pub fn allow_keys(&self, begin: &[u8]) -> Result<(), StoreError> {
+            self.0.allow_keys(begin)
+        }
+
+        pub async fn revoked(&self) {
+            self.0.revoked.cancelled().await;
+        }
+    }
+}
+
+#[cfg(not(feature = "server"))]
+mod without_tokens {
+    use super::NeededRight;
+    use crate::store::{Store, StoreError};
+
+    pub type ClientRights = AllRights;
+
+    #[derive(Clone)]
+    pub struct AllRights;
+
+    impl AllRights {
+        pub fn of(_: &Store, _: Option<&[u8]>) -> Option<AllRights> {
+            Some(AllRights)
+        }
+
+        pub fn allow(&self, _: NeededRight) -> Result<(), StoreError> {
+            Ok(())
+        }
+
+        pub fn allow_keys(&self, _: &[u8]) -> Result<(), StoreError> {
+            Ok(())
+        }
+
+        pub async fn revoked(&self) {
+            std::future::pending().await
+        }
+    }
+}

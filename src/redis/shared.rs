@@ -1,0 +1,96 @@
+//! The state that all clients of a node share.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard};
+
+use bytes::Bytes;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+use tokio::sync::{mpsc, watch};
+
+use super::channels::Channels;
+use super::clients::ClientTable;
+use super::reply::ReplyError;
+use super::rights::ClientRights;
+use super::scan_cursors::ScanCursors;
+use crate::model::{ClusterLevel, Instant, Key};
+use crate::store::{Census, Store, StoreError};
+
+/// Channels or patterns with their numbers of subscribers; `None` if there are too many.
+pub(super) type TopicCounts = Option<Vec<(Bytes, u64)>>;
+
+pub(super) struct RedisShared {
+    pub store: Store,
+    /// Names this process in `INFO`.
+    pub run_id: String,
+    pub started: Instant,
+    /// The port and the maximum number of connections, if there is a listener.
+    pub listener: Option<(u16, usize)>,
+    pub clients: Locked<ClientTable>,
+    pub scans: Locked<ScanCursors>,
+    pub channels: Locked<Channels>,
+    /// The clients that wait for answers of other nodes, by the id of their question.
+    pub questions: Locked<BTreeMap<u64, mpsc::UnboundedSender<TopicCounts>>>,
+    /// Whether a task reports changed keys. The lock keeps it from ending while a client subscribes.
+    pub has_key_events: tokio::sync::Mutex<bool>,
+    pub census: watch::Sender<CensusState>,
+    #[cfg(feature = "lua")]
+    pub scripts: Locked<super::script_cache::ScriptCache>,
+    rng: Locked<ChaCha8Rng>,
+}
+
+/// The last count of the keys.
+#[derive(Default)]
+pub(super) struct CensusState {
+    pub is_running: bool,
+    /// The result, and the time until which it is used instead of a new count.
+    pub last: Option<(Census, Instant)>,
+}
+
+/// A lock that is never held across an `await`.
+#[derive(Default)]
+pub(super) struct Locked<T>(Mutex<T>);
+
+impl<T> Locked<T> {
+    pub fn lock(&self) -> MutexGuard<'_, T> {
+        self.0.lock().expect("nothing panics while holding it")
+    }
+}
+
+impl RedisShared {
+    pub fn new(store: Store, seed: u64, listener: Option<(u16, usize)>) -> RedisShared {
+        let mut rng = ChaCha8Rng::seed_from_u64(seed);
+        RedisShared {
+            run_id: (0..5).map(|_| format!("{:08x}", rng.next_u32())).collect(),
+            started: store.uptime(),
+            listener,
+            clients: Locked::default(),
+            scans: Locked(Mutex::new(ScanCursors::new(rng.next_u32()))),
+            channels: Locked::default(),
+            questions: Locked::default(),
+            has_key_events: tokio::sync::Mutex::default(),
+            census: watch::Sender::default(),
+            #[cfg(feature = "lua")]
+            scripts: Locked::default(),
+            rng: Locked(Mutex::new(rng)),
+            store,
+        }
+    }
+
+    pub fn draw(&self) -> u64 {
+        self.rng.lock().next_u64()
+    }
+
+    /// The key with a name, if the client has a right to it.
+    pub fn key(&self, rights: &ClientRights, database: u8, name: &Bytes) -> Result<Key, ReplyError> {
+        let mut key = Key::named(database, name).map_err(StoreError::from)?;
+        if database == 0 && key.is_marked() && self.store.level()? < ClusterLevel::THIRD {
+            // Members of earlier releases remove a leading slash, and refuse the other names.
+            key = Key::new(name.clone()).map_err(|error| {
+                ReplyError(format!("ERR {error}, which needs cluster level 3; see `reknit status`"))
+            })?;
+        }
+        rights.allow_keys(key.as_bytes())?;
+        Ok(key)
+    }
+}

@@ -1,0 +1,56 @@
+//! Counts the keys of each database.
+
+use super::error::StoreError;
+use super::row::KeyRow;
+use super::scan::Visit;
+use super::span::KeySpan;
+use super::state::Store;
+use crate::model::key_space::{self, DATABASES, OTHER_DATABASES};
+
+/// The keys that had a value while they were counted.
+#[derive(Clone, Default)]
+pub(crate) struct Census {
+    pub databases: [DatabaseCounts; DATABASES as usize],
+    /// The rows that were read, with those of deleted keys.
+    pub rows: u64,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct DatabaseCounts {
+    pub keys: u64,
+    /// The keys with a deadline, and the sum of their times to live.
+    pub expiring: u64,
+    pub millis_left: u128,
+}
+
+impl Store {
+    /// Reads all rows of the cluster.
+    pub(crate) async fn census(&self) -> Result<Census, StoreError> {
+        self.census_below(b"").await
+    }
+
+    /// The number of keys with a value in one database, on all nodes.
+    pub(crate) async fn database_size(&self, database: u8) -> Result<u64, StoreError> {
+        if database > 0 || self.is_partitioned() {
+            let census = self.census_below(&key_space::stored_prefix(database, b"")).await?;
+            return Ok(census.databases[usize::from(database)].keys);
+        }
+        // The range digests know the sum of all databases.
+        let others = self.census_below(OTHER_DATABASES).await?.databases.map(|counts| counts.keys);
+        Ok(self.cluster_key_count().await?.saturating_sub(others.iter().sum()))
+    }
+
+    async fn census_below(&self, prefix: &[u8]) -> Result<Census, StoreError> {
+        let add = |census: &mut Census, row: KeyRow| {
+            census.rows += 1;
+            let counts = &mut census.databases[usize::from(key_space::split_database(row.key.as_bytes()).0)];
+            counts.keys += u64::from(row.exists());
+            if let Some(deadline) = row.shown().and_then(|value| value.expires_at) {
+                counts.expiring += 1;
+                counts.millis_left += u128::from(deadline.0.saturating_sub(row.millis));
+            }
+            Ok(Visit::default())
+        };
+        self.scan_all(KeySpan::prefix(prefix), Census::default(), add).await
+    }
+}

@@ -1,0 +1,165 @@
+//! The changes of one key in a transaction: a new value or a delete, then increments, then a new deadline.
+//!
+//! An increment never becomes part of a value, because those of other nodes would not add up with it.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use super::write::{BYTES_TYPE, delete, put};
+use crate::model::steps::{AtomicStep, StepAction};
+use crate::model::{Amount, Condition, Key, Lifetime, Policy, Refusal, Request, Version, WallTime};
+
+/// The value that a key shows.
+#[derive(Clone, Debug)]
+pub(crate) struct LiveValue {
+    pub bytes: Bytes,
+    pub content_type: String,
+    pub deadline: Option<WallTime>,
+}
+
+impl LiveValue {
+    /// A value whose writer names no media type.
+    pub fn new(bytes: Bytes, deadline: Option<WallTime>) -> LiveValue {
+        LiveValue { bytes, content_type: BYTES_TYPE.to_owned(), deadline }
+    }
+}
+
+impl From<Version> for LiveValue {
+    fn from(version: Version) -> LiveValue {
+        LiveValue { bytes: version.value, content_type: version.content_type, deadline: version.expires_at }
+    }
+}
+
+/// A number to add.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Increment {
+    Integer(i64),
+    Decimal(Amount),
+}
+
+impl Increment {
+    /// The text that the node will show after this increment.
+    pub(super) fn sum(self, old: Option<&LiveValue>) -> Result<Bytes, Refusal> {
+        let old = old.map(|old| &old.bytes[..]);
+        let sum = match self {
+            Increment::Integer(delta) => Amount::add_integer(old, delta)?,
+            Increment::Decimal(delta) => Amount::add_decimal(old, delta)?,
+        };
+        Ok(sum.to_string().into())
+    }
+}
+
+/// The write with which an edit begins.
+enum EditBase {
+    Stored,
+    Deleted,
+    /// The bytes before the increments.
+    Put(Bytes),
+}
+
+pub(super) struct KeyEdit {
+    /// The value after all changes.
+    pub value: Option<LiveValue>,
+    base: EditBase,
+    increments: Vec<Increment>,
+    has_new_deadline: bool,
+}
+
+impl KeyEdit {
+    /// No change of a stored value yet.
+    pub fn of(value: Option<LiveValue>) -> KeyEdit {
+        KeyEdit { value, base: EditBase::Stored, increments: Vec::new(), has_new_deadline: false }
+    }
+
+    pub fn put(value: LiveValue) -> KeyEdit {
+        KeyEdit { base: EditBase::Put(value.bytes.clone()), ..KeyEdit::of(Some(value)) }
+    }
+
+    pub fn delete() -> KeyEdit {
+        KeyEdit { base: EditBase::Deleted, ..KeyEdit::of(None) }
+    }
+
+    pub fn add(&mut self, increment: Increment, sum: Bytes) {
+        self.value.get_or_insert_with(|| LiveValue::new(Bytes::new(), None)).bytes = sum;
+        if let (Some(Increment::Integer(last)), Increment::Integer(next)) =
+            (self.increments.last_mut(), increment)
+            && let Some(both) = last.checked_add(next)
+        {
+            *last = both;
+        } else {
+            self.increments.push(increment);
+        }
+    }
+
+    pub fn expire(&mut self, deadline: Option<WallTime>) {
+        self.value.iter_mut().for_each(|value| value.deadline = deadline);
+        self.has_new_deadline = true;
+    }
+
+    pub fn deadline(&self) -> Option<WallTime> {
+        self.value.as_ref()?.deadline
+    }
+
+    pub fn is_only_deadline(&self) -> bool {
+        matches!(self.base, EditBase::Stored) && self.increments.is_empty()
+    }
+
+    /// Turns a change of the deadline into a write of the value. A counter gets the returned request instead.
+    pub fn without_deadline_change(
+        &mut self,
+        key: &Key,
+        policy: Policy,
+        ttl: Option<Duration>,
+    ) -> Option<Request> {
+        if policy == Policy::Counter {
+            let (lifetime, condition) = (lifetime(ttl), Condition::Exists);
+            return Some(Request::Add { key: key.clone(), delta: 0, lifetime, condition });
+        }
+        self.base = EditBase::Put(self.value.as_ref()?.bytes.clone());
+        None
+    }
+
+    /// About the size of its steps.
+    pub fn size(&self, key: &Key) -> usize {
+        let value = if let EditBase::Put(bytes) = &self.base { bytes.len() } else { 0 };
+        value + (key.as_bytes().len() + 48) * self.increments.len().max(1)
+    }
+
+    /// The actions in order. `ttl` is the time until the deadline.
+    pub fn into_actions(self, ttl: Option<Duration>) -> impl Iterator<Item = StepAction> {
+        let expire = self.has_new_deadline.then(|| StepAction::Expire(lifetime(ttl)));
+        let (first, last) = match self.base {
+            EditBase::Stored => (None, expire),
+            EditBase::Deleted => (Some(StepAction::Delete), expire),
+            EditBase::Put(value) => {
+                let content_type = self.value.map(|value| value.content_type).unwrap_or_default();
+                (Some(StepAction::Put { value, content_type, ttl }), None)
+            }
+        };
+        let increments = self.increments.into_iter().map(|increment| match increment {
+            Increment::Integer(delta) => StepAction::Add(delta),
+            Increment::Decimal(delta) => StepAction::AddDecimal(delta),
+        });
+        first.into_iter().chain(increments).chain(last)
+    }
+}
+
+fn lifetime(ttl: Option<Duration>) -> Lifetime {
+    ttl.map_or(Lifetime::Forever, Lifetime::For)
+}
+
+/// The request for a single step. It is cheaper than atomic steps, and needs no higher cluster level than the write.
+pub(super) fn single_request(step: AtomicStep) -> Request {
+    let (key, condition, keep) = (step.key, Condition::from(step.condition), Lifetime::Keep);
+    match step.action {
+        StepAction::Put { value, content_type, ttl } => put(key, value, content_type, ttl, condition),
+        StepAction::Delete => delete(key, condition),
+        StepAction::Add(delta) => Request::Add { key, delta, lifetime: keep, condition },
+        StepAction::AddDecimal(delta) => Request::AddDecimal { key, delta, lifetime: keep, condition },
+        StepAction::Expire(lifetime) => Request::Expire { key, lifetime, condition },
+        action @ (StepAction::Check | StepAction::Read) => {
+            Request::Atomic { steps: vec![AtomicStep { key, condition: step.condition, action }] }
+        }
+    }
+}

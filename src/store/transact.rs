@@ -1,0 +1,197 @@
+//! Runs the code of a transaction in the cheapest place that gives a true answer.
+//!
+//! | code | runs |
+//! |---|---|
+//! | only reads | on one durable snapshot |
+//! | needs no old value | in its caller, which sends the writes to the node |
+//! | reads and writes | inside the node's turn, where nothing can come between its reads and its writes |
+//!
+//! Keys of other nodes are fetched first. Their tags become conditions of the writes, and the code runs again if one fails.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use super::error::{Cause, StoreError};
+use super::state::Store;
+use super::transaction::{FetchedKeys, KeyMark, Transaction, TransactionEnd, TransactionSource};
+use super::write::{ATTEMPTS_MAX, contended};
+use crate::driver::PendingReply;
+use crate::model::procedure::{Procedure, TurnReader};
+use crate::model::{Key, Reply, Request, Version};
+
+/// Maximum size of the values that a transaction fetches from other nodes.
+const FETCHED_BYTES_MAX: usize = 64 << 20;
+/// Pause before a transaction runs again because another node's client was faster.
+const RETRY_PAUSE: Duration = Duration::from_millis(1);
+
+/// Keeps transactions in order that were sent without waiting for each other. Once one of them may have to run again, the
+/// node skips the later ones.
+#[derive(Clone, Default)]
+pub(crate) struct TransactionOrder(Arc<AtomicBool>);
+
+/// A transaction that the node has received.
+pub(crate) struct PendingTransaction<T> {
+    work: Arc<TransactionWork<T>>,
+    reply: Result<PendingReply, StoreError>,
+}
+
+struct TransactionWork<T> {
+    code: Box<dyn Fn(&mut Transaction<'_>) -> T + Send + Sync>,
+    bytes: usize,
+    state: Mutex<WorkState<T>>,
+}
+
+struct WorkState<T> {
+    fetched: FetchedKeys,
+    /// The last run; `None` if the node has skipped it.
+    ended: Option<(T, TransactionEnd)>,
+}
+
+impl Store {
+    /// The state of a key, for [`Transaction::is_unchanged`].
+    pub(crate) async fn mark(&self, key: &Key) -> Result<KeyMark, StoreError> {
+        let row = self.row(key).await?;
+        Ok(KeyMark::new(&row.values()?, row.versions()))
+    }
+
+    /// Runs code that only reads. It sees the keys of this node at one moment.
+    pub(crate) async fn view<T>(&self, code: impl Fn(&mut Transaction<'_>) -> T) -> Result<T, StoreError> {
+        let mut fetched = FetchedKeys::new();
+        for _ in 0..ATTEMPTS_MAX {
+            let (result, end) = self.snapshot_of_keys(|disk, is_filling| {
+                Ok(self.run_code(TransactionSource::Disk { disk, is_filling }, &fetched, &code))
+            })?;
+            match end {
+                TransactionEnd::Missing(keys) => Box::pin(self.fetch(keys, &mut fetched)).await?,
+                TransactionEnd::Failed(error) => return Err(error),
+                TransactionEnd::Planned(_) => return Ok(result),
+            }
+        }
+        Err(contended())
+    }
+
+    /// Runs code without any keys. Returns its result and the request for [`Store::start`], unless it needs the node's turn.
+    pub(crate) fn plan_blind<T>(
+        &self,
+        code: impl Fn(&mut Transaction<'_>) -> T,
+    ) -> Option<(T, Option<Request>)> {
+        match self.run_code(TransactionSource::Blind, &FetchedKeys::new(), &code) {
+            (result, TransactionEnd::Planned(request)) => Some((result, request)),
+            (_, TransactionEnd::Missing(_) | TransactionEnd::Failed(_)) => None,
+        }
+    }
+
+    /// Gives code to the node, which runs it in this order. It can run several times, so it must have no other effects.
+    /// `bytes` is the size of its arguments.
+    pub(crate) fn begin<T: Send + 'static>(
+        &self,
+        order: &TransactionOrder,
+        bytes: usize,
+        code: impl Fn(&mut Transaction<'_>) -> T + Send + Sync + 'static,
+    ) -> PendingTransaction<T> {
+        let state = Mutex::new(WorkState { fetched: FetchedKeys::new(), ended: None });
+        let work = Arc::new(TransactionWork { code: Box::new(code), bytes, state });
+        PendingTransaction { reply: self.send_work(&work, order.clone()), work }
+    }
+
+    /// Waits until the writes of a transaction are durable, and returns the result of its code.
+    pub(crate) async fn commit<T: Send + 'static>(
+        &self,
+        pending: PendingTransaction<T>,
+    ) -> Result<T, StoreError> {
+        let PendingTransaction { work, mut reply } = pending;
+        let mut turn = None;
+        for _ in 0..ATTEMPTS_MAX {
+            let answer = self.finish_steps(reply?).await;
+            let (ended, mut fetched) = {
+                let mut state = work.state();
+                (state.ended.take(), std::mem::take(&mut state.fetched))
+            };
+            let keys = match (ended, answer) {
+                (_, Err(error)) if !error.is_condition_failed() => return Err(error),
+                (Some((_, TransactionEnd::Failed(error))), _) => return Err(error),
+                (Some((result, TransactionEnd::Planned(_))), Ok(_)) => return Ok(result),
+                (Some((_, TransactionEnd::Planned(_))), Err(_)) => {
+                    self.sleep(RETRY_PAUSE).await;
+                    std::mem::take(&mut fetched).into_keys().collect()
+                }
+                (Some((_, TransactionEnd::Missing(keys))), _) => keys,
+                (None, _) => Default::default(),
+            };
+            if let (None, Some(key)) = (&turn, keys.first()) {
+                // Clients of this node take turns at a busy key, so that they do not make each other fail.
+                turn = Some(self.key_turn(key).await);
+            }
+            Box::pin(self.fetch(keys, &mut fetched)).await?;
+            work.state().fetched = fetched;
+            reply = self.send_work(&work, TransactionOrder::default());
+        }
+        Err(contended())
+    }
+
+    /// Like [`Store::finish`], but a refused step is an error, too.
+    pub(crate) async fn finish_steps(&self, reply: PendingReply) -> Result<Reply, StoreError> {
+        match self.finish(reply, Duration::ZERO).await? {
+            Reply::StepRefused { refusal, .. } => Err(refusal.into()),
+            reply => Ok(reply),
+        }
+    }
+
+    fn send_work<T: Send + 'static>(
+        &self,
+        work: &Arc<TransactionWork<T>>,
+        order: TransactionOrder,
+    ) -> Result<PendingReply, StoreError> {
+        let (store, work, bytes) = (self.clone(), Arc::clone(work), work.bytes);
+        let plan = move |reader: &mut dyn TurnReader| {
+            if order.0.load(Ordering::Relaxed) {
+                return None;
+            }
+            let fetched = std::mem::take(&mut work.state().fetched);
+            let (result, mut end) = store.run_code(TransactionSource::Turn(reader), &fetched, &work.code);
+            let request = if let TransactionEnd::Planned(request) = &mut end { request.take() } else { None };
+            // Steps on several keys may be forwarded, and find other values there.
+            let may_conflict = store.is_partitioned()
+                && matches!(&request, Some(Request::Atomic { steps }) if steps.iter().any(|step| step.key != steps[0].key));
+            order.0.store(may_conflict || matches!(end, TransactionEnd::Missing(_)), Ordering::Relaxed);
+            *work.state() = WorkState { fetched, ended: Some((result, end)) };
+            request
+        };
+        self.send(Request::Procedure(Procedure::new(bytes, plan)))
+    }
+
+    fn run_code<'a, T>(
+        &'a self,
+        source: TransactionSource<'a>,
+        fetched: &'a FetchedKeys,
+        code: &impl Fn(&mut Transaction<'_>) -> T,
+    ) -> (T, TransactionEnd) {
+        let mut transaction = Transaction::new(self, source, fetched);
+        (code(&mut transaction), transaction.end())
+    }
+
+    async fn fetch(
+        &self,
+        keys: impl IntoIterator<Item = Key>,
+        fetched: &mut FetchedKeys,
+    ) -> Result<(), StoreError> {
+        let mut bytes: usize = fetched.values().flatten().map(Version::size).sum();
+        for key in keys {
+            let values = self.live_values(&key).await?;
+            bytes += values.iter().map(Version::size).sum::<usize>();
+            if bytes > FETCHED_BYTES_MAX {
+                let text = "these keys have more than 64 MiB on other nodes; name fewer keys";
+                return Err(StoreError::new(Cause::TooLarge(FETCHED_BYTES_MAX), text));
+            }
+            fetched.insert(key, values);
+        }
+        Ok(())
+    }
+}
+
+impl<T> TransactionWork<T> {
+    fn state(&self) -> MutexGuard<'_, WorkState<T>> {
+        self.state.lock().expect("nothing panics while holding it")
+    }
+}

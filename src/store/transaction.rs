@@ -1,0 +1,408 @@
+//! A transaction: reads that see its own writes, and writes that become one request to the node.
+//!
+//! Its code never waits. A key that it cannot read at once counts as absent and is noted as missing. The result of such a
+//! run is discarded, and the code runs again once the keys are fetched.
+
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use bytes::Bytes;
+use uuid::Uuid;
+
+use super::disk;
+use super::error::{Cause, StoreError};
+use super::key_edit::{Increment, KeyEdit, LiveValue};
+use super::row::KeyRow;
+use super::scan::Visit;
+use super::span::{KeySpan, Position};
+use super::state::Store;
+use crate::model::procedure::TurnReader;
+use crate::model::steps::{
+    AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
+};
+use crate::model::{ClusterLevel, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
+use crate::storage::Read;
+use crate::storage::rows::{self, Record};
+
+/// Maximum number of bytes that a transaction reads. The node does nothing else meanwhile.
+const READ_BYTES_MAX: usize = 1 << 30;
+/// Maximum number of rows that the listings of a transaction read.
+const LISTED_ROWS_MAX: usize = 200_000;
+
+/// The live values of keys that were read before a run.
+pub(super) type FetchedKeys = BTreeMap<Key, Vec<Version>>;
+
+/// The place from which a transaction reads.
+pub(super) enum TransactionSource<'a> {
+    /// Nowhere: writes that need no old value go straight to the node.
+    Blind,
+    /// A durable snapshot, for code that only reads.
+    Disk { disk: &'a dyn Read, is_filling: bool },
+    /// The current turn of the node.
+    Turn(&'a mut dyn TurnReader),
+}
+
+/// The result of one run of a transaction's code.
+pub(super) enum TransactionEnd {
+    /// It needs these keys, or the node's turn.
+    Missing(BTreeSet<Key>),
+    Failed(StoreError),
+    /// Its writes, if it has any.
+    Planned(Option<Request>),
+}
+
+/// The state of a key, for the question whether it changes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct KeyMark {
+    tag: Option<Uuid>,
+    deadlines: Vec<Option<WallTime>>,
+    /// These also reveal a key that was written and deleted again.
+    dots: Vec<Dot>,
+}
+
+impl KeyMark {
+    pub(super) fn new(values: &[Version], stored: &[Version]) -> KeyMark {
+        KeyMark {
+            tag: row::tag(values),
+            deadlines: values.iter().map(|version| version.expires_at).collect(),
+            dots: stored.iter().map(|version| version.dot).collect(),
+        }
+    }
+}
+
+/// Reads and writes that take effect together on one node, or not at all.
+pub(crate) struct Transaction<'a> {
+    store: &'a Store,
+    source: TransactionSource<'a>,
+    fetched: &'a FetchedKeys,
+    now: OnceCell<WallTime>,
+    /// The state in which keys were read, if it can change before the writes.
+    conditions: BTreeMap<Key, StepCondition>,
+    edits: BTreeMap<Key, KeyEdit>,
+    missing: Option<BTreeSet<Key>>,
+    failure: Option<StoreError>,
+    read_bytes: usize,
+    written_bytes: usize,
+    listed_rows: usize,
+}
+
+impl<'a> Transaction<'a> {
+    pub(super) fn new(store: &'a Store, source: TransactionSource<'a>, fetched: &'a FetchedKeys) -> Self {
+        Transaction {
+            store,
+            source,
+            fetched,
+            now: OnceCell::new(),
+            conditions: BTreeMap::new(),
+            edits: BTreeMap::new(),
+            missing: None,
+            failure: None,
+            read_bytes: 0,
+            written_bytes: 0,
+            listed_rows: 0,
+        }
+    }
+
+    /// The hybrid time. It stands still during a transaction.
+    pub fn now(&self) -> WallTime {
+        *self.now.get_or_init(|| match &self.source {
+            TransactionSource::Blind => self.store.now(),
+            TransactionSource::Disk { disk, .. } => {
+                // A read of a key reports a broken disk.
+                let wall = self.store.now();
+                disk::read_millis(*disk, wall).map_or(wall, WallTime)
+            }
+            TransactionSource::Turn(reader) => WallTime(reader.millis()),
+        })
+    }
+
+    /// Makes the code run in the node's turn. Only there is a deadline exact to the millisecond.
+    pub fn require_turn(&mut self) {
+        if matches!(self.source, TransactionSource::Blind) {
+            self.missing.get_or_insert_default();
+        }
+    }
+
+    /// Discards all writes, and makes this error the result. Returns it.
+    pub fn fail(&mut self, error: StoreError) -> StoreError {
+        self.failure.get_or_insert(error).clone()
+    }
+
+    /// Whether nothing that the code still does can count.
+    pub fn has_failed(&self) -> bool {
+        self.failure.is_some()
+    }
+
+    /// The value of a key. Fails if it has several.
+    pub fn get(&mut self, key: &Key) -> Result<Option<LiveValue>, StoreError> {
+        if let Some(edit) = self.edits.get(key) {
+            let value = edit.value.clone();
+            self.count_read(value.as_ref().map_or(0, |value| value.bytes.len()))?;
+            return Ok(value);
+        }
+        let mut values = self.read(key)?;
+        if values.len() > 1 {
+            return Err(StoreError::siblings(key, values.len()));
+        }
+        Ok(values.pop().map(LiveValue::from))
+    }
+
+    /// Whether a key has a value, or several.
+    pub fn exists(&mut self, key: &Key) -> Result<bool, StoreError> {
+        match self.edits.get(key) {
+            Some(edit) => Ok(edit.value.is_some()),
+            None => Ok(!self.read(key)?.is_empty()),
+        }
+    }
+
+    /// Whether a key was neither written nor has expired since [`Store::mark`].
+    pub fn is_unchanged(&mut self, key: &Key, mark: &KeyMark) -> Result<bool, StoreError> {
+        let row = self.local_row(key)?;
+        let now = KeyMark::new(&self.read(key)?, row.as_ref().map_or(&[], KeyRow::versions));
+        // Garbage collection removes dots, which is no change.
+        let has_new_dot = now.dots.iter().any(|dot| !mark.dots.contains(dot));
+        Ok(now.tag == mark.tag && now.deadlines == mark.deadlines && !has_new_dot)
+    }
+
+    /// Replaces all values of a key. A deadline in the past deletes it.
+    pub fn put(&mut self, key: &Key, value: LiveValue) -> Result<(), StoreError> {
+        if value.deadline.is_some_and(|deadline| deadline <= self.now()) {
+            return self.delete(key).map(drop);
+        }
+        self.store.check_value(&value.bytes, &value.content_type, self.time_until(value.deadline))?;
+        if self.store.keeps_unread(key) {
+            self.exists(key)?;
+        }
+        self.edit(key, KeyEdit::put(value))
+    }
+
+    /// Deletes a key. Returns whether it had a value.
+    pub fn delete(&mut self, key: &Key) -> Result<bool, StoreError> {
+        let exists = self.exists(key)?;
+        if exists {
+            self.edit(key, KeyEdit::delete())?;
+        }
+        Ok(exists)
+    }
+
+    /// Adds to the number in a key, and returns the sum as text. Increments of all nodes add up.
+    ///
+    /// In a blind run, the sum is only in the node's reply.
+    pub fn add(&mut self, key: &Key, increment: Increment) -> Result<Bytes, StoreError> {
+        let old = if matches!(self.source, TransactionSource::Blind) { None } else { self.get(key)? };
+        let sum = increment.sum(old.as_ref())?;
+        self.change(key, old, |edit| edit.add(increment, sum.clone()))?;
+        Ok(sum)
+    }
+
+    /// Changes the deadline of a key that has a value. A deadline in the past deletes it.
+    pub fn expire(&mut self, key: &Key, deadline: Option<WallTime>) -> Result<(), StoreError> {
+        if deadline.is_some_and(|deadline| deadline <= self.now()) {
+            return self.delete(key).map(drop);
+        }
+        self.store.check_value(&[], "", self.time_until(deadline))?;
+        let Some(old) = self.get(key)? else { return Ok(()) };
+        self.change(key, Some(old), |edit| edit.expire(deadline))
+    }
+
+    /// Shows `visit` the keys of a span that have a value, in order. Returns the next one if it ends the listing.
+    pub fn list(
+        &mut self,
+        mut span: KeySpan,
+        mut visit: impl FnMut(Key) -> Result<Visit, StoreError>,
+    ) -> Result<Option<Key>, StoreError> {
+        self.store.check_settings().map_err(|error| self.fail(error))?;
+        let mut is_full = false;
+        while !span.is_empty() {
+            let (keys, mut last) = self.next_keys(&span)?;
+            for key in keys {
+                if is_full {
+                    return Ok(Some(key));
+                }
+                let visited = visit(key)?;
+                is_full = visited.is_full;
+                if let Some(group) = visited.group {
+                    last = Some(Position::Group(group));
+                    break;
+                }
+            }
+            let Some(last) = last else { break };
+            span = span.after(Some(&last));
+        }
+        Ok(None)
+    }
+
+    /// The first keys of a span with a value, and the place up to which they are complete, unless that is its end.
+    fn next_keys(&mut self, span: &KeySpan) -> Result<(BTreeSet<Key>, Option<Position>), StoreError> {
+        let query = span.query(0);
+        let rows = match &mut self.source {
+            TransactionSource::Turn(reader) => reader.rows(query.from, query.to),
+            TransactionSource::Blind | TransactionSource::Disk { .. } => None,
+        };
+        let Some(rows) = rows else {
+            let text = "with placement rules, a transaction or script cannot list keys";
+            let is_placed = self.store.is_partitioned();
+            return Err(if is_placed {
+                StoreError::new(Cause::Argument, text)
+            } else {
+                StoreError::filling()
+            });
+        };
+        self.listed_rows += rows.len() + self.edits.len() / 64 + 1;
+        if self.listed_rows > LISTED_ROWS_MAX {
+            let text = format!("a transaction or script can list at most {LISTED_ROWS_MAX} keys");
+            return Err(self.fail(StoreError::new(Cause::TooLarge(LISTED_ROWS_MAX), text)));
+        }
+        self.count_read(
+            rows.iter().flat_map(|(_, versions)| versions.iter().flatten()).map(Version::size).sum(),
+        )?;
+        let last = rows.last().map(|(key, _)| key.clone());
+        let row =
+            |(key, versions)| KeyRow::of(KeyRecord { key, versions }, &self.store.0.policies, self.now().0);
+        let stored =
+            rows.into_iter().map(row).filter(|row| row.exists() && !self.edits.contains_key(&row.key));
+        let is_covered = |key: &Key| span.contains(key) && last.as_ref().is_none_or(|last| key <= last);
+        let edited = self.edits.iter().filter(|(key, edit)| edit.value.is_some() && is_covered(key));
+        let keys = stored.map(|row| row.key).chain(edited.map(|(key, _)| key.clone())).collect();
+        Ok((keys, last.map(|last| Position::Key(last.as_bytes().to_vec()))))
+    }
+
+    /// The live values before the transaction.
+    fn read(&mut self, key: &Key) -> Result<Vec<Version>, StoreError> {
+        let values = match (self.local_row(key)?, self.fetched.get(key)) {
+            (Some(row), _) => row.into_values()?,
+            (None, Some(values)) => values.clone(),
+            (None, None) => {
+                self.missing.get_or_insert_default().insert(key.clone());
+                Vec::new()
+            }
+        };
+        if values.is_empty() {
+            self.store.check_settings().map_err(|error| self.fail(error))?;
+        }
+        self.count_read(values.iter().map(Version::size).sum())?;
+        // The tag of concurrent values lets a write replace them.
+        if matches!(self.source, TransactionSource::Turn(_))
+            && (self.store.is_partitioned() || !self.fetched.is_empty() || self.store.keeps_unread(key))
+        {
+            let condition = row::tag(&values).map_or(StepCondition::Absent, StepCondition::Matches);
+            self.conditions.insert(key.clone(), condition);
+        }
+        Ok(values)
+    }
+
+    /// The row of a key, if the source can tell it at once.
+    fn local_row(&mut self, key: &Key) -> Result<Option<KeyRow>, StoreError> {
+        let store = self.store;
+        let record = match &mut self.source {
+            TransactionSource::Blind => None,
+            // A long history takes time to read, and must not delay other clients.
+            TransactionSource::Disk { .. } if store.is_placed(key) || store.policy(key).is_history() => None,
+            TransactionSource::Disk { disk, is_filling } => Some(rows::record(*disk, key)?)
+                .filter(|record| record.is_sound() && !(*is_filling && *record == Record::Absent)),
+            TransactionSource::Turn(reader) => {
+                reader.versions(key).map(|versions| match versions.is_empty() {
+                    true => Record::Absent,
+                    false => Record::Row(Row { versions }),
+                })
+            }
+        };
+        Ok(record.map(|record| {
+            let millis = if KeyRow::may_expire(&record) { self.now().0 } else { 0 };
+            KeyRow::new(key.clone(), record, &store.0.policies, millis)
+        }))
+    }
+
+    fn count_read(&mut self, bytes: usize) -> Result<(), StoreError> {
+        self.read_bytes += bytes;
+        if self.read_bytes <= READ_BYTES_MAX {
+            return Ok(());
+        }
+        let text = "a command, transaction or script can read at most 1 GiB; nothing was changed";
+        Err(self.fail(StoreError::new(Cause::TooLarge(READ_BYTES_MAX), text)))
+    }
+
+    /// Continues the edit of a key, or begins one from its stored value.
+    fn change(
+        &mut self,
+        key: &Key,
+        old: Option<LiveValue>,
+        change: impl FnOnce(&mut KeyEdit),
+    ) -> Result<(), StoreError> {
+        let earlier = self.edits.remove(key).inspect(|edit| self.written_bytes -= edit.size(key));
+        let mut edit = earlier.unwrap_or_else(|| KeyEdit::of(old));
+        change(&mut edit);
+        self.edit(key, edit)
+    }
+
+    fn edit(&mut self, key: &Key, edit: KeyEdit) -> Result<(), StoreError> {
+        self.written_bytes += edit.size(key);
+        self.written_bytes -= self.edits.insert(key.clone(), edit).map_or(0, |earlier| earlier.size(key));
+        if self.written_bytes > TRANSACTION_BYTES_MAX || self.edits.len() > TRANSACTION_STEPS_MAX {
+            return Err(self.fail(too_large()));
+        }
+        Ok(())
+    }
+
+    fn time_until(&self, deadline: Option<WallTime>) -> Option<Duration> {
+        deadline.map(|deadline| Duration::from_millis(deadline.0.saturating_sub(self.now().0)))
+    }
+
+    /// Ends the run.
+    pub(super) fn end(mut self) -> TransactionEnd {
+        match (self.missing.take(), self.failure.take()) {
+            (Some(keys), _) => TransactionEnd::Missing(keys),
+            (None, Some(error)) => TransactionEnd::Failed(error),
+            (None, None) => self.request().map_or_else(TransactionEnd::Failed, TransactionEnd::Planned),
+        }
+    }
+
+    fn request(mut self) -> Result<Option<Request>, StoreError> {
+        if self.edits.is_empty() {
+            return Ok(None);
+        }
+        let (edits, mut conditions) = (std::mem::take(&mut self.edits), std::mem::take(&mut self.conditions));
+        let mut steps = Vec::with_capacity(edits.len());
+        for (key, mut edit) in edits {
+            if edit.is_only_deadline()
+                && self.store.is_placed(&key)
+                && self.store.level()? < ClusterLevel::THIRD
+            {
+                // The node that holds the key may not know changes of deadlines.
+                let ttl = self.time_until(edit.deadline());
+                if let Some(request) = edit.without_deadline_change(&key, self.store.policy(&key), ttl)
+                    && steps.is_empty()
+                    && conditions.len() == 1
+                {
+                    return Ok(Some(request));
+                }
+            }
+            let mut condition = conditions.remove(&key);
+            let ttl = self.time_until(edit.deadline());
+            steps.extend(edit.into_actions(ttl).map(|action| AtomicStep {
+                key: key.clone(),
+                condition: condition.take().unwrap_or(StepCondition::None),
+                action,
+            }));
+        }
+        let check = |(key, condition)| AtomicStep { key, condition, action: StepAction::Check };
+        steps.extend(conditions.into_iter().map(check));
+        if steps.len() == 1 {
+            return Ok(steps.pop().map(super::key_edit::single_request));
+        }
+        let bytes: usize = steps.iter().map(AtomicStep::size).sum();
+        if steps.len() > TRANSACTION_STEPS_MAX || bytes > TRANSACTION_BYTES_MAX {
+            return Err(too_large());
+        }
+        Ok(Some(Request::Atomic { steps }))
+    }
+}
+
+fn too_large() -> StoreError {
+    let text = format!(
+        "a transaction or script can make {TRANSACTION_STEPS_MAX} changes of {} MiB together; nothing was changed",
+        TRANSACTION_BYTES_MAX >> 20
+    );
+    StoreError::new(Cause::TooLarge(TRANSACTION_BYTES_MAX), text)
+}

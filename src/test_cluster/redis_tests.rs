@@ -1,0 +1,235 @@
+//! Redis clients on several nodes, under partitions and crashes. `REKNIT_STORE_SEEDS=FIRST..END` plays other seeds.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use rand::{RngExt, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+
+use super::tests::config;
+use super::*;
+use crate::model::ClusterLevel;
+use crate::redis::tests::{ask_session, ask_store};
+use crate::redis::{RedisService, RedisSession};
+
+fn ask(cluster: &TestCluster, node: usize, lines: &str) -> String {
+    cluster.run(ask_store(cluster.store(node), lines))
+}
+
+/// A node's service, which hears the messages of other nodes.
+fn listening(cluster: &TestCluster, node: usize) -> RedisService {
+    let service = RedisService::new(cluster.store(node).clone(), node as u64);
+    let relay = service.clone();
+    cluster.spawn(async move { relay.relay().await });
+    service
+}
+
+fn messages(cluster: &TestCluster, subscriber: &mut RedisSession) -> Vec<String> {
+    cluster.run(subscriber.messages()).iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn a_rate_limiter_counts_both_sides_of_a_partition_and_a_logout_holds() {
+    let cluster = TestCluster::new(1, 2, &config(&[]));
+    ask(&cluster, 0, "SET session anna EX 600");
+    cluster.settle();
+    cluster.partition([0]);
+    for node in [0, 1, 1] {
+        ask(&cluster, node, "MULTI | INCR plain | EXPIRE plain 600 | EXEC");
+        ask(
+            &cluster,
+            node,
+            r#"EVAL "redis.call('SET', KEYS[1], 0, 'EX', 600, 'NX') return redis.call('INCR', KEYS[1])" 1 lua"#,
+        );
+    }
+    ask(&cluster, 0, "DEL session");
+    cluster.advance(Duration::from_secs(1));
+    assert_eq!(ask(&cluster, 1, "EXPIRE session 600"), ":1");
+    cluster.heal();
+    cluster.settle();
+
+    for node in [0, 1] {
+        assert_eq!(ask(&cluster, node, "MGET plain lua session"), "*3 $1 3 $1 3 $-1");
+    }
+}
+
+#[test]
+fn wait_counts_the_nodes_that_have_the_writes() {
+    let cluster = TestCluster::new(1, 3, &config(&[]));
+    assert_eq!(ask(&cluster, 0, "SET a 1 | WAIT 2 0"), "+OK :2");
+    cluster.partition([2]);
+    assert_eq!(ask(&cluster, 0, "SET a 2 | WAIT 2 300"), "+OK :1");
+    assert_eq!(ask(&cluster, 1, "GET a"), "$1 2");
+}
+
+#[test]
+fn messages_reach_other_nodes_in_order_or_their_subscribers_are_disconnected() {
+    for placement in ["", "=4x2"] {
+        let cluster = TestCluster::new(1, 3, &config(&[("placement", placement)]));
+        // The third node has no Redis clients.
+        let (mut client, mut subscriber) =
+            (listening(&cluster, 0).connect(), listening(&cluster, 1).connect());
+        cluster.run(ask_session(&mut subscriber, "SUBSCRIBE news"));
+        let began = cluster.executor.now().mono;
+        let counts = cluster.run(ask_session(&mut client, "PUBSUB NUMSUB news other | PUBSUB CHANNELS n*"));
+        assert_eq!(counts, "*4 $4 news :1 $5 other :0 *1 $4 news");
+        assert!(cluster.executor.now().mono.since(began) < Duration::from_secs(1));
+
+        for number in 0..6 {
+            cluster.partition((number % 3 == 1).then_some(1));
+            cluster.run(ask_session(&mut client, &format!("PUBLISH news {number}")));
+            cluster.advance(Duration::from_secs(number));
+        }
+        cluster.settle();
+        let expected: Vec<_> = (0..6).map(|number| format!(r#"["message", "news", "{number}"]"#)).collect();
+        assert_eq!(messages(&cluster, &mut subscriber), expected);
+
+        cluster.partition([1]);
+        cluster.run(ask_session(&mut client, "PUBLISH news late"));
+        cluster.advance(Duration::from_secs(61));
+        cluster.heal();
+        assert!(messages(&cluster, &mut subscriber)[0].contains("some messages did not reach this node"));
+    }
+}
+
+#[test]
+fn below_level_3_keys_keep_their_old_rules_and_other_databases_stay_empty() {
+    for placement in ["", "=4x1"] {
+        let config = config(&[("placement", placement)]);
+        let settings = Settings { level_max: ClusterLevel::SECOND, ..config.settings() };
+        let cluster = TestCluster::with_settings(1, 2, settings, config.placement_settings());
+        for node in [0, 1] {
+            assert_eq!(
+                ask(&cluster, node, "SET /users a | EXPIRE users 9 | TTL users | APPEND users b"),
+                "+OK :1 :9 :2"
+            );
+            for write in ["SET a//b 1", "SELECT 1 | SET a 1", "SELECT 1 | MULTI | SET a 1 | SET b 1 | EXEC"] {
+                assert!(ask(&cluster, node, write).contains("needs cluster level 3"), "{write}");
+            }
+            assert_eq!(ask(&cluster, node, "SELECT 1 | FLUSHDB | SELECT 0 | GET users"), "+OK +OK +OK $2 ab");
+        }
+    }
+}
+
+#[test]
+fn keys_of_several_nodes_can_be_written_one_by_one_but_not_in_a_transaction() {
+    let cluster = TestCluster::new(1, 3, &config(&[("placement", "=16x1")]));
+    let keys: Vec<String> = (0..20).map(|number| format!("k{number}")).collect();
+    let (names, pairs) = (keys.join(" "), keys.join(" v ") + " v");
+    assert_eq!(ask(&cluster, 0, &format!("MSET {pairs} | EXISTS {names} | DEL {names} x")), "+OK :20 :20");
+    let replies = ask(&cluster, 0, &format!("MULTI | MSET {pairs} | EXEC | DBSIZE"));
+    assert!(replies.ends_with("cannot be changed atomically :0"), "{replies}");
+}
+
+#[test]
+fn transactions_increments_and_flushes_hold_under_faults() {
+    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..3".into());
+    let (first, end) = seeds.split_once("..").unwrap();
+    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
+        for placement in ["", "=4x2"] {
+            println!(
+                "placement `{placement}`; repeat with: REKNIT_STORE_SEEDS={seed}..{} cargo test -p reknit --lib under_faults",
+                seed + 1
+            );
+            let cluster =
+                TestCluster::new(seed, 3, &config(&[("placement", placement), ("throttle_delay_ms", "500")]));
+            let mut run = RedisRun { cluster, rng: ChaCha8Rng::seed_from_u64(seed), transfers: Vec::new() };
+            (0..60).for_each(|_| run.step());
+            run.finish();
+        }
+    }
+}
+
+/// Each transfer moves 1 between two numbers, and leaves a receipt. Flushes of database 1 must touch none of these.
+struct RedisRun {
+    cluster: TestCluster,
+    rng: ChaCha8Rng,
+    /// Whether each transfer was confirmed.
+    transfers: Vec<Arc<AtomicBool>>,
+}
+
+impl RedisRun {
+    fn step(&mut self) {
+        let node = self.rng.random_range(0..3);
+        match self.rng.random_range(0..20) {
+            0 => self.cluster.partition([node]),
+            1 | 2 => self.cluster.heal(),
+            3..6 => {
+                self.transfer(node);
+                self.cluster.advance(Duration::from_micros(self.rng.random_range(0..1500)));
+                self.cluster.restart(node);
+                if self.cluster.placement.is_none() {
+                    self.check_own_disk(node);
+                }
+            }
+            6 | 7 => self.flush(node),
+            8 | 9 => self.cluster.advance(Duration::from_millis(700)),
+            _ => {
+                self.transfer(node);
+                self.cluster.advance(Duration::from_millis(self.rng.random_range(0..3)));
+            }
+        }
+    }
+
+    fn transfer(&mut self, node: usize) {
+        let (number, is_confirmed) = (self.transfers.len(), Arc::<AtomicBool>::default());
+        let lines = match self.rng.random() {
+            true => format!(
+                "MULTI | DECR from | INCR to | EXPIRE to 9999 | INCR on/{node} | SET receipt/{node}/{number} 1 | EXEC"
+            ),
+            false => format!(
+                r#"EVAL "for i = 1, 3 do redis.call(ARGV[i], KEYS[i]) end return {{redis.call('SET', KEYS[4], 1)}}" 4 from to on/{node} receipt/{node}/{number} DECR INCR INCR"#
+            ),
+        };
+        self.transfers.push(Arc::clone(&is_confirmed));
+        let store = self.cluster.store(node).clone();
+        self.cluster.spawn(async move {
+            is_confirmed.store(ask_store(&store, &lines).await.ends_with(" +OK"), Ordering::Relaxed);
+        });
+    }
+
+    /// A node has all writes of its own transactions, or none.
+    fn check_own_disk(&self, node: usize) {
+        let reply =
+            ask(&self.cluster, node, &format!("MULTI | INCRBY on/{node} 0 | KEYS receipt/{node}/* | EXEC"));
+        let words: Vec<&str> = reply.split(' ').collect();
+        assert_eq!(words[4][1..], words[5][1..], "{reply}");
+    }
+
+    fn flush(&mut self, node: usize) {
+        let key = self.rng.random::<u32>();
+        let reply = ask(&self.cluster, node, &format!("SELECT 1 | SET {key} 1 | FLUSHDB | EXISTS {key}"));
+        // With placement, the next command may go to another replica.
+        assert!(self.cluster.placement.is_some() || reply == "+OK +OK +OK :0", "{reply}");
+    }
+
+    fn finish(self) {
+        self.cluster.heal();
+        self.cluster.advance(Duration::from_secs(15));
+        self.cluster.settle();
+        assert_eq!(ask(&self.cluster, 0, "SELECT 1 | FLUSHDB"), "+OK +OK");
+        self.cluster.settle();
+        for node in 0..3 {
+            let listed = ask(&self.cluster, node, "KEYS receipt/*");
+            let receipts = listed.split(' ').filter_map(|word| word.rsplit_once('/')?.1.parse().ok());
+            let receipts: BTreeSet<usize> = receipts.collect();
+            for (number, is_confirmed) in self.transfers.iter().enumerate() {
+                assert!(
+                    !is_confirmed.load(Ordering::Relaxed) || receipts.contains(&number),
+                    "{number} is lost"
+                );
+            }
+            let number = |key| {
+                ask(&self.cluster, node, &format!("GET {key}"))
+                    .split(' ')
+                    .nth(1)
+                    .map_or(0, |it| it.parse().unwrap())
+            };
+            let count = receipts.len() as i64;
+            assert_eq!((number("from"), number("to")), (-count, count), "node {node}");
+            assert!(count > 0 || self.cluster.placement.is_some());
+            assert_eq!(ask(&self.cluster, node, "SELECT 1 | DBSIZE"), "+OK :0");
+        }
+    }
+}
