@@ -19,6 +19,7 @@ mod lifecycle;
 mod old_names;
 mod old_paths;
 mod partitions;
+mod redis;
 mod releases;
 #[path = "../../examples/seed_conflict.rs"]
 #[allow(dead_code, reason = "its `main` is not used here")]

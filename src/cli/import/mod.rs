@@ -1,12 +1,13 @@
 //! `reknit import`: checks a whole file, and then stores its records.
 //!
-//! [`records`] turns bytes into records: `rows` and `table` read CSV, `objects` and `fields` read JSON.
+//! [`records`] turns bytes into records: `rows` and `table` read CSV, `objects` and `fields` read JSON. `redis` reads servers and dumps.
 
 mod check;
 mod fields;
 mod objects;
 mod reader;
 mod record;
+mod redis;
 mod rows;
 mod send;
 mod source;
@@ -25,6 +26,7 @@ use super::show::{print, print_rows, show, status_table, warn};
 use crate::client::HttpClient;
 use crate::old_names;
 use check::ImportCheck;
+use redis::RedisOrigin;
 use send::NumberedRecord;
 use source::ImportSource;
 
@@ -34,15 +36,61 @@ const CLOCK_DIFFERENCE_MIN: u64 = 2000;
 impl ImportArguments {
     /// Imports the file, or shows what that would do.
     pub(super) fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
-        let source = ImportSource::open(&self.file).map_err(|error| self.failure(error.into()))?;
-        let mut records = match ImportRecords::new(ProgressLine::new(&source), self.format, self.encoding) {
-            Err(ImportError::File(why))
-                if why == reader::EMPTY && old_names::kv::may_be_empty_export(&self.file) =>
-            {
-                return self.send_versions(client, output, std::iter::empty());
+        if let Some(url) = self.file.to_str().filter(|text| redis::is_url(text)) {
+            return self.import_redis(client, output, &RedisOrigin::Server(url));
+        }
+        let (mut head, failure) = (Vec::new(), |error: io::Error| self.failure(error.into()));
+        let source = ImportSource::open(&self.file).map_err(failure)?;
+        (&source).take(redis::HEAD_BYTES).read_to_end(&mut head).map_err(failure)?;
+        if redis::is_dump(&head) {
+            source.read_rest().map_err(failure)?;
+            return self.import_redis(client, output, &RedisOrigin::Dump(&source));
+        }
+        self.import_text(client, output, &source, &head)
+    }
+
+    fn import_redis(
+        &self,
+        client: &HttpClient,
+        output: OutputFormat,
+        origin: &RedisOrigin<'_>,
+    ) -> Result<(), CliFailure> {
+        let (open, mut ahead) = (|| origin.records(now).map_err(|error| self.refused(error)), 0);
+        // A server is read only once, because its keys change.
+        if self.dry_run || matches!(origin, RedisOrigin::Dump(_)) {
+            let mut records = open()?;
+            let check = records.check(self.skip).map_err(|error| self.refused(error))?;
+            if self.dry_run {
+                return show_plan(output, &records.summary(&check.counts), check.preview);
             }
-            records => records.map_err(|error| self.refused(error))?,
-        };
+            ahead = if check.has_deadlines { clock_lead(client) } else { 0 };
+        }
+        let mut records = open()?;
+        let counts = records.send(client, self.skip, || now().saturating_add_signed(ahead))?;
+        if let Some(error) = records.error.take() {
+            let outcome = format!("{} keys were stored; repeat the import", counts.keys);
+            return Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome));
+        }
+        show(output, &records.summary(&counts), status_table)
+    }
+
+    /// Imports a file whose first bytes were read already.
+    fn import_text(
+        &self,
+        client: &HttpClient,
+        output: OutputFormat,
+        source: &ImportSource,
+        head: &[u8],
+    ) -> Result<(), CliFailure> {
+        let mut records =
+            match ImportRecords::new(ProgressLine::new(head.chain(source)), self.format, self.encoding) {
+                Err(ImportError::File(why))
+                    if why == reader::EMPTY && old_names::kv::may_be_empty_export(&self.file) =>
+                {
+                    return self.send_versions(client, output, std::iter::empty());
+                }
+                records => records.map_err(|error| self.refused(error))?,
+            };
         let mut rest =
             records.by_ref().enumerate().filter(|(number, read)| !self.skips(*number, read)).peekable();
         let is_export = |read: &Result<ImportRecord, _>| {
@@ -68,10 +116,14 @@ impl ImportArguments {
         drop(records);
         self.report(&check, remarks.lines())?;
         if self.dry_run {
-            return show_plan(output, check);
+            return show_plan(
+                output,
+                &serde_json::to_vec(&check.counts).expect("our structs serialize"),
+                check.preview,
+            );
         }
         source.rewind().map_err(|error| self.failure(error.into()))?;
-        let records = self.records(&source)?.enumerate().filter(|(number, read)| !self.skips(*number, read));
+        let records = self.records(source)?.enumerate().filter(|(number, read)| !self.skips(*number, read));
         let valid = records
             .map(|(number, read)| Ok((number, check::within_reach(read?, started)?)))
             .filter(|read| !(self.skip_invalid && matches!(read, Err(ImportError::Record(..)))));
@@ -142,17 +194,21 @@ impl ImportArguments {
     }
 
     fn name(&self) -> String {
-        if self.file.as_os_str() == "-" { "standard input".into() } else { self.file.display().to_string() }
+        match self.file.display().to_string() {
+            name if name == "-" => "standard input".into(),
+            name if redis::is_url(&name) => redis::without_password(&name),
+            name => name,
+        }
     }
 }
 
 /// Prints the first records and the counts of a dry run.
-fn show_plan(output: OutputFormat, check: ImportCheck) -> Result<(), CliFailure> {
-    if output == OutputFormat::Table && !check.preview.is_empty() {
-        print_rows(&ImportCheck::HEAD, check.preview.into_iter())?;
+fn show_plan(output: OutputFormat, counts: &[u8], preview: Vec<Vec<String>>) -> Result<(), CliFailure> {
+    if output == OutputFormat::Table && !preview.is_empty() {
+        print_rows(&ImportCheck::HEAD, preview.into_iter())?;
         print(b"\n")?;
     }
-    show(output, &serde_json::to_vec(&check.counts).expect("our structs serialize"), status_table)?;
+    show(output, counts, status_table)?;
     warn("dry run: nothing was stored");
     Ok(())
 }

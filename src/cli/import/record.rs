@@ -62,7 +62,7 @@ pub enum ImportExpiry {
 /// A place in a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FilePlace {
-    /// The line, from 1.
+    /// The line, from 1; 0 for a key of Redis.
     pub line: usize,
     /// The number of the record in the file, from 1, if the line alone does not identify it.
     pub entry: Option<usize>,
@@ -104,6 +104,9 @@ impl FilePlace {
 
 impl fmt::Display for FilePlace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let (0, Some(entry)) = (self.line, self.entry) {
+            return write!(f, "key {entry}");
+        }
         write!(f, "line {}", self.line)?;
         self.entry.map_or(Ok(()), |entry| write!(f, ", entry {entry}"))
     }

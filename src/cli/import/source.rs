@@ -39,6 +39,12 @@ impl ImportSource {
         self.copy.take().is_some()
     }
 
+    /// Reads a pipe to its end, so that its copy is complete.
+    pub(super) fn read_rest(&self) -> io::Result<()> {
+        let is_pipe = self.copy.borrow().is_some();
+        if is_pipe { io::copy(&mut &*self, &mut io::sink()).map(drop) } else { Ok(()) }
+    }
+
     /// Starts again at the first byte.
     pub(super) fn rewind(&self) -> io::Result<()> {
         self.is_rewound.set(true);
