@@ -22,6 +22,10 @@ for protocol in (2, 3):
     for _ in range(100):
         pipeline.incr("count/hits")
     assert pipeline.execute() == list(range(1, 101)) and client.decrby("count/hits", 40) == 60
+    assert client.pipeline().set("t", 1).incr("t").expire("t", 9).execute() == [True, 2, True]
+    with client.lock("lock", timeout=9):
+        assert not client.lock("lock").acquire(blocking=False)
+    assert not client.exists("lock") and client.command()["mset"]["step_count"] == 2
     assert client.info()["redis_mode"] == "standalone" and client.dbsize() > 50 and client.time()[0] > 0
     try:
         client.lpush("list", 1)

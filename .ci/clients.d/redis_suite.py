@@ -14,19 +14,10 @@ import urllib.request
 
 URL = "http://deb.debian.org/debian/pool/main/r/redis/redis_7.0.15.orig.tar.gz"
 SHA256 = "4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982"
-# The files with tests of supported commands, and the conflict policy of all keys.
-FILES = {
-    "unit/type/string": "lww",
-    "unit/type/incr": "counter",
-    "unit/expire": "lww",
-    "unit/keyspace": "lww",
-    "unit/scan": "lww",
-    "unit/pubsub": "lww",
-    "unit/protocol": "lww",
-    "unit/quit": "lww",
-}
+# The files with tests of supported commands.
+FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit"]
 # A test that needs something that Reknit leaves out fails with one of these texts.
-LEFT_OUT = ["unknown command", "the supported ones", "ONFIG GET is supported"]
+LEFT_OUT = ["unknown command", "the supported ones", "ONFIG GET is supported", "only strings"]
 # Patterns of tests that would wait for replies to such commands.
 SKIPPED = ["/CLIENT REPLY OFF", "/Keyspace notifications"]
 # Tests that fail although they use supported commands only. docs/redis.md explains the differences.
@@ -44,16 +35,8 @@ DIFFERENT = [
     "PUBLISH/PSUBSCRIBE after PUNSUBSCRIBE without arguments",
     "Mix SUBSCRIBE and PSUBSCRIBE",
 ]
-# The tests begin with an empty server, but Reknit has no FLUSHALL.
+# The tests begin with FUNCTION FLUSH, but Reknit has no functions.
 EMPTY = """
-proc ::redis::__method__flushall {id fd args} {
-    while 1 {
-        set keys [::redis::__dispatch__raw__ $id keys {*}]
-        if {[llength $keys] == 0} {return OK}
-        ::redis::__dispatch__raw__ $id del $keys
-    }
-}
-proc ::redis::__method__flushdb {id fd args} { ::redis::__method__flushall $id $fd }
 proc ::redis::__method__function {id fd args} { return OK }
 """
 
@@ -77,13 +60,13 @@ def free_port():
         return server.getsockname()[1]
 
 
-def run(program, source, name, policy):
+def run(program, source, name):
     """Returns the number of passed tests, of tests that need something else, and the other failures."""
     redis = free_port()
     # Thousands of single writes would wait for a disk.
     memory = "/dev/shm" if os.path.isdir("/dev/shm") else None
     with tempfile.TemporaryDirectory(dir=memory) as folder:
-        arguments = ["--port", free_port(), "--redis-port", redis, "--data-dir", folder, "--policies", f"={policy}"]
+        arguments = ["--port", free_port(), "--redis-port", redis, "--data-dir", folder]
         node = subprocess.Popen([program, "serve", *map(str, arguments)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
             for _ in range(200):
@@ -91,9 +74,9 @@ def run(program, source, name, policy):
                     break
                 time.sleep(0.05)
             tags = "-needs:debug -needs:repl -needs:config-maxmemory -large-memory -slow"
-            options = ["--singledb", "--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
+            options = ["--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
             options += [option for test in SKIPPED for option in ["--skiptest", test]]
-            command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", name]
+            command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", f"unit/{name}"]
             result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=300)
         finally:
             node.kill()
@@ -116,8 +99,8 @@ def main():
         sys.exit(print(f"SKIPPED: cannot fetch {URL}: {error}"))
     unexpected = False
     print(f"{'tests of Redis 7.0':20} {'passed':>7} {'need other commands':>20} {'differ':>7}")
-    for name, policy in FILES.items():
-        passed, left_out, others = run(sys.argv[1], source, name, policy)
+    for name in FILES:
+        passed, left_out, others = run(sys.argv[1], source, name)
         print(f"{name:20} {passed:7} {left_out:20} {len(others):7}", flush=True)
         for test, text in others.items():
             if test not in DIFFERENT:
