@@ -68,14 +68,10 @@ pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
 async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surroundings, Problem> {
     Ok(Surroundings {
         seeds: state.unreachable_seeds(members),
-        differing_settings: differing_settings(state),
+        // Probes also answer while the node reopens its disk.
+        differing_settings: state.store.differing_settings().ok().flatten(),
         placement_problems: state.store.placement_problems().await?,
     })
-}
-
-/// Probes also answer while the node reopens its disk.
-fn differing_settings(state: &ApiState) -> Option<String> {
-    state.store.differing_settings().ok().flatten()
 }
 
 #[derive(JsonSchema, Serialize)]
@@ -104,7 +100,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     if status.disk_full {
         return Err(Problem::new(Code::DiskFull, "the disk is full; this node serves reads only"));
     }
-    if let Some(reason) = status.refused.clone().or_else(|| differing_settings(&state)) {
+    if let Some(reason) = status.refused.clone().or_else(|| state.store.wrong_settings().ok().flatten()) {
         return Err(Problem::new(Code::NotMember, reason));
     }
     match status.me.mode {

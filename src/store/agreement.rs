@@ -17,8 +17,24 @@ use crate::storage::rows::{self, Identity};
 /// Time for which reads rely on the last look at the member table.
 const LOOK_AGE_MAX: Duration = Duration::from_millis(100);
 
-/// The time of the last look at the member table, and the difference that it found.
-pub(super) type LastLook = ArcSwapOption<(Instant, Option<String>)>;
+/// Time for which a node stays ready during a change of the placement rules. A rolling restart waits for each node to be ready.
+const CHANGE_TIME_MAX: Duration = Duration::from_secs(900);
+
+pub(super) type LastLook = ArcSwapOption<SettingsLook>;
+
+/// The result of a look at the member table.
+pub(super) struct SettingsLook {
+    at: Instant,
+    /// The difference, and the time since which there has been one.
+    found: Option<(SettingsDifference, Instant)>,
+}
+
+#[derive(Clone)]
+struct SettingsDifference {
+    text: String,
+    /// Whether a member with the data of the cluster was restarted with other placement rules, and nothing else differs.
+    is_change_of_rules: bool,
+}
 
 /// The settings that all members must share, as their records show them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -37,10 +53,13 @@ impl SharedSettings {
         }
     }
 
+    fn policies(self) -> u64 {
+        self.digest ^ self.placement.unwrap_or(0)
+    }
+
     /// What a node with these settings has in contrast to `other`, such as "other `policies`".
     pub(crate) fn difference(self, other: SharedSettings) -> Option<&'static str> {
-        let policies = |settings: SharedSettings| settings.digest ^ settings.placement.unwrap_or(0);
-        (self.digest != other.digest).then(|| match (self.placement, policies(self) == policies(other)) {
+        (self.digest != other.digest).then(|| match (self.placement, self.policies() == other.policies()) {
             _ if self.placement == other.placement => "other `policies`",
             (None, true) => "no `placement` rules",
             (None, false) => "no `placement` rules, and other `policies`",
@@ -71,26 +90,42 @@ impl Store {
     /// Fails if this node may lack any key, because its settings differ from those of its cluster.
     pub(super) fn check_settings(&self) -> Result<(), StoreError> {
         let now = self.0.clock.now().mono;
-        let difference = match &*self.0.last_look.load() {
-            Some(look) if now.since(look.0) < LOOK_AGE_MAX => look.1.clone(),
-            _ => self.differing_settings()?,
-        };
-        difference.map_or(Ok(()), |text| Err(Refusal::NotMember(text).into()))
+        let last = self.0.last_look.load_full().filter(|look| now.since(look.at) < LOOK_AGE_MAX);
+        match &last.map_or_else(|| self.look_at_settings(), Ok)?.found {
+            Some((difference, _)) => Err(Refusal::NotMember(difference.text.clone()).into()),
+            None => Ok(()),
+        }
     }
 
     /// Names the setting in which this node differs from its cluster, if there is one.
     pub(crate) fn differing_settings(&self) -> Result<Option<String>, StoreError> {
+        Ok(self.look_at_settings()?.found.as_ref().map(|(difference, _)| difference.text.clone()))
+    }
+
+    /// Like [`Store::differing_settings`], but allows some time for a change of the placement rules.
+    pub(crate) fn wrong_settings(&self) -> Result<Option<String>, StoreError> {
+        let look = self.look_at_settings()?;
+        let Some((difference, since)) = &look.found else { return Ok(None) };
+        let is_changing = difference.is_change_of_rules && look.at.since(*since) < CHANGE_TIME_MAX;
+        Ok((!is_changing).then(|| difference.text.clone()))
+    }
+
+    fn look_at_settings(&self) -> Result<Arc<SettingsLook>, StoreError> {
         let (identity, members) = self.snapshot(|disk| Ok((rows::identity(disk)?, rows::members(disk)?)))?;
         let members: Vec<Member> = members.into_iter().map(|row| row.member).collect();
         let placement = self.is_partitioned().then(|| self.0.placement.digest());
         let own = SharedSettings { digest: self.0.policies.digest() ^ placement.unwrap_or(0), placement };
         let difference = identity.and_then(|identity| difference(own, &identity, &members));
-        self.0.last_look.store(Some(Arc::new((self.0.clock.now().mono, difference.clone()))));
-        Ok(difference)
+        let at = self.0.clock.now().mono;
+        let since =
+            self.0.last_look.load_full().and_then(|last| last.found.as_ref().map(|(_, since)| *since));
+        let look = Arc::new(SettingsLook { at, found: difference.map(|found| (found, since.unwrap_or(at))) });
+        self.0.last_look.store(Some(Arc::clone(&look)));
+        Ok(look)
     }
 }
 
-fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<String> {
+fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<SettingsDifference> {
     let others = members.iter().filter(|member| member.state <= MemberState::Down && member.id != me.id);
     let mut claims: BTreeMap<u64, Claim> = BTreeMap::new();
     claims.entry(own.digest).or_default().add(me.quorum, me.joined);
@@ -99,12 +134,16 @@ fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<
         .for_each(|member| claims.entry(member.policies).or_default().add(member.quorum, member.joined));
     let (digest, _) = claims.into_iter().max_by_key(|(_, claim)| *claim)?;
     let model = others.filter(|member| member.policies == digest).min_by_key(|member| member.state)?;
-    let difference = own.difference(SharedSettings::of(model))?;
-    Some(format!(
-        "unlike its cluster, this node has {difference}, so it gets no data and may lack any key; restart it with the \
-         settings of {}",
+    let theirs = SharedSettings::of(model);
+    let text = format!(
+        "unlike its cluster, this node has {}, so it gets no data and may lack any key; restart it with the settings of {}",
+        own.difference(theirs)?,
         model.id
-    ))
+    );
+    let is_change_of_rules = own.policies() == theirs.policies()
+        && [me.quorum, model.quorum].iter().all(|quorum| matches!(quorum, QuorumState::Counted(_)))
+        && me.boot_count.max(model.boot_count) > 1;
+    Some(SettingsDifference { text, is_change_of_rules })
 }
 
 #[cfg(test)]

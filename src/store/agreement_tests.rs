@@ -53,3 +53,16 @@ fn a_difference_names_its_setting() {
     assert_eq!(of(1, None).difference(cluster), Some("no `placement` rules"));
     assert_eq!(of(2, Some(8)).difference(cluster), Some("other `placement` rules and `policies`"));
 }
+
+#[test]
+fn only_a_restarted_member_with_the_same_policies_is_in_a_change_of_rules() {
+    let counted = QuorumState::Counted(1);
+    let is_change = |policies, quorum, boot_count| {
+        let me = member('b', policies, Some(8), quorum);
+        let identity = Identity { quorum, boot_count, ..Identity::first(me.id.clone(), me.joined) };
+        let found = difference(SharedSettings::of(&me), &identity, &[member('a', 1, None, counted)]);
+        found.unwrap().is_change_of_rules
+    };
+    assert!(is_change(1, counted, 2));
+    assert!(!is_change(2, counted, 2) && !is_change(1, QuorumState::Outside, 2) && !is_change(1, counted, 1));
+}
