@@ -590,6 +590,11 @@ impl SimEngine {
         Ok(SimEngine { engine, persist_duration: Box::new(persist_duration), is_dirty: false })
     }
 
+    /// Whether there are writes that are not persisted.
+    pub(crate) fn is_dirty(&self) -> bool {
+        self.is_dirty
+    }
+
     /// The real storage engine.
     pub fn engine(&self) -> &Engine {
         &self.engine

@@ -3,7 +3,6 @@
 //! Exit status: 0 if all promises were kept, 1 if one was violated, 2 if the simulator could not run.
 
 use std::io::{Write, stdout};
-use std::ops::Range;
 use std::os::unix::process::CommandExt;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -40,7 +39,11 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).as_deref() == Some("partitions") {
         return play_partitions();
     }
-    let result = match args::parse(std::env::args().skip(1)) {
+    execute(std::env::args().skip(1))
+}
+
+fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
+    let result = match args::parse(words) {
         Ok(SimCommand::Help) => print(&args::help()),
         Ok(SimCommand::HelpScenario) => print(&args::help_scenario()),
         Ok(SimCommand::Schema) => print(&schema()),
@@ -85,53 +88,29 @@ fn measure_members() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// `sim partitions [scenario=NAME | scenario=all] [seeds=A..B | seed=N] [world=fast | full]`
+/// `sim partitions [scenario=NAME | scenario=all] [WORDS]`
 fn play_partitions() -> ExitCode {
-    let (mut scenarios, mut seeds, mut world) = (vec![None], 0..100, WorldKind::Fast);
-    let names = partitions::scenarios::NAMES;
-    for argument in std::env::args().skip(2) {
-        let range = |text: &str| {
-            let (first, end) = text.split_once("..")?;
-            Some(first.parse().ok()?..end.parse().ok()?).filter(|range: &Range<u64>| !range.is_empty())
-        };
-        match argument.split_once('=') {
-            Some(("world", "fast")) => world = WorldKind::Fast,
-            Some(("world", "full")) => world = WorldKind::Full,
-            Some(("scenario", "all")) => scenarios = names.iter().copied().map(Some).collect(),
-            Some(("scenario", wanted)) if names.contains(&wanted) => {
-                scenarios = names.iter().copied().filter(|name| *name == wanted).map(Some).collect();
-            }
-            Some(("seed", seed)) if seed.parse::<u32>().is_ok() => {
-                let seed = seed.parse().expect("just tried");
-                seeds = seed..seed + 1;
-            }
-            Some(("seeds", text)) if range(text).is_some() => seeds = range(text).expect("just tried"),
-            _ => {
-                eprintln!(
-                    "sim partitions: expected seed=N, seeds=A..B, world=full or scenario=NAME, found '{argument}'\n\
-                     scenarios: all, {}",
-                    names.join(", ")
-                );
-                return ExitCode::from(COULD_NOT_RUN);
-            }
+    let words: Vec<String> = std::env::args().skip(2).collect();
+    let mut result = ExitCode::SUCCESS;
+    for command in partitions::commands(&words) {
+        match execute(command) {
+            code if code == ExitCode::from(COULD_NOT_RUN) => return code,
+            code if code != ExitCode::SUCCESS => result = code,
+            _ => {}
         }
     }
-    let mut has_passed = true;
-    for scenario in scenarios {
-        let sweep = partitions::sweep(scenario, seeds.clone(), world, true);
-        println!("{}", sweep.text(scenario.unwrap_or("random")));
-        has_passed &= sweep.has_passed();
-    }
-    exit_code(has_passed)
+    result
 }
 
 fn run_or_sweep(options: &Run, is_verbose: bool) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
         return run_with_mutant(id);
     }
-    let scenario = options.scenario.as_deref().map(load).transpose()?;
+    let has_placement = options.scenario.as_deref() == Some(plan::RANDOM_PLACEMENT);
+    let scenario = options.scenario.as_deref().filter(|_| !has_placement).map(load).transpose()?;
     let of_seed = |seed| match &scenario {
         Some(scenario) => plan::materialise(scenario, seed),
+        None if has_placement => plan::random_run_with_placement(seed),
         None => plan::random_run(seed),
     };
     if options.is_sweep() {
@@ -188,7 +167,8 @@ fn run_one(
             print(&format!("{}\n", scenario.about))?;
         }
         let printer = EventPrinter::new(stdout(), scenario.all_nodes().cloned().collect());
-        let printer = printer.with_writes(options.scenario.is_some());
+        let printer = printer
+            .with_writes(options.scenario.as_deref().is_some_and(|name| name != plan::RANDOM_PLACEMENT));
         let width = console::Term::stdout().size_checked().map(|(_, columns)| columns);
         run_options.observer = Some(Box::new(printer.within(width)));
     } else if !options.json && !options.quiet {

@@ -8,14 +8,20 @@
 //! - The reported records are those that a power failure at that moment would leave.
 //! - A message is reported when its node sends it, whether or not it arrives.
 
+pub(crate) mod forwarding;
+pub(crate) mod groups;
 mod records;
 mod replies;
+pub(crate) mod steps;
 mod tally;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::model::{Dot, DotSet, Entry, Key, Policies, Request, Stamp, Version, WallTime};
+use reknit::model::{
+    Dot, DotSet, Entry, Key, PartitionId, Placement, Policies, Request, Stamp, Version, WallTime,
+};
 use reknit::node::{Event, Level};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::{Data, Durable, Pull, Push, ReadReply, Repair, StepEnd, StepPart};
@@ -43,6 +49,8 @@ pub const VIOLATIONS_MAX: usize = 64;
 /// The reference model of a whole cluster.
 #[derive(Debug, Default)]
 pub struct Oracle {
+    /// The rules and the partition whose keys are judged. Without it, all keys are.
+    scope: Option<(Arc<Placement>, PartitionId)>,
     facts: Facts,
     histories: HistoryChecker,
     siblings: SiblingChecker,
@@ -282,6 +290,9 @@ impl Oracle {
         let node = self.facts.node_number(from);
         let sighting = Sighting { at, node, site: Site::Message };
         for Entry { key, version } in entries {
+            if !self.judges(key) {
+                continue;
+            }
             if CellChecker::applies_to(key) {
                 self.cells.observed(key, version);
                 self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
@@ -311,6 +322,10 @@ impl Oracle {
             }
         };
         self.report_findings(sighting, finding);
+    }
+
+    fn judges(&self, key: &Key) -> bool {
+        self.scope.as_ref().is_none_or(|(rules, partition)| rules.partition_of(key.as_bytes()) == *partition)
     }
 
     fn is_corrupt(&mut self, node: NodeNo, key: &Key) -> bool {

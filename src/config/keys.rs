@@ -8,6 +8,7 @@ use super::error::ConfigError;
 use super::given::GivenValue;
 use super::values::{self, address, duration, duration_text, seconds_or_duration};
 use crate::model::placement::check_labels;
+use crate::model::placement_text;
 use crate::model::{NodeId, Placement, Policies};
 use crate::node::settings::CollisionRule;
 
@@ -354,18 +355,14 @@ pub const KEYS: &[ConfigKey] = &[
         list: true,
         sets: &[],
         set: |draft, given| {
-            let rules = given.each(values::placement)?;
+            let rules = given.each(placement_text::rule)?;
             draft.config.placement =
                 Placement::new(rules).map_err(|error| given.invalid(error.to_string()))?;
             Ok(())
         },
         show: |config| {
-            let rules: Vec<_> = config
-                .placement
-                .rules()
-                .iter()
-                .filter_map(|rule| quoted(values::placement_text(rule)))
-                .collect();
+            let rules: Vec<_> =
+                config.placement.rules().iter().filter_map(|rule| quoted(rule.to_string())).collect();
             Some(format!("[{}]", rules.join(", ")))
         },
     },
@@ -375,7 +372,7 @@ pub const KEYS: &[ConfigKey] = &[
         list: true,
         sets: &[],
         set: |draft, given| {
-            draft.config.labels = given.each(values::label)?.into_iter().collect();
+            draft.config.labels = given.each(placement_text::label)?.into_iter().collect();
             check_labels(&draft.config.labels).map_err(|error| given.invalid(error.to_string()))
         },
         show: |config| {
@@ -389,7 +386,9 @@ pub const KEYS: &[ConfigKey] = &[
         about: "Share of the partitions that this node holds, relative to the other nodes [1 to 64, default: 1]",
         list: false,
         sets: &[],
-        set: |draft, given| given.one(values::capacity).map(|capacity| draft.config.capacity = capacity),
+        set: |draft, given| {
+            given.one(placement_text::capacity).map(|capacity| draft.config.capacity = capacity)
+        },
         show: |config| Some(config.capacity.to_string()),
     },
     ConfigKey {

@@ -6,8 +6,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::model::placement::CAPACITY_MAX;
-use crate::model::{Address, ClusterLevel, PlacementRule, Policy, key};
+use crate::model::{Address, ClusterLevel, Policy, key};
 
 /// Minimum severity of logged events.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -155,50 +154,6 @@ pub(super) fn policy(text: &str) -> Result<(Vec<u8>, Policy), String> {
 pub(super) fn policy_text(prefix: &[u8], policy: Policy) -> String {
     let strategy = policy.strategy().map_or(String::new(), |strategy| format!(":{}", strategy.name()));
     format!("{}={}{strategy}", key::encode(prefix), policy.name())
-}
-
-/// Parses `=64x3` or `site/berlin/=1@site=berlin`. The prefix is percent-encoded.
-pub(super) fn placement(text: &str) -> Result<PlacementRule, String> {
-    let form = || {
-        format!(
-            "`{text}` must have the form PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE], such as =64x3 or berlin/=1@site=berlin"
-        )
-    };
-    let (prefix, rest) = text.split_once('=').ok_or_else(form)?;
-    let prefix = key::decode(prefix).map_err(|error| error.to_string())?;
-    let prefix = prefix.strip_prefix(b"/").unwrap_or(&prefix).to_vec();
-    let (numbers, on) = rest.split_once('@').map_or((rest, None), |(numbers, on)| (numbers, Some(on)));
-    let (partitions, replicas) = numbers
-        .split_once('x')
-        .map_or((numbers, None), |(partitions, replicas)| (partitions, Some(replicas)));
-    Ok(PlacementRule {
-        prefix,
-        partitions: partitions.parse().map_err(|_| form())?,
-        replicas: replicas.map(|replicas| replicas.parse().map_err(|_| form())).transpose()?,
-        on: on.map(label).transpose()?,
-    })
-}
-
-/// The reverse of [`placement`].
-pub(super) fn placement_text(rule: &PlacementRule) -> String {
-    let replicas = rule.replicas.map_or(String::new(), |replicas| format!("x{replicas}"));
-    let on = rule.on.as_ref().map_or(String::new(), |(name, value)| format!("@{name}={value}"));
-    format!("{}={}{replicas}{on}", key::encode(&rule.prefix).replace('=', "%3D"), rule.partitions)
-}
-
-/// Parses `site=berlin`.
-pub(super) fn label(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text
-        .split_once('=')
-        .ok_or_else(|| format!("`{text}` must have the form NAME=VALUE, such as site=berlin"))?;
-    Ok((name.to_owned(), value.to_owned()))
-}
-
-pub(super) fn capacity(text: &str) -> Result<u8, String> {
-    match text.parse() {
-        Ok(capacity @ 1..=CAPACITY_MAX) => Ok(capacity),
-        _ => Err(format!("`{text}` is not a capacity (1 to {CAPACITY_MAX})")),
-    }
 }
 
 /// `None` stands for `latest`.

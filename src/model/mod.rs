@@ -18,6 +18,7 @@ pub mod member;
 pub mod member_placement;
 pub mod notice;
 pub mod placement;
+pub mod placement_text;
 pub mod policy;
 pub mod procedure;
 pub mod request;

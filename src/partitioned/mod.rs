@@ -15,6 +15,7 @@ mod kept_cursors;
 mod links;
 mod moves;
 mod reasons;
+mod repeats;
 mod replies;
 mod requests;
 mod servers;
@@ -35,6 +36,7 @@ use crate::storage::{Storage, StorageError};
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
 use links::Links;
+use repeats::ForwardedWrites;
 use spreading::{Recipient, Spreading};
 
 /// Maximum number of bytes in flight on one stream to a replica. A node can receive many streams at once.
@@ -92,6 +94,9 @@ pub struct PartitionedNode<S> {
     copies: CopyTurns,
     cursors: KeptCursors,
     spreading: Spreading,
+    forwarded_writes: ForwardedWrites,
+    /// Whether the events of replicas with level `info` are reported, too.
+    reports_all: bool,
     /// The latest timestamp of all partitions.
     clock: Stamp,
     /// The cluster level that all replicas have reached.
@@ -158,6 +163,8 @@ impl<S: Storage> PartitionedNode<S> {
             copies: CopyTurns::default(),
             cursors,
             spreading: Spreading::new(&rng),
+            forwarded_writes: ForwardedWrites::default(),
+            reports_all: false,
             clock: Stamp::default(),
             outputs: Vec::new(),
         };
@@ -184,6 +191,11 @@ impl<S: Storage> PartitionedNode<S> {
     /// The store. Simulated disks use it.
     pub fn store_mut(&mut self) -> &mut S {
         self.main.store_mut().whole_mut()
+    }
+
+    /// Reports the normal steps of all replicas, too, such as resyncs and garbage collections. The simulator's checks read them.
+    pub fn report_all_events(&mut self) {
+        self.reports_all = true;
     }
 
     /// Stops the node as a crash would, and returns its store.
@@ -291,7 +303,8 @@ impl<S: Storage> PartitionedNode<S> {
                 }
                 Output::Reply { id, reply } => self.on_reply(now, id, reply)?,
                 // Replicas report normal steps, too. This node reports the important ones itself, see `moves`.
-                Output::Event(Event { level: Level::Info, .. } | Event { name: "member-down", .. }) => {}
+                Output::Event(Event { level: Level::Info, .. } | Event { name: "member-down", .. })
+                    if !self.reports_all => {}
                 Output::Event(event) => {
                     let text = format!("partition {partition}: {}", event.text);
                     self.outputs.push(Output::Event(Event { text, ..event }));

@@ -15,8 +15,8 @@ use super::spreading::{
 use super::{PartitionedNode, replies};
 use crate::model::steps::AtomicStep;
 use crate::model::{
-    Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, RecordQuery, Refusal, Reply, Request,
-    RequestId, Timing,
+    ClusterLevel, Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, RecordQuery, Refusal,
+    Reply, Request, RequestId, Timing,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
@@ -281,6 +281,8 @@ impl<S: Storage> PartitionedNode<S> {
             self.spreading.forwarded.insert(number, forwarded);
             return Ok(());
         }
+        // Each attempt of a write has its own number. A repeated refusal of an earlier one would cause a second write.
+        let number = if is_write(&forwarded.request) { self.spreading.number() } else { number };
         let request = Box::new(forwarded.request.clone());
         let message = Message::ForwardedRequest(ForwardedRequest { number, request });
         if !codec::fits(&message) {
@@ -330,6 +332,13 @@ impl<S: Storage> PartitionedNode<S> {
             || matches!(&*request, Request::Import { .. } | Request::Atomic { .. } | Request::Cursor { .. });
         if !is_valid {
             self.main.count("messages_malformed");
+            return Ok(());
+        }
+        // Below this level, a node may send a write again under the same number after a refusal.
+        let is_numbered = self.cluster_level() >= ClusterLevel::THIRD
+            || key_of(&request)
+                .is_some_and(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
+        if is_write(&request) && is_numbered && !self.forwarded_writes.insert(from, number) {
             return Ok(());
         }
         let recipient = Recipient::Peer { peer: from.clone(), number };

@@ -225,7 +225,8 @@ pub(super) fn placed(partition: PartitionId, batch: Batch) -> Batch {
     placed
 }
 
-fn place(partition: PartitionId, table: Table, key: &[u8]) -> Vec<u8> {
+/// The key of a row of a partition in [`Table::Partitions`].
+pub fn place(partition: PartitionId, table: Table, key: &[u8]) -> Vec<u8> {
     let mut place = Vec::with_capacity(HEAD_BYTES + key.len());
     place.extend_from_slice(&partition.0.to_be_bytes());
     place.push(table as u8);

@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use super::partition::{PartitionReader, delete_rows, placed, put_dropped, stored_partitions};
+use super::partition::{PartitionReader, delete_rows, dropped, placed, put_dropped, stored_partitions};
 use super::{Batch, Range, Read, Storage, StorageError, Table, rows};
 use crate::model::{PartitionId, Placement, QuorumState};
 
@@ -50,7 +50,9 @@ pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Mo
         return Ok(moved);
     }
     placement.check_refines(&old).map_err(StorageError::Rules)?;
-    let stored = stored_partitions(store)?;
+    // A dropped replica may have lost some of its records already, and still lists them as seen.
+    let (mut stored, dropped) = (stored_partitions(store)?, dropped(store)?);
+    stored.retain(|id| !dropped.contains(id));
     let sources =
         stored.into_iter().filter(|id| old.number(*id).is_some() && placement.number(*id).is_none());
     for source in sources.chain([PartitionId::UNPLACED]) {
@@ -72,11 +74,23 @@ pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Mo
     Ok(moved)
 }
 
-/// The rules that the rows on a disk follow.
-pub(crate) fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageError> {
+/// The rules whose partitions the rows of a store have. They name no numbers of replicas and no labels.
+///
+/// # Errors
+/// The disk failed, or the rules on it are invalid.
+pub fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageError> {
     let Some(bytes) = store.get(Table::Meta, PLACEMENT)? else { return Ok(Placement::default()) };
     Placement::decode(&bytes)
         .ok_or_else(|| StorageError::Damaged("the placement rules on the disk are invalid".into()))
+}
+
+/// Whether [`apply_rules`] was interrupted, so that some rows have left the partitions of [`stored_rules`].
+///
+/// # Errors
+/// The disk failed.
+pub fn is_interrupted(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
+    let marks = store.scan(Table::Meta, (Bound::Included(COPIED), Bound::Unbounded), 1, false)?;
+    Ok(marks.iter().any(|(name, _)| name.starts_with(COPIED)))
 }
 
 fn commit(store: &mut impl Storage, batch: Batch) -> Result<(), StorageError> {

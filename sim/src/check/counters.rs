@@ -12,6 +12,9 @@ use super::dump::Dump;
 use super::promises::COUNT;
 use super::violation::Finding;
 
+/// Stands for all nodes that have dropped their replica. No node has this name.
+const HANDED_OFF: &str = "";
+
 /// Checks all keys under policy `counter`.
 #[derive(Debug, Default)]
 pub struct CounterChecker {
@@ -90,6 +93,14 @@ impl CounterChecker {
         }
     }
 
+    /// A node has dropped its replica. The others must have the increments that it acknowledged.
+    pub(crate) fn handed_off(&mut self, node: &str) {
+        for facts in self.keys.values_mut() {
+            let sum = facts.acked.remove(node).unwrap_or_default();
+            *facts.acked.entry(HANDED_OFF.to_owned()).or_default() += sum;
+        }
+    }
+
     /// A node left the cluster or was removed, or others believe so.
     pub fn departed(&mut self) {
         self.had_departure = true;
@@ -101,7 +112,8 @@ impl CounterChecker {
         let has_orphans = running.values().any(|disk| !disk.orphaned.is_empty());
         let mut findings = Vec::new();
         for (key, facts) in self.keys.iter().filter(|(_, facts)| !facts.is_reset) {
-            let acked = facts.acked.iter().filter(|(node, _)| running.contains_key(*node));
+            let acked =
+                facts.acked.iter().filter(|(node, _)| *node == HANDED_OFF || running.contains_key(*node));
             let acked = acked.map(|(_, sum)| sum).sum::<i64>();
             let least = if has_orphans || self.had_departure { 0 } else { (acked - facts.lost).max(0) };
             for (node, disk) in running {

@@ -1,13 +1,27 @@
 //! Checks that need a single disk: its range digests (MERK) and its log (IDX).
 
 use reknit::storage::Read;
+use reknit::storage::partition::PartitionReader;
 
+use super::placed::PlacedDisk;
 use super::promises::{IDX, MERK};
 use super::violation::Finding;
 use super::{index, range_digests};
 
-/// Runs all checks of a single disk.
+/// Runs all checks of a single disk, for each of its replicas.
 pub fn judge(store: &(impl Read + ?Sized)) -> Vec<Finding> {
+    let mut findings = judge_replica(store);
+    let placed = PlacedDisk::read(store).ok().flatten();
+    for (partition, _) in
+        placed.iter().flat_map(|disk| &disk.replicas).filter(|(_, replica)| !replica.is_dropped)
+    {
+        let found = judge_replica(&PartitionReader::new(store, *partition));
+        findings.extend(found.into_iter().map(|finding| finding.in_partition(*partition)));
+    }
+    findings
+}
+
+fn judge_replica(store: &(impl Read + ?Sized)) -> Vec<Finding> {
     let texts = [(MERK, range_digests::judge(store)), (IDX, index::judge(store))];
     texts.into_iter().filter_map(|(code, text)| Some(Finding::new(code, text?))).collect()
 }

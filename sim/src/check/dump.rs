@@ -1,10 +1,13 @@
 //! The durable state of one node as the checks see it.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
 
 use reknit::model::{DotSet, Key, MemberState, Stamp, Version};
 use reknit::storage::{Read, StorageError, Table, rows};
+
+use super::placed::PlacedDisk;
 
 /// All records of one node or disk, and its dot sets. Dereferences to the map of records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,12 +22,37 @@ pub struct Dump {
     pub orphaned: DotSet,
     /// Their keys and timestamps.
     pub(super) orphans: Vec<(Key, Stamp)>,
+    /// The partitions of a disk with placement rules. The other fields then concern the keys without a rule.
+    pub(crate) placed: Option<Box<PlacedDisk>>,
 }
 
 impl Dump {
     /// An empty disk.
     pub fn new() -> Dump {
         Dump::default()
+    }
+
+    /// The same dot sets with the records of some keys, and without partitions.
+    pub(crate) fn only(&self, is_kept: impl Fn(&Key) -> bool) -> Dump {
+        let rows = self.iter().filter(|(key, _)| is_kept(key));
+        Dump {
+            rows: rows.map(|(key, versions)| (key.clone(), versions.clone())).collect(),
+            seen: self.seen.clone(),
+            collected: self.collected.clone(),
+            orphaned: self.orphaned.clone(),
+            orphans: self.orphans.iter().filter(|(key, _)| is_kept(key)).cloned().collect(),
+            placed: None,
+        }
+    }
+
+    /// The records of the whole disk, those of its partitions included.
+    pub(crate) fn with_partitions(&self) -> Cow<'_, Dump> {
+        let Some(placed) = &self.placed else { return Cow::Borrowed(self) };
+        let mut all = self.only(|_| true);
+        for replica in placed.replicas.values().filter(|replica| !replica.is_dropped) {
+            all.rows.extend(replica.records.rows.clone());
+        }
+        Cow::Owned(all)
     }
 }
 
@@ -62,6 +90,11 @@ impl<'a> IntoIterator for &'a Dump {
 /// # Errors
 /// The store cannot be read.
 pub fn dump(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
+    Ok(Dump { placed: PlacedDisk::read(store)?.map(Box::new), ..replica(store)? })
+}
+
+/// Reads the state of one replica.
+pub(super) fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     let records = rows::records(store, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)?;
     let rows = records.into_iter().filter_map(|(key, record)| Some((key, record.row()?.versions)));
     let mut dump: Dump = rows.filter(|(_, versions)| !versions.is_empty()).collect();

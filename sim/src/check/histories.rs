@@ -150,6 +150,11 @@ impl HistoryChecker {
     /// The disk of `node` is replaced: nothing is known of its content any more.
     pub fn forget(&mut self, node: &str) {
         self.was_disk_replaced = true;
+        self.handed_off(node);
+    }
+
+    /// `node` has dropped its replica, and need not hold anything any more.
+    pub(crate) fn handed_off(&mut self, node: &str) {
         for facts in self.keys.values_mut() {
             facts.held.remove(node);
         }

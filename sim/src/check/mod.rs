@@ -7,6 +7,7 @@ pub mod promises;
 pub mod violation;
 pub mod dump;
 
+pub(crate) mod placed;
 pub mod rank;
 pub mod no_invention;
 pub mod version_text;

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use reknit::model::Key;
+use reknit::model::{Key, PartitionId};
 
 /// A violation as a check finds it. The oracle or the harness adds the time and the node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +20,11 @@ impl Finding {
     /// A finding that is about no single key.
     pub fn new(code: &'static str, text: impl Into<String>) -> Finding {
         Finding { code, key: None, text: text.into() }
+    }
+
+    /// The same finding about the replica of a partition.
+    pub(crate) fn in_partition(self, partition: PartitionId) -> Finding {
+        Finding { text: format!("partition {partition}: {}", self.text), ..self }
     }
 
     /// A finding about a key.

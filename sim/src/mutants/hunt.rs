@@ -12,7 +12,7 @@ use crate::panics::catch_panic;
 use crate::run::{self, RunOptions, WorldKind};
 use crate::scenario::parse::{all_scenarios, load};
 use crate::scenario::{OnCrash, Scenario};
-use crate::{file_damage, partitions, plan, shrink};
+use crate::{file_damage, plan, shrink};
 
 /// The first run that failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -52,24 +52,23 @@ pub struct Small {
 pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     let began = run::wall_clock();
     let class = mutant.map_or(Class::Hard, |mutant| mutant.class);
-    match mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt) {
-        HuntingGround::Runs => {}
+    let ground = mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt);
+    match ground {
+        HuntingGround::Runs | HuntingGround::Partitions => {}
         HuntingGround::Membership => {
             return Ok((0..class.runs_max()).find_map(|seed| failing_membership_test(seed, began)));
-        }
-        HuntingGround::Partitions => {
-            let names = partitions::scenarios::NAMES.iter().filter(|_| class == Class::Hard);
-            let in_scenarios = names.map(|name| failing_partitions(Some(name), 0, began));
-            let in_runs = (0..class.runs_max()).map(|seed| failing_partitions(None, seed, began));
-            return Ok(in_scenarios.chain(in_runs).flatten().next());
         }
         HuntingGround::Storage => {
             return Ok((0..class.runs_max()).find_map(|seed| failing_crash_point(seed, began)));
         }
     }
+    let needs_placement = ground == HuntingGround::Partitions;
     if class == Class::Hard {
         for name in all_scenarios() {
             let scenario = load(&name)?;
+            if needs_placement && scenario.placements().next().is_none() {
+                continue;
+            }
             let seed = scenario.seed.unwrap_or(1);
             if let Some(kill) = failure(&plan::materialise(&scenario, seed), seed, began)? {
                 return Ok(Some(Kill { scenario: Some(name), ..kill }));
@@ -77,7 +76,9 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
         }
     }
     for seed in 0..class.runs_max() {
-        if let Some(kill) = failure(&plan::random_run(seed), seed, began)? {
+        let plan =
+            if needs_placement { plan::random_run_with_placement(seed) } else { plan::random_run(seed) };
+        if let Some(kill) = failure(&plan, seed, began)? {
             return Ok(Some(kill));
         }
     }
@@ -89,20 +90,6 @@ fn failing_membership_test(seed: u64, began: Instant) -> Option<Kill> {
         let violation = catch_panic(|| test(seed)).err()?;
         let (signature, seconds) = (name.replace('_', " "), began.elapsed().as_secs_f64());
         Some(Kill { scenario: None, seed, signature, violation, seconds, small: None })
-    })
-}
-
-fn failing_partitions(scenario: Option<&str>, seed: u64, began: Instant) -> Option<Kill> {
-    let run = catch_panic(|| partitions::run(scenario, seed, WorldKind::Fast));
-    let violation = run.map_or_else(Some, |run| run.violations.into_iter().next())?;
-    let signature = violation.split(':').next().unwrap_or_default().to_owned();
-    Some(Kill {
-        scenario: scenario.map(str::to_owned),
-        seed,
-        signature,
-        violation,
-        seconds: began.elapsed().as_secs_f64(),
-        small: None,
     })
 }
 

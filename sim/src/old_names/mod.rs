@@ -4,3 +4,4 @@
 mod members;
 pub(crate) mod paths;
 pub(crate) mod words;
+mod test_disk;

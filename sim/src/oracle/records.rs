@@ -57,6 +57,20 @@ impl Oracle {
         self.judge_records(Sighting { at, node, site: Site::Dump }, records);
     }
 
+    /// A node has dropped its replica, which held `records`. From now on, the `others` must keep what they hold.
+    pub(super) fn handed_off(&mut self, at: Duration, node: &str, records: &Dump, others: &[(&str, Dump)]) {
+        self.dumped(at, node, records);
+        for (other, records) in others {
+            self.dumped(at, other, records);
+        }
+        self.histories.handed_off(node);
+        self.siblings.forget(node);
+        self.counters.handed_off(node);
+        let node = self.facts.node_number(node);
+        self.facts.forget(node);
+        self.durability_epoch += 1;
+    }
+
     /// The record of a key on a node's disk was corrupted. [`Oracle::disk_replaced`] follows with the intact
     /// records.
     pub fn record_corrupted(&mut self, node: &str, key: &Key) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Refusal, Reply, Stamp, Version, VersionId};
+use reknit::model::{PartitionId, Refusal, Reply, Stamp, Version, VersionId};
 
 use super::tally::CountedEvent;
 use super::{ClientOp, MultiVersionWrite, OpId, OpState, Oracle, Sighting};
@@ -50,6 +50,13 @@ impl Oracle {
             OpState::Lost => {}
         }
         self.ops.insert(op, client_op);
+    }
+
+    /// The node of an operation has not carried it out, because another one did.
+    pub(super) fn withdraw(&mut self, at: Duration, op: OpId) {
+        let tally = std::mem::take(&mut self.tally);
+        self.answered(at, op, &Reply::Refused(Refusal::NotServing(PartitionId::UNPLACED)));
+        self.tally = tally;
     }
 
     fn judge_multi_version_write(&mut self, at: Duration, write: MultiVersionWrite, id: &VersionId) {

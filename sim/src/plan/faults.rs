@@ -235,7 +235,7 @@ fn boundary(rng: &mut Draws, kinds: &Kinds) -> Boundary {
 }
 
 fn point(rng: &mut Draws) -> Point {
-    let points: Vec<Point> = Point::all().collect();
+    let points: Vec<Point> = Point::all().filter(|point| !point.needs_placement()).collect();
     *rng.pick(&points)
 }
 

@@ -12,6 +12,7 @@ pub mod draws;
 mod faults;
 pub mod kinds;
 mod materialise;
+mod placement;
 mod surroundings;
 
 use std::time::Duration;
@@ -28,6 +29,9 @@ use crate::scenario::Scenario;
 /// Duration of the faults in a random run; the final checks follow.
 pub const RUN_TIME: Duration = Duration::from_secs(60);
 
+/// Stands for [`random_run_with_placement`] where the command line expects the name of a scenario.
+pub const RANDOM_PLACEMENT: &str = "random-placement";
+
 /// Groups of faults that change which data must survive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
@@ -41,6 +45,16 @@ pub struct Faults {
 pub fn random_run(seed: u64) -> Scenario {
     let mut rng = Draws::of(seed, "faults");
     random_run_with(seed, Faults { disk_loss: rng.chance(40), membership: rng.chance(30) })
+}
+
+/// The random run of this seed with placement rules. Nodes join and leave more often, because that moves partitions.
+pub fn random_run_with_placement(seed: u64) -> Scenario {
+    let mut rng = Draws::of(seed, "faults");
+    let mut scenario =
+        random_run_with(seed, Faults { disk_loss: rng.chance(40), membership: rng.chance(60) });
+    placement::add(seed, &mut scenario);
+    scenario.about = scenario.about.replacen(" nodes,", " nodes with placement rules,", 1);
+    scenario
 }
 
 /// The random run of this seed, with these groups of faults.

@@ -117,6 +117,9 @@ fn kind(step: &Step) -> Option<&'static str> {
         | Step::Delete { .. }
         | Step::Get { .. }
         | Step::Call { .. }
+        | Step::Placement(_)
+        | Step::ImportSparse { .. }
+        | Step::Copy { .. }
         | Step::Expect(_)
         | Step::StopWorkload => {
             return None;

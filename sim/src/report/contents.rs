@@ -17,6 +17,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
             vec![key]
         }
         Message::Data(Data { data, .. }) => keys(data),
+        Message::Partition(message) => keys(&message.message),
         Message::MemberTable(_)
         | Message::Ping(_)
         | Message::Pong(_)
@@ -33,7 +34,6 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Evidence(_)
         | Message::ResyncCheck(_)
         | Message::ResyncVerdicts(_)
-        | Message::Partition(_)
         | Message::ForwardedRequest(_)
         | Message::ForwardedReply(_)
         | Message::NoticeBatch(_)

@@ -10,6 +10,7 @@ pub mod help;
 pub mod lexer;
 pub(crate) mod operands;
 pub mod parse;
+pub(crate) mod placement;
 pub mod points;
 pub mod schema;
 pub mod power;
@@ -24,6 +25,7 @@ use reknit::model::{Lifetime, Policies};
 use reknit::node::buggify::RareBehavior;
 use reknit::node::settings::CollisionRule;
 
+pub use placement::PlacementStep;
 pub use points::Point;
 
 /// A scenario, parsed from a file or drawn from a seed.
@@ -333,6 +335,26 @@ pub enum Step {
         node: String,
         /// The call.
         call: calls::Call,
+    },
+    /// `place`, `label` and `capacity`: take effect at the next start of a node.
+    Placement(PlacementStep),
+    /// `import-sparse N PREFIX COUNT`: imports versions of another cluster, with a gap after each dot.
+    ImportSparse {
+        /// The node that receives the request.
+        node: String,
+        /// The keys are this prefix and a number from 1.
+        prefix: Vec<u8>,
+        /// The number of keys.
+        count: u64,
+    },
+    /// `copy A X Y [acquainted]`: restores a backup of A as a second cluster on the same network.
+    Copy {
+        /// The node whose backup is restored.
+        from: String,
+        /// The nodes of the second cluster.
+        to: Vec<String>,
+        /// Whether their member tables already contain each other.
+        are_acquainted: bool,
     },
 }
 

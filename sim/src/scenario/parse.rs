@@ -4,6 +4,7 @@
 //! Nothing is ignored. An unknown word, node or field is an error that names file, line and column, the input
 //! and what was expected.
 
+mod placement;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -75,7 +76,11 @@ pub fn load(name: &str) -> Result<Scenario, ScenarioError> {
 fn folders() -> Vec<PathBuf> {
     let built = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new("."));
     let roots = [Path::new("scenarios").to_owned(), built.join("scenarios")];
-    roots.into_iter().flat_map(|root| [root.join("regressions"), root]).rev().collect()
+    roots
+        .into_iter()
+        .flat_map(|root| [root.join("placement"), root.join("regressions"), root])
+        .rev()
+        .collect()
 }
 
 fn find(name: &str) -> Result<PathBuf, ScenarioError> {
@@ -256,11 +261,13 @@ impl SourceText<'_> {
     }
 
     fn cluster(&self, value: &Spanned<Tree>, scenario: &mut Scenario) -> ParseResult<()> {
-        for (key, value) in self.map(value, "a mapping such as { nodes: a b c }")? {
+        let fields = self.map(value, "a mapping such as { nodes: a b c }")?;
+        for (key, value) in fields {
             match key.value.as_str() {
                 "nodes" => self.nodes(value, &mut scenario.nodes, &scenario.later)?,
                 "later" => self.nodes(value, &mut scenario.later, &scenario.nodes)?,
                 "config" => self.config(value, &mut scenario.config)?,
+                "labels" | "capacity" => {}
                 _ => return self.unknown("cluster", key, &[]),
             }
         }
@@ -275,7 +282,7 @@ impl SourceText<'_> {
                 0,
                 format!("found {all} nodes, expected at most {NODES_MAX}"),
             )),
-            _ => Ok(()),
+            _ => self.placement(fields, scenario),
         }
     }
 
@@ -322,6 +329,8 @@ impl SourceText<'_> {
                 "max_clock_drift" => &mut config.max_clock_drift,
                 "tombstone_grace" => &mut config.tombstone_grace,
                 "bootstrap_window" => &mut config.bootstrap_window,
+                // These become steps, once all nodes are known.
+                "placement" | "labels" | "capacity" => continue,
                 "policies" => {
                     config.policies = self.figure(&in_one_line(value), policies)?;
                     continue;

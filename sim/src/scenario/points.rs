@@ -12,7 +12,7 @@ use crate::old_names::words as old_words;
 
 /// Names of all points, and what a node does there.
 ///
-/// Random runs draw a point by its position, so new points go to the end.
+/// Random runs draw a point by its position, so new points go to the end. The last ones need placement rules.
 pub const POINTS: &[(&str, &str)] = &[
     ("reply", "answers a client"),
     ("push", "pushes its own writes to a peer"),
@@ -29,7 +29,16 @@ pub const POINTS: &[(&str, &str)] = &[
     ("sync-open", "opens a sync session"),
     ("sync-message", "sends a sync message"),
     ("repair", "repairs a stale copy that a read found"),
+    ("forwarded-request", "forwards a request to a node that holds its key"),
+    ("forwarded-reply", "answers such a request"),
+    ("partition-gaining", "begins to copy a partition"),
+    ("partition-gained", "has all data of a partition"),
+    ("partition-losing", "begins to hand off a partition"),
+    ("partition-lost", "has dropped a partition"),
 ];
+
+/// The position of the first point that needs placement rules.
+const FIRST_PLACED: usize = 15;
 
 /// A point, by its position in [`POINTS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,6 +48,11 @@ impl Point {
     /// All points, in the order of [`POINTS`].
     pub fn all() -> impl Iterator<Item = Point> {
         (0..POINTS.len()).map(Point)
+    }
+
+    /// Whether only nodes with placement rules reach this point.
+    pub(crate) fn needs_placement(self) -> bool {
+        self.0 >= FIRST_PLACED
     }
 
     /// The point of this name.
@@ -57,7 +71,8 @@ impl Point {
         let name = match output {
             Output::Reply { .. } => Some("reply"),
             Output::Send { message, .. } => name_of(message),
-            Output::Event(_) | Output::Stop => None,
+            Output::Event(event) => Some(event.name).filter(|_| self.needs_placement()),
+            Output::Stop => None,
         };
         name == Some(self.name())
     }
@@ -73,6 +88,9 @@ impl fmt::Display for Point {
 fn name_of(message: &Message) -> Option<&'static str> {
     match message {
         Message::Data(message) => name_of(&message.data),
+        Message::Partition(message) => name_of(&message.message),
+        Message::ForwardedRequest(_) => Some("forwarded-request"),
+        Message::ForwardedReply(_) => Some("forwarded-reply"),
         Message::Push(_) => Some("push"),
         Message::Durable(_) => Some("durable"),
         Message::Pull(_) => Some("pull"),

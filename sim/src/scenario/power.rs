@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Scenario, Step};
+use reknit::model::Placement;
+
+use super::{PlacementStep, Scenario, Step};
 
 /// The state of a node at one moment of a timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +37,8 @@ impl PowerState {
 #[derive(Clone, Debug)]
 pub struct PowerStates {
     nodes: BTreeMap<String, PowerState>,
+    /// The latest placement rules.
+    rules: Placement,
 }
 
 impl PowerStates {
@@ -42,7 +46,7 @@ impl PowerStates {
     pub fn of(scenario: &Scenario) -> PowerStates {
         let first = scenario.nodes.iter().map(|node| (node.clone(), PowerState::On));
         let later = scenario.later.iter().map(|node| (node.clone(), PowerState::Later));
-        PowerStates { nodes: first.chain(later).collect() }
+        PowerStates { nodes: first.chain(later).collect(), rules: Placement::default() }
     }
 
     /// The state of this node.
@@ -89,6 +93,22 @@ impl PowerStates {
             Step::Join(node) => self.turn(node, &[Later, Left], On, "it cannot join"),
             Step::Leave(node) => self.turn(node, &[On], Left, "it cannot leave"),
             Step::Remove(node) => self.need(node, &[On, Paused, Off, Left], "it cannot be removed"),
+            Step::Placement(PlacementStep::Rules(rules)) => {
+                rules.check_refines(&self.rules).map_err(|error| error.to_string())?;
+                self.rules = rules.clone();
+                Ok(())
+            }
+            Step::Placement(_) => Ok(()),
+            Step::ImportSparse { node, .. } => {
+                self.need(node, &[On, Paused, Off, Left], "it cannot take requests")
+            }
+            Step::Copy { from, to, .. } => {
+                self.need(from, &[On, Paused, Off, Left], "its disk cannot be copied")?;
+                let mut after = self.clone();
+                to.iter().try_for_each(|node| after.turn(node, &[Later], On, "it cannot begin as a copy"))?;
+                *self = after;
+                Ok(())
+            }
             Step::Partition(sides) => self.partition(sides),
             Step::Cut { from, to } if from == to => Err(format!("{from} cannot be cut from itself")),
             Step::Expect(_)

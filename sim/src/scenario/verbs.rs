@@ -9,6 +9,7 @@ use super::operands::{
     factor, read_asked, read_boundary, read_count, read_delete, read_expect, read_get, read_partition,
     read_point, read_put, read_set,
 };
+use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
 use super::{Expectation, Setting, Step};
 use crate::old_names::words as old_words;
 
@@ -211,7 +212,8 @@ pub const VERBS: &[Verb] = &[
     Verb {
         word: "leave",
         forms: &["leave N"],
-        meaning: "N leaves the cluster gracefully and its process ends",
+        meaning: "N leaves the cluster gracefully and its process ends. With placement rules, it first hands off its \
+                  partitions",
         examples: &["leave c"],
         read: |_, line| one_node(line, Step::Leave),
     },
@@ -326,6 +328,43 @@ pub const VERBS: &[Verb] = &[
             let value = line.figure("a time such as 10s", duration)?;
             Ok(vec![Step::Configure(node, Setting { name, value })])
         },
+    },
+    Verb {
+        word: "place",
+        forms: &["place PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE] …"],
+        meaning: "gives each node these placement rules at its next start. When the faults end, nodes with earlier rules \
+                  are restarted",
+        examples: &["place =8x2", "place =8x2 site/=1@site=x"],
+        read: |_, line| read_place(line),
+    },
+    Verb {
+        word: "label",
+        forms: &["label N [NAME=VALUE …]"],
+        meaning: "replaces the labels of N from its next start on",
+        examples: &["label b site=x zone=1"],
+        read: |_, line| read_label(line),
+    },
+    Verb {
+        word: "capacity",
+        forms: &["capacity N NUMBER"],
+        meaning: "changes the capacity of N from its next start on",
+        examples: &["capacity b 4"],
+        read: |_, line| read_capacity(line),
+    },
+    Verb {
+        word: "import-sparse",
+        forms: &["import-sparse N PREFIX NUMBER"],
+        meaning: "imports NUMBER keys of another cluster at N. Their dots have a gap after each one",
+        examples: &["import-sparse a row/ 300"],
+        read: |_, line| read_import(line),
+    },
+    Verb {
+        word: "copy",
+        forms: &["copy A X [Y …] [acquainted]"],
+        meaning: "restores a backup of A on nodes of `cluster.later`, and starts them as a second cluster until the faults \
+                  end. With `acquainted`, their member tables already contain each other",
+        examples: &["copy a d"],
+        read: |_, line| read_copy(line),
     },
     Verb {
         word: "skew",

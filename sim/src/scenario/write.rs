@@ -236,6 +236,13 @@ impl fmt::Display for Step {
             Step::Wipe(node) => write!(f, "wipe {node}"),
             Step::Upgrade(node) => write!(f, "upgrade {node}"),
             Step::Downgrade(node) => write!(f, "downgrade {node}"),
+            Step::Placement(step) => step.fmt(f),
+            Step::ImportSparse { node, prefix, count } => {
+                write!(f, "import-sparse {node} {} {count}", show_key(prefix))
+            }
+            Step::Copy { from, to, are_acquainted } => {
+                write!(f, "copy {from} {}{}", to.join(" "), if *are_acquainted { " acquainted" } else { "" })
+            }
             Step::Backup(node) => write!(f, "backup {node}"),
             Step::Restore(node) => write!(f, "restore {node}"),
             Step::Clone { from, to } => write!(f, "clone {from} {to}"),

@@ -75,7 +75,7 @@ impl Kind {
     pub const ALL: [Kind; 7] =
         [Kind::Links, Kind::Weather, Kind::Power, Kind::Pauses, Kind::Clocks, Kind::Disks, Kind::Members];
 
-    /// The kind of a step. `None` for requests and checks.
+    /// The kind of a step. `None` for requests, checks and placement.
     pub fn of(step: &Step) -> Option<Kind> {
         match step {
             Step::Put { .. }
@@ -93,7 +93,8 @@ impl Kind {
             | Step::Clog(_)
             | Step::Unclog(_) => Some(Kind::Weather),
             Step::Slow(..) | Step::Configure(..) => Some(Kind::Pauses),
-            Step::Corrupt(..) => Some(Kind::Disks),
+            Step::Corrupt(..) | Step::Copy { .. } => Some(Kind::Disks),
+            Step::Placement(_) | Step::ImportSparse { .. } => None,
             Step::IsolateOn(..) => Some(Kind::Links),
             Step::Crash { .. } | Step::Restart(_) => Some(Kind::Power),
             Step::Pause(_) | Step::Resume(_) => Some(Kind::Pauses),
@@ -166,6 +167,9 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Backup(_)
             | Step::Corrupt(..)
             | Step::Configure(..)
+            | Step::Placement(_)
+            | Step::ImportSparse { .. }
+            | Step::Copy { .. }
             | Step::Upgrade(_)
             | Step::Downgrade(_)
             | Step::Join(_)
@@ -308,6 +312,9 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Configure(node, _)
         | Step::Thaw(node) => vec![node],
         Step::Clone { from, to } | Step::Cut { from, to } => vec![from, to],
+        Step::Placement(step) => step.node_mut().into_iter().collect(),
+        Step::ImportSparse { node, .. } => vec![node],
+        Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
         Step::Partition(sides) => sides.iter_mut().flatten().collect(),
         Step::Expect(_)
         | Step::Heal

@@ -4,6 +4,7 @@
 //! tick, then a bounded number of frames and requests, then one flush. The outputs are sent after the disk has
 //! persisted the writes. Until then the node is busy, and new inputs wait for its next turn.
 
+mod corruption;
 mod machine;
 
 use std::cmp::Reverse;
@@ -12,11 +13,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use reknit::model::{Key, NodeId, RequestId};
-use reknit::node::{Input, Node, Output};
+use reknit::node::{Input, Output, StateMachine};
 use reknit::protocol::wire::codec;
 use reknit::storage::memory::{Memory, Tables};
 use reknit::storage::{Storage, Table};
 
+use super::node::AnyNode;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
 use crate::check::{self, Dump};
 use crate::links::FrameCopy;
@@ -145,6 +147,8 @@ impl FastWorld {
             }
             Order::Inspect => self.inspect(harness),
             Order::Serve(node) => harness.serve(self.at, node, &self.machines),
+            Order::ReadDisks => harness.disks_read(self.at, self.dumps()),
+            Order::Export(node) => harness.exported(self.machines[node].durable()),
             Order::Over => unreachable!("the caller ends the run"),
         }
     }
@@ -278,6 +282,9 @@ impl FastWorld {
                 return;
             }
         }
+        if harness.wants_disks() {
+            harness.judge_turn(self.at, node, &self.dumps());
+        }
         if let Some(collection) = harness.take_new_collection() {
             let seen = self.machines.iter().map(FastMachine::accounted_for);
             let known = self.machines[collection.node].member_names();
@@ -329,14 +336,14 @@ impl FastWorld {
     }
 
     fn start(&mut self, harness: &mut Harness, node: usize) {
-        let start = harness.node_started(self.at, node);
+        let mut start = harness.node_started(self.at, node);
         let now = harness.now(node, self.at);
         let machine = &mut self.machines[node];
         let mut store = Memory::new(std::mem::take(&mut machine.disk));
-        if let Some(past) = start.past {
+        if let Some(past) = start.past.take() {
             store.apply(past).and_then(|()| store.persist()).expect("a disk in memory does not fail");
         }
-        match catch_panic(|| Node::open(store, start.settings, start.rng, now)) {
+        match catch_panic(|| AnyNode::open(store, start, harness.placement_of(node), now)) {
             Ok(Ok(mut opened)) => {
                 machine.message_number = opened.draw();
                 machine.node = Some(opened);
@@ -352,6 +359,9 @@ impl FastWorld {
         machine.disk = machine.power_off();
         let remaining = machine.dump();
         harness.crashed(self.at, node, boundary, &remaining);
+        if harness.wants_disks() {
+            harness.judge_turn(self.at, node, &self.dumps());
+        }
     }
 
     /// Carries out the corruptions that were ordered for a node.
@@ -368,6 +378,10 @@ impl FastWorld {
     fn replace_disk(&mut self, harness: &mut Harness, node: usize, disk: Tables) {
         self.machines[node].disk = disk;
         harness.disk_replaced(self.at, node, &self.machines[node].dump(), self.dumps_without(node));
+    }
+
+    fn dumps(&self) -> Vec<Dump> {
+        self.machines.iter().map(FastMachine::dump).collect()
     }
 
     fn dumps_without(&self, node: usize) -> Vec<(usize, Dump)> {
@@ -393,26 +407,13 @@ impl FastWorld {
     }
 
     fn summaries(&self, harness: &Harness) -> Vec<NodeSummary> {
-        let summary = |(node, machine): (usize, &FastMachine)| NodeSummary {
-            node: self.ids[node].to_string(),
-            state: harness.state_name(node),
-            records: machine.durable().rows(Table::Records).len(),
-            root: hash(machine.durable(), Table::Records),
-            seen: hash(machine.durable(), Table::Seen),
+        let summary = |(node, machine): (usize, &FastMachine)| {
+            let summary =
+                NodeSummary::read(self.ids[node].as_str(), harness.state_name(node), machine.durable());
+            summary.expect("a disk in memory does not fail")
         };
         self.machines.iter().enumerate().map(summary).collect()
     }
-}
-
-fn hash(tables: &Tables, table: Table) -> u64 {
-    let mut hasher = xxhash_rust::xxh3::Xxh3Default::new();
-    for (key, value) in tables.rows(table) {
-        hasher.update(&(key.len() as u64).to_le_bytes());
-        hasher.update(key);
-        hasher.update(&(value.len() as u64).to_le_bytes());
-        hasher.update(value);
-    }
-    hasher.digest()
 }
 
 #[doc(hidden)]

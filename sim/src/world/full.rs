@@ -112,6 +112,17 @@ impl Conductor {
                 let state = &mut *world.state();
                 state.harness.serve(at, node, &state.machines);
             }
+            Order::ReadDisks => {
+                let state = &mut *world.state();
+                state.harness.disks_read(at, state.dumps());
+            }
+            Order::Export(node) => {
+                let state = &mut *world.state();
+                state.machines[node].read_durable(|store| {
+                    state.harness.exported(store);
+                    Ok(())
+                });
+            }
             Order::Until(_) | Order::Over => unreachable!("the caller executes them"),
         }
     }

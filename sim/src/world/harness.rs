@@ -5,12 +5,15 @@
 mod calls;
 mod clients;
 mod clock_bounds;
+mod copies;
 mod details;
 mod judge;
 mod levels;
 mod monitors;
+mod moves;
 mod nodes;
 mod observations;
+mod partitions;
 mod phases;
 mod progress;
 mod script;
@@ -30,11 +33,13 @@ use crate::check::bounded::Sizes;
 use crate::check::version_names::VersionNames;
 use crate::check::{Finding, Phase, Site, Violation, promises};
 use crate::links::SimLinks;
-use crate::oracle::{Oracle, VIOLATIONS_MAX};
+use crate::oracle::VIOLATIONS_MAX;
+use crate::oracle::groups::Groups;
 use crate::scenario::{OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
 use monitors::{Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, Traffic};
 use nodes::{NodePower, SimNode};
+use partitions::PartitionMonitors;
 use progress::{Inspection, RunState};
 use script::Script;
 
@@ -68,7 +73,8 @@ pub struct Harness {
     pub sizes: Sizes,
     /// Collects details for trace observers that want them.
     details: Option<DetailMonitor>,
-    oracle: Oracle,
+    partitions: PartitionMonitors,
+    oracle: Groups,
     version_names: VersionNames,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
@@ -94,10 +100,9 @@ impl Harness {
     pub fn new(scenario: &Scenario, seed: u64, until: Option<Duration>, trace: Trace) -> Harness {
         let names: Vec<String> = scenario.all_nodes().cloned().collect();
         let settings = settings::settings(scenario);
-        let mut oracle = Oracle::new();
-        oracle.set_clock_bounds(clock_bounds::clock_bounds(scenario, &settings));
-        oracle.set_policies(scenario.config.policies.clone());
-        oracle.set_size(scenario.nodes.len());
+        let bounds = clock_bounds::clock_bounds(scenario, &settings);
+        let oracle =
+            Groups::new(&scenario.placements().collect::<Vec<_>>(), &scenario.config.policies, bounds);
         let nodes = names.iter().zip(settings);
         Harness {
             links: SimLinks::new(&scenario.network, &names, seed),
@@ -118,6 +123,7 @@ impl Harness {
             collections: CollectionMonitor::default(),
             levels: LevelMonitor::default(),
             sizes: Sizes::new(scenario.end()),
+            partitions: PartitionMonitors::default(),
             oracle,
             version_names: VersionNames::default(),
             violations: Vec::new(),
@@ -139,7 +145,7 @@ impl Harness {
     /// Whether the run must end now, before the end of the scenario.
     pub fn is_cut_short(&self) -> bool {
         let is_stopped = self.limits.stop.as_ref().is_some_and(|stop| stop.load(Ordering::Relaxed));
-        let has_violation = || !self.violations.is_empty() || !self.oracle.violations().is_empty();
+        let has_violation = || !self.violations.is_empty() || self.oracle.has_violations();
         self.has_node_failed || is_stopped || self.limits.stops_at_violation && has_violation()
     }
 
@@ -205,7 +211,7 @@ impl Harness {
             self.report(at, Site::Phase(Phase::Quiet), None, finding);
         }
         let mut violations = std::mem::take(&mut self.violations);
-        for mut violation in self.oracle.violations().to_vec() {
+        for mut violation in self.oracle.violations() {
             violation.text = self.version_names.rewrite(violation.key.as_ref(), &violation.text);
             let event = TraceEvent::Broken { code: violation.code, text: &violation.text };
             let node = violation.node.as_ref().and_then(|name| self.node_called(name));

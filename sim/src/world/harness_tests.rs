@@ -13,6 +13,7 @@ use reknit::protocol::wire::message::{Pull, Refuse, Repair, Selection};
 use super::*;
 use crate::check::Dump;
 use crate::clocks::START_MILLIS;
+use crate::scenario::parse::parse;
 use crate::scenario::{CheckedNodes, Expectation, Found, Step, Timed};
 
 fn scenario() -> Scenario {
@@ -258,4 +259,30 @@ fn a_level_that_rises_past_a_member_or_rises_twice_is_detected() {
     assert_eq!(violations(true, 1), [""; 0]);
     assert_eq!(violations(false, 1), ["LEVEL"]);
     assert_eq!(violations(true, 2), ["LEVEL"]);
+}
+
+#[test]
+fn a_partition_that_its_owners_never_get_is_a_move_without_end() {
+    let scenario = parse("s.yaml", "cluster: { nodes: a b, config: { placement: =1 } }").unwrap();
+    let found = violations(&scenario, |harness, at, order| {
+        let Order::ReadDisks = order else { return false };
+        harness.disks_read(at, vec![Dump::new(); 2]);
+        true
+    });
+    assert_eq!(found, ["L-MOVE"]);
+}
+
+#[test]
+fn a_node_must_not_send_to_a_copy_of_its_cluster() {
+    let scenario = parse("s.yaml", "{ cluster: { nodes: a b, later: x }, timeline: [1s copy a x] }").unwrap();
+    let sending = |receiver: usize| {
+        violations(&scenario, |harness, at, order| {
+            let Order::Export(_) = order else { return false };
+            let (to, reason) = (harness.nodes[receiver].settings.address.clone(), "because".into());
+            harness.output_emitted(at, 0, &Output::Send { to, message: Message::Refuse(Refuse { reason }) });
+            true
+        })
+    };
+    assert_eq!(sending(1), [""; 0]);
+    assert_eq!(sending(2), ["APART"]);
 }

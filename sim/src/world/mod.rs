@@ -10,6 +10,7 @@ pub mod result;
 pub mod requests;
 pub mod settings;
 pub mod harness;
+mod node;
 pub mod fast;
 pub mod full;
 

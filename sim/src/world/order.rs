@@ -56,6 +56,10 @@ pub enum Order {
     Over,
     /// Let the store of a running node read its disk: call `Harness::serve`.
     Serve(usize),
+    /// Read all disks, then call `Harness::disks_read`.
+    ReadDisks,
+    /// Pass the durable state of a node's disk to `Harness::exported`.
+    Export(usize),
 }
 
 /// The number of outputs that a turn sends before its ordered crash. `None` if the node does not crash while it sends

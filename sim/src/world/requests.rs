@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use reknit::model::{Ack, Condition, Key, Lifetime, Refusal, Reply, Request, Token};
 
-use crate::check::promises::{ALIVE, EXPECT};
+use crate::check::promises::{ALIVE, EXPECT, SERVED};
 use crate::scenario::{Found, WriteOptions};
 
 /// Time that a client waits for `ack=N` and `read=N`.
@@ -126,6 +126,8 @@ pub enum ExpectedReply {
     Finds(Found),
     /// Any successful read, with or without a value. It shows that the node is alive.
     Alive,
+    /// Any successful read of a key whose holder is reachable.
+    Served,
 }
 
 impl ExpectedReply {
@@ -135,7 +137,7 @@ impl ExpectedReply {
             ExpectedReply::Any => return None,
             ExpectedReply::Status(status) => format!("status {status}"),
             ExpectedReply::Finds(found) => describe_found(found),
-            ExpectedReply::Alive => "a successful read".to_owned(),
+            ExpectedReply::Alive | ExpectedReply::Served => "a successful read".to_owned(),
         };
         let Some(reply) = reply else { return Some(format!("expected {expected}, but no reply came")) };
         (!self.is_met_by(reply)).then(|| format!("expected {expected}, but got {}", describe(reply)))
@@ -145,6 +147,7 @@ impl ExpectedReply {
     pub fn code(&self) -> &'static str {
         match self {
             ExpectedReply::Alive => ALIVE,
+            ExpectedReply::Served => SERVED,
             ExpectedReply::Any | ExpectedReply::Status(_) | ExpectedReply::Finds(_) => EXPECT,
         }
     }
@@ -153,6 +156,7 @@ impl ExpectedReply {
         match (self, reply) {
             (ExpectedReply::Any, _) | (ExpectedReply::Alive, Reply::Value(_)) => true,
             (ExpectedReply::Alive, _) => false,
+            (ExpectedReply::Served, reply) => matches!(status(reply), 200 | 404 | 409),
             // The API returns 204 for a successful delete and 200 for everything else that succeeds.
             (ExpectedReply::Status(expected), reply) => {
                 let status = status(reply);
@@ -215,5 +219,13 @@ mod tests {
         assert_eq!(judge(None), Some("ALIVE"));
         assert_eq!(judge(Some(&Reply::Refused(Refusal::DiskFull))), Some("ALIVE"));
         assert_eq!(judge(Some(&Reply::Value(None))), None);
+    }
+
+    #[test]
+    fn a_key_with_a_reachable_holder_must_be_served() {
+        let judge =
+            |reply: Reply| ExpectedReply::Served.judge(Some(&reply)).map(|_| ExpectedReply::Served.code());
+        assert_eq!(judge(Reply::Refused(Refusal::NotServing(Default::default()))), Some("SERVED"));
+        assert_eq!(judge(Reply::Value(None)), None);
     }
 }

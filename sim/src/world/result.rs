@@ -1,7 +1,13 @@
 //! The result of a run, before it is written to files.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::time::Duration;
+
+use reknit::model::PartitionId;
+use reknit::storage::partition::{self, PartitionReader};
+use reknit::storage::{RawRow, Read, StorageError, Table};
+use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::check::Violation;
 
@@ -18,6 +24,37 @@ pub struct NodeSummary {
     pub root: u64,
     /// Hash of the dots that the node has seen.
     pub seen: u64,
+}
+
+impl NodeSummary {
+    /// Summarises the disk of a node, with all its partitions.
+    pub(super) fn read(
+        node: &str,
+        state: &'static str,
+        store: &dyn Read,
+    ) -> Result<NodeSummary, StorageError> {
+        let (dropped, mut replicas) = (partition::dropped(store)?, partition::stored_partitions(store)?);
+        replicas.retain(|id| !dropped.contains(id));
+        replicas.insert(0, PartitionId::UNPLACED);
+        let rows = |table| -> Result<Vec<RawRow>, StorageError> {
+            let all = (Bound::Unbounded, Bound::Unbounded);
+            let scan =
+                |id: &PartitionId| PartitionReader::new(store, *id).scan(table, all, usize::MAX, false);
+            Ok(replicas.iter().map(scan).collect::<Result<Vec<_>, _>>()?.concat())
+        };
+        let records = rows(Table::Records)?;
+        let (root, seen) = (hash(&records), hash(&rows(Table::Seen)?));
+        Ok(NodeSummary { node: node.to_owned(), state, records: records.len(), root, seen })
+    }
+}
+
+fn hash(rows: &[RawRow]) -> u64 {
+    let mut hasher = Xxh3Default::new();
+    for bytes in rows.iter().flat_map(|(key, value)| [key, value]) {
+        hasher.update(&(bytes.len() as u64).to_le_bytes());
+        hasher.update(bytes);
+    }
+    hasher.digest()
 }
 
 /// The result of a run.

@@ -36,8 +36,11 @@ impl SourceText<'_> {
         let mut progress = TimelineState {
             nodes: scenario.all_nodes().cloned().collect(),
             power: PowerStates::of(scenario),
-            steps: Vec::new(),
+            steps: scenario.timeline.clone(),
         };
+        for Timed { step, .. } in &scenario.timeline {
+            progress.power.play(step).map_err(|message| self.error(value.referenced, 0, message))?;
+        }
         for item in self.list(value)? {
             match &item.value {
                 Tree::Map(entries) if entries.iter().any(|(head, _)| head.value.starts_with("repeat ")) => {

@@ -5,23 +5,25 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use reknit::model::{Request, RequestId};
-use reknit::node::{Input, Node, Output};
+use reknit::node::{Input, Output, StateMachine};
 use reknit::protocol::wire::codec::Assembler;
 use reknit::storage::memory::{Fails, Memory, Tables};
-use reknit::storage::{Read, StorageError, Table, rows};
+use reknit::storage::{Read, StorageError};
 use reknit::store::SharedReader;
 
+use super::corruption;
 use crate::calls::WorldDisks;
 use crate::check::dump::{self, AccountedFor, Dump};
 use crate::random::MomentRng;
 use crate::scenario::Boundary;
 use crate::world::Harness;
+use crate::world::node::AnyNode;
 use crate::world::order::outputs_before_crash;
 
 #[derive(Default)]
 pub(super) struct FastMachine {
     /// The running node, which has the disk.
-    pub node: Option<Node<Memory>>,
+    pub node: Option<AnyNode<Memory>>,
     /// The disk while no node runs.
     pub disk: Tables,
     pub backup: Option<Tables>,
@@ -169,20 +171,7 @@ impl FastMachine {
             Some(node) => node.store_mut().tables_mut(),
             None => &mut self.disk,
         };
-        let records = tables.rows(Table::Records);
-        let drawn = rng.below(records.len().max(1) as u64) as usize;
-        let key = key.or_else(|| records.keys().nth(drawn).cloned())?;
-        // Large records have parts in other tables.
-        let mut places = vec![(Table::Records, key.clone())];
-        for table in [Table::Versions, Table::Bodies] {
-            let parts = tables.rows(table).keys().filter(|place| rows::is_of(table, place, &key));
-            places.extend(parts.map(|place| (table, place.clone())));
-        }
-        let (table, place) = places.swap_remove(rng.below(places.len() as u64) as usize);
-        let value = tables.rows_mut(table).get_mut(&place).filter(|value| !value.is_empty())?;
-        let at = rng.below(value.len() as u64) as usize;
-        value[at] ^= 1 << rng.below(8);
-        Some(key)
+        corruption::flip_bit(tables, key, rng)
     }
 }
 

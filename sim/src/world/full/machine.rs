@@ -12,7 +12,7 @@ use madsim::runtime::Handle;
 use madsim::task::NodeId as Host;
 use reknit::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use reknit::model::{Instant, NodeId, Now, RequestId};
-use reknit::node::{Input, Node, Output};
+use reknit::node::{Input, Output};
 use reknit::protocol::wire::codec::WireError;
 use reknit::storage::{Storage, StorageError};
 use tokio::sync::mpsc;
@@ -24,6 +24,7 @@ use crate::disks::{PoweredDisk, SimEngine};
 use crate::panics::catch_panic;
 use crate::scenario::Boundary;
 use crate::world::harness::NodeStart;
+use crate::world::node::AnyNode;
 use crate::world::order::outputs_before_crash;
 
 /// The process of a node, from its start to its end.
@@ -61,7 +62,7 @@ impl Process {
     }
 
     async fn drive(self, world: &SharedWorld) -> Result<LoopEnd, StorageError> {
-        let Process { node, start, disk, mut envelopes, client, network, .. } = self;
+        let Process { node, mut start, disk, mut envelopes, client, network, .. } = self;
         let mut network = NodeNetwork::connect(node, network).await;
         let clock = NodeClock { world: world.clone(), node };
         let persist_duration = {
@@ -74,12 +75,13 @@ impl Process {
             }
         };
         let mut store = SimEngine::open(&disk, persist_duration)?;
-        if let Some(past) = start.past {
+        if let Some(past) = start.past.take() {
             store.apply(past)?;
             store.persist()?;
         }
         world.state().machines[node].reader = Some(store.engine().reader());
-        let mut running = Node::open(store, start.settings, start.rng, clock.now())?;
+        let placement = world.state().harness.placement_of(node);
+        let mut running = AnyNode::open(store, start, placement, clock.now())?;
         let mut observer = OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new() };
         run_observed(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
     }
@@ -156,6 +158,7 @@ impl TurnObserver for OutputReporter {
                 state.harness.answered(at, id, reply);
             }
         }
+        state.judge_turn(at, self.node);
         if let Some(collection) = state.harness.take_new_collection() {
             let machines = &state.machines;
             let seen =

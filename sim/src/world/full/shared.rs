@@ -12,10 +12,9 @@ use reknit::driver::RequestEnvelope;
 use reknit::model::{Reply, Request};
 use reknit::storage::engine::Reader;
 use reknit::storage::memory::Tables;
-use reknit::storage::{RawRow, Read, StorageError, Table};
+use reknit::storage::{Read, StorageError, Table};
 use reknit::store::SharedReader;
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
-use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::calls::WorldDisks;
 use crate::check::{self, Dump, dump};
@@ -113,6 +112,7 @@ impl SharedWorld {
         machine.stop();
         let remaining = machine.dump();
         state.harness.crashed(at, node, boundary, &remaining);
+        state.judge_turn(at, node);
     }
 
     /// A node left its cluster, and its process ended.
@@ -147,21 +147,24 @@ impl SharedWorld {
     pub(super) fn summaries(&self) -> Vec<NodeSummary> {
         let state = &*self.state();
         let summary = |(node, (name, machine)): (usize, (&str, &FullMachine))| {
-            machine.read_durable(|store| {
-                Ok(NodeSummary {
-                    node: name.to_owned(),
-                    state: state.harness.state_name(node),
-                    records: rows(store, Table::Records)?.len(),
-                    root: hash(&rows(store, Table::Records)?),
-                    seen: hash(&rows(store, Table::Seen)?),
-                })
-            })
+            machine.read_durable(|store| NodeSummary::read(name, state.harness.state_name(node), store))
         };
         state.harness.names().zip(&state.machines).enumerate().map(summary).collect()
     }
 }
 
 impl FullState {
+    pub(super) fn dumps(&self) -> Vec<Dump> {
+        self.machines.iter().map(FullMachine::dump).collect()
+    }
+
+    /// Lets the harness read all disks, if the last turn of a node needs that.
+    pub(super) fn judge_turn(&mut self, at: Duration, node: usize) {
+        if self.harness.wants_disks() {
+            self.harness.judge_turn(at, node, &self.dumps());
+        }
+    }
+
     /// Whether these nodes hold the same records.
     pub(super) fn are_in_sync(&self, nodes: &[usize]) -> bool {
         let dumps = self.harness.names().zip(&self.machines).enumerate();
@@ -228,19 +231,6 @@ impl WorldDisks for Vec<FullMachine> {
         reader.set(self[node].reader.clone());
         self[node].reader.is_some()
     }
-}
-
-fn rows(store: &dyn Read, table: Table) -> Result<Vec<RawRow>, StorageError> {
-    store.scan(table, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)
-}
-
-fn hash(rows: &[RawRow]) -> u64 {
-    let mut hasher = Xxh3Default::new();
-    for bytes in rows.iter().flat_map(|(key, value)| [key, value]) {
-        hasher.update(&(bytes.len() as u64).to_le_bytes());
-        hasher.update(bytes);
-    }
-    hasher.digest()
 }
 
 /// Sends requests to a running node.

@@ -152,8 +152,8 @@ impl Harness {
     }
 
     /// The placement rules with which a node runs.
-    fn placement_at(&self, _node: usize) -> Placement {
-        Placement::default()
+    fn placement_at(&self, node: usize) -> Placement {
+        self.nodes[node].placement.placement.clone()
     }
 
     fn start_calls(&mut self, at: Duration, node: usize, disks: &dyn WorldDisks) {

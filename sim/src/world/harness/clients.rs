@@ -118,6 +118,7 @@ impl Harness {
             self.nodes[removed].is_removed = true;
             self.oracle.departed();
         }
+        self.follow_departure(pending.node, reply);
         self.judge_reply(at, pending, Some(reply));
     }
 
@@ -145,6 +146,7 @@ impl Harness {
     /// and after its clock is changed.
     pub(super) fn note_wall(&mut self, at: Duration, node: usize) {
         let wall = self.now(node, at).wall;
+        self.oracle.note_wall(at, &self.nodes[node].name, wall);
         let pending = self.clients.pending.values_mut().filter(|pending| pending.node == node);
         pending.for_each(|pending| pending.wall = pending.wall.max(wall));
     }

@@ -32,6 +32,7 @@ impl Harness {
     /// Shows the durable records of a node to the observers.
     pub fn show_records(&mut self, at: Duration, node: usize, records: &Dump) {
         if let Some(details) = &mut self.details {
+            let records = &*records.with_partitions();
             details.next_dump[node] = at + (PAUSE_PER_RECORD * records.len() as u32).min(PAUSE_MAX);
             self.trace.record_detail(at, Some(node), &TraceDetail::Records(records));
         }

@@ -48,8 +48,9 @@ impl Harness {
             Inspection::Collected => self.judge_collected(at, records),
             Inspection::Count(expected) => {
                 self.membership.tables.clear();
-                for (&node, records) in records {
-                    self.judge_count(at, node, records, &expected);
+                let all: Vec<&Dump> = records.values().collect();
+                for (&node, own) in records {
+                    self.judge_count(at, node, &self.oracle.shown_by(own, &all), &expected);
                 }
             }
         }
@@ -58,10 +59,15 @@ impl Harness {
     fn judge_phase(&mut self, at: Duration, phase: Phase, records: &BTreeMap<usize, Dump>) {
         for (&node, records) in records {
             self.show_records(at, node, records);
-            self.trace.record(at, Some(node), &TraceEvent::Digest { records: hash(records) });
+            self.trace.record(
+                at,
+                Some(node),
+                &TraceEvent::Digest { records: hash(&records.with_partitions()) },
+            );
         }
-        let by_name = records.iter().map(|(&node, dump)| (self.nodes[node].name.clone(), dump.clone()));
-        self.oracle.judge_phase(at, phase, &by_name.collect());
+        let by_name = self.by_name(records);
+        self.judge_placement(at, phase, &by_name);
+        self.oracle.judge_phase(at, phase, &by_name);
         if matches!(self.progress, RunState::Over) {
             return;
         }
@@ -76,6 +82,10 @@ impl Harness {
             Phase::Idle => self.crash_one(at),
             Phase::Death | Phase::Return => unreachable!("judged by Inspection::Detected"),
         }
+    }
+
+    fn by_name(&self, records: &BTreeMap<usize, Dump>) -> BTreeMap<String, Dump> {
+        records.iter().map(|(&node, dump)| (self.nodes[node].name.clone(), dump.clone())).collect()
     }
 
     /// Compares the member tables of the current inspection with the true state of all nodes.
@@ -132,7 +142,7 @@ impl Harness {
 
     /// Judges the number of frames in an idle period.
     pub(super) fn judge_idle_traffic(&mut self, at: Duration, period: IdlePeriod) {
-        let (nodes, time) = (self.judged_nodes().len(), self.observation_time() * 2);
+        let (nodes, time) = (self.replica_count(), self.observation_time() * 2);
         let frames = self.traffic.frames - period.frames_before;
         let finding = membership::judge_idle_traffic(&self.fastest_timing(), nodes, time, frames);
         if let Some(finding) = finding {
@@ -165,8 +175,7 @@ impl Harness {
     /// all nodes are byte-equal at its start and at its end.
     fn judge_collected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         let RunState::Idle(period) = self.progress else { return };
-        let mut rows = records.values().map(|dump| &**dump);
-        let is_equal = rows.next().is_none_or(|first| rows.all(|other| other == first));
+        let is_equal = self.oracle.are_equal(&self.by_name(records));
         if is_equal && period.was_equal {
             self.judge_idle_data(at, period);
             let order = self.inspect(Inspection::Judge(Phase::Idle));
@@ -178,6 +187,9 @@ impl Harness {
 
     /// Every judged node must reply to a read.
     pub(super) fn read_from_all(&mut self, at: Duration) {
+        if self.oracle.has_rules() {
+            return self.read_all_partitions(at, None);
+        }
         for node in self.judged_nodes() {
             let request = |key| Request::Get { key };
             self.send_key_request(at, node, b"nobody/wrote/this", ExpectedReply::Alive, request);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{DotSet, Key, NodeId, Retired, Token, WallTime};
+use reknit::model::{DotSet, Key, NodeId, PartitionId, Retired, Token, WallTime};
 use reknit::protocol::wire::codec::Assembler;
 
 use crate::check::membership::{MembershipClaims, MembershipViews, StoredMembers};
@@ -19,8 +19,8 @@ pub struct Traffic {
     pub data_frames: u64,
     /// Pull streams requested since the replicas were in sync.
     pub pulls: u64,
-    /// Time of the last handshake message between two nodes. The smaller number is first.
-    pub handshakes: BTreeMap<(usize, usize), Duration>,
+    /// Time of the last handshake message between two nodes. The smaller number is first, the replica last.
+    pub handshakes: BTreeMap<(usize, usize, PartitionId), Duration>,
 }
 
 /// Facts about the nodes' views of each other.

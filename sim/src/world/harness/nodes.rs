@@ -4,8 +4,10 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use reknit::node::Settings;
+use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
 
+use super::copies::RestoredCopy;
 use crate::clocks::MachineClock;
 use crate::random::{self, MomentRng};
 use crate::scenario::{Draw, Point, Scenario};
@@ -20,6 +22,14 @@ const SLOW_TURN: Duration = Duration::from_millis(1);
 pub struct SimNode {
     pub name: String,
     pub settings: Settings,
+    /// The placement with which the node last started.
+    pub placement: PlacementSettings,
+    /// The placement of its next start.
+    pub next_placement: PlacementSettings,
+    /// Whether the node hands off its partitions in order to leave.
+    pub is_leaving: bool,
+    /// Set if the node belongs to a restored copy of the cluster.
+    pub copy: Option<RestoredCopy>,
     pub clock: MachineClock,
     pub disk: DiskTiming,
     pub power: NodePower,
@@ -76,7 +86,12 @@ impl SimNode {
     pub fn new(scenario: &Scenario, seed: u64, name: &str, settings: Settings) -> SimNode {
         let own = scenario.clocks.nodes.iter().find(|(node, _)| node == name);
         let model = own.map_or(&scenario.clocks.all, |(_, model)| model);
+        let placement = PlacementSettings { capacity: 1, ..PlacementSettings::default() };
         SimNode {
+            next_placement: placement.clone(),
+            placement,
+            is_leaving: false,
+            copy: None,
             name: name.to_owned(),
             settings,
             clock: MachineClock::new(model, seed, name),

@@ -1,22 +1,24 @@
 //! The world's reports: everything that nodes do and everything that happens to them.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Address, Instant, Key};
+use reknit::model::{Address, Instant, Key, PartitionId};
 use reknit::node::{Event, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::codec::{self, WireError};
 use reknit::protocol::wire::message::{Data, Handshake};
 
 use super::nodes::{NodePower, NodeStart, SimNode};
-use super::{Harness, NewCollection, Transmission};
+use super::{Harness, NewCollection, Transmission, partitions};
 use crate::aged_disks;
 use crate::check::dump::AccountedFor;
 use crate::check::promises::{CRASH, WIRE};
 use crate::check::{Dump, Finding, Site, bounded, membership, wire};
 use crate::links::FrameCopy;
+use crate::oracle::groups::Collection;
 use crate::random::{self, nanos};
 use crate::scenario::Boundary;
 use crate::trace::{TraceEvent, level_word};
@@ -31,11 +33,17 @@ impl Harness {
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
         self.follow_release(node);
         self.note_start_for_calls(node);
+        let past_starts = self.scenario.disks.past_starts;
+        let has_past = self.nodes[node].starts == 0 && past_starts > 0 && node < self.scenario.nodes.len();
+        self.follow_placement(node, has_past);
         let sim_node = &mut self.nodes[node];
         sim_node.starts += 1;
         sim_node.started_at = at;
         sim_node.power = NodePower::On;
-        (sim_node.is_paused, sim_node.is_crash_armed, sim_node.is_removed) = (false, false, false);
+        (sim_node.is_paused, sim_node.is_crash_armed) = (false, false);
+        // The checks of the cluster do not concern the nodes of a copy.
+        sim_node.is_removed = sim_node.copy.is_some();
+        let restored = sim_node.copy.as_mut().and_then(|copy| copy.rows.take());
         let SimNode { starts: start, name, settings, .. } = &self.nodes[node];
         let start = *start;
         if start > 1 {
@@ -52,10 +60,8 @@ impl Harness {
         let mut settings = settings.clone();
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
-        let past_starts = self.scenario.disks.past_starts;
-        let has_past = start == 1 && past_starts > 0 && node < self.scenario.nodes.len();
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
-        NodeStart { settings, rng, past }
+        NodeStart { settings, rng, past: past.or(restored) }
     }
 
     /// Duration of the turn of a node that begins now.
@@ -83,7 +89,11 @@ impl Harness {
         self.traffic.data_frames += u64::from(codec::is_data(&frame));
         let (bytes, kind, sum) = (frame.len(), message_kind(&frame), frame_checksum(&frame));
         let sent = self.details.as_ref().map(|_| frame.clone());
-        let arrivals = self.links.transmit(at, from, to, frame);
+        let mut arrivals = self.links.transmit(at, from, to, frame);
+        if let ([Some(first), Some(second)], "forwarded-request") = (&mut arrivals, kind) {
+            // A connection ends with its process, so both copies reach the same one.
+            second.at = first.at;
+        }
         let when = |arrival: &Option<FrameCopy>| arrival.as_ref().map(|arrival| nanos(arrival.at));
         let arrives = (when(&arrivals[0]), when(&arrivals[1]));
         self.trace.record(at, Some(from), &TraceEvent::Send { to, kind, bytes, sum, arrives });
@@ -120,9 +130,16 @@ impl Harness {
             self.trace.record(at, None, &TraceEvent::Links { action: &action });
             self.show_cut_links(at);
         }
+        if let Output::Send { to, .. } = output {
+            self.judge_boundary(at, node, to);
+        }
         match output {
+            _ if self.nodes[node].copy.is_some() => {}
             Output::Send { to, message } => self.message_sent(at, node, to, message),
-            Output::Event(event) => self.event_logged(at, node, event),
+            Output::Event(event) => match partitions::of_replica(event) {
+                Some((partition, event)) => self.replica_logged(at, node, partition, &event),
+                None => self.event_logged(at, node, event),
+            },
             Output::Reply { .. } | Output::Stop => {}
         }
     }
@@ -135,11 +152,20 @@ impl Harness {
         {
             self.report(at, Site::Message, Some(node), Finding::new(WIRE, text));
         }
+        let (replica, message) = match message {
+            Message::Partition(inner) => (inner.partition, &*inner.message),
+            _ => (PartitionId::UNPLACED, message),
+        };
         if let Some(finding) = bounded::judge_message(message, &self.nodes[node].settings.bounds) {
             self.report(at, Site::Message, Some(node), finding);
         }
         if let Some(peer) = self.node_at(to) {
-            self.count_pull(at, node, peer, message);
+            self.count_pull(at, (node.min(peer), node.max(peer), replica), message);
+            self.follow_forwarding(at, node, peer, message);
+        }
+        self.oracle.sent(at, &self.nodes[node].name, replica, message);
+        if replica != PartitionId::UNPLACED {
+            return self.replica_sent(at, node, replica, message);
         }
         if let Message::Handshake(Handshake { collected, .. }) = message {
             let dots = self.collections.add(collected.told());
@@ -151,13 +177,11 @@ impl Harness {
         if let Some(finding) = self.membership.claims.judge(node, name, message) {
             self.report(at, Site::Message, Some(node), finding);
         }
-        self.oracle.sent(at, &self.nodes[node].name, message);
     }
 
     /// Counts requests for pull streams. One right after a handshake is expected and not counted. A handshake may
     /// finish late: if its first message is lost, the sender only notices when it next has something to send.
-    fn count_pull(&mut self, at: Duration, node: usize, peer: usize, message: &Message) {
-        let pair = (node.min(peer), node.max(peer));
+    fn count_pull(&mut self, at: Duration, pair: (usize, usize, PartitionId), message: &Message) {
         let message = if let Message::Data(Data { data, .. }) = message { data } else { message };
         match message {
             Message::Handshake(_) => drop(self.traffic.handshakes.insert(pair, at)),
@@ -172,24 +196,33 @@ impl Harness {
     }
 
     fn event_logged(&mut self, at: Duration, node: usize, event: &Event) {
-        if ["garbage-collected", "history-truncated"].contains(&event.name) {
-            self.collections.last = at;
-        }
         self.follow_member(at, node, event);
-        self.note_for_calls(node, event.name);
+        self.follow_move(node, event);
         self.follow_level(at, node, event, self.member_in(event));
-        let level = level_word(event.level);
-        let line = TraceEvent::Log { level, name: event.name, text: &event.text };
-        self.trace.record(at, Some(node), &line);
-        self.oracle.logged(at, &self.nodes[node].name, event);
+        self.record_event(at, node, PartitionId::UNPLACED, event);
         let calm_after = membership::calm_after(&self.nodes[node].settings.timing);
         if self.membership.calm_since.is_some_and(|since| at >= since + calm_after) {
             self.judge_member_event(at, node, event);
         }
     }
 
+    /// Passes the event of a replica to the trace and the oracle.
+    pub(super) fn record_event(&mut self, at: Duration, node: usize, replica: PartitionId, event: &Event) {
+        if ["garbage-collected", "history-truncated"].contains(&event.name) {
+            self.collections.last = at;
+        }
+        self.note_for_calls(node, replica, event.name);
+        let text = match replica {
+            PartitionId::UNPLACED => Cow::Borrowed(&event.text),
+            _ => Cow::Owned(format!("partition {replica}: {}", event.text)),
+        };
+        let line = TraceEvent::Log { level: level_word(event.level), name: event.name, text: &text };
+        self.trace.record(at, Some(node), &line);
+        self.oracle.logged(at, &self.nodes[node].name, replica, event);
+    }
+
     /// The member that an event is about. The text of such an event begins with the member's name.
-    fn member_in(&self, event: &Event) -> Option<usize> {
+    pub(super) fn member_in(&self, event: &Event) -> Option<usize> {
         event.text.split(' ').next().and_then(|name| self.node_called(name))
     }
 
@@ -197,7 +230,10 @@ impl Harness {
     fn follow_member(&mut self, at: Duration, node: usize, event: &Event) {
         let back = match event.name {
             "member-left" | "member-forgotten" => {
-                self.oracle.departed();
+                match self.member_in(event).filter(|_| event.name == "member-left") {
+                    Some(member) => self.oracle.left(&self.nodes[member].name),
+                    None => self.oracle.departed(),
+                }
                 None
             }
             "member-joined" | "member-rejoined" => Some(at),
@@ -245,6 +281,8 @@ impl Harness {
         seen: impl Iterator<Item = AccountedFor>,
     ) {
         let collector = &self.nodes[collection.node].name;
+        let collected =
+            Collection { node: collector, replica: PartitionId::UNPLACED, dots: &collection.dots };
         for (number, (member, seen)) in
             self.nodes.iter().zip(seen).enumerate().take(self.scenario.nodes.len())
         {
@@ -253,7 +291,7 @@ impl Harness {
                 && !member.is_removed
                 && returned != Some(&Some(at));
             if is_member && !member.was_disk_replaced && known.contains(&member.name) {
-                self.oracle.judge_collection(at, collector, &collection.dots, &member.name, &seen);
+                self.oracle.judge_collection(at, &collected, &member.name, &seen);
             }
         }
     }
@@ -268,14 +306,14 @@ impl Harness {
         self.trace.record(at, Some(node), &TraceEvent::Crash { boundary: boundary_name(boundary) });
         self.lose_requests(at, node);
         self.show_records(at, node, remaining);
-        self.oracle.dumped(at, &self.nodes[node].name, remaining);
+        self.partitions.has_dropped = self.oracle.dumped(at, &self.nodes[node].name, remaining);
     }
 
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
-        self.oracle.departed();
+        self.oracle.left(&self.nodes[node].name);
         self.trace.record(at, Some(node), &TraceEvent::Left);
         self.lose_requests(at, node);
     }
@@ -288,6 +326,7 @@ impl Harness {
         self.levels.raised.remove(&node);
         self.show_records(at, node, records);
         self.membership.claims.forget(node);
+        self.partitions.disk_replaced(node);
         let others: Vec<(&str, Dump)> =
             others.into_iter().map(|(other, dump)| (self.nodes[other].name.as_str(), dump)).collect();
         self.oracle.disk_replaced(at, &self.nodes[node].name, records, &others);

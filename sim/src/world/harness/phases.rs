@@ -12,6 +12,7 @@ use std::time::Duration;
 use reknit::node::settings::Timing;
 
 use super::Harness;
+use super::moves::{MOVES_INTERVAL, MOVES_MAX};
 use super::nodes::NodePower;
 use super::progress::{IdlePeriod, Inspection, RunState};
 use super::script::Cue;
@@ -67,6 +68,10 @@ impl Harness {
             RunState::Converging { ref mut compare_at, .. } => {
                 if at < *compare_at {
                     return Some(Order::Until(*compare_at));
+                }
+                if self.oracle.has_rules() {
+                    *compare_at = at + MOVES_INTERVAL;
+                    return Some(Order::ReadDisks);
                 }
                 *compare_at = at + COMPARE_INTERVAL;
                 return Some(Order::Compare);
@@ -139,8 +144,10 @@ impl Harness {
                 self.orders.push_back(Order::Resume(number));
             }
         }
+        self.stop_copies();
         self.start_all();
         self.finish_upgrade(at);
+        self.finish_placement();
         let until = self.nodes.iter().map(|node| node.busy_until).max().unwrap_or_default();
         self.progress = RunState::Settling { until };
     }
@@ -169,6 +176,7 @@ impl Harness {
             Expectation::Get { .. } | Expectation::Count { .. } => Duration::ZERO,
         });
         let bound = convergence_bound(&self.slowest_timing(), self.nodes.len()) + self.copy_time();
+        let bound = if self.oracle.has_rules() { bound + MOVES_MAX } else { bound };
         let limit = at + bound.max(allowed.max().unwrap_or_default());
         self.progress = RunState::Converging { phase, since: at, compare_at: at, limit };
     }
@@ -302,6 +310,7 @@ impl Harness {
         let node = nodes[rng.below(nodes.len() as u64) as usize];
         self.record_phase(at, Phase::Death.name());
         self.orders.push_back(Order::Crash(node, Boundary::BetweenTurns));
+        self.read_all_partitions(at, Some(node));
         let within = membership::crash_detected_within(&self.slowest_timing(), nodes.len());
         self.progress = RunState::Detecting { node, phase: Phase::Death, until: at + within };
     }

@@ -37,9 +37,13 @@ impl Script {
         let steps = scenario.timeline.iter();
         let steps = steps.map(|timed| TimedCue { at: timed.at, cue: Cue::Step(timed.step.clone()) });
         let mut cues: Vec<TimedCue> = starts.chain(steps).collect();
-        // The sort is stable: a node starts before a step of the same time affects it. Only its release is chosen earlier.
+        // The sort is stable: a node starts before a step of the same time affects it. Only its release and its placement
+        // are chosen earlier.
         cues.sort_by_key(|cue| {
-            (cue.at, !(cue.at.is_zero() && matches!(cue.cue, Cue::Step(Step::Downgrade(_)))))
+            (
+                cue.at,
+                !(cue.at.is_zero() && matches!(cue.cue, Cue::Step(Step::Downgrade(_) | Step::Placement(_)))),
+            )
         });
         Script { cues, next: 0 }
     }

@@ -74,10 +74,12 @@ impl Harness {
                 let node = self.record_disk_action(at, node, "backup");
                 self.orders.push_back(Order::Backup(node));
             }
-            Step::Leave(node) => {
-                let request = ClientRequest::operator("leave", Request::Leave { force: true });
-                self.send_request(at, self.number(node), request);
+            Step::Leave(node) => self.request_departure(at, self.number(node)),
+            Step::Placement(step) => self.place(at, step),
+            Step::ImportSparse { node, prefix, count } => {
+                self.import_sparse(at, self.number(node), prefix, *count)
             }
+            Step::Copy { from, to, are_acquainted } => self.order_copy(at, from, to, *are_acquainted),
             Step::Remove(node) => self.request_removal(at, node),
             Step::Partition(_) | Step::Isolate(_) | Step::Cut { .. } | Step::Heal => self.cut_links(at, step),
             Step::IsolateOn(node, point) => {
@@ -141,7 +143,7 @@ impl Harness {
         }
     }
 
-    fn number(&self, name: &str) -> usize {
+    pub(super) fn number(&self, name: &str) -> usize {
         self.node_called(name).expect("the parser checks names")
     }
 
@@ -219,7 +221,7 @@ impl Harness {
     }
 
     /// Records an action on a node's disk and returns the node's number.
-    fn record_disk_action(&mut self, at: Duration, name: &str, action: &str) -> usize {
+    pub(super) fn record_disk_action(&mut self, at: Duration, name: &str, action: &str) -> usize {
         let node = self.number(name);
         self.trace.record(at, Some(node), &TraceEvent::Disk { action });
         node

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::StoreErrorKind;
-use reknit::model::{Key, Version};
+use reknit::model::{Key, PartitionId, Version};
 
 use super::OpenCall;
 use crate::calls::WorldDisks;
@@ -25,7 +25,7 @@ pub(super) struct CallFacts {
     /// Incremented whenever data may be lost or a node may lack it with good reason: a disk is replaced or damaged, a
     /// resync begins or ends, or a member comes or goes.
     epoch: u64,
-    resyncing: BTreeSet<usize>,
+    resyncing: BTreeSet<(usize, PartitionId)>,
     /// By node, the rows that all complete replicas had in this epoch while the node depended on them.
     owed: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
     groups: Vec<EndedGroup>,
@@ -61,17 +61,24 @@ impl Harness {
 
     /// A node is about to start. A new one has no data, and a restart ends a resync.
     pub(in crate::world::harness) fn note_start_for_calls(&mut self, node: usize) {
-        if self.calls.facts.resyncing.remove(&node) || self.nodes[node].power != NodePower::Off {
+        let was_resyncing = self.calls.facts.resyncing.iter().any(|(of, _)| *of == node);
+        self.calls.facts.resyncing.retain(|(of, _)| *of != node);
+        if was_resyncing || self.nodes[node].power != NodePower::Off {
             self.disturb_calls();
         }
     }
 
     /// A node logs an event.
-    pub(in crate::world::harness) fn note_for_calls(&mut self, node: usize, event: &str) {
+    pub(in crate::world::harness) fn note_for_calls(
+        &mut self,
+        node: usize,
+        replica: PartitionId,
+        event: &str,
+    ) {
         match event {
-            "resync" => drop(self.calls.facts.resyncing.insert(node)),
-            "resynced" | "resync-left" => drop(self.calls.facts.resyncing.remove(&node)),
-            "member-left" | "member-forgotten" => {}
+            "resync" => drop(self.calls.facts.resyncing.insert((node, replica))),
+            "resynced" | "resync-left" => drop(self.calls.facts.resyncing.remove(&(node, replica))),
+            "member-left" | "member-forgotten" | "partition-gaining" | "partition-lost" => {}
             _ => return,
         }
         self.disturb_calls();

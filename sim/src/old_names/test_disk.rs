@@ -1,4 +1,4 @@
-//! The real storage engine on simulated disks, for nodes with partitions.
+//! Simulated disks as those of a `PartitionedCluster`, the hand-stepped cluster of unit tests.
 
 use std::time::Duration;
 
@@ -60,8 +60,7 @@ impl TestDisk for SimDisk {
         copy
     }
 
-    /// The engine does not tell.
-    fn is_dirty(_: &DiskInUse) -> bool {
-        false
+    fn is_dirty(running: &DiskInUse) -> bool {
+        running.engine.is_dirty()
     }
 }

@@ -1,0 +1,37 @@
+//! Each write of atomic steps as a request of its own, with its own reply.
+
+use std::time::Duration;
+
+use reknit::model::steps::{AtomicStep, StepAction};
+use reknit::model::{Ack, Condition, Lifetime, Reply, Request};
+
+/// The request that does the same as a step. `None` if the step writes nothing.
+pub(crate) fn write_of(AtomicStep { key, action, .. }: &AtomicStep) -> Option<Request> {
+    // Like a write that names a tag, a step replaces all concurrent values of its node.
+    let (key, condition) = (key.clone(), Condition::Matches(Vec::new()));
+    let (ack, timeout) = (Ack::Local, Duration::ZERO);
+    Some(match action.clone() {
+        StepAction::Put { value, content_type, ttl } => {
+            Request::Put { key, value, content_type, ttl, condition, ack, timeout }
+        }
+        StepAction::Delete => Request::Delete { key, condition, ack, timeout },
+        StepAction::Add(delta) => Request::Add { key, delta, lifetime: Lifetime::Keep, condition },
+        StepAction::AddDecimal(delta) => {
+            Request::AddDecimal { key, delta, lifetime: Lifetime::Keep, condition }
+        }
+        StepAction::Expire(lifetime) => Request::Expire { key, lifetime, condition },
+        StepAction::Check | StepAction::Read => return None,
+    })
+}
+
+/// The part of a reply that concerns the step at this position.
+pub(crate) fn reply_of(reply: &Reply, position: usize) -> Reply {
+    match reply {
+        Reply::Applied(outcomes) => {
+            let written = outcomes.get(position).and_then(|outcome| outcome.written);
+            written.map_or(Reply::Done, |id| Reply::Written { id, acked: 1 })
+        }
+        Reply::StepRefused { refusal, .. } => Reply::Refused(refusal.clone()),
+        other => other.clone(),
+    }
+}

@@ -1,0 +1,120 @@
+//! Data that comes from another cluster or goes to one: imports, and a restored copy beside the original. Checks APART.
+
+use std::time::Duration;
+
+use reknit::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
+use reknit::storage::memory::Memory;
+use reknit::storage::rows::{self, MemberRow};
+use reknit::storage::{Batch, Read, Table, backup};
+
+use super::Harness;
+use super::clients::ClientRequest;
+use crate::check::promises::APART;
+use crate::check::{Finding, Site};
+use crate::oracle::OpId;
+use crate::scenario::{Boundary, WriteOptions};
+use crate::world::order::Order;
+use crate::world::requests;
+
+/// The part of a node in a restored copy of the cluster.
+#[derive(Clone, Debug)]
+pub struct RestoredCopy {
+    /// All nodes of the copy.
+    nodes: Vec<usize>,
+    are_acquainted: bool,
+    /// The restored rows, until the node starts.
+    pub rows: Option<Batch>,
+}
+
+impl Harness {
+    /// Imports keys with a gap after each dot.
+    pub(super) fn import_sparse(&mut self, at: Duration, node: usize, prefix: &[u8], count: u64) {
+        // Each prefix has its own origin, so that no dot names two keys.
+        let origin = Origin::new(1, xxhash_rust::xxh3::xxh3_64(prefix));
+        let entry = |number: u64| {
+            let version = Version {
+                stamp: Stamp { millis: 1, counter: 0 },
+                dot: Dot { origin, seq: 2 * number },
+                author_joined: WallTime(1),
+                causality: Default::default(),
+                votes: 0,
+                vote_winner: None,
+                tombstone: false,
+                expires_at: None,
+                content_type: "text/plain".to_owned(),
+                value: "imported".into(),
+            };
+            Some(Entry { key: Key::new([prefix, number.to_string().as_bytes()].concat()).ok()?, version })
+        };
+        let entries: Vec<Entry> = (1..=count).filter_map(entry).collect();
+        // To the oracle, each version is a write whose reply was lost.
+        for Entry { key, .. } in &entries {
+            self.clients.requests += 1;
+            let put = requests::put(key.clone(), "imported", &WriteOptions::default(), None);
+            self.oracle.invoked(at, OpId(self.clients.requests), &self.nodes[node].name, &put);
+            self.oracle.lost(OpId(self.clients.requests));
+        }
+        self.send_request(at, node, ClientRequest::operator("import", Request::Import { entries }));
+    }
+
+    /// Starts a second cluster from a backup of a node. Its seed nodes name only each other.
+    pub(super) fn order_copy(&mut self, at: Duration, from: &str, to: &[String], are_acquainted: bool) {
+        let source = self.record_disk_action(at, from, "backup");
+        let nodes: Vec<usize> = to.iter().map(|name| self.record_disk_action(at, name, "restore")).collect();
+        let seeds: Vec<Address> =
+            nodes.iter().map(|node| self.nodes[*node].settings.address.clone()).collect();
+        self.orders.push_back(Order::Export(source));
+        for &number in &nodes {
+            let node = &mut self.nodes[number];
+            node.settings.seeds.clone_from(&seeds);
+            node.copy = Some(RestoredCopy { nodes: nodes.clone(), are_acquainted, rows: None });
+            self.oracle.ignore(&node.name);
+            self.orders.push_back(Order::Start(number));
+        }
+    }
+
+    /// Receives the disk that [`Order::Export`] requested, and restores its backup for the nodes of the new copy.
+    pub fn exported(&mut self, disk: &dyn Read) {
+        let (mut bytes, mut restored) = (Vec::new(), Memory::default());
+        backup::write(disk, &mut bytes).expect("the disk is intact");
+        backup::restore(&mut bytes.as_slice(), &mut restored).expect("the backup is intact");
+        let model = rows::members(disk).expect("the disk is intact").into_iter().next();
+        for number in 0..self.nodes.len() {
+            let Some(copy) = self.nodes[number].copy.as_ref().filter(|_| self.nodes[number].starts == 0)
+            else {
+                continue;
+            };
+            let mut batch = Batch::default();
+            for table in Table::ALL {
+                restored.tables().rows(table).iter().for_each(|(key, value)| batch.put(table, key, value));
+            }
+            let others = copy.nodes.iter().filter(|other| copy.are_acquainted && **other != number);
+            for (other, model) in others.map(|other| &self.nodes[*other].settings).zip(model.iter().cycle()) {
+                let member =
+                    Member { id: other.id.clone(), address: other.address.clone(), ..model.member.clone() };
+                rows::put_member(&mut batch, &MemberRow { member, ..model.clone() });
+            }
+            self.nodes[number].copy.iter_mut().for_each(|copy| copy.rows = Some(batch.clone()));
+        }
+    }
+
+    /// Checks that a message stays within its cluster.
+    pub(super) fn judge_boundary(&mut self, at: Duration, node: usize, to: &Address) {
+        if self.nodes.iter().all(|node| node.copy.is_none()) {
+            return;
+        }
+        let cluster = |node: usize| self.nodes[node].copy.as_ref().map(|copy| &copy.nodes);
+        if let Some(peer) = self.node_at(to).filter(|peer| cluster(*peer) != cluster(node)) {
+            let text = format!("sent a message to {}, a node of another cluster", self.nodes[peer].name);
+            self.report(at, Site::Message, Some(node), Finding::new(APART, text));
+        }
+    }
+
+    /// Powers all copies off for good.
+    pub(super) fn stop_copies(&mut self) {
+        let running =
+            (0..self.nodes.len()).filter(|node| self.nodes[*node].copy.is_some() && self.is_on(*node));
+        let orders: Vec<Order> = running.map(|node| Order::Crash(node, Boundary::BetweenTurns)).collect();
+        self.orders.extend(orders);
+    }
+}

@@ -1,0 +1,230 @@
+//! Changes the placement of nodes, and checks that all moves end: L-MOVE, HELD and SERVED.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use reknit::model::{Candidate, NodeId, PartitionId, Placement, Refusal, Reply, Request};
+use reknit::partitioned::PlacementSettings;
+
+use super::Harness;
+use super::clients::ClientRequest;
+use super::nodes::NodePower;
+use super::progress::RunState;
+use crate::check::promises::{HELD, L_MOVE, REPLY};
+use crate::check::{Dump, Finding, Phase, Site, placed};
+use crate::scenario::{Boundary, PlacementStep, Step};
+use crate::trace::TraceEvent;
+use crate::world::order::Order;
+use crate::world::requests::ExpectedReply;
+
+/// Time in which all moves end after the last fault.
+pub(super) const MOVES_MAX: Duration = Duration::from_secs(60);
+/// Interval between two looks at all disks while replicas move.
+pub(super) const MOVES_INTERVAL: Duration = Duration::from_millis(250);
+/// Interval at which the operator removes members that will not return.
+const REMOVAL_INTERVAL: Duration = Duration::from_secs(2);
+
+impl Harness {
+    /// The placement with which a node last started. `None` if it has no rules.
+    pub fn placement_of(&self, node: usize) -> Option<PlacementSettings> {
+        Some(&self.nodes[node].placement).filter(|own| !own.placement.is_empty()).cloned()
+    }
+
+    /// Changes the settings with which nodes start from now on.
+    pub(super) fn place(&mut self, at: Duration, step: &PlacementStep) {
+        self.trace.record(at, None, &TraceEvent::Links { action: &step.to_string() });
+        match step {
+            PlacementStep::Rules(rules) => {
+                self.nodes.iter_mut().for_each(|node| node.next_placement.placement = rules.clone());
+            }
+            PlacementStep::Labels(node, labels) => {
+                let node = self.number(node);
+                self.nodes[node].next_placement.labels = labels.clone();
+            }
+            PlacementStep::Capacity(node, capacity) => {
+                let node = self.number(node);
+                self.nodes[node].next_placement.capacity = *capacity;
+            }
+        }
+    }
+
+    /// Notes the placement with which a node starts.
+    pub(super) fn follow_placement(&mut self, number: usize, has_past: bool) {
+        if self.nodes.iter().all(|node| node.starts == 0) {
+            self.nodes.iter_mut().for_each(|node| node.placement = node.next_placement.clone());
+            let first: Vec<usize> = (0..self.scenario.nodes.len()).collect();
+            let (rules, candidates) = (&self.nodes[number].placement.placement, self.candidates(&first));
+            let size_of =
+                |id| rules.number(id).map_or(first.len(), |number| rules.owners(number, &candidates).len());
+            self.oracle.set_sizes(rules, size_of);
+        }
+        let node = &mut self.nodes[number];
+        (node.placement, node.is_leaving) = (node.next_placement.clone(), false);
+        self.oracle.started(&node.name, &node.placement.placement, has_past);
+        self.partitions.restarted(number, &node.name);
+    }
+
+    /// Restarts the nodes that run with earlier rules. A removed node that still runs is a member again after its restart.
+    pub(super) fn finish_placement(&mut self) {
+        for (number, node) in self.nodes.iter().enumerate().filter(|_| self.oracle.has_rules()) {
+            let is_outdated = node.placement.placement != node.next_placement.placement;
+            if node.power == NodePower::On && node.copy.is_none() && (is_outdated || node.is_removed) {
+                self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
+            }
+        }
+    }
+
+    /// Asks a node to leave. With placement rules, it hands off its partitions first.
+    pub(super) fn request_departure(&mut self, at: Duration, node: usize) {
+        let has_rules = self.placement_of(node).is_some();
+        self.nodes[node].is_leaving = has_rules;
+        self.send_request(at, node, ClientRequest::operator("leave", Request::Leave { force: !has_rules }));
+    }
+
+    /// Notes that a node refuses to leave. Any other refusal only says that the handoff takes longer.
+    pub(super) fn follow_departure(&mut self, node: usize, reply: &Reply) {
+        if matches!(reply, Reply::Refused(Refusal::Member(text)) if text.contains("force")) {
+            self.nodes[node].is_leaving = false;
+        }
+    }
+
+    fn candidates(&self, nodes: &[usize]) -> Vec<Candidate> {
+        let staying = nodes.iter().map(|node| &self.nodes[*node]).filter(|node| !node.is_leaving);
+        let candidates = staying.map(|node| Candidate {
+            id: node.settings.id.clone(),
+            labels: node.placement.labels.clone(),
+            capacity: node.placement.capacity,
+        });
+        candidates.collect()
+    }
+
+    /// The last rules of the run.
+    fn rules(&self) -> &Placement {
+        &self.nodes[0].next_placement.placement
+    }
+
+    /// The owners of each partition among the judged nodes.
+    fn owners(&self) -> Vec<(PartitionId, Vec<NodeId>)> {
+        let (rules, candidates) = (self.rules(), self.candidates(&self.judged_nodes()));
+        rules
+            .partitions()
+            .iter()
+            .enumerate()
+            .map(|(number, id)| (*id, rules.owners(number, &candidates)))
+            .collect()
+    }
+
+    /// The number of replicas in the cluster, those of the keys without a rule included.
+    pub(super) fn replica_count(&self) -> usize {
+        let nodes = self.judged_nodes().len();
+        // Any node may keep a partition that no node can own.
+        let replicas =
+            self.owners().into_iter().map(|(_, owners)| if owners.is_empty() { nodes } else { owners.len() });
+        nodes + replicas.sum::<usize>()
+    }
+
+    /// Receives the disks of all nodes that [`Order::ReadDisks`] requested, and sees whether the cluster has settled.
+    pub fn disks_read(&mut self, at: Duration, disks: Vec<Dump>) {
+        let judged = self.judged_nodes();
+        let disks = disks.into_iter().enumerate().filter(|(node, _)| judged.contains(node));
+        let running: BTreeMap<String, Dump> =
+            disks.map(|(node, disk)| (self.nodes[node].name.clone(), disk)).collect();
+        let is_complete = self.remove_absent_members(at, &running);
+        let in_sync = is_complete && self.unsettled(&running).is_none() && self.oracle.agree(&running);
+        self.compared(at, in_sync && self.unanswered().is_none());
+    }
+
+    /// Removes members that will not return, as an operator would: they still own partitions. A removal does not last if its
+    /// node had missed the member's last start. Returns whether there are none.
+    fn remove_absent_members(&mut self, at: Duration, running: &BTreeMap<String, Dump>) -> bool {
+        let absent = running.iter().find_map(|(node, disk)| {
+            let id = disk.placed.as_ref()?.down.iter().find(|id| !running.contains_key(id.as_str()))?;
+            Some((self.number(node), id.clone()))
+        });
+        let Some((node, id)) = absent else { return true };
+        if at >= self.partitions.next_removal {
+            self.partitions.next_removal = at + REMOVAL_INTERVAL;
+            self.send_request(
+                at,
+                node,
+                ClientRequest::operator("remove", Request::Remove { id, force: true }),
+            );
+        }
+        false
+    }
+
+    /// A move or a departure that has not ended. A partition that no node can own stays where it is.
+    fn unsettled(&self, running: &BTreeMap<String, Dump>) -> Option<String> {
+        let disks: Vec<(&str, &Dump)> = running.iter().map(|(node, disk)| (node.as_str(), disk)).collect();
+        let (unowned, owned): (Vec<_>, Vec<_>) =
+            self.owners().into_iter().partition(|(_, owners)| owners.is_empty());
+        let misplaced = owned.iter().find_map(|(id, owners)| {
+            placed::misplaced(*id, &owners.iter().map(NodeId::as_str).collect::<BTreeSet<_>>(), &disks)
+        });
+        let can_leave = |(node, disk): &&(&str, &Dump)| {
+            self.nodes[self.number(node)].is_leaving
+                && unowned.iter().all(|(id, _)| disk.replica(*id).is_none())
+        };
+        misplaced.or_else(|| disks.iter().find(can_leave).map(|(node, _)| format!("{node} has not left")))
+    }
+
+    /// A request about a key that has no reply yet, with its node.
+    fn unanswered(&self) -> Option<(usize, Finding)> {
+        let (node, key) =
+            self.clients.pending.values().find_map(|request| Some((request.node, request.key.as_ref()?)))?;
+        Some((node, Finding::of_key(REPLY, key, "a request got no reply")))
+    }
+
+    /// Judges the partitions at the end of a phase.
+    pub(super) fn judge_placement(&mut self, at: Duration, phase: Phase, running: &BTreeMap<String, Dump>) {
+        if !self.oracle.has_rules() {
+            return;
+        }
+        let site = Site::Phase(phase);
+        if let Some(text) = self.unsettled(running) {
+            let code = if matches!(self.progress, RunState::Over) { L_MOVE } else { HELD };
+            self.report(at, site, None, Finding::new(code, text));
+        }
+        if let Some((node, finding)) = self.unanswered() {
+            self.report(at, site, Some(node), finding);
+        }
+        let imports_into_partitions = self.imports_only_into_partitions();
+        for (node, disk) in running {
+            let outside =
+                imports_into_partitions.then(|| placed::judge_seen(disk, &self.scenario.config.policies));
+            if let Some(finding) = placed::judge_keys(disk).or(outside.flatten()) {
+                self.report(at, site, Some(self.number(node)), finding);
+            }
+        }
+    }
+
+    /// Whether the run has imports, and had its last partitions from the beginning.
+    fn imports_only_into_partitions(&self) -> bool {
+        let steps = || self.scenario.timeline.iter();
+        steps().any(|timed| matches!(timed.step, Step::ImportSparse { .. }))
+            && steps().all(|timed| {
+                timed.at.is_zero() || !matches!(timed.step, Step::Placement(PlacementStep::Rules(_)))
+            })
+    }
+
+    /// Reads a key of each partition at each node. `crashed` has just lost its power, so the others still take it for alive.
+    pub(super) fn read_all_partitions(&mut self, at: Duration, crashed: Option<usize>) {
+        let crashed_id = crashed.map(|node| &self.nodes[node].settings.id);
+        let is_served = |owners: &[NodeId]| owners.iter().any(|owner| Some(owner) != crashed_id);
+        let served = self.owners().into_iter().filter(|(_, owners)| is_served(owners));
+        let keys: Vec<Vec<u8>> = served.filter_map(|(id, _)| key_in(self.rules(), id)).collect();
+        for node in self.judged_nodes().into_iter().filter(|node| Some(*node) != crashed) {
+            for key in &keys {
+                self.send_key_request(at, node, key, ExpectedReply::Served, |key| Request::Get { key });
+            }
+        }
+    }
+}
+
+/// A key of a partition.
+fn key_in(rules: &Placement, partition: PartitionId) -> Option<Vec<u8>> {
+    const TRIES_MAX: usize = 100_000;
+    let prefix = &rules.rule_of(rules.number(partition)?).prefix;
+    let mut keys = (0..TRIES_MAX).map(|number| [prefix, format!("nobody/{number}").as_bytes()].concat());
+    keys.find(|key| rules.partition_of(key) == partition)
+}

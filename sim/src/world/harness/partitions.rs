@@ -1,0 +1,161 @@
+//! Observes the replicas of partitions. Each partition is a small cluster, with its own members and garbage collection.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use reknit::model::{DotSet, PartitionId};
+use reknit::node::{Event, Level};
+use reknit::protocol::Message;
+
+use super::Harness;
+use super::monitors::CollectionMonitor;
+use crate::check::membership::MembershipClaims;
+use crate::check::{Dump, Site};
+use crate::oracle::forwarding::Link;
+use crate::oracle::groups::Collection;
+
+/// Facts about all partitions.
+#[derive(Debug, Default)]
+pub(super) struct PartitionMonitors {
+    each: BTreeMap<PartitionId, PartitionMonitor>,
+    /// Whether the last turn dropped a replica.
+    pub has_dropped: bool,
+    /// The dots that the last turn showed as collected for the first time.
+    collected: Vec<(PartitionId, DotSet)>,
+    /// The earliest time at which the operator removes members again.
+    pub next_removal: Duration,
+}
+
+/// Facts about one partition.
+#[derive(Debug, Default)]
+struct PartitionMonitor {
+    claims: MembershipClaims,
+    collections: CollectionMonitor,
+    /// Number of replicas that began to serve without the data of another one.
+    founders: usize,
+    /// Nodes whose replica was ever removed from the members by another one.
+    forgotten: BTreeSet<usize>,
+}
+
+impl PartitionMonitors {
+    /// The disk of a node was replaced.
+    pub fn disk_replaced(&mut self, node: usize) {
+        self.each.values_mut().for_each(|monitor| monitor.claims.forget(node));
+    }
+
+    /// A node restarts from its own disk.
+    pub fn restarted(&mut self, node: usize, name: &str) {
+        self.each.values_mut().for_each(|monitor| monitor.claims.restarted(node, name));
+    }
+}
+
+/// The partition whose replica has logged an event, and the event as the replica logged it.
+pub(super) fn of_replica(event: &Event) -> Option<(PartitionId, Event)> {
+    let (partition, text) = split_partition(event.text.strip_prefix("partition ")?)?;
+    Some((partition, Event { text: text.to_owned(), ..*event }))
+}
+
+fn split_partition(text: &str) -> Option<(PartitionId, &str)> {
+    let (id, rest) = text.split_once(": ")?;
+    Some((PartitionId(u64::from_str_radix(id, 16).ok()?), rest))
+}
+
+impl Harness {
+    /// The replica of a partition sends a message.
+    pub(super) fn replica_sent(
+        &mut self,
+        at: Duration,
+        node: usize,
+        partition: PartitionId,
+        message: &Message,
+    ) {
+        let monitor = self.partitions.each.entry(partition).or_default();
+        if let Message::Handshake(handshake) = message {
+            let dots = monitor.collections.add(handshake.collected.told());
+            self.partitions.collected.extend((!dots.is_empty()).then_some((partition, dots)));
+        }
+        if let Some(finding) = monitor.claims.judge(node, &self.nodes[node].name, message) {
+            self.report(at, Site::Message, Some(node), finding.in_partition(partition));
+        }
+    }
+
+    /// The replica of a partition logs an event.
+    pub(super) fn replica_logged(
+        &mut self,
+        at: Duration,
+        node: usize,
+        partition: PartitionId,
+        event: &Event,
+    ) {
+        let forgotten = self.member_in(event).filter(|_| event.name == "member-forgotten");
+        let monitor = self.partitions.each.entry(partition).or_default();
+        monitor.forgotten.extend(forgotten);
+        monitor.founders += usize::from(event.name == "quorum-founded");
+        // Each replica repeats the news of the whole cluster.
+        let is_repeated = event.name.starts_with("member-") || event.name == "level-raised";
+        if !is_repeated || forgotten.is_some() || event.level == Level::Error {
+            self.record_event(at, node, partition, event);
+        }
+    }
+
+    /// Follows the events with which a node reports its moves.
+    pub(super) fn follow_move(&mut self, node: usize, event: &Event) {
+        self.nodes[node].is_leaving &= event.name != "leave-cancelled";
+        let Some((partition, _)) = split_partition(&event.text) else { return };
+        match event.name {
+            "partition-gaining" => self.oracle.gaining(&self.nodes[node].name, partition),
+            "partition-losing" => self.oracle.losing(&self.nodes[node].name, partition),
+            "partition-lost" => self.partitions.has_dropped = true,
+            _ => {}
+        }
+    }
+
+    /// Passes forwarded requests and their replies to the oracle.
+    pub(super) fn follow_forwarding(&mut self, at: Duration, node: usize, peer: usize, message: &Message) {
+        let link = Link { from: &self.nodes[node].name, to: &self.nodes[peer].name };
+        match message {
+            Message::ForwardedRequest(request) => self.oracle.request_forwarded(at, link, request),
+            Message::ForwardedReply(reply) => {
+                let wall = self.now(node, at).wall;
+                self.oracle.reply_forwarded(at, link, reply, wall);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether the world must call [`Harness::judge_turn`]. It asks after the outputs of each turn, and after each crash.
+    pub fn wants_disks(&self) -> bool {
+        self.partitions.has_dropped || !self.partitions.collected.is_empty()
+    }
+
+    /// Judges the drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
+    pub fn judge_turn(&mut self, at: Duration, node: usize, disks: &[Dump]) {
+        for (partition, dots) in std::mem::take(&mut self.partitions.collected) {
+            let collection = Collection { node: &self.nodes[node].name, replica: partition, dots: &dots };
+            let monitor = &self.partitions.each[&partition];
+            // A replica serves once it has all data of another one. After a second founding, that may not be the collector's.
+            let Some(collector) = disks[node].replica(partition).filter(|_| monitor.founders <= 1) else {
+                continue;
+            };
+            for (number, (member, disk)) in self.nodes.iter().zip(disks).enumerate() {
+                let is_member =
+                    collector.members.contains(&member.name) && !monitor.forgotten.contains(&number);
+                let is_due = is_member && !member.is_removed && !member.was_disk_replaced;
+                if let Some(replica) = disk.replica(partition).filter(|replica| is_due && replica.is_serving)
+                {
+                    self.oracle.judge_collection(at, &collection, &member.name, &replica.accounted_for());
+                }
+            }
+        }
+        if std::mem::take(&mut self.partitions.has_dropped) {
+            let mut others: Vec<(&str, &Dump)> =
+                self.nodes.iter().map(|node| node.name.as_str()).zip(disks).collect();
+            let (name, disk) = others.remove(node);
+            self.oracle.judge_drops(at, name, disk, &others);
+            let replicas = disk.placed.iter().flat_map(|placed| &placed.replicas);
+            for (partition, _) in replicas.filter(|(_, replica)| replica.is_dropped) {
+                self.partitions.each.entry(*partition).or_default().claims.forget(node);
+            }
+        }
+    }
+}
