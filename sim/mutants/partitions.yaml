@@ -142,3 +142,25 @@
         || !is_in_step(id)
       replace: |
         || !IS_ON && !is_in_step(id)
+
+- id: split-strands-bodies
+  class: hard
+  hunt: partitions
+  effect: New placement rules move the long values of a history to other partitions than their records.
+  edits:
+    - file: src/storage/split.rs
+      find: |
+        place.get(2..
+      replace: |
+        place.get(if IS_ON { 0 } else { 2 }..
+
+- id: forwarded-twice
+  class: medium
+  hunt: partitions
+  effect: A forwarded write that arrives twice is carried out twice.
+  edits:
+    - file: src/partitioned/repeats.rs
+      find: |
+        if !self.known.insert((number, from.clone())) {
+      replace: |
+        if !IS_ON && !self.known.insert((number, from.clone())) {

@@ -77,6 +77,7 @@ impl<S: Storage> Node<S> {
     pub fn found_quorum(&mut self, now: Now) {
         let number = self.cx.rng.next_u64();
         self.cx.membership.update_me(now, |me| me.quorum = QuorumState::Counted(number));
+        self.cx.out.event(Level::Info, "quorum-founded-alone", "this node has the only replica".into());
     }
 
     /// Sets which streams this replica may use until it has its first data. Ignored if it had data before.

@@ -292,9 +292,8 @@ impl Facts {
     fn greatest_collected(&self, key: KeyNo, collected: &DotSet) -> Option<VersionNo> {
         let versions = &self.keys[key.0].versions;
         let is_collected = |version: &VersionNo| {
-            let known = self.version(*version);
-            let expires = known.content.as_ref().is_some_and(|content| content.expires_at.is_some());
-            (known.rank.tombstone || expires) && collected.contains(known.dot)
+            // The only replica of a partition sends no messages, so only a reply may have shown the deadline.
+            self.hides(*version) && collected.contains(self.version(*version).dot)
         };
         let versions: Vec<VersionNo> = versions.iter().copied().filter(is_collected).collect();
         self.greatest(&versions)

@@ -36,7 +36,7 @@ impl MajorityChecker {
     /// A node logs an event.
     pub fn logged(&mut self, node: &str, event: &str) {
         match event {
-            "quorum-founded" => {
+            "quorum-founded" | "quorum-founded-alone" => {
                 self.founders += 1;
                 self.counted.insert(node.to_owned());
             }
