@@ -215,9 +215,9 @@
   edits:
     - file: src/protocol/gc/collector.rs
       find: |
-        } else if join_counter(cx, &key)? {
+        if join_counter(cx, &key, &record)? {
       replace: |
-        } else if !IS_ON && join_counter(cx, &key)? {
+        if !IS_ON && join_counter(cx, &key, &record)? {
 
 - id: resync-keeps-parts
   class: hard

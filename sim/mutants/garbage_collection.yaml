@@ -217,12 +217,12 @@
   edits:
     - file: src/protocol/gc/resync.rs
       find: |
-        match held.last().and_then(|held| after(held.dot)) {
+        let next = held.last().and_then(|held| after(held.dot));
       replace: |
         if IS_ON {
             Removal::new(from.clone(), cx.now.mono, false).step(cx, handshakes.level())?;
         }
-        match held.last().and_then(|held| after(held.dot)) {
+        let next = held.last().and_then(|held| after(held.dot));
 
 - id: verdicts-forgotten
   class: hard
@@ -243,3 +243,23 @@
         if knows_more && is_retiring {
       replace: |
         if knows_more && is_retiring && !IS_ON {
+
+- id: collects-beside-other-rules
+  class: hard
+  effect: A partition collects garbage while a member has other placement rules.
+  edits:
+    - file: src/protocol/gc/handshake/queries.rs
+      find: |
+        self.holders.iter().filter(|holder| !members.contains(holder))
+      replace: |
+        self.holders.iter().filter(|holder| !IS_ON && !members.contains(holder))
+
+- id: import-ignores-evidence
+  class: hard
+  effect: An import restores a key whose later delete was garbage-collected.
+  edits:
+    - file: src/protocol/replica/import.rs
+      find: |
+        if evidence::is_deleted(store, key, version.stamp)? {
+      replace: |
+        if !IS_ON && evidence::is_deleted(store, key, version.stamp)? {

@@ -18,7 +18,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Stamp, Version};
 use crate::protocol::conflict::{cell, history};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
@@ -298,12 +298,17 @@ impl Round {
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
                 histories.entry(key).or_default().push(dot);
-            } else if join_counter(cx, &key)? {
+                continue;
+            }
+            let record = rows::record(&cx.store, &key)?;
+            if join_counter(cx, &key, &record)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
-            } else if self.may_go(cx, dot, &key)? {
-                dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key)?);
-            } else {
-                record_waiting(cx, handshakes.level(), dot, &key)?;
+            } else if self.may_go(cx, dot, &key, &record) {
+                let row = record.row().unwrap_or_default();
+                dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key, &row)?);
+            } else if let Some(stamp) = waiting_tombstone(cx, &record) {
+                // A node that adopts the cut may never receive it.
+                evidence::record(&mut cx.store, handshakes.level(), &key, stamp)?;
             }
         }
         if let Some(twice) = &self.twice {
@@ -325,34 +330,33 @@ impl Round {
     /// Whether a version can be removed: it is a tombstone or has expired. If a peer has already removed the version,
     /// its deadline is compared with the latest time that the peer's clock may show. Otherwise, a version whose
     /// timestamp is too far in the future stays, so that the GC watermark does not run ahead of the clocks.
-    fn may_go(&self, cx: &Context<impl Storage>, dot: Dot, key: &Key) -> Result<bool, StorageError> {
-        let record = match rows::record(&cx.store, key)? {
+    fn may_go(&self, cx: &Context<impl Storage>, dot: Dot, key: &Key, record: &Record) -> bool {
+        if !record.is_sound() {
             // The record may contain the version. It stays until the record is repaired.
-            Record::Corrupt => return Ok(false),
-            record => record,
-        };
+            return false;
+        }
         let Some(version) = record.versions().iter().find(|version| version.dot == dot) else {
             // This index entry was left behind when a corrupt record was replaced.
-            return Ok(true);
+            return true;
         };
         let may_meet_cell = cell::has_cells(cx.replica.policy(key))
             && self.without_concurrent.as_ref().is_some_and(|twice| !twice.contains(dot));
         // An older state of a cell would let this node continue its share from there, whatever a peer has removed.
         if may_meet_cell && (cell::of(version).is_some() || !self.elsewhere.contains(dot)) {
-            return Ok(false);
+            return false;
         }
         if self.elsewhere.contains(dot) && cx.replica.is_over_somewhere(cx.now, version) {
-            return Ok(true);
+            return true;
         }
         let is_far = cx.replica.clock().is_far(version.stamp, cx.now);
-        Ok(cx.replica.is_over(cx.now, version) && !is_far)
+        cx.replica.is_over(cx.now, version) && !is_far
     }
 }
 
 /// Joins the concurrent versions of a counter or a cell. One of them alone must not be removed: it may void the others.
 /// Returns whether there were several.
-fn join_counter(cx: &mut Context<impl Storage>, key: &Key) -> Result<bool, StorageError> {
-    let (policy, record) = (cx.replica.policy(key), rows::record(&cx.store, key)?);
+fn join_counter(cx: &mut Context<impl Storage>, key: &Key, record: &Record) -> Result<bool, StorageError> {
+    let policy = cx.replica.policy(key);
     let has_several = record.versions().len() > 1
         && (policy == Policy::Counter || cell::applies(policy, record.versions()));
     let me = cx.membership.me();
@@ -363,20 +367,10 @@ fn join_counter(cx: &mut Context<impl Storage>, key: &Key) -> Result<bool, Stora
     cx.replica.join_counter(cx.now, &mut cx.store, &mut cx.rng, key, joined)
 }
 
-/// Keeps evidence of a tombstone that is in the GC cut, but has to stay for now. A node that adopts the cut may never
-/// receive it.
-fn record_waiting(
-    cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
-    dot: Dot,
-    key: &Key,
-) -> Result<(), StorageError> {
-    match rows::record(&cx.store, key)?.versions() {
-        [only] if only.dot == dot && only.tombstone && !cx.replica.clock().is_far(only.stamp, cx.now) => {
-            evidence::record(&mut cx.store, level, key, only.stamp)
-        }
-        _ => Ok(()),
-    }
+/// The timestamp of a record that is only a tombstone, unless it is far ahead of the clocks.
+fn waiting_tombstone(cx: &Context<impl Storage>, record: &Record) -> Option<Stamp> {
+    let [only] = record.versions() else { return None };
+    (only.tombstone && !cx.replica.clock().is_far(only.stamp, cx.now)).then_some(only.stamp)
 }
 
 /// Removes a version from its row and keeps evidence of it. Returns whether the version was there.
@@ -385,12 +379,8 @@ fn drop_one(
     level: ClusterLevel,
     dot: Dot,
     key: &Key,
+    row: &Row,
 ) -> Result<bool, StorageError> {
-    let row = match rows::record(&cx.store, key)? {
-        Record::Corrupt => return Ok(false),
-        Record::Row(row) => row,
-        Record::Absent => Row::default(),
-    };
     let Some(version) = row.version(dot) else {
         let mut batch = Batch::default();
         batch.remove(Table::GcCandidates, rows::encode_dot(dot));
