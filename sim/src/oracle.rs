@@ -34,7 +34,7 @@ use crate::check::histories::HistoryChecker;
 use crate::check::majority::MajorityChecker;
 use crate::check::no_invention::{ClockQuality, KeyOperation};
 use crate::check::orphans::OrphanChecker;
-use crate::check::promises::LOG;
+use crate::check::promises::{CONV, LOG};
 use crate::check::siblings::{self, SiblingChecker};
 use crate::check::{Finding, Site, Violation};
 use tally::{CountedEvent, Tally};
@@ -74,6 +74,9 @@ pub struct Oracle {
     violations: Vec<Violation>,
     /// Violations reported so far by promise, node and key. Each is reported once.
     reported: BTreeSet<(&'static str, Option<NodeNo>, Option<KeyNo>)>,
+    /// Keys outside the checks of cells and counters that clients have incremented or given a new deadline. Their versions
+    /// have no order, so only their convergence is judged.
+    unordered: BTreeSet<KeyNo>,
     tally: Tally,
     /// The latest timestamp, in milliseconds, of any version that can be garbage-collected. A node that
     /// garbage-collects the version remembers its timestamp as the GC watermark of a whole group of keys.
@@ -160,6 +163,14 @@ impl Oracle {
         let Some((key, operation)) = key_operation(request) else { return };
         if CellChecker::applies_to(key) {
             return self.cells.submitted(op.0, node, key, request);
+        }
+        let is_unordered = match request {
+            Request::Add { .. } => !self.counters.applies_to(key),
+            Request::AddDecimal { .. } | Request::Expire { .. } => true,
+            _ => false,
+        };
+        if is_unordered {
+            self.unordered.insert(self.facts.key_number(key));
         }
         if self.counters.applies_to(key) {
             return self.counters.submitted(op.0, node, request);
@@ -440,7 +451,8 @@ impl Oracle {
     }
 
     fn is_new(&mut self, code: &'static str, node: Option<NodeNo>, key: Option<KeyNo>) -> bool {
-        self.violations.len() < VIOLATIONS_MAX && self.reported.insert((code, node, key))
+        let is_judged = code == CONV || key.is_none_or(|key| !self.unordered.contains(&key));
+        is_judged && self.violations.len() < VIOLATIONS_MAX && self.reported.insert((code, node, key))
     }
 }
 

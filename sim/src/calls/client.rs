@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use reknit::model::{Entry, Key};
+use reknit::redis::RedisService;
 use reknit::{Changes, KeyValue, ListOptions, Mutation, ReadOptions, Store, StoreError, StoreErrorKind, Tag};
 
 use super::process::RoundRuntime;
@@ -53,6 +54,7 @@ impl ClientMemory {
 /// A client of one node.
 pub(crate) struct StoreClient {
     pub store: Store,
+    pub redis: RedisService,
     pub runtime: Arc<RoundRuntime>,
     pub memory: ClientMemory,
     /// Whether it asks again until it has a complete answer.
@@ -101,6 +103,13 @@ impl StoreClient {
                 let keys = entries.iter().map(|entry| entry.key.clone()).collect();
                 self.memory.lock().export = entries;
                 Answer::Exported(keys)
+            }
+            CallKind::Redis(commands) => {
+                let (commands, mut session) = (as_bytes(commands), self.redis.connect());
+                let last = session.ask_all(commands).await.pop();
+                Answer::Done(
+                    last.map(|reply| reply.to_string().trim_matches('"').to_owned()).unwrap_or_default(),
+                )
             }
             CallKind::Import => {
                 let (entries, mut stored) = (self.memory.lock().export.clone(), 0);
@@ -199,6 +208,10 @@ impl Mirror {
         }
         all
     }
+}
+
+fn as_bytes(commands: &[Vec<String>]) -> Vec<Vec<Bytes>> {
+    commands.iter().map(|words| words.iter().cloned().map(Bytes::from).collect()).collect()
 }
 
 fn failure(error: &StoreError) -> Answer {

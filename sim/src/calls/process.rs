@@ -10,6 +10,7 @@ use async_trait::async_trait;
 use reknit::Store;
 use reknit::driver::{self, Clock, DurableNotifier, RequestEnvelope, Tasks};
 use reknit::model::{Instant, Now, Placement, Policies};
+use reknit::redis::RedisService;
 use reknit::store::{SharedReader, StoreParts};
 use tokio::sync::mpsc;
 
@@ -18,6 +19,7 @@ type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 /// The store of a running node. Dropping it ends all its tasks, as a crash does.
 pub(crate) struct StoreProcess {
     pub store: Store,
+    pub redis: RedisService,
     pub reader: SharedReader,
     pub notifier: DurableNotifier,
     pub runtime: Arc<RoundRuntime>,
@@ -43,13 +45,14 @@ struct RoundState {
 }
 
 impl StoreProcess {
-    pub fn new(policies: Policies, placement: Placement) -> StoreProcess {
+    pub fn new(policies: Policies, placement: Placement, seed: u64) -> StoreProcess {
         let ((mailbox, envelopes), reader) = (driver::mailbox(), SharedReader::default());
         let runtime = Arc::new(RoundRuntime::default());
         let mut parts = StoreParts::new(mailbox, reader.clone(), runtime.clone(), runtime.clone());
         (parts.policies, parts.placement) = (policies, placement);
-        let notifier = parts.notifier.clone();
-        StoreProcess { store: parts.into_store(), reader, notifier, runtime, envelopes, tasks: Vec::new() }
+        let (notifier, store) = (parts.notifier.clone(), parts.into_store());
+        let redis = RedisService::new(store.clone(), seed);
+        StoreProcess { store, redis, reader, notifier, runtime, envelopes, tasks: Vec::new() }
     }
 
     /// Whether a round would do anything.

@@ -22,6 +22,9 @@ fn calls_get_the_same_answers_in_both_worlds() {
   - 2s export a k/ is 2
   - 2100ms import b is 0
   - 2200ms purge a k/ is 1
+  - 2200ms redis a SET color red and GET color is red
+  - 2200ms redis a MULTI and INCR hits and EXPIRE hits 60 and EXEC is \"[1, 1]\"
+  - 2400ms redis b INCR hits is 2
   - 2500ms crash b
   - 2600ms read b k/2 is unconfirmed
 ";

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use reknit::StoreErrorKind;
-use reknit::model::{Key, Policies, Version};
+use reknit::model::{Causality, Key, Policies, Stamp, Version};
 use reknit::protocol::conflict::view;
 
 use super::Finding;
@@ -119,6 +119,10 @@ impl KeyState {
         KeyState::Values(values)
     }
 
+    fn expires(&self) -> bool {
+        matches!(self, KeyState::Values(values) if values.iter().any(|value| value.expires_at.is_some()))
+    }
+
     fn is_nothing(&self) -> bool {
         matches!(self, KeyState::Values(values) if values.is_empty())
     }
@@ -201,10 +205,13 @@ impl JudgedCall<'_> {
             if self.outlasts_deadline(key, row) {
                 return None;
             }
-            let right = self.state_of(key, row);
+            let right = self.state_of(key, row, 0);
+            // Increments after a deadline can outlast it, and expiry is no change for a mirror.
+            let depends_on_time = right != self.state_of(key, row, Stamp::MILLIS_MAX)
+                || is_mirror && row.iter().any(is_cell) && shown.keys.get(key).is_some_and(KeyState::expires);
             let told = shown.keys.get(key).map_or(KeyState::Values(Vec::new()), KeyState::permanent);
             let (code, what) = match self.kind {
-                _ if told == right => return None,
+                _ if told == right || depends_on_time => return None,
                 CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
                 CallKind::Read(_) if told.is_nothing() => (ABSENT, "a read found"),
                 CallKind::Read(_) => (REPLY, "a read found"),
@@ -219,7 +226,7 @@ impl JudgedCall<'_> {
     fn judge_coverage(&self, is_covered: impl Fn(&Key) -> bool) -> Option<Finding> {
         self.censuses?.1.keys().into_iter().filter(|key| !is_covered(key)).find_map(|key| {
             let right =
-                Some(self.state_of(key, self.steady_row(key)?)).filter(|right| !right.is_nothing())?;
+                Some(self.state_of(key, self.steady_row(key)?, 0)).filter(|right| !right.is_nothing())?;
             let text =
                 format!("{} missed the key, which had {} all the time", self.kind.verb(), right.text());
             Some(Finding::of_key(LIST, key, text))
@@ -234,7 +241,7 @@ impl JudgedCall<'_> {
             let first = before.row(key, self.owed(key)).filter(|_| guard.tag.is_none() && guard.is_permanent);
             let row = self.steady_row(key).or(first)?;
             let code = if guard.tag.is_none() { ABSENT } else { ATOM };
-            let found = self.state_of(key, row).text();
+            let found = self.state_of(key, row, 0).text();
             let text = format!("apply went ahead although its condition was false: the key had {found}");
             (self.holds(guard, row) == Some(false)).then(|| Finding::of_key(code, key, text))
         })
@@ -273,7 +280,7 @@ impl JudgedCall<'_> {
         self.owed.get(key).map(Vec::as_slice)
     }
 
-    fn state_of(&self, key: &Key, row: &[Version]) -> KeyState {
+    fn state_of(&self, key: &Key, row: &[Version], millis: u64) -> KeyState {
         let policy = self.policies.of(key);
         if view::conflict(policy, row).is_some() {
             return KeyState::Unreadable;
@@ -282,8 +289,12 @@ impl JudgedCall<'_> {
             expires_at: version.expires_at.map(|at| at.0),
             bytes: version.value,
         };
-        KeyState::Values(view::values(policy, row, 0).into_iter().map(shown).collect()).permanent()
+        KeyState::Values(view::values(policy, row, millis).into_iter().map(shown).collect()).permanent()
     }
+}
+
+fn is_cell(version: &Version) -> bool {
+    matches!(version.causality, Causality::Cell(_))
 }
 
 /// The keys that one call of `apply` wrote, and that no other step of the run changes.

@@ -1,4 +1,4 @@
-use reknit::model::{Dot, Origin, PartitionId, Row, Stamp, WallTime};
+use reknit::model::{Dot, Origin, PartitionId, Row, WallTime};
 use reknit::storage::rows::Record;
 
 use super::*;

@@ -104,8 +104,12 @@ impl CallDraw<'_> {
     fn increment(&mut self) -> CallKind {
         let (key, amount) =
             (format!("c/{}", self.rng.number(1, 2)).into_bytes(), self.rng.number(1, 9) as i64);
-        if self.rng.chance(50) {
+        if self.rng.chance(30) {
             return CallKind::Increment(key, amount);
+        }
+        if self.rng.chance(50) {
+            let words = ["INCRBY".to_owned(), String::from_utf8_lossy(&key).into_owned(), amount.to_string()];
+            return CallKind::Redis(vec![words.to_vec()]);
         }
         let mut operations = self.group(1, None);
         operations.push(Operation { key, action: Action::Add(amount), guard: None });

@@ -55,6 +55,8 @@ pub enum CallKind {
     Export(Vec<u8>),
     /// `import N`: imports the last complete export.
     Import,
+    /// `redis N INCR hits and GET hits`: the commands of one connection, each with its arguments.
+    Redis(Vec<Vec<String>>),
 }
 
 /// One part of `apply`.
@@ -116,6 +118,7 @@ impl CallKind {
             CallKind::Purge(_) => "purge",
             CallKind::Export(_) => "export",
             CallKind::Import => "import",
+            CallKind::Redis(_) => "redis",
         }
     }
 
@@ -157,6 +160,18 @@ pub(super) fn read_apply(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxEr
         operations.push(read_operation(line)?);
     }
     Ok(CallKind::Apply(operations))
+}
+
+pub(super) fn read_redis(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
+    let mut commands = Vec::new();
+    while commands.is_empty() || takes(line, "and") {
+        let mut words = vec![line.take("a Redis command")?.text.clone()];
+        while line.peek().is_some_and(|word| !word.is("and") && !word.is("is")) {
+            words.push(line.take("an argument")?.text.clone());
+        }
+        commands.push(words);
+    }
+    Ok(CallKind::Redis(commands))
 }
 
 fn read_operation(line: &mut LineReader<'_>) -> Result<Operation, SyntaxError> {
@@ -228,6 +243,14 @@ impl fmt::Display for Call {
             }
             CallKind::Increment(key, amount) => write!(f, " {} {amount}", show_key(key))?,
             CallKind::Import => {}
+            CallKind::Redis(commands) => {
+                let argument = |word: &String| match word.as_str() {
+                    "and" | "is" => format!("{word:?}"),
+                    _ => show_word(word),
+                };
+                let command = |words: &Vec<String>| words.iter().map(argument).collect::<Vec<_>>().join(" ");
+                write!(f, " {}", commands.iter().map(command).collect::<Vec<_>>().join(" and "))?;
+            }
         }
         self.expected.iter().try_for_each(|answer| write!(f, " is {}", show_word(answer)))
     }

@@ -102,7 +102,7 @@ Unknown words, nodes and fields are errors that name line and column.
 - Keys are percent-encoded (`a%20b`) or quoted (`\"a b\"`), and values with blanks are quoted. Quotes follow the rules of
   JSON. `k/1..100` means the hundred keys `k/1` to `k/100`, unless it is quoted.
 - A `put` of one key needs a value. A `put` of a range gives each key its own value `KEY@TIME@NODE`, such as `k/7@8s@a`.
-- `put`, `delete` and `get` go straight to a node. The verbs from `read` to `import` call its real `Store`, in both worlds.
+- `put`, `delete` and `get` go straight to a node. The verbs from `read` to `redis` call its real `Store`, in both worlds.
   Any call can also answer `invalid`, `conflict`, `unavailable`, `unconfirmed` or `failed`.
 - `repeat 20 every 400ms:` with a list of steps runs the list 20 times. The times in the list are those of the first
   repetition. `{n}` in a step is the number of the repetition, from 0.

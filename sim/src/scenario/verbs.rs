@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_watch};
+use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_redis, read_watch};
 use super::figures::{duration, signed_millis};
 use super::lexer::{LineReader, SyntaxError};
 use super::operands::{
@@ -138,6 +138,13 @@ pub const VERBS: &[Verb] = &[
         meaning: "imports the last export. Answers with the number of versions that N stored",
         examples: &["import b is 0"],
         read: |_, line| read_call(line, |_| Ok(CallKind::Import)),
+    },
+    Verb {
+        word: "redis",
+        forms: &["redis N COMMAND [and COMMAND …] [is ANSWER]"],
+        meaning: "runs Redis commands on a new connection. Answers with the last reply, such as `OK`, `5` or `(nil)`",
+        examples: &["redis a INCR hits is 1", "redis b MULTI and SET k v and EXPIRE k 60 and EXEC"],
+        read: |_, line| read_call(line, read_redis),
     },
     Verb {
         word: "crash",

@@ -5,6 +5,7 @@ mod parts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use reknit::driver::{RequestEnvelope, Tasks};
@@ -19,11 +20,13 @@ use crate::calls::client::{ClientMemory, StoreClient};
 use crate::calls::process::StoreProcess;
 use crate::check::answers::Answer;
 use crate::panics::catch_panic;
+use crate::random::nanos;
 use crate::scenario::Step;
 use crate::scenario::calls::{Call, CallKind};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::order::Order;
 use judging::{CallFacts, CallStart};
+use parts::writes_of_steps;
 
 /// Minimum interval between two rounds of a store. Each step of a call takes this long.
 const ROUND_INTERVAL: Duration = Duration::from_millis(4);
@@ -39,6 +42,8 @@ pub(super) struct StoreCalls {
     open: BTreeMap<u64, OpenCall>,
     /// The requests of stores that wait for their nodes, by id.
     requests: BTreeMap<u64, StoreRequest>,
+    /// The requests that procedures have planned in turns of their nodes, and that the oracle does not know yet.
+    planned: Arc<Mutex<Vec<(u64, Request)>>>,
     memory: ClientMemory,
     facts: CallFacts,
 }
@@ -104,7 +109,8 @@ impl Harness {
     }
 
     /// The next order that open calls need. Neither the quiet phase nor the verdict begins before they have ended.
-    pub(super) fn order_for_calls(&self, at: Duration) -> Option<Order> {
+    pub(super) fn order_for_calls(&mut self, at: Duration) -> Option<Order> {
+        self.invoke_planned(at);
         let calls = &self.calls;
         let is_due = |open: &&OpenCall| {
             let has_work = |process: &StoreProcess| process.is_due(self.now(open.node, at));
@@ -131,7 +137,8 @@ impl Harness {
     pub(crate) fn serve(&mut self, at: Duration, node: usize, disks: &dyn WorldDisks) {
         self.calls.next_rounds.insert(node, at + ROUND_INTERVAL);
         let (policies, placement) = (&self.scenario.config.policies, self.placement_at(node));
-        let new = || StoreProcess::new(policies.clone(), placement);
+        let seed = self.seed ^ nanos(at);
+        let new = || StoreProcess::new(policies.clone(), placement, seed);
         if !disks.share(node, &self.calls.processes.entry(node).or_insert_with(new).reader) {
             return;
         }
@@ -162,9 +169,10 @@ impl Harness {
         for id in ids {
             let mut open = self.calls.open.remove(&id).expect("it was just there");
             open.start = Some(self.note_start(at, &open, disks));
-            let StoreProcess { store, runtime, .. } = &self.calls.processes[&node];
+            let StoreProcess { store, redis, runtime, .. } = &self.calls.processes[&node];
             let (store, memory, is_patient) = (store.clone(), self.calls.memory.clone(), open.is_final);
-            let client = StoreClient { store, runtime: runtime.clone(), memory, is_patient };
+            let client =
+                StoreClient { store, redis: redis.clone(), runtime: runtime.clone(), memory, is_patient };
             runtime.spawn(Box::pin(client.run(id, open.call.kind.clone())));
             self.calls.open.insert(id, open);
         }
@@ -184,7 +192,15 @@ impl Harness {
             _ => ("store", None),
         };
         let id = self.clients.requests + 1;
-        let parts = self.invoke_parts(at, node, id, &request);
+        let planned = self.calls.planned.clone();
+        let note = move |plan: &Request| {
+            planned.lock().expect("no panic with the lock held").push((id, plan.clone()))
+        };
+        let request = match request {
+            Request::Procedure(procedure) => Request::Procedure(procedure.inspect(note)),
+            request => request,
+        };
+        let parts = self.invoke_parts(at, node, id, &writes_of_steps(&request));
         self.calls.requests.insert(id, StoreRequest { node, answer, parts });
         self.send_request(at, node, ClientRequest { key, ..ClientRequest::operator(verb, request) });
     }
@@ -198,7 +214,8 @@ impl Harness {
     }
 
     /// A turn of a node is durable.
-    pub(super) fn wake_watches(&self, at: Duration, node: usize) {
+    pub(super) fn wake_watches(&mut self, at: Duration, node: usize) {
+        self.invoke_planned(at);
         if let Some(process) = self.calls.processes.get(&node) {
             process.notifier.turn_persisted(self.now(node, at), &[]);
         }
@@ -206,6 +223,7 @@ impl Harness {
 
     /// The process of a node has ended, and with it its store.
     pub(super) fn lose_calls(&mut self, at: Duration, node: usize) {
+        self.invoke_planned(at);
         self.calls.processes.remove(&node);
         for (id, request) in take_all(&mut self.calls.requests, |request| request.node == node) {
             self.answer_parts(at, id, &request.parts, None);

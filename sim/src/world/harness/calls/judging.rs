@@ -88,8 +88,12 @@ impl Harness {
         let scope = scope_of(&open.call.kind);
         let census = self.take_census(open.node, &scope, disks);
         if census.asks_others() && self.calls.facts.resyncing.is_empty() {
-            let asked = census.keys().into_iter().filter(|key| !census.is_local(key));
-            let rows = asked.filter_map(|key| Some((key.clone(), census.row(key, None)?.to_vec())));
+            // The disk of a former member may keep a value that all others have deleted and garbage-collected.
+            let is_permanent = |key: &Key| self.writes_of(key.as_bytes()).all(|is_lasting| is_lasting);
+            let asked: Vec<&Key> =
+                census.keys().into_iter().filter(|key| !census.is_local(key) && is_permanent(key)).collect();
+            let rows =
+                asked.into_iter().filter_map(|key| Some((key.clone(), census.row(key, None)?.to_vec())));
             self.calls.facts.owed.entry(open.node).or_default().extend(rows);
         }
         let walls = (0..self.nodes.len()).map(|node| self.now(node, at).wall.0);
@@ -129,9 +133,19 @@ impl Harness {
     fn writes_of<'a>(&'a self, wanted: &'a [u8]) -> impl Iterator<Item = bool> + 'a {
         self.scenario.timeline.iter().filter_map(move |timed| match &timed.step {
             Step::Put { key, options, .. } if key == wanted => Some(options.ttl.is_none()),
-            Step::Delete { key, .. } if key == wanted => Some(false),
+            Step::Delete { key, .. } | Step::Change { key, .. } if key == wanted => Some(false),
             Step::Call { call, .. } => match &call.kind {
                 CallKind::Purge(prefix) => wanted.starts_with(prefix).then_some(false),
+                CallKind::Redis(commands) => {
+                    let is_wide = |name: &String| {
+                        ["FLUSH", "EVAL", "SWAP"].iter().any(|start| name.to_uppercase().starts_with(start))
+                    };
+                    let may_write = |words: &Vec<String>| {
+                        words.first().is_some_and(is_wide)
+                            || words.iter().any(|word| word.as_bytes() == wanted)
+                    };
+                    commands.iter().any(may_write).then_some(false)
+                }
                 CallKind::Increment(key, _) => (key == wanted).then_some(true),
                 kind => {
                     let is_write = |one: &&Operation| one.key == wanted && one.action != Action::Check;
