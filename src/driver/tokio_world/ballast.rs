@@ -2,7 +2,7 @@
 //!
 //! Such a file system needs new blocks to overwrite old ones, so the reserve of the write-ahead log is no use on a full
 //! disk. The node deletes the ballast then, and has space for its own small writes. On btrfs, this is needed only for files
-//! that are in a snapshot, or that were created without the attribute `C`.
+//! that were created without the attribute `C`. It does not help if a snapshot keeps the ballast.
 
 use std::fs::File;
 use std::io::{self, Read};
