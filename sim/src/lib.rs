@@ -21,6 +21,7 @@ pub mod diff;
 pub mod disks;
 pub mod crash_points;
 mod file_damage;
+mod event_loop;
 pub mod oracle;
 pub mod links;
 pub mod members;

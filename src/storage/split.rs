@@ -249,7 +249,9 @@ fn key_of<'a>(table: Table, place: &'a [u8], value: &'a [u8]) -> Result<&'a [u8]
     let damaged = || StorageError::Damaged(format!("a row of {table:?} has no key"));
     match table {
         // The dot of a version follows the key.
-        Table::Versions => place.get(..place.len().saturating_sub(rows::DOT_BYTES)).ok_or_else(damaged),
+        Table::Versions => {
+            place.len().checked_sub(rows::DOT_BYTES).map(|len| &place[..len]).ok_or_else(damaged)
+        }
         // The length of the key precedes it, and the hash of the value follows.
         Table::Bodies => place.get(2..place.len().saturating_sub(rows::BODY_HASH_BYTES)).ok_or_else(damaged),
         Table::Log => value.get(rows::DOT_BYTES..).ok_or_else(damaged),

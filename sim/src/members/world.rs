@@ -1,7 +1,6 @@
 //! Runs member tables over simulated links, one event at a time. All clocks are exact.
 
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +15,7 @@ use reknit::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};
 use reknit::storage::memory::{Memory, Tables};
 use reknit::storage::{Batch, Storage, rows};
 
+use crate::event_loop::{EventLoop, NextEvent};
 use crate::links::SimLinks;
 use crate::random;
 use crate::scenario::{Draw, NetworkModel};
@@ -82,13 +82,11 @@ pub struct MembershipWorld {
     machines: Vec<MemberMachine>,
     timing: Timing,
     seed: u64,
-    in_flight: BinaryHeap<Reverse<FrameInFlight>>,
+    /// The frames in transit, each after its sender and its receiver.
+    events: EventLoop<(usize, usize, Bytes)>,
     wakeups: BTreeSet<(Duration, usize)>,
     numbers: u64,
 }
-
-/// A frame in flight: arrival time, number, sender, receiver, bytes.
-type FrameInFlight = (Duration, u64, usize, usize, Bytes);
 
 /// An update of a membership record whose copies are counted.
 #[derive(Clone, Debug)]
@@ -150,7 +148,7 @@ impl MembershipWorld {
             machines: setups.into_iter().map(machine).collect(),
             timing,
             seed,
-            in_flight: BinaryHeap::new(),
+            events: EventLoop::new(),
             wakeups: BTreeSet::new(),
             numbers: 0,
         }
@@ -296,27 +294,22 @@ impl MembershipWorld {
         if holds(self) {
             return true;
         }
-        loop {
-            let frame = self.in_flight.peek().map(|Reverse((at, ..))| *at);
-            let timer = self.wakeups.first().map(|(at, _)| *at);
-            let Some(next) = frame.into_iter().chain(timer).min().filter(|next| *next <= until) else {
-                self.at = until;
-                return holds(self);
-            };
-            self.at = self.at.max(next);
-            if frame.is_some_and(|frame| frame <= next) {
-                let Reverse((_, _, from, to, frame)) = self.in_flight.pop().expect("just looked");
-                if self.links.arrives(from, to) {
-                    self.receive(from, to, frame);
+        while let Some((at, event)) = self.events.next(self.wakeups.first().copied(), until) {
+            self.at = self.at.max(at);
+            match event {
+                NextEvent::FrameArrives((from, to, frame)) => {
+                    if self.links.arrives(from, to) {
+                        self.receive(from, to, frame);
+                    }
                 }
-            } else {
-                let (_, node) = *self.wakeups.first().expect("just looked");
-                self.turn(node, |_, _, _| {});
+                NextEvent::MachineActs(node) => self.turn(node, |_, _, _| {}),
             }
             if holds(self) {
                 return true;
             }
         }
+        self.at = until;
+        holds(self)
     }
 
     /// The state of the member `id` in the table of a running node.
@@ -421,8 +414,7 @@ impl MembershipWorld {
         let Some(to) = to else { return };
         for frame in frames {
             for arrival in self.links.transmit(self.at, from, to, frame).into_iter().flatten() {
-                self.numbers += 1;
-                self.in_flight.push(Reverse((arrival.at, self.numbers, from, to, arrival.frame)));
+                self.events.send(arrival.at, (from, to, arrival.frame));
             }
         }
     }

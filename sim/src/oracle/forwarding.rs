@@ -201,9 +201,9 @@ fn is_read(request: &Request) -> bool {
     matches!(request, Request::Get { .. } | Request::Read { .. })
 }
 
-/// Whether a reply leaves open if the request was carried out.
+/// Whether a reply leaves open if the request was carried out. An atomic step that a later one continues names no version.
 fn is_unknown(reply: &Reply) -> bool {
-    matches!(reply, Reply::Refused(Refusal::Silent(_) | Refusal::TooLargeToForward(_)))
+    matches!(reply, Reply::Done | Reply::Refused(Refusal::Silent(_) | Refusal::TooLargeToForward(_)))
 }
 
 /// Whether a reply says that the request was not carried out.

@@ -7,8 +7,6 @@
 mod corruption;
 mod machine;
 
-use std::cmp::Reverse;
-use std::collections::BinaryHeap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,6 +19,7 @@ use reknit::storage::{Storage, Table};
 use super::node::AnyNode;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
 use crate::check::{self, Dump};
+use crate::event_loop::{EventLoop, NextEvent};
 use crate::links::FrameCopy;
 use crate::panics::catch_panic;
 use crate::random::{self, MomentRng};
@@ -51,43 +50,8 @@ struct FastWorld {
     at: Duration,
     ids: Vec<NodeId>,
     machines: Vec<FastMachine>,
-    in_transit: BinaryHeap<Reverse<FrameInTransit>>,
-    /// Number of frames sent so far. Orders frames that arrive at the same time.
-    sent: u64,
-}
-
-/// A frame in transit. Ordered by arrival, then by number.
-struct FrameInTransit {
-    arrives_at: Duration,
-    number: u64,
-    to: usize,
-    frame: ReceivedFrame,
-}
-
-impl PartialEq for FrameInTransit {
-    fn eq(&self, other: &FrameInTransit) -> bool {
-        self.number == other.number
-    }
-}
-
-impl Eq for FrameInTransit {}
-
-impl PartialOrd for FrameInTransit {
-    fn partial_cmp(&self, other: &FrameInTransit) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
-}
-
-impl Ord for FrameInTransit {
-    fn cmp(&self, other: &FrameInTransit) -> std::cmp::Ordering {
-        (self.arrives_at, self.number).cmp(&(other.arrives_at, other.number))
-    }
-}
-
-/// The next thing to happen.
-enum NextEvent {
-    FrameArrives,
-    MachineActs(usize),
+    /// The frames in transit, each with its receiver.
+    events: EventLoop<(usize, ReceivedFrame)>,
 }
 
 impl FastWorld {
@@ -97,8 +61,7 @@ impl FastWorld {
             at: Duration::ZERO,
             ids: harness.names().map(id).collect(),
             machines: harness.names().map(|_| FastMachine::default()).collect(),
-            in_transit: BinaryHeap::new(),
-            sent: 0,
+            events: EventLoop::new(),
         }
     }
 
@@ -168,13 +131,10 @@ impl FastWorld {
     }
 
     fn run_until(&mut self, harness: &mut Harness, until: Duration) {
-        while let Some((at, event)) = self.next_event().filter(|(at, _)| *at <= until) {
+        while let Some((at, event)) = self.events.next(self.next_timer(), until) {
             self.at = self.at.max(at);
             match event {
-                NextEvent::FrameArrives => {
-                    let Reverse(frame) = self.in_transit.pop().expect("it was just there");
-                    self.arrive(harness, frame);
-                }
+                NextEvent::FrameArrives((to, frame)) => self.arrive(harness, to, frame),
                 NextEvent::MachineActs(node) if self.machines[node].busy.is_some() => {
                     self.end_turn(harness, node);
                 }
@@ -187,22 +147,12 @@ impl FastWorld {
         self.at = until;
     }
 
-    /// The earliest event. At equal times, frames arrive before machines act, and machines act in the order of their
-    /// numbers.
-    fn next_event(&self) -> Option<(Duration, NextEvent)> {
-        let frame = self.in_transit.peek();
-        let mut next = frame.map(|Reverse(frame)| (frame.arrives_at, NextEvent::FrameArrives));
-        for (node, machine) in self.machines.iter().enumerate() {
-            let Some(at) = machine.acts_at() else { continue };
-            if next.as_ref().is_none_or(|(earliest, _)| at < *earliest) {
-                next = Some((at, NextEvent::MachineActs(node)));
-            }
-        }
-        next
+    /// The machine that acts first, after its time. At equal times, machines act in the order of their numbers.
+    fn next_timer(&self) -> Option<(Duration, usize)> {
+        self.machines.iter().enumerate().filter_map(|(node, machine)| Some((machine.acts_at()?, node))).min()
     }
 
-    fn arrive(&mut self, harness: &mut Harness, arrived: FrameInTransit) {
-        let FrameInTransit { to, frame, .. } = arrived;
+    fn arrive(&mut self, harness: &mut Harness, to: usize, frame: ReceivedFrame) {
         let machine = &mut self.machines[to];
         let has_room = machine.node.is_some() && machine.frames.len() < FRAMES_WAITING_MAX;
         if harness.links.arrives(frame.from, to) && has_room {
@@ -325,13 +275,7 @@ impl FastWorld {
     fn send(&mut self, harness: &mut Harness, from: usize, to: &reknit::model::Address, frame: Bytes) {
         let Some(transmission) = harness.send_frame(self.at, from, to, frame) else { return };
         for FrameCopy { at, frame, is_damaged } in transmission.arrivals.into_iter().flatten() {
-            self.sent += 1;
-            self.in_transit.push(Reverse(FrameInTransit {
-                arrives_at: at,
-                number: self.sent,
-                to: transmission.to,
-                frame: ReceivedFrame { from, is_damaged, bytes: frame },
-            }));
+            self.events.send(at, (transmission.to, ReceivedFrame { from, is_damaged, bytes: frame }));
         }
     }
 
