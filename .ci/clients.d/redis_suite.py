@@ -23,13 +23,9 @@ SKIPPED = ["/CLIENT REPLY OFF", "/Keyspace notifications"]
 # Tests that fail although they use supported commands only. docs/redis.md explains the differences.
 DIFFERENT = [
     "Very big payload in GET/SET",
-    "INCR fails against key with spaces (left)",
-    "INCR fails against key with spaces (right)",
-    "INCR fails against key with spaces (both)",
-    "INCRBYFLOAT against key originally set with SET",
     "PEXPIREAT with big integer works",
-    "Negative multibulk length",
-    "Unbalanced number of quotes",
+    # It counts keys that earlier tests with lists have left behind.
+    "MOVE basic usage",
     # These expect that a command of one client runs before a later one of another client.
     "PUBLISH/SUBSCRIBE after UNSUBSCRIBE without arguments",
     "PUBLISH/PSUBSCRIBE after PUNSUBSCRIBE without arguments",
@@ -75,6 +71,7 @@ def run(program, source, name):
                 time.sleep(0.05)
             tags = "-needs:debug -needs:repl -needs:config-maxmemory -large-memory -slow"
             options = ["--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
+            options += [] if name == "keyspace" else ["--singledb"]
             options += [option for test in SKIPPED for option in ["--skiptest", test]]
             command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", f"unit/{name}"]
             result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=300)

@@ -128,6 +128,8 @@ pub fn encode(bytes: &[u8]) -> String {
 
 fn check(bytes: &[u8]) -> Result<(), KeyError> {
     match check_plain(bytes) {
+        // Most keys with a mark are plain paths in another database.
+        Err(KeyError::Nul) if check_plain(key_space::split_database(bytes).1).is_ok() => Ok(()),
         Err(KeyError::Nul) if key_space::is_stored(bytes) => Ok(()),
         checked => checked,
     }

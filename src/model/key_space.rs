@@ -55,7 +55,7 @@ pub(crate) fn split_database(stored: &[u8]) -> (u8, &[u8]) {
         let rest = stored.strip_prefix(OTHER_DATABASES)?;
         let slash = rest.iter().position(|byte| *byte == b'/')?;
         let database = std::str::from_utf8(&rest[..slash]).ok()?.parse().ok()?;
-        (1..DATABASES).contains(&database).then(|| (database, &rest[slash + 1..]))
+        (rest[0] > b'0' && (1..DATABASES).contains(&database)).then(|| (database, &rest[slash + 1..]))
     };
     split().unwrap_or((0, stored))
 }

@@ -8,14 +8,14 @@ use super::rights::ClientRights;
 use super::shared::RedisShared;
 use crate::model::key_space::DATABASES;
 use crate::model::{Instant, Key};
-use crate::store::{LiveValue, Transaction};
+use crate::store::{KeyTransaction, LiveValue};
 
 /// The implementation of a command.
 pub(super) type CommandFunction = fn(&mut CommandCall<'_, '_>, &mut CommandArguments<'_>) -> ReplyResult;
 
 /// The context of the commands of one transaction.
 pub(super) struct CommandCall<'a, 't> {
-    pub transaction: &'a mut Transaction<'t>,
+    pub transaction: &'a mut KeyTransaction<'t>,
     pub shared: &'a RedisShared,
     pub rights: &'a ClientRights,
     pub database: u8,

@@ -8,7 +8,7 @@ use super::arguments::CommandArguments;
 use super::clients::ClientEvent;
 use super::reply::{RedisReply, text};
 use super::shared::{CensusState, RedisShared};
-use crate::store::Census;
+use crate::store::KeyCensus;
 
 /// The version of Redis whose commands this server follows. Clients choose their commands by it.
 pub(super) const REDIS_VERSION: &str = "7.2.0";
@@ -121,7 +121,7 @@ fn memory() -> InfoFields {
 }
 
 /// The keys of all databases. Counting reads every row, so all clients share one count.
-async fn census(shared: &Arc<RedisShared>) -> Option<Census> {
+async fn census(shared: &Arc<RedisShared>) -> Option<KeyCensus> {
     let (store, started) = (&shared.store, shared.store.uptime());
     let is_due = |state: &mut CensusState| {
         let is_due = !state.is_running && state.last.as_ref().is_none_or(|(_, until)| *until <= started);

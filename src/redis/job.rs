@@ -11,7 +11,7 @@ use super::reply::{REPLY_BYTES_MAX, RedisReply};
 use super::rights::ClientRights;
 use super::shared::RedisShared;
 use crate::model::Key;
-use crate::store::{Cause, KeyMark, StoreError, Transaction};
+use crate::store::{Cause, KeyMark, KeyTransaction, StoreError};
 
 /// A command with its words.
 #[derive(Clone)]
@@ -61,7 +61,7 @@ impl RedisJob {
 
     pub fn run(
         &self,
-        transaction: &mut Transaction<'_>,
+        transaction: &mut KeyTransaction<'_>,
         shared: &RedisShared,
         rights: &ClientRights,
         database: u8,

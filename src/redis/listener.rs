@@ -55,6 +55,9 @@ pub async fn serve(
         service.relay().await;
         std::future::pending::<()>().await;
     });
+    // A new node stores its cluster level in its first turn, and the level decides what a key means. Clients get the errors
+    // of the node themselves.
+    let _ = service.0.store.member_table().await;
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {

@@ -20,7 +20,7 @@ const INVALID_CURSOR: &str = "ERR invalid cursor; begin again with 0";
 
 /// A command of this file, with its arguments.
 #[derive(Clone)]
-pub(super) struct KeyListing {
+pub(super) struct DatabaseListing {
     command: &'static str,
     /// `None` for all databases.
     database: Option<u8>,
@@ -43,7 +43,7 @@ struct ListedKeys {
 
 /// Runs a command of this file in a transaction.
 pub(super) fn list(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
-    let listing = KeyListing::read(call.shared, call.rights, call.database, arguments)?;
+    let listing = DatabaseListing::read(call.shared, call.rights, call.database, arguments)?;
     let mut found = ListedKeys::default();
     let next = call.transaction.list(listing.span(), |key| listing.visit(&mut found, key))?;
     if listing.is_flush() {
@@ -52,15 +52,15 @@ pub(super) fn list(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgume
     Ok(listing.reply(call.shared, found, next))
 }
 
-impl KeyListing {
+impl DatabaseListing {
     pub fn read(
         shared: &RedisShared,
         rights: &ClientRights,
         database: u8,
         arguments: &mut CommandArguments<'_>,
-    ) -> Result<KeyListing, ReplyError> {
+    ) -> Result<DatabaseListing, ReplyError> {
         let command = arguments.command;
-        let mut listing = KeyListing {
+        let mut listing = DatabaseListing {
             command,
             database: Some(database).filter(|_| command != "flushall"),
             pattern: None,

@@ -18,7 +18,7 @@ use super::strings::sum_reply;
 use crate::driver::PendingReply;
 use crate::model::Reply;
 use crate::model::notice::Notice;
-use crate::store::{Cause, PendingTransaction, StoreError, Transaction, TransactionOrder};
+use crate::store::{Cause, KeyTransaction, PendingTransaction, StoreError, TransactionOrder};
 
 /// Maximum number of commands that are on their way.
 const PIPELINED_MAX: usize = 512;
@@ -165,7 +165,7 @@ impl<'a> Pipeline<'a> {
         let (order, replies) = self.transactions.get_or_insert_default();
         let (shared, rights, replies) = (Arc::clone(self.shared), client.rights.clone(), Arc::clone(replies));
         let (bytes, database) = (job.size(), client.database);
-        let code = move |transaction: &mut Transaction<'_>| {
+        let code = move |transaction: &mut KeyTransaction<'_>| {
             let outcome = job.run(transaction, &shared, &rights, database);
             let size = outcome.reply.size() + outcome.effects.published_bytes;
             if replies.fetch_add(size, Ordering::Relaxed) > REPLIES_BYTES_MAX {

@@ -11,7 +11,7 @@ use super::catalogue::{self, CommandKind, KeyPlaces};
 use super::clients::{ClientCounters, ClientEvent};
 use super::handshake::ClientIdentity;
 use super::job::{RedisCommand, RedisJob};
-use super::listing::KeyListing;
+use super::listing::DatabaseListing;
 use super::pipeline::{JobClient, Pipeline};
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
 use super::shared::RedisShared;
@@ -473,7 +473,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
         self.finish().await;
         if matches!(command.spec.kind, CommandKind::Listing) {
             let JobClient { rights, database } = self.state.client();
-            let listing = KeyListing::read(self.shared, rights, database, &mut command.arguments());
+            let listing = DatabaseListing::read(self.shared, rights, database, &mut command.arguments());
             let shared = self.shared;
             return self.reply(async { listing?.run(shared).await }.await);
         }

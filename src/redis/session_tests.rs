@@ -76,6 +76,8 @@ async fn a_pipeline_keeps_its_order_between_blind_writes_and_others() {
 async fn databases_are_separate_and_http_can_name_their_keys() {
     let bed = Bed::new();
     let mut client = service(&bed).connect();
+    // The node reaches its cluster level in its first turn.
+    say(&mut client, "SET users old").await;
     say(
         &mut client,
         r#"MSET users a /users b "" c "\x00db1/users" d | SELECT 1 | MSET users e view//news f"#,

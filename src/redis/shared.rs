@@ -14,7 +14,7 @@ use super::reply::ReplyError;
 use super::rights::ClientRights;
 use super::scan_cursors::ScanCursors;
 use crate::model::{ClusterLevel, Instant, Key};
-use crate::store::{Census, Store, StoreError};
+use crate::store::{KeyCensus, Store, StoreError};
 
 /// Channels or patterns with their numbers of subscribers; `None` if there are too many.
 pub(super) type TopicCounts = Option<Vec<(Bytes, u64)>>;
@@ -44,7 +44,7 @@ pub(super) struct RedisShared {
 pub(super) struct CensusState {
     pub is_running: bool,
     /// The result, and the time until which it is used instead of a new count.
-    pub last: Option<(Census, Instant)>,
+    pub last: Option<(KeyCensus, Instant)>,
 }
 
 /// A lock that is never held across an `await`.

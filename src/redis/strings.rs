@@ -6,7 +6,7 @@ use super::arguments::{CommandArguments, SYNTAX_ERROR, TimeUnit, number};
 use super::call::CommandCall;
 use super::reply::{REPLY_BYTES_MAX, RedisReply, ReplyError, ReplyResult, count, ok};
 use crate::model::{Amount, Key, WallTime};
-use crate::store::{Increment, LiveValue};
+use crate::store::{LiveValue, NumberIncrement};
 
 /// The options of `SET` and `GETEX`.
 #[derive(Default)]
@@ -199,15 +199,25 @@ fn overwrite(
 pub(super) fn increment(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let key = call.key(arguments.bytes()?)?;
     let increment = match arguments.command {
-        "incr" => Increment::Integer(1),
-        "decr" => Increment::Integer(-1),
-        "incrby" => Increment::Integer(arguments.number()?),
+        "incr" => NumberIncrement::Integer(1),
+        "decr" => NumberIncrement::Integer(-1),
+        "incrby" => NumberIncrement::Integer(arguments.number()?),
         "decrby" => {
-            Increment::Integer(arguments.number()?.checked_neg().ok_or("ERR decrement would overflow")?)
+            NumberIncrement::Integer(arguments.number()?.checked_neg().ok_or("ERR decrement would overflow")?)
         }
-        _ => Increment::Decimal(Amount::parse(arguments.bytes()?).ok_or("ERR value is not a valid float")?),
+        _ => NumberIncrement::Decimal(decimal(arguments.bytes()?)?),
     };
     sum_reply(arguments.command, call.transaction.add(&key, increment)?)
+}
+
+fn decimal(text: &[u8]) -> Result<Amount, &'static str> {
+    Amount::parse(text).ok_or_else(|| {
+        match std::str::from_utf8(text).ok().and_then(|text| text.parse::<f64>().ok()) {
+            Some(number) if number.is_infinite() => "ERR increment would produce NaN or Infinity",
+            Some(number) if number.abs() > 1.0 => "ERR increment or decrement would overflow",
+            _ => "ERR value is not a valid float",
+        }
+    })
 }
 
 /// The reply to an increment that has made this sum.

@@ -9,7 +9,7 @@ use crate::model::key_space::{self, DATABASES, OTHER_DATABASES};
 
 /// The keys that had a value while they were counted.
 #[derive(Clone, Default)]
-pub(crate) struct Census {
+pub(crate) struct KeyCensus {
     pub databases: [DatabaseCounts; DATABASES as usize],
     /// The rows that were read, with those of deleted keys.
     pub rows: u64,
@@ -25,7 +25,7 @@ pub(crate) struct DatabaseCounts {
 
 impl Store {
     /// Reads all rows of the cluster.
-    pub(crate) async fn census(&self) -> Result<Census, StoreError> {
+    pub(crate) async fn census(&self) -> Result<KeyCensus, StoreError> {
         self.census_below(b"").await
     }
 
@@ -40,8 +40,8 @@ impl Store {
         Ok(self.cluster_key_count().await?.saturating_sub(others.iter().sum()))
     }
 
-    async fn census_below(&self, prefix: &[u8]) -> Result<Census, StoreError> {
-        let add = |census: &mut Census, row: KeyRow| {
+    async fn census_below(&self, prefix: &[u8]) -> Result<KeyCensus, StoreError> {
+        let add = |census: &mut KeyCensus, row: KeyRow| {
             census.rows += 1;
             let counts = &mut census.databases[usize::from(key_space::split_database(row.key.as_bytes()).0)];
             counts.keys += u64::from(row.exists());
@@ -51,6 +51,6 @@ impl Store {
             }
             Ok(Visit::default())
         };
-        self.scan_all(KeySpan::prefix(prefix), Census::default(), add).await
+        self.scan_all(KeySpan::prefix(prefix), KeyCensus::default(), add).await
     }
 }

@@ -33,18 +33,18 @@ impl From<Version> for LiveValue {
 
 /// A number to add.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Increment {
+pub(crate) enum NumberIncrement {
     Integer(i64),
     Decimal(Amount),
 }
 
-impl Increment {
+impl NumberIncrement {
     /// The text that the node will show after this increment.
     pub(super) fn sum(self, old: Option<&LiveValue>) -> Result<Bytes, Refusal> {
         let old = old.map(|old| &old.bytes[..]);
         let sum = match self {
-            Increment::Integer(delta) => Amount::add_integer(old, delta)?,
-            Increment::Decimal(delta) => Amount::add_decimal(old, delta)?,
+            NumberIncrement::Integer(delta) => Amount::add_integer(old, delta)?,
+            NumberIncrement::Decimal(delta) => Amount::add_decimal(old, delta)?,
         };
         Ok(sum.to_string().into())
     }
@@ -62,7 +62,7 @@ pub(super) struct KeyEdit {
     /// The value after all changes.
     pub value: Option<LiveValue>,
     base: EditBase,
-    increments: Vec<Increment>,
+    increments: Vec<NumberIncrement>,
     has_new_deadline: bool,
 }
 
@@ -80,9 +80,9 @@ impl KeyEdit {
         KeyEdit { base: EditBase::Deleted, ..KeyEdit::of(None) }
     }
 
-    pub fn add(&mut self, increment: Increment, sum: Bytes) {
+    pub fn add(&mut self, increment: NumberIncrement, sum: Bytes) {
         self.value.get_or_insert_with(|| LiveValue::new(Bytes::new(), None)).bytes = sum;
-        if let (Some(Increment::Integer(last)), Increment::Integer(next)) =
+        if let (Some(NumberIncrement::Integer(last)), NumberIncrement::Integer(next)) =
             (self.increments.last_mut(), increment)
             && let Some(both) = last.checked_add(next)
         {
@@ -138,8 +138,8 @@ impl KeyEdit {
             }
         };
         let increments = self.increments.into_iter().map(|increment| match increment {
-            Increment::Integer(delta) => StepAction::Add(delta),
-            Increment::Decimal(delta) => StepAction::AddDecimal(delta),
+            NumberIncrement::Integer(delta) => StepAction::Add(delta),
+            NumberIncrement::Decimal(delta) => StepAction::AddDecimal(delta),
         });
         first.into_iter().chain(increments).chain(last)
     }

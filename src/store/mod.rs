@@ -46,7 +46,7 @@ mod write;
 
 pub(crate) use agreement::SharedSettings;
 pub use calls::Page;
-pub(crate) use census::Census;
+pub(crate) use census::KeyCensus;
 pub use cluster::{ClusterMember, NodeEvent, NodeEvents};
 pub(crate) use cursor::invalid as invalid_cursor;
 pub use disk::SharedReader;
@@ -55,7 +55,7 @@ pub(crate) use error::Cause;
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
 pub(crate) use history::{HistoryStep, KeyHistory};
-pub(crate) use key_edit::{Increment, LiveValue};
+pub(crate) use key_edit::{LiveValue, NumberIncrement};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
 pub use options::{ListOptions, Mutation, ReadOptions};
 pub(crate) use orphans::OrphanPosition;
@@ -70,7 +70,7 @@ pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
-pub(crate) use transaction::{KeyMark, Transaction};
+pub(crate) use transaction::{KeyMark, KeyTransaction};
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };

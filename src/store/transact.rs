@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use super::error::{Cause, StoreError};
 use super::state::Store;
-use super::transaction::{FetchedKeys, KeyMark, Transaction, TransactionEnd, TransactionSource};
+use super::transaction::{FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource};
 use super::write::{ATTEMPTS_MAX, contended};
 use crate::driver::PendingReply;
 use crate::model::procedure::{Procedure, TurnReader};
@@ -37,7 +37,7 @@ pub(crate) struct PendingTransaction<T> {
 }
 
 struct TransactionWork<T> {
-    code: Box<dyn Fn(&mut Transaction<'_>) -> T + Send + Sync>,
+    code: Box<dyn Fn(&mut KeyTransaction<'_>) -> T + Send + Sync>,
     bytes: usize,
     state: Mutex<WorkState<T>>,
 }
@@ -49,14 +49,14 @@ struct WorkState<T> {
 }
 
 impl Store {
-    /// The state of a key, for [`Transaction::is_unchanged`].
+    /// The state of a key, for [`KeyTransaction::is_unchanged`].
     pub(crate) async fn mark(&self, key: &Key) -> Result<KeyMark, StoreError> {
         let row = self.row(key).await?;
         Ok(KeyMark::new(&row.values()?, row.versions()))
     }
 
     /// Runs code that only reads. It sees the keys of this node at one moment.
-    pub(crate) async fn view<T>(&self, code: impl Fn(&mut Transaction<'_>) -> T) -> Result<T, StoreError> {
+    pub(crate) async fn view<T>(&self, code: impl Fn(&mut KeyTransaction<'_>) -> T) -> Result<T, StoreError> {
         let mut fetched = FetchedKeys::new();
         for _ in 0..ATTEMPTS_MAX {
             let (result, end) = self.snapshot_of_keys(|disk, is_filling| {
@@ -74,7 +74,7 @@ impl Store {
     /// Runs code without any keys. Returns its result and the request for [`Store::start`], unless it needs the node's turn.
     pub(crate) fn plan_blind<T>(
         &self,
-        code: impl Fn(&mut Transaction<'_>) -> T,
+        code: impl Fn(&mut KeyTransaction<'_>) -> T,
     ) -> Option<(T, Option<Request>)> {
         match self.run_code(TransactionSource::Blind, &FetchedKeys::new(), &code) {
             (result, TransactionEnd::Planned(request)) => Some((result, request)),
@@ -88,7 +88,7 @@ impl Store {
         &self,
         order: &TransactionOrder,
         bytes: usize,
-        code: impl Fn(&mut Transaction<'_>) -> T + Send + Sync + 'static,
+        code: impl Fn(&mut KeyTransaction<'_>) -> T + Send + Sync + 'static,
     ) -> PendingTransaction<T> {
         let state = Mutex::new(WorkState { fetched: FetchedKeys::new(), ended: None });
         let work = Arc::new(TransactionWork { code: Box::new(code), bytes, state });
@@ -165,9 +165,9 @@ impl Store {
         &'a self,
         source: TransactionSource<'a>,
         fetched: &'a FetchedKeys,
-        code: &impl Fn(&mut Transaction<'_>) -> T,
+        code: &impl Fn(&mut KeyTransaction<'_>) -> T,
     ) -> (T, TransactionEnd) {
-        let mut transaction = Transaction::new(self, source, fetched);
+        let mut transaction = KeyTransaction::new(self, source, fetched);
         (code(&mut transaction), transaction.end())
     }
 

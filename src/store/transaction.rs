@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::disk;
 use super::error::{Cause, StoreError};
-use super::key_edit::{Increment, KeyEdit, LiveValue};
+use super::key_edit::{KeyEdit, LiveValue, NumberIncrement};
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::{KeySpan, Position};
@@ -72,7 +72,7 @@ impl KeyMark {
 }
 
 /// Reads and writes that take effect together on one node, or not at all.
-pub(crate) struct Transaction<'a> {
+pub(crate) struct KeyTransaction<'a> {
     store: &'a Store,
     source: TransactionSource<'a>,
     fetched: &'a FetchedKeys,
@@ -87,9 +87,9 @@ pub(crate) struct Transaction<'a> {
     listed_rows: usize,
 }
 
-impl<'a> Transaction<'a> {
+impl<'a> KeyTransaction<'a> {
     pub(super) fn new(store: &'a Store, source: TransactionSource<'a>, fetched: &'a FetchedKeys) -> Self {
-        Transaction {
+        KeyTransaction {
             store,
             source,
             fetched,
@@ -189,7 +189,7 @@ impl<'a> Transaction<'a> {
     /// Adds to the number in a key, and returns the sum as text. Increments of all nodes add up.
     ///
     /// In a blind run, the sum is only in the node's reply.
-    pub fn add(&mut self, key: &Key, increment: Increment) -> Result<Bytes, StoreError> {
+    pub fn add(&mut self, key: &Key, increment: NumberIncrement) -> Result<Bytes, StoreError> {
         let old = if matches!(self.source, TransactionSource::Blind) { None } else { self.get(key)? };
         let sum = increment.sum(old.as_ref())?;
         self.change(key, old, |edit| edit.add(increment, sum.clone()))?;

@@ -336,7 +336,7 @@ fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
     connections[1].ask(&commands(fill));
     let import = |source: &str| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_reknit"));
-        command.args(["import", source, "-o", "json", "--endpoint", &format!("127.0.0.1:{port}")]);
+        command.args(["import", source, "-o", "json", "--node", &format!("127.0.0.1:{port}")]);
         command.current_dir(&folder).env_remove("REDISCLI_AUTH").output().unwrap()
     };
 

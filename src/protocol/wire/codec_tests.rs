@@ -486,6 +486,32 @@ fn golden() -> Vec<Message> {
 }
 
 #[test]
+fn notices_keep_their_bytes() {
+    use crate::model::notice::{Notice, TopicQuery};
+    use crate::protocol::wire::message::{NoticeBatch, NoticeReceipt};
+
+    let notices = vec![
+        Notice::Published { channel: "c".into(), message: "m".into() },
+        Notice::Lost(None),
+        Notice::Question { id: 4, query: TopicQuery::Patterns },
+        Notice::Answer { id: 4, counts: Some(vec![("c".into(), 5)]) },
+    ];
+    let (tag, number) = (|tag: u32| tag.to_le_bytes().to_vec(), |number: u64| number.to_le_bytes().to_vec());
+    let text = |byte: u8| [number(1), vec![byte]].concat();
+    let batch = [
+        [tag(33), number(1), number(2), number(3), number(4)].concat(),
+        [tag(0), text(b'c'), text(b'm'), tag(1), vec![0]].concat(),
+        [tag(2), number(4), tag(2), tag(3), number(4), vec![1], number(1), text(b'c'), number(5)].concat(),
+    ];
+    assert_eq!(
+        payload(&Message::NoticeBatch(NoticeBatch { run: 1, confirmed: 2, first: 3, notices })),
+        batch.concat()
+    );
+    let receipt = Message::NoticeReceipt(NoticeReceipt { run: 1, next: 7 });
+    assert_eq!(payload(&receipt), [tag(34), number(1), number(7)].concat());
+}
+
+#[test]
 fn nested_data_messages_are_rejected_before_decoding() {
     let inner = Message::Data(Data {
         handshake: 1,

@@ -98,7 +98,10 @@ end
 local function or_nil(first, ...) return first, ... end
 
 function strings.find(subject, pattern, first, is_plain)
-  return or_nil(find(text(subject, 1, "find"), text(pattern, 2, "find"), integer(first, 1), is_plain))
+  subject, pattern = text(subject, 1, "find"), text(pattern, 2, "find")
+  -- As in Lua, a `)` alone does not make a pattern.
+  is_plain = is_plain or not search(pattern, "[%^%$%*%+%?%.%(%[%%%-]", 1, nil)
+  return or_nil(find(subject, pattern, integer(first, 1), is_plain))
 end
 
 function strings.match(subject, pattern, first)
