@@ -73,6 +73,8 @@ function globals.unpack(list, first, last)
   first, last = integer(first, 1), integer(last, #list)
   if first > last then return end
   if last - first >= 8000 or first <= -2^31 or last >= 2^31 - 1 then error("too many results to unpack", 2) end
+  -- Each argument takes the place of a result on the stack.
+  if first == 1 and last == #list then return unpack(list) end
   return unpack(list, first, last)
 end
 
