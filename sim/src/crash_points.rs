@@ -80,8 +80,9 @@ pub(crate) fn compaction_campaign(seed: u64, on_crash: OnCrash, failure: Failure
 fn bloated_image() -> DiskImage {
     let disk = SimDisk::new(0, "a", OnCrash::LoseUnpersisted);
     let mut engine = Engine::open_in(&disk.power_on()).expect("a new store");
-    let (mut put, mut remove) = (Batch::default(), padding());
-    put.put(Table::Orphans, "large", vec![0; 250_000]);
+    let (mut put, mut remove) = (padding(), Batch::default());
+    put.put(Table::Orphans, "large", vec![0; 500_000]);
+    remove.put(Table::Orphans, "large", vec![0; 20_000]);
     remove.remove(Table::Orphans, "large");
     for batch in [put, remove] {
         // Each turn fills a log file, and the request for space flushes it.
