@@ -18,6 +18,7 @@ timeline:
   - 4s apply a put k/1 short ttl=1s and delete k/2 is done
   - 4500ms watch a k/ is 19
   - 5s watch c k/ is behind
+  - 6s watch b k/ limit=100 is 18
   - 7500ms list a k/ limit=3 reverse is 18
   - 8s heal
   - 10s read c hits is 5
@@ -25,6 +26,7 @@ timeline:
   - 11s crash a after-persist
   - 11s apply a put pair/1 x and put pair/2 y and add hits 1
   - 12s restart a
+  - 12500ms list a pair/ is 2
   - 13s purge b k/1 is 10
   - 14s crash c
   - 14s wipe c

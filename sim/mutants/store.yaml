@@ -11,7 +11,7 @@
         Record::Absent if is_filling && !IS_ON => {}
 
 - id: listing-while-copying
-  class: medium
+  class: hard
   effect: A node that is still copying data lists what it has, and calls that complete.
   edits:
     - file: src/store/scan.rs
@@ -21,7 +21,7 @@
         if is_filling && !IS_ON {
 
 - id: page-skips-a-key
-  class: medium
+  class: hard
   effect: The next page of a listing begins after the key that followed the last page.
   edits:
     - file: src/store/scan.rs
@@ -43,7 +43,7 @@
         self.cursor.advance(&parts);
 
 - id: changes-miss-collected-delete
-  class: medium
+  class: hard
   effect: A client that has missed a garbage-collected delete is not told to start over.
   edits:
     - file: src/protocol/changes.rs
@@ -53,7 +53,7 @@
         if may_have_missed && !IS_ON {
 
 - id: steps-one-by-one
-  class: medium
+  class: hard
   effect: The store sends atomic steps without conditions one by one, so a crash can leave some of them.
   edits:
     - file: src/store/calls.rs

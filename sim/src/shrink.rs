@@ -22,6 +22,7 @@ use std::time::Duration;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Violation;
+use crate::check::promises::EXPECT;
 use crate::outcome::just;
 use crate::run::{self, RunError, RunOptions, WorldKind};
 use crate::scenario::write::to_yaml;
@@ -223,10 +224,7 @@ impl Hunt {
             self.drop_kinds();
             self.drop_nodes();
             self.sift();
-            // A part of a fault may be enough, such as a crash without its restart.
-            for step in (0..self.best.timeline.len()).rev() {
-                self.accepts(pieces::keeping(&self.best, |other, _| other != step));
-            }
+            self.drop_steps();
             self.drop_checks();
             self.simplify();
             if self.best == before || self.is_over() {
@@ -241,7 +239,9 @@ impl Hunt {
 
     /// Plays the candidate. Makes it the best scenario if it fails for the same cause.
     fn accepts(&mut self, candidate: Scenario) -> bool {
-        let seeds = if candidate.timeline.len() <= FEW_STEPS { SEEDS_MAX } else { 1 };
+        // With another seed, an expectation may fail for another reason.
+        let may_reseed = candidate.timeline.len() <= FEW_STEPS && self.violation.code != EXPECT;
+        let seeds = if may_reseed { SEEDS_MAX } else { 1 };
         self.tries(candidate, seeds as usize, seeds)
     }
 
@@ -348,13 +348,27 @@ impl Hunt {
             pieces.into_iter().map(move |piece| (piece, share))
         });
         let (mut sieve, mut gone) = (Sieve::new(weighted.collect()), BTreeSet::new());
+        let seeds = if self.violation.code == EXPECT { 1 } else { u64::MAX };
         while let Some(steps) = sieve.choose().filter(|_| !self.is_over()) {
             let mut candidate =
                 pieces::keeping(&base, |step, _| !gone.contains(&step) && !steps.contains(&step));
             candidate.seed = self.best.seed;
-            let has_failed = self.tries(candidate, 1, u64::MAX);
+            let has_failed = self.tries(candidate, 1, seeds);
             sieve.learn(has_failed);
             gone.extend(steps.into_iter().filter(|_| has_failed));
+        }
+    }
+
+    /// Removes single steps. A part of a fault may be enough, such as a crash without its restart.
+    fn drop_steps(&mut self) {
+        // An expectation in the timeline may fail merely because a fault before it no longer ends.
+        let is_expectation = |step: &Step| matches!(step, Step::Expect(_) | Step::Call { .. });
+        if self.violation.code == EXPECT && self.best.timeline.iter().any(|timed| is_expectation(&timed.step))
+        {
+            return;
+        }
+        for step in (0..self.best.timeline.len()).rev() {
+            self.accepts(pieces::keeping(&self.best, |other, _| other != step));
         }
     }
 

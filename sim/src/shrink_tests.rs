@@ -45,8 +45,7 @@ fn shrinking_keeps_the_cause_of_a_wrong_answer() {
         "
 cluster: { nodes: a b }
 clocks: { b: { skew: -5s } }
-timeline: [ 500ms isolate b, 1s put a k old, 1200ms put a other x, 2s put b k new, 2500ms heal ]
-check: [ get a k is new ]
+timeline: [ 500ms isolate b, 1s put a k old, 1200ms put a other x, 2s put b k new, 2500ms heal, 5s expect get a k is new ]
 ",
     );
 
@@ -54,7 +53,10 @@ check: [ get a k is new ]
         shrink(&scenario, 1, WorldKind::Fast, "EXPECT/reply", Duration::from_secs(120)).unwrap().unwrap();
 
     let left: Vec<String> = shrunk.scenario.timeline.iter().map(ToString::to_string).collect();
-    assert_eq!(left, ["500ms isolate b", "1s put a k old", "2s put b k new"]);
+    assert_eq!(
+        left,
+        ["500ms isolate b", "1s put a k old", "2s put b k new", "2500ms heal", "5s expect get a k is new"]
+    );
     assert_eq!(shrunk.scenario.clocks, scenario.clocks);
 }
 

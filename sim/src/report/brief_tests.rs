@@ -14,7 +14,7 @@ fn a_failure_names_its_promise_and_its_causes() {
     let yaml = r#"
 cluster: { nodes: a b }
 clocks: { b: { skew: -10s } }
-timeline: [ 1s isolate b, 2s put a color red, 3s put b color "\u001b[2J", 4s heal ]
+timeline: [ 1s isolate b, 2s put a color red, '3s put b color "\u001bc"', 4s heal ]
 check: [ get b color is blue ]
 "#;
     let text = brief_of(&materialise(&parse("late.yaml", yaml).unwrap(), 1), None);

@@ -162,6 +162,10 @@ pub fn plain_keys(scenario: &Scenario) -> Scenario {
         return out;
     }
     let mut rename = |key: &mut Vec<u8>| {
+        // The prefix of these keys selects their check.
+        if key.starts_with(crate::check::cells::PREFIX.as_bytes()) {
+            return;
+        }
         let next = format!("k{}", names.len() + 1).into_bytes();
         *key = names.entry(key.clone()).or_insert(next).clone();
     };
