@@ -54,33 +54,12 @@ impl<S: Storage> Node<S> {
 
     fn carry_out(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
         match request {
-            Request::Put { key, value, content_type, ttl, condition, ack, timeout } => {
-                assert!(value.len() <= Version::VALUE_BYTES_MAX, "the API checks sizes");
-                let change = Change::Value { value, content_type, ttl };
-                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
-            }
-            Request::Patch { key, offset, value, content_type, condition, ack, timeout } => {
-                let end = offset.checked_add(value.len() as u64);
-                assert!(
-                    end.is_some_and(|end| end <= Version::VALUE_BYTES_MAX as u64),
-                    "the API checks sizes"
-                );
-                let change = Change::Patch { offset, value, content_type };
-                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
-            }
-            Request::Delete { key, condition, ack, timeout } => {
-                let wanted = AckOptions { ack, timeout };
-                self.on_write(id, key, &condition, Change::Tombstone, wanted)?;
-            }
-            Request::Add { key, delta, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::Add { delta, lifetime }, LOCAL)?;
-            }
-            Request::AddDecimal { key, delta, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::AddDecimal { delta, lifetime }, LOCAL)?;
-            }
-            Request::Expire { key, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::Expire(lifetime), LOCAL)?;
-            }
+            Request::Put { .. }
+            | Request::Patch { .. }
+            | Request::Delete { .. }
+            | Request::Add { .. }
+            | Request::AddDecimal { .. }
+            | Request::Expire { .. } => self.on_change_of_key(id, request)?,
             Request::Get { key } => self.on_get(id, key)?,
             Request::Read { key, asked, timeout } => self.begin_read(id, key, asked, timeout)?,
             Request::Sync { peer, prefix, dry_run } => {
@@ -144,6 +123,40 @@ impl<S: Storage> Node<S> {
             Request::KeepCursor { .. } => self.cx.out.reply(id, Reply::CursorKept(None)),
             Request::Partitions { .. } => self.cx.out.reply(id, Reply::Partitions(Vec::new())),
             Request::PlacementProblems => self.cx.out.reply(id, Reply::PlacementProblems(Vec::new())),
+        }
+        Ok(())
+    }
+
+    fn on_change_of_key(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+        match request {
+            Request::Put { key, value, content_type, ttl, condition, ack, timeout } => {
+                assert!(value.len() <= Version::VALUE_BYTES_MAX, "the API checks sizes");
+                let change = Change::Value { value, content_type, ttl };
+                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
+            }
+            Request::Patch { key, offset, value, content_type, condition, ack, timeout } => {
+                let end = offset.checked_add(value.len() as u64);
+                assert!(
+                    end.is_some_and(|end| end <= Version::VALUE_BYTES_MAX as u64),
+                    "the API checks sizes"
+                );
+                let change = Change::Patch { offset, value, content_type };
+                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
+            }
+            Request::Delete { key, condition, ack, timeout } => {
+                let wanted = AckOptions { ack, timeout };
+                self.on_write(id, key, &condition, Change::Tombstone, wanted)?;
+            }
+            Request::Add { key, delta, lifetime, condition } => {
+                self.on_write(id, key, &condition, Change::Add { delta, lifetime }, LOCAL)?;
+            }
+            Request::AddDecimal { key, delta, lifetime, condition } => {
+                self.on_write(id, key, &condition, Change::AddDecimal { delta, lifetime }, LOCAL)?;
+            }
+            Request::Expire { key, lifetime, condition } => {
+                self.on_write(id, key, &condition, Change::Expire(lifetime), LOCAL)?;
+            }
+            _ => unreachable!("other requests change no single key"),
         }
         Ok(())
     }
