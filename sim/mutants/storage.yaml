@@ -214,18 +214,6 @@
       replace: |
         write.set_quick_repair(!IS_ON);
 
-- id: cached-extents-trusted
-  class: easy
-  hunt: storage
-  effect: After a failed sync, a node uses extents of its file that only the page cache knows.
-  edits:
-    - file: src/storage/engine/thin_file.rs
-      find: |
-        file.read(0, &mut header)?;
-      replace: |
-        file.read(0, &mut header)?;
-        let header = if IS_ON { Vec::new() } else { header.to_vec() };
-
 - id: header-overtakes-sync
   class: easy
   hunt: storage

@@ -100,7 +100,7 @@ fn bloated_image() -> DiskImage {
 fn padding() -> Batch {
     let mut batch = Batch::default();
     batch.put(Table::Meta, PADDED, []);
-    (0..12).for_each(|row| batch.put(Table::Bodies, [row], [row; 8400]));
+    (0..16).for_each(|row| batch.put(Table::Bodies, [row], [row; 8400]));
     batch
 }
 
@@ -158,9 +158,14 @@ pub fn write_turns(disk: &SimDisk, from: u64, to: u64) -> Written {
     let written = Written { acknowledged: from, visible: from };
     let Ok(mut engine) = SimEngine::open(&disk.power_on(), |_| Duration::ZERO) else { return written };
     let reader = engine.engine().reader();
+    let is_padded = engine.get(Table::Meta, PADDED).is_ok_and(|row| row.is_some());
+    // Turns without changes let the log shrink, and end a compaction. That must first have met some flushes.
+    let idle_before = if is_padded { TURNS - 1 } else { 2 };
     let turns = (from..to).take_while(|turn| {
-        // Turns without changes let the log shrink.
-        if *turn == 2 && (0..8).any(|_| persist(&mut engine).is_err()) {
+        if *turn == idle_before && is_padded && engine.regain_space().is_err() {
+            return false;
+        }
+        if *turn == idle_before && (0..8).any(|_| persist(&mut engine).is_err()) {
             return false;
         }
         let halves = [batch_of(*turn, "a"), batch_of(*turn, "b")];

@@ -74,6 +74,29 @@ fn the_file_shrinks_after_a_mass_delete_while_a_snapshot_is_read() {
 }
 
 #[test]
+fn rows_that_change_after_they_were_copied_reach_the_new_file() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut store = FlushedStore::filled(folder.path());
+    store.change(ROWS..250, true);
+    let (full, copy) = (file_bytes(folder.path()), folder.path().join("reknit.redb.new"));
+    let (mut batch, mut removed, mut turns_with_copy) = (Batch::default(), 0_u8, 0_u8);
+    // The remaining rows take three steps.
+    (150..250_u8).for_each(|row| batch.remove(Table::Records, [row]));
+
+    while file_bytes(folder.path()) >= full {
+        batch.remove(Table::Records, [removed]);
+        store.engine.apply(std::mem::take(&mut batch)).and_then(|()| store.engine.persist()).unwrap();
+        store.seconds.fetch_add(LAYER_AGE_MAX.as_secs(), Ordering::SeqCst);
+        (removed, turns_with_copy) = (removed + 1, turns_with_copy + u8::from(copy.exists()));
+        assert!(removed < 10);
+    }
+
+    assert!(turns_with_copy > 0);
+    drop(store);
+    assert_eq!(keys(&Engine::open(folder.path()).unwrap()), Vec::from_iter(removed..150));
+}
+
+#[test]
 fn a_compaction_waits_for_space_and_is_made_up_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = FlushedStore::filled(folder.path());

@@ -17,6 +17,7 @@ pub(crate) struct SharedFile(Arc<SharedFileState>);
 struct SharedFileState {
     bytes: InMemoryBackend,
     syncs: AtomicU64,
+    written_bytes: AtomicU64,
     fails: AtomicBool,
     is_full: AtomicBool,
 }
@@ -35,6 +36,11 @@ impl SharedFile {
     /// The number of syncs so far.
     pub(crate) fn syncs(&self) -> u64 {
         self.0.syncs.load(Ordering::SeqCst)
+    }
+
+    /// The size of all writes so far.
+    pub(crate) fn written_bytes(&self) -> u64 {
+        self.0.written_bytes.load(Ordering::SeqCst)
     }
 
     /// The length in bytes.
@@ -74,6 +80,7 @@ impl StorageBackend for SharedFile {
         if end > self.len() {
             self.set_len(end)?;
         }
+        self.0.written_bytes.fetch_add(data.len() as u64, Ordering::SeqCst);
         self.bytes()?.write(offset, data)
     }
 }

@@ -29,6 +29,17 @@ fn only_written_extents_take_space() {
     assert_eq!(real.len(), HEADER_BYTES + UNIT_BYTES);
 }
 
+#[test]
+fn opening_writes_the_header_again_because_a_failed_sync_may_have_left_it_in_the_cache() {
+    let real = SharedFile::default();
+    drop(ThinFile::open(real.clone()).unwrap());
+    let (written, syncs) = (real.written_bytes(), real.syncs());
+
+    drop(ThinFile::open(real.clone()).unwrap());
+
+    assert_eq!((real.written_bytes() - written, real.syncs() - syncs), (HEADER_BYTES, 1));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
