@@ -41,7 +41,7 @@ impl Mutation {
         Mutation::new(key, StepAction::Delete)
     }
 
-    /// Adds to a key under the policy `counter`.
+    /// Adds to the integer in a key, as [`Store::increment`](crate::Store::increment) does.
     pub fn increment(key: impl AsRef<[u8]>, by: i64) -> Mutation {
         Mutation::new(key, StepAction::Add(by))
     }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::error::StoreError;
 use crate::model::{Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
 use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
-use crate::protocol::conflict::{order, view};
+use crate::protocol::conflict::{cell, order, view};
 use crate::storage::rows::Record;
 
 /// A key with its versions at one moment. Reads, scans and changes all judge expiry here, by the hybrid clock.
@@ -62,13 +62,17 @@ impl KeyRow {
         if !versions.iter().any(has_expired) {
             return versions.into();
         }
-        let has_value = self.policy != Policy::Siblings && self.exists();
+        let has_value = !self.policy.has_causality_tokens() && self.exists();
+        if !has_value && cell::applies(self.policy, versions) {
+            // The deadline in one cell also ends the values of the others.
+            return versions.iter().filter(|version| version.tombstone).cloned().collect();
+        }
         let is_deleted_history =
             self.policy.is_history() && order::greatest(versions).is_some_and(|version| version.tombstone);
-        match self.policy {
-            _ if has_value || is_deleted_history => versions.into(),
-            Policy::History(_) => Cow::default(),
-            _ => versions.iter().filter(|version| !has_expired(version)).cloned().collect(),
+        match () {
+            () if has_value || is_deleted_history => versions.into(),
+            () if self.policy.is_history() => Cow::default(),
+            () => versions.iter().filter(|version| !has_expired(version)).cloned().collect(),
         }
     }
 

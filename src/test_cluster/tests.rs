@@ -64,7 +64,7 @@ fn a_partition_keeps_writes_apart_and_a_write_with_their_tag_joins_them() {
 
 #[test]
 fn invalid_arguments_change_nothing() {
-    let cluster = TestCluster::new(1, 1, &config(&[]));
+    let cluster = TestCluster::new(1, 1, &config(&[("policies", "cart/=siblings")]));
     let (first, day) = (Mutation::put("first", "1"), Duration::from_secs(86_400));
     for second in [
         Mutation::put("a//b", "1"),
@@ -74,7 +74,7 @@ fn invalid_arguments_change_nothing() {
         Mutation::put("a", "1").content_type("text/plain\r\nSet-Cookie: a"),
         Mutation::put("a", "1").on_majority(),
         Mutation::delete("a").ttl(day),
-        Mutation::increment("no-counter", 1),
+        Mutation::increment("cart/1", 1),
     ] {
         let error = cluster.run(cluster.store(0).apply([first.clone(), second])).unwrap_err();
         assert_eq!(error.kind(), StoreErrorKind::Invalid, "{error}");
@@ -178,6 +178,24 @@ fn an_export_has_tombstones_but_no_expired_value() {
 
         assert_eq!(exported(), ["gone", "kept"]);
     }
+}
+
+#[test]
+fn an_export_has_no_increment_that_a_concurrent_deadline_has_ended() {
+    let cluster = TestCluster::new(1, 2, &config(&[]));
+    let (a, b) = (cluster.store(0), cluster.store(1));
+    cluster.run(a.increment("hits", 1)).unwrap();
+    cluster.settle();
+    cluster.partition([0]);
+    assert!(cluster.run(a.expire("hits", Some(Duration::from_secs(100)))).unwrap());
+    assert_eq!(cluster.run(b.increment("hits", 2)).unwrap(), 3);
+    cluster.heal();
+    cluster.settle();
+    assert_eq!(cluster.run(a.export(b"")).unwrap().len(), 2);
+
+    cluster.advance(Duration::from_secs(100));
+
+    assert_eq!(cluster.run(a.export(b"")).unwrap().len(), 0);
 }
 
 #[test]
