@@ -29,8 +29,9 @@ fn reference() -> String {
          variables,\nvariables over the file, and the file over defaults. An unknown key or an invalid value is an error that \
          names its place.\nA duration has a unit: `1500ms`, `1m30s`, `30d`. [Files](files.md) lists encodings and size limits.\n\n\
          - `--print-config` prints every value with its source.\n\
-         - `--check-config` also tries the tokens, secrets, certificates, `data_dir` and ports. It does not open the stored \
-         data,\n  and a port in use is only a warning, so it works beside a running node.\n\
+         - `--check-config` also tries the tokens, secrets, certificates, ports, the stored data and the backup of \
+         `--restore`. It changes\n  nothing, and works beside a running node: a port in use is only a warning, and so is data \
+         that changes too fast to be read.\n\
          - SIGHUP reloads the files of tokens, secrets and certificates, `log_level`, `read_only`, the intervals and the \
          delays.\n  The log names other changed keys, which need a restart.\n\n| key | variable, flag | meaning |\n|---|---|---|\n",
     );

@@ -16,7 +16,7 @@ impl ClusterLevel {
     pub const FIRST: ClusterLevel = ClusterLevel(1);
     /// Level 2: histories that were converted from format 1.
     pub const SECOND: ClusterLevel = ClusterLevel(2);
-    /// Level 3: see `docs/compatibility.md`.
+    /// Level 3: increments and changes of deadlines on any key, evidence of deletes, and the key spaces of Redis.
     pub const THIRD: ClusterLevel = ClusterLevel(3);
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::THIRD;

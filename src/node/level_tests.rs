@@ -64,7 +64,7 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     assert_eq!(cluster.get_everywhere("k"), ["raised"; 3]);
     assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
     cluster.crash('b');
-    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (3, Format::LATEST));
+    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (4, Format::LATEST));
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_level_never_falls() {
     restart(&mut cluster, "ab", EARLIER);
 
     assert_eq!(levels(&cluster, "ab"), [HIGHEST; 2]);
-    assert_eq!(fence(cluster.node('a').store()), 3);
+    assert_eq!(fence(cluster.node('a').store()), 4);
 }
 
 #[test]

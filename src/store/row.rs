@@ -59,7 +59,7 @@ impl KeyRow {
     pub fn unexpired(&self) -> Cow<'_, [Version]> {
         let versions = self.versions();
         let has_expired = |version: &Version| !version.tombstone && !version.is_live_at(self.millis);
-        if !versions.iter().any(has_expired) {
+        if !versions.iter().any(has_expired) || self.policy != Policy::Siblings && self.exists() {
             return versions.into();
         }
         let has_value = !self.policy.has_causality_tokens() && self.exists();

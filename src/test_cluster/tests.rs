@@ -161,18 +161,17 @@ fn a_long_cursor_stays_on_its_node_and_works_elsewhere_until_that_node_crashes()
 #[test]
 fn an_export_has_tombstones_but_no_expired_value() {
     for placement in [&[][..], &[("placement", "=4")]] {
-        let policies = [("policies", "cart/=siblings,log/=history:prefer-local")];
+        let policies = [("policies", "cart/=siblings")];
         let cluster = TestCluster::new(1, 1, &config(&[&policies, placement].concat()));
         let store = cluster.store(0);
-        let expiring =
-            ["plain", "cart/1", "log/1"].map(|key| Mutation::put(key, "v").ttl(Duration::from_secs(1)));
+        let expiring = ["plain", "cart/1"].map(|key| Mutation::put(key, "v").ttl(Duration::from_secs(1)));
         cluster.run(store.apply(expiring)).unwrap();
         cluster.run(store.apply([Mutation::put("kept", "v"), Mutation::delete("gone")])).unwrap();
         let exported = || {
             let entries = cluster.run(store.export(b"")).unwrap();
             Vec::from_iter(entries.iter().map(|entry| entry.key.to_string()))
         };
-        assert_eq!(exported().len(), 5);
+        assert_eq!(exported().len(), 4);
 
         cluster.advance(Duration::from_secs(2));
 

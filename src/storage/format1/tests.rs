@@ -219,6 +219,6 @@ fn members_that_convert_different_data_merge_it_as_their_release_did() {
             }
         }
     }
-    assert_eq!(cluster.node('c').cluster_level(), ClusterLevel::SECOND);
+    assert_eq!(cluster.node('c').cluster_level(), ClusterLevel::LATEST);
     assert_eq!(cluster.node('c').membership().quorum().others().filter(|(_, counts)| *counts).count(), 2);
 }
