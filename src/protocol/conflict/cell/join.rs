@@ -4,7 +4,7 @@
 //! sees a deadline pass, while another one has renewed it. A state therefore keeps expired increments apart from removed
 //! ones, and the join takes an expiry back if another state has lived through it.
 
-use super::state::CellState;
+use super::state::{CellState, NEVER};
 use crate::model::cell::{FoldedSum, RunningSum, Share};
 use crate::model::{Cell, Policy, Version, WallTime};
 
@@ -67,11 +67,17 @@ impl<'a> Concurrent<'a> {
     fn join(self) -> CellState {
         let with_value = self.states.iter().filter(|(state, _)| state.cell.base == self.cell.base);
         let value = with_value.filter_map(|(state, deadline)| deadline.zip(state.value.as_ref())).max();
-        let living = self.living(value.map_or(WallTime(0), |(until, _)| until));
+        let mut living = self.living(value.map_or(WallTime(0), |(until, _)| until));
         let value = value.filter(|(until, _)| *until > self.now).map(|(_, value)| value.clone());
+        let late = self.states.iter().filter_map(|(state, _)| self.after_shortening(state));
+        let (late, lapsed): (Vec<_>, Vec<_>) = late.partition(|late| late.until > self.now);
+        if living.is_empty() {
+            living = late;
+        }
 
         let is_final = |end: &WallTime| *end <= self.now && living.iter().all(|living| living.since >= *end);
         let ends = self.states.iter().flat_map(|(state, deadline)| [Some(state.cell.ended), *deadline]);
+        let ends = ends.chain(lapsed.iter().map(|lapsed| Some(lapsed.until)));
         let mut cell =
             Cell { ended: ends.flatten().filter(is_final).max().unwrap_or_default(), ..self.cell.clone() };
         for share in &mut cell.shares {
@@ -118,6 +124,18 @@ impl<'a> Concurrent<'a> {
             (value_end <= self.now && has_increments).then_some(Living { state, since, until })
         };
         self.states.iter().filter_map(living).collect()
+    }
+
+    /// The life of increments that were made after a shorter deadline, which their writer had missed. They keep the
+    /// deadline that it knew: without any, a rate limiter would never count from zero again.
+    fn after_shortening(&self, state: &'a CellState) -> Option<Living<'a>> {
+        let until = state.deadline.filter(|until| *until != NEVER)?;
+        let later = self.states.iter().filter(|(other, _)| changes_deadline(&other.cell, &state.cell));
+        let end = later.map(|(other, _)| other.deadline.unwrap_or(other.cell.ended)).max()?;
+        let is_kept = |share: &Share| self.cell.share(share.id).is_some_and(|all| share.added > all.removed);
+        let has_late =
+            state.cell.shares.iter().any(|share| share.at >= end && share.is_live() && is_kept(share));
+        has_late.then_some(Living { state, since: state.cell.since.max(end), until })
     }
 
     /// The folded sum of a state, unless another state has folded more, or has written the whole value since.

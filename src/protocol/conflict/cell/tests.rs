@@ -194,6 +194,15 @@ fn a_deadline_ends_concurrent_increments_before_it_but_none_after_it() {
 }
 
 #[test]
+fn an_increment_after_a_shorter_deadline_keeps_the_deadline_that_its_node_knew() {
+    with_counters(|nodes| {
+        nodes.set(A, "10", Some(99)).add(A, 1).meet().expire(A, Some(9)).at(20).add(B, 2);
+        assert_eq!(nodes.meet().read(), "2 until 100");
+        assert_eq!(nodes.at(100).read(), "absent");
+    });
+}
+
+#[test]
 fn a_node_that_missed_a_renewal_does_not_wipe_the_count() {
     with_counters(|nodes| {
         nodes.set(A, "10", None).add(A, 5).expire(A, Some(59)).meet();
