@@ -59,21 +59,13 @@ impl KeyRow {
     pub fn unexpired(&self) -> Cow<'_, [Version]> {
         let versions = self.versions();
         let has_expired = |version: &Version| !version.tombstone && !version.is_live_at(self.millis);
-        if !versions.iter().any(has_expired) || self.policy != Policy::Siblings && self.exists() {
+        if !versions.iter().any(has_expired) || !self.policy.has_causality_tokens() && self.exists() {
             return versions.into();
         }
-        let has_value = !self.policy.has_causality_tokens() && self.exists();
-        if !has_value && cell::applies(self.policy, versions) {
-            // The deadline in one cell also ends the values of the others.
-            return versions.iter().filter(|version| version.tombstone).cloned().collect();
-        }
-        let is_deleted_history =
-            self.policy.is_history() && order::greatest(versions).is_some_and(|version| version.tombstone);
-        match () {
-            () if has_value || is_deleted_history => versions.into(),
-            () if self.policy.is_history() => Cow::default(),
-            () => versions.iter().filter(|version| !has_expired(version)).cloned().collect(),
-        }
+        // The deadline in one cell also ends the values of the others.
+        let has_cells = cell::applies(self.policy, versions);
+        let stays = |version: &&Version| version.tombstone || !has_cells && !has_expired(version);
+        versions.iter().filter(stays).cloned().collect()
     }
 
     pub fn is_corrupt(&self) -> bool {
