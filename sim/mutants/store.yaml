@@ -64,3 +64,13 @@
             self.atomic(vec![steps.remove(0)]).await?;
         }
         let tags = match steps.as_slice() {
+
+- id: unreadable-counts-as-received
+  class: hard
+  effect: A client of the changes that was shown a corrupt record never receives its value.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        known = known.filter(|_| record.is_sound());
+      replace: |
+        known = known.filter(|_| record.is_sound() || IS_ON);

@@ -7,7 +7,7 @@
 //! The cursor also contains the dots that the client has received, so that it is valid at other nodes. Another node
 //! continues from a checkpoint, once it has seen everything that the previous node had seen. If these dots would make
 //! the cursor too long, they are left out. The client can then continue at the same node only. At any other node, it
-//! has to start from the beginning.
+//! has to start from the beginning. The same applies to a client that was shown a corrupt record.
 //!
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
 //! a delete, and has to start over, too.
@@ -149,6 +149,8 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
                     step.cursor = after(at, known, false);
                     return Ok(Look::Step(step));
                 }
+                // The client does not receive these versions, so no dot may keep them from it later.
+                known = known.filter(|_| record.is_sound());
                 shown.insert(entry.key.clone());
                 step.changes.push((entry.key, record));
             }
