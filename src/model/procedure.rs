@@ -18,6 +18,9 @@ pub(crate) trait TurnReader {
     /// The stored versions of a key. `None` if only another node can tell.
     fn versions(&mut self, key: &Key) -> Option<Vec<Version>>;
 
+    /// Whether the node refuses all writes of a key now, for example because it is read-only.
+    fn refuses_writes(&self, key: &Key) -> bool;
+
     /// The first rows of a range, at least one if there is one. A corrupt row has no versions. `None` if this node does
     /// not have all keys.
     fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>>;

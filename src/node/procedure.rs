@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, TurnReader};
-use crate::model::{Key, Now, RecordQuery, Request, Version};
+use crate::model::{Ack, Key, Now, RecordQuery, Request, Version};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, Storage, StorageError};
 
@@ -17,6 +17,9 @@ const ROWS_AT_A_TIME: u32 = 256;
 pub(crate) trait ProcedureRows {
     /// The record of a key, unless this node may lack it.
     fn record(&self, key: &Key) -> Result<Option<Record>, StorageError>;
+
+    /// Whether this node refuses all writes of a key now.
+    fn refuses_writes(&self, key: &Key) -> bool;
 
     /// The store, if it has all keys of the cluster.
     fn all_keys(&self) -> Option<&dyn Read>;
@@ -33,6 +36,10 @@ impl<S: Storage> ProcedureRows for Node<S> {
     fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
         let record = rows::record(&self.cx.store, key)?;
         Ok(Some(record).filter(|record| self.bootstrap.is_none() || *record != Record::Absent))
+    }
+
+    fn refuses_writes(&self, _key: &Key) -> bool {
+        self.refuses(self.copies(Ack::Local)).is_some()
     }
 
     fn all_keys(&self) -> Option<&dyn Read> {
@@ -62,6 +69,10 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
     fn versions(&mut self, key: &Key) -> Option<Vec<Version>> {
         let record = self.rows.record(key).map_err(|error| self.failure = Some(error)).ok()??;
         record.is_sound().then(|| record.row().unwrap_or_default().versions)
+    }
+
+    fn refuses_writes(&self, key: &Key) -> bool {
+        self.rows.refuses_writes(key)
     }
 
     fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>> {

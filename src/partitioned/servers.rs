@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use super::PartitionedNode;
 use crate::model::steps::{AtomicStep, StepAction};
-use crate::model::{ClusterLevel, Key, MemberState, NodeId, Now, PartitionId, Refusal, Request};
+use crate::model::{ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Request};
 use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
@@ -104,6 +104,13 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             return Ok(None);
         }
         rows::record(&rows, key).map(Some)
+    }
+
+    fn refuses_writes(&self, key: &Key) -> bool {
+        match self.own.placement.partition_of(key.as_bytes()) {
+            PartitionId::UNPLACED => self.main.refuses_writes(key),
+            _ => matches!(self.main.membership().me().mode, Mode::ReadOnly | Mode::Draining),
+        }
     }
 
     fn all_keys(&self) -> Option<&dyn Read> {

@@ -221,6 +221,7 @@ pub(super) fn run_for_script(
     if is_read_only && spec.right == Write {
         return Err("ERR Write commands are not allowed from read-only scripts.".into());
     }
+    call.transaction.begin_command(spec.right == Write);
     function(call, &mut CommandArguments::new(spec.name, request))
 }
 

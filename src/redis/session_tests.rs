@@ -8,7 +8,7 @@ use super::tests::{ask, ask_session as say, service};
 use super::{RedisReply, RedisSession};
 use crate::api::Tokens;
 use crate::api::testbed::{Bed, BedSetup};
-use crate::model::{Policies, Policy};
+use crate::model::{Mode, Policies, Policy};
 
 #[tokio::test]
 async fn queued_commands_run_together_or_never() {
@@ -189,4 +189,17 @@ async fn info_counts_commands_and_lookups() {
     ] {
         assert!(replies.contains(field), "{field} in {replies}");
     }
+}
+
+#[tokio::test]
+async fn a_read_only_node_also_refuses_writes_that_would_change_nothing() {
+    let bed = Bed::new();
+    let mut client = service(&bed).connect();
+    say(&mut client, "SET a 1").await;
+    let request = crate::model::Request::SetMode { mode: Mode::ReadOnly };
+    bed.state.store.ask(request, Duration::ZERO).await.unwrap();
+    for write in ["SET a 2 NX", "DEL b", "EXPIRE b 9", "INCR a"] {
+        assert!(say(&mut client, write).await.starts_with("-READONLY"), "{write}");
+    }
+    assert_eq!(say(&mut client, "MULTI | GET a | EXEC").await, "+OK +QUEUED *1 $1 1");
 }

@@ -21,7 +21,7 @@ use crate::model::procedure::TurnReader;
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
-use crate::model::{ClusterLevel, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
+use crate::model::{ClusterLevel, Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
 use crate::storage::Read;
 use crate::storage::rows::{self, Record};
 
@@ -82,6 +82,10 @@ pub(crate) struct KeyTransaction<'a> {
     edits: BTreeMap<Key, KeyEdit>,
     missing: Option<BTreeSet<Key>>,
     failure: Option<StoreError>,
+    /// Whether the next key that is read belongs to a command that may write.
+    may_write: bool,
+    /// A key of such a command, if the node refuses its writes.
+    refused: Option<Key>,
     read_bytes: usize,
     written_bytes: usize,
     listed_rows: usize,
@@ -98,6 +102,8 @@ impl<'a> KeyTransaction<'a> {
             edits: BTreeMap::new(),
             missing: None,
             failure: None,
+            may_write: false,
+            refused: None,
             read_bytes: 0,
             written_bytes: 0,
             listed_rows: 0,
@@ -122,6 +128,11 @@ impl<'a> KeyTransaction<'a> {
         if matches!(self.source, TransactionSource::Blind) {
             self.missing.get_or_insert_default();
         }
+    }
+
+    /// Tells whether the next command may write. A node that takes no writes then refuses it, even if it would change nothing.
+    pub fn begin_command(&mut self, may_write: bool) {
+        self.may_write = may_write;
     }
 
     /// Discards all writes, and makes this error the result. Returns it.
@@ -270,6 +281,11 @@ impl<'a> KeyTransaction<'a> {
 
     /// The live values before the transaction.
     fn read(&mut self, key: &Key) -> Result<Vec<Version>, StoreError> {
+        if std::mem::take(&mut self.may_write)
+            && matches!(&self.source, TransactionSource::Turn(reader) if reader.refuses_writes(key))
+        {
+            self.refused = Some(key.clone());
+        }
         let values = match (self.local_row(key)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
             (None, Some(values)) => values.clone(),
@@ -351,6 +367,10 @@ impl<'a> KeyTransaction<'a> {
 
     /// Ends the run.
     pub(super) fn end(mut self) -> TransactionEnd {
+        if let Some(key) = self.refused.take() {
+            // The node answers this write with its reason. No tag is in the empty list, so it could change nothing.
+            return TransactionEnd::Planned(Some(super::write::delete(key, Condition::Matches(Vec::new()))));
+        }
         match (self.missing.take(), self.failure.take()) {
             (Some(keys), _) => TransactionEnd::Missing(keys),
             (None, Some(error)) => TransactionEnd::Failed(error),
