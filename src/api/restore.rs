@@ -17,7 +17,7 @@ use super::params::Params;
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use super::transfer::{BodyLines, ExportedKey};
-use crate::model::{Causality, Condition, KeyRecord, Policy, Strategy, Version};
+use crate::model::{Condition, KeyRecord, Version};
 use crate::store::{self, KeyRow, Store, StoreError, TTL_MAX};
 
 /// Maximum number of keys that are written at once.
@@ -71,7 +71,7 @@ async fn write_part(
     let rows =
         records.into_iter().map(|record| KeyRow::of(record, &state.app.info.policies, state.store.now().0));
     let (live, over): (Vec<_>, Vec<_>) =
-        rows.map(|row| (values_of(&row), row)).partition(|(values, _)| !values.is_empty());
+        rows.map(|row| (row.values_to_restore(), row)).partition(|(values, _)| !values.is_empty());
     let has_expired = |row: &KeyRow| row.versions().iter().any(|version| version.expires_at.is_some());
     summary.expired += over.iter().filter(|(_, row)| has_expired(row)).count() as u64;
     let writes = live.iter().map(|(values, row)| write_key(&state.store, row, values, overwrites));
@@ -86,17 +86,6 @@ async fn write_part(
         }
     }
     Ok(())
-}
-
-/// The values that the versions stand for. A forked history gives its common part.
-fn values_of(row: &KeyRow) -> Vec<Version> {
-    let has_transactions =
-        row.versions().iter().any(|version| matches!(version.causality, Causality::Transaction(_)));
-    if has_transactions && !row.policy.is_history() {
-        // The latest version may be a patch.
-        return values_of(&KeyRow { policy: Policy::History(Strategy::default()), ..row.clone() });
-    }
-    row.values().unwrap_or_else(|_| row.shown().into_iter().collect())
 }
 
 /// Writes the values of a key. Several of them become siblings again.

@@ -7,11 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use arc_swap::ArcSwapOption;
-
 use super::error::StoreError;
+use super::settings_look::{SettingsDifference, SettingsLook};
 use super::state::Store;
-use crate::model::{Instant, Member, MemberState, QuorumState, Refusal, WallTime};
+use crate::model::{Member, MemberState, QuorumState, Refusal, WallTime};
 use crate::storage::rows::{self, Identity};
 
 /// Time for which reads rely on the last look at the member table.
@@ -19,22 +18,6 @@ const LOOK_AGE_MAX: Duration = Duration::from_millis(100);
 
 /// Time for which a node stays ready during a change of the placement rules. A rolling restart waits for each node to be ready.
 const CHANGE_TIME_MAX: Duration = Duration::from_secs(900);
-
-pub(super) type LastLook = ArcSwapOption<SettingsLook>;
-
-/// The result of a look at the member table.
-pub(super) struct SettingsLook {
-    at: Instant,
-    /// The difference, and the time since which there has been one.
-    found: Option<(SettingsDifference, Instant)>,
-}
-
-#[derive(Clone)]
-struct SettingsDifference {
-    text: String,
-    /// Whether a member with the data of the cluster was restarted with other placement rules, and nothing else differs.
-    is_change_of_rules: bool,
-}
 
 /// The settings that all members must share, as their records show them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -72,13 +55,13 @@ impl SharedSettings {
 /// The claim of some members that their settings are those of the cluster. The greatest one holds. New nodes with other
 /// settings never enter the quorum, so any number of them cannot outvote the nodes with the data.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-struct Claim {
+struct SettingsClaim {
     counted: usize,
     members: usize,
     oldest: Option<Reverse<WallTime>>,
 }
 
-impl Claim {
+impl SettingsClaim {
     fn add(&mut self, quorum: QuorumState, joined: WallTime) {
         self.counted += usize::from(matches!(quorum, QuorumState::Counted(_)));
         self.members += 1;
@@ -127,7 +110,7 @@ impl Store {
 
 fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<SettingsDifference> {
     let others = members.iter().filter(|member| member.state <= MemberState::Down && member.id != me.id);
-    let mut claims: BTreeMap<u64, Claim> = BTreeMap::new();
+    let mut claims: BTreeMap<u64, SettingsClaim> = BTreeMap::new();
     claims.entry(own.digest).or_default().add(me.quorum, me.joined);
     others
         .clone()

@@ -30,6 +30,7 @@ mod random_key;
 mod read;
 mod row;
 mod scan;
+mod settings_look;
 mod span;
 mod state;
 mod steps;

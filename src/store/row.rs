@@ -83,6 +83,12 @@ impl KeyRow {
         Ok(view::values(self.policy, self.versions(), self.millis))
     }
 
+    /// Like [`KeyRow::values`], for versions from a cluster that may have had other policies. A forked history gives its
+    /// common part.
+    pub fn values_to_restore(&self) -> Vec<Version> {
+        view::values(view::policy_to_read(self.policy, self.versions()), self.versions(), self.millis)
+    }
+
     /// Like [`KeyRow::values`], but copies nothing in the most frequent case.
     pub fn into_values(self) -> Result<Vec<Version>, StoreError> {
         self.check_readable()?;

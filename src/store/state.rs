@@ -9,10 +9,10 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch};
 
-use super::agreement::LastLook;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
+use super::settings_look::SettingsLook;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
 use crate::model::{
@@ -84,7 +84,7 @@ pub(super) struct StoreState {
     is_filled: AtomicBool,
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
-    pub last_look: LastLook,
+    pub last_look: ArcSwapOption<SettingsLook>,
     /// Whether this node is known to have the highest cluster level. A level never falls.
     pub has_latest_level: AtomicBool,
     key_turns: [Mutex<()>; KEY_TURNS],
@@ -139,7 +139,7 @@ impl StoreParts {
             is_closed: watch::Sender::new(false),
             is_filled: AtomicBool::new(false),
             expects_contact: AtomicBool::new(false),
-            last_look: LastLook::default(),
+            last_look: ArcSwapOption::empty(),
             has_latest_level: AtomicBool::new(false),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),

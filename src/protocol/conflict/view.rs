@@ -55,6 +55,18 @@ pub fn values(policy: Policy, versions: &[Version], millis: u64) -> Vec<Version>
     }
 }
 
+/// The policy under which versions from another cluster are read. Transactions need a history, because the latest one may be
+/// a patch.
+pub(crate) fn policy_to_read(own: Policy, versions: &[Version]) -> Policy {
+    let is_transaction =
+        |version: &Version| matches!(version.causality, crate::model::Causality::Transaction(_));
+    if !own.is_history() && versions.iter().any(is_transaction) {
+        Policy::History(Strategy::default())
+    } else {
+        own
+    }
+}
+
 /// Like [`values`], but copies nothing in the most frequent case.
 pub fn into_values(policy: Policy, versions: Vec<Version>, millis: u64) -> Vec<Version> {
     match (policy, versions.as_slice()) {
