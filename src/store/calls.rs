@@ -28,6 +28,7 @@ pub struct Page {
 }
 
 /// A key has 1 to 1024 bytes, no NUL, and no empty, `.` or `..` segment between slashes. One leading slash is ignored.
+/// [`Key::named`](crate::Key::named) gives the key for any other name of a Redis client.
 /// A value has at most 1 MiB. Each method can fail with any [`StoreErrorKind`](crate::StoreErrorKind).
 impl Store {
     /// The value of a key.
