@@ -97,6 +97,8 @@ struct SessionState {
 struct CommandQueue {
     commands: Vec<RedisCommand>,
     bytes: usize,
+    /// Whether one of the commands changes the database.
+    selects: bool,
     /// Whether a command was refused, so that `EXEC` must fail.
     is_spoiled: bool,
 }
@@ -338,13 +340,14 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let JobClient { rights, .. } = self.state.client();
         let queue = self.state.queue.as_ref().expect("a transaction is open");
         // A `SELECT` can change the database of a key. The command checks its keys again when it runs.
-        if !queue.commands.last().is_some_and(|last| last.spec.name == "select") {
+        if !queue.selects {
             for name in command.spec.key_names(&command.words) {
                 self.shared.key(rights, self.state.database, name)?;
             }
         }
         let queue = self.state.queue.as_mut().expect("a transaction is open");
         queue.bytes += command.size();
+        queue.selects |= command.spec.name == "select";
         if queue.bytes > QUEUED_BYTES_MAX {
             return Err("ERR the commands of a transaction can have at most 32 MiB".into());
         }
@@ -398,7 +401,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
     }
 
     async fn exec(&mut self) {
-        let CommandQueue { commands, is_spoiled, .. } = self.state.queue.take().unwrap_or_default();
+        let CommandQueue { commands, selects, is_spoiled, .. } = self.state.queue.take().unwrap_or_default();
         let watched = std::mem::take(&mut self.state.watched);
         if is_spoiled {
             return self.reply(Err("EXECABORT Transaction discarded because of previous errors.".into()));
@@ -406,7 +409,6 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let for_session =
             commands.iter().enumerate().filter(|(_, command)| command.spec.function().is_none());
         let for_session: Vec<_> = for_session.map(|(place, command)| (place, command.clone())).collect();
-        let selects = commands.iter().any(|command| command.spec.name == "select");
         let job = RedisJob::Exec { commands, watched };
         if for_session.is_empty() && !selects {
             return self.send(job).await;
