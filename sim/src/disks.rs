@@ -98,7 +98,7 @@ enum CallNumber {
 
 /// The kind of a call that changes a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum CallKind {
+enum DiskCallKind {
     Write { grows: bool },
     Resize { grows: bool },
     Sync,
@@ -288,20 +288,27 @@ impl SimDiskState {
     }
 
     /// Counts a call. Fails if the disk has a fault that concerns it.
-    fn count(&mut self, kind: CallKind) -> io::Result<CallEffect> {
+    fn count(&mut self, kind: DiskCallKind) -> io::Result<CallEffect> {
         self.calls += 1;
         let fault = self.fault.filter(|(from, _)| *from <= self.calls).map(|(_, fault)| fault);
         match (kind, fault) {
-            (CallKind::Sync, Some(DiskFault::SyncsFail)) => return Err(io::Error::other("the sync failed")),
-            (CallKind::Write { .. }, Some(DiskFault::WritesFail))
-            | (CallKind::Write { grows: true } | CallKind::Resize { grows: true }, Some(DiskFault::Full))
-            | (CallKind::Sync, Some(DiskFault::SyncsFull)) => return Err(io::ErrorKind::StorageFull.into()),
+            (DiskCallKind::Sync, Some(DiskFault::SyncsFail)) => {
+                return Err(io::Error::other("the sync failed"));
+            }
+            (DiskCallKind::Write { .. }, Some(DiskFault::WritesFail))
+            | (
+                DiskCallKind::Write { grows: true } | DiskCallKind::Resize { grows: true },
+                Some(DiskFault::Full),
+            )
+            | (DiskCallKind::Sync, Some(DiskFault::SyncsFull)) => {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
             _ => {}
         }
-        self.syncs += u64::from(kind == CallKind::Sync);
+        self.syncs += u64::from(kind == DiskCallKind::Sync);
         let armed = self.armed_crash.filter(|crash| match crash.at {
             CallNumber::Call(number) => number == self.calls,
-            CallNumber::Sync(number) => kind == CallKind::Sync && number == self.syncs,
+            CallNumber::Sync(number) => kind == DiskCallKind::Sync && number == self.syncs,
         });
         Ok(match armed {
             Some(crash) => CallEffect { takes_effect: crash.when == SyncCrash::After, power_fails: true },
@@ -387,7 +394,7 @@ impl PoweredDisk {
     /// Applies `change`, at which the power may fail.
     fn call(
         &self,
-        kind: CallKind,
+        kind: DiskCallKind,
         change: impl FnOnce(&mut SimDiskState) -> io::Result<()>,
     ) -> io::Result<()> {
         let mut state = self.state()?;
@@ -415,7 +422,7 @@ impl Place for PoweredDisk {
     }
 
     fn begin(&self) -> io::Result<SimFile> {
-        self.call(CallKind::Sync, |state| {
+        self.call(DiskCallKind::Sync, |state| {
             state.temporaries += 1;
             state.temporary = Some(FileContent { inode: state.temporaries, ..FileContent::default() });
             Ok(())
@@ -424,7 +431,7 @@ impl Place for PoweredDisk {
     }
 
     fn finish(&self) -> io::Result<()> {
-        self.call(CallKind::Sync, |state| {
+        self.call(DiskCallKind::Sync, |state| {
             // The content becomes durable before the file gets its final name.
             let mut file = state.temporary.take().ok_or_else(file_not_found)?;
             file.sync();
@@ -506,14 +513,14 @@ impl StorageBackend for SimFile {
     fn set_len(&self, len: u64) -> io::Result<()> {
         let grows = len > self.len()?;
         let len = usize::try_from(len).map_err(io::Error::other)?;
-        self.disk.call(CallKind::Resize { grows }, |state| {
+        self.disk.call(DiskCallKind::Resize { grows }, |state| {
             self.content(state)?.set_len(len);
             Ok(())
         })
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let result = self.disk.call(CallKind::Sync, |state| {
+        let result = self.disk.call(DiskCallKind::Sync, |state| {
             self.content(state)?.sync();
             Ok(())
         });
@@ -529,7 +536,7 @@ impl StorageBackend for SimFile {
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let grows = offset + data.len() as u64 > self.len()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
-        self.disk.call(CallKind::Write { grows }, |state| {
+        self.disk.call(DiskCallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
             state.store_writes += u64::from(matches!(self.name, FileName::Store(_)));
             Ok(())

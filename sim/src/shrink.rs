@@ -27,7 +27,7 @@ use crate::outcome::just;
 use crate::run::{self, RunError, RunOptions, WorldKind};
 use crate::scenario::write::to_yaml;
 use crate::scenario::{Scenario, Step};
-use cause::{Cause, RequestLog};
+use cause::{FailureCause, RequestLog};
 use pieces::Kind;
 use sieve::Sieve;
 
@@ -173,12 +173,15 @@ fn play(
     scenario: &Scenario,
     world: WorldKind,
     options: RunOptions,
-) -> Result<Option<(Violation, Cause)>, RunError> {
+) -> Result<Option<(Violation, FailureCause)>, RunError> {
     let requests = RequestLog::default();
     let options =
         RunOptions { stops_at_violation: true, observer: Some(Box::new(requests.clone())), ..options };
     let outcome = run::run(scenario, scenario.seed.expect("the search began with one"), world, options)?;
-    Ok(outcome.violations.first().map(|violation| (violation.clone(), Cause::of(violation, &requests))))
+    Ok(outcome
+        .violations
+        .first()
+        .map(|violation| (violation.clone(), FailureCause::of(violation, &requests))))
 }
 
 /// Gives the scenario a name and a description.
@@ -199,7 +202,7 @@ fn titled(mut scenario: Scenario, from: &Scenario, seed: u64, violation: &Violat
 
 /// The state of one search.
 struct Hunt {
-    cause: Cause,
+    cause: FailureCause,
     world: WorldKind,
     /// The smallest scenario so far that fails for this cause.
     best: Scenario,

@@ -10,9 +10,9 @@ use reknit::redis::RedisService;
 use reknit::{Changes, KeyValue, ListOptions, Mutation, ReadOptions, Store, StoreError, StoreErrorKind, Tag};
 
 use super::process::RoundRuntime;
-use crate::check::answers::{Answer, KeyState, Shown, ShownValue};
+use crate::check::answers::{CallAnswer, Shown, ShownState, ShownValue};
 use crate::random::{self, MomentRng};
-use crate::scenario::calls::{Action, CallKind, Guard, Operation};
+use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction};
 
 /// Maximum time for a call. It exceeds all time limits of the store.
 const CALL_TIME_MAX: Duration = Duration::from_secs(90);
@@ -35,13 +35,13 @@ pub(crate) struct Remembered {
     pub mirrors: BTreeMap<(Vec<u8>, Option<usize>), Mirror>,
     export: Vec<Entry>,
     /// The answers that the harness has not judged yet, by the ids of their calls.
-    pub answers: Vec<(u64, Answer)>,
+    pub answers: Vec<(u64, CallAnswer)>,
 }
 
 /// The copy of a client that follows the changes.
 #[derive(Debug, Default)]
 pub(crate) struct Mirror {
-    keys: BTreeMap<Key, KeyState>,
+    keys: BTreeMap<Key, ShownState>,
     cursor: Bytes,
 }
 
@@ -64,14 +64,14 @@ pub(crate) struct StoreClient {
 impl StoreClient {
     /// Makes a call, and leaves its answer in the memory.
     pub async fn run(self, id: u64, call: CallKind) {
-        let mut answer = Answer::Silence;
+        let mut answer = CallAnswer::Silence;
         let attempts = async {
             loop {
                 answer = self.call(&call).await.unwrap_or_else(|error| failure(&error));
                 match &answer {
                     _ if !self.is_patient => return,
-                    Answer::Keys(shown) if shown.is_complete => return,
-                    Answer::Keys(shown) if !shown.delivered.is_empty() => {}
+                    CallAnswer::Keys(shown) if shown.is_complete => return,
+                    CallAnswer::Keys(shown) if !shown.delivered.is_empty() => {}
                     _ => self.runtime.sleep(RETRY_PAUSE).await,
                 }
             }
@@ -80,34 +80,34 @@ impl StoreClient {
         self.memory.lock().answers.push((id, answer));
     }
 
-    async fn call(&self, call: &CallKind) -> Result<Answer, StoreError> {
+    async fn call(&self, call: &CallKind) -> Result<CallAnswer, StoreError> {
         let store = &self.store;
         Ok(match call {
-            CallKind::Read(key) => Answer::Keys(self.read(key).await?),
+            CallKind::Read(key) => CallAnswer::Keys(self.read(key).await?),
             CallKind::List { prefix, limit, is_reverse } => {
                 let options = ListOptions::prefix(prefix).limit(limit.unwrap_or(usize::MAX));
-                Answer::Keys(self.list(if *is_reverse { options.reverse() } else { options }).await?)
+                CallAnswer::Keys(self.list(if *is_reverse { options.reverse() } else { options }).await?)
             }
-            CallKind::Watch { prefix, limit } => Answer::Keys(self.watch(prefix, *limit).await?),
+            CallKind::Watch { prefix, limit } => CallAnswer::Keys(self.watch(prefix, *limit).await?),
             CallKind::Apply(operations) => {
                 let mutations: Vec<Mutation> = operations.iter().map(|one| self.mutation(one)).collect();
                 store.apply(mutations).await?;
-                Answer::Done("done".to_owned())
+                CallAnswer::Done("done".to_owned())
             }
             CallKind::Increment(key, amount) => {
-                Answer::Done(store.increment(key, *amount).await?.to_string())
+                CallAnswer::Done(store.increment(key, *amount).await?.to_string())
             }
-            CallKind::Purge(prefix) => Answer::Done(store.delete_prefix(prefix).await?.to_string()),
+            CallKind::Purge(prefix) => CallAnswer::Done(store.delete_prefix(prefix).await?.to_string()),
             CallKind::Export(prefix) => {
                 let entries = store.export(prefix).await?;
                 let keys = entries.iter().map(|entry| entry.key.clone()).collect();
                 self.memory.lock().export = entries;
-                Answer::Exported(keys)
+                CallAnswer::Exported(keys)
             }
             CallKind::Redis(commands) => {
                 let (commands, mut session) = (as_bytes(commands), self.redis.connect());
                 let last = session.ask_all(commands).await.pop();
-                Answer::Done(
+                CallAnswer::Done(
                     last.map(|reply| reply.to_string().trim_matches('"').to_owned()).unwrap_or_default(),
                 )
             }
@@ -116,7 +116,7 @@ impl StoreClient {
                 for part in entries.chunks(IMPORT_ENTRIES_MAX) {
                     stored += store.import(part.to_vec()).await?.taken;
                 }
-                Answer::Done(stored.to_string())
+                CallAnswer::Done(stored.to_string())
             }
         })
     }
@@ -135,7 +135,7 @@ impl StoreClient {
         while let Some(options) = next {
             let page = self.store.list(options).await?;
             listed.extend(by_key(&page.values));
-            unreadable.extend(page.unreadable.into_iter().map(|key| (key, KeyState::Unreadable)));
+            unreadable.extend(page.unreadable.into_iter().map(|key| (key, ShownState::Unreadable)));
             next = page.next;
         }
         let mut shown = Shown::of(listed, true);
@@ -172,15 +172,15 @@ impl StoreClient {
         Ok(shown)
     }
 
-    fn mutation(&self, Operation { key, action, guard }: &Operation) -> Mutation {
+    fn mutation(&self, ApplyPart { key, action, guard }: &ApplyPart) -> Mutation {
         let mutation = match action {
-            Action::Put { value, size, ttl } => {
+            PartAction::Put { value, size, ttl } => {
                 let put = Mutation::put(key, filled(value, size.unwrap_or_default()));
                 ttl.iter().fold(put, |put, ttl| put.ttl(*ttl))
             }
-            Action::Delete => Mutation::delete(key),
-            Action::Add(amount) => Mutation::increment(key, *amount),
-            Action::Check => Mutation::check(key),
+            PartAction::Delete => Mutation::delete(key),
+            PartAction::Add(amount) => Mutation::increment(key, *amount),
+            PartAction::Check => Mutation::check(key),
         };
         match (guard, self.memory.lock().tags.get(key)) {
             (None, _) => mutation,
@@ -192,17 +192,17 @@ impl StoreClient {
 
 impl Mirror {
     /// Applies changes, and returns them.
-    fn apply(&mut self, changes: Changes) -> Vec<(Key, KeyState)> {
+    fn apply(&mut self, changes: Changes) -> Vec<(Key, ShownState)> {
         if changes.is_reset {
             self.keys.clear();
         }
-        let state = |values: &[KeyValue]| KeyState::Values(values.iter().map(shown_value).collect());
+        let state = |values: &[KeyValue]| ShownState::Values(values.iter().map(shown_value).collect());
         let readable = changes.keys.into_iter().map(|(key, values)| (key, state(&values)));
-        let unreadable = changes.unreadable.into_iter().map(|key| (key, KeyState::Unreadable));
+        let unreadable = changes.unreadable.into_iter().map(|key| (key, ShownState::Unreadable));
         let all: Vec<_> = readable.chain(unreadable).collect();
         for (key, state) in &all {
             match state {
-                KeyState::Values(values) if values.is_empty() => self.keys.remove(key),
+                ShownState::Values(values) if values.is_empty() => self.keys.remove(key),
                 _ => self.keys.insert(key.clone(), state.clone()),
             };
         }
@@ -214,7 +214,7 @@ fn as_bytes(commands: &[Vec<String>]) -> Vec<Vec<Bytes>> {
     commands.iter().map(|words| words.iter().cloned().map(Bytes::from).collect()).collect()
 }
 
-fn failure(error: &StoreError) -> Answer {
+fn failure(error: &StoreError) -> CallAnswer {
     let word = match error.kind() {
         StoreErrorKind::Invalid => "invalid",
         StoreErrorKind::ConditionFailed => "refused",
@@ -223,13 +223,15 @@ fn failure(error: &StoreError) -> Answer {
         StoreErrorKind::Unconfirmed => "unconfirmed",
         _ => "failed",
     };
-    Answer::Error { kind: error.kind(), word, text: error.to_string() }
+    CallAnswer::Error { kind: error.kind(), word, text: error.to_string() }
 }
 
 /// Groups the concurrent values of each key.
-fn by_key(values: &[KeyValue]) -> Vec<(Key, KeyState)> {
+fn by_key(values: &[KeyValue]) -> Vec<(Key, ShownState)> {
     let groups = values.chunk_by(|one, next| one.key == next.key);
-    groups.map(|all| (all[0].key.clone(), KeyState::Values(all.iter().map(shown_value).collect()))).collect()
+    groups
+        .map(|all| (all[0].key.clone(), ShownState::Values(all.iter().map(shown_value).collect())))
+        .collect()
 }
 
 fn shown_value(value: &KeyValue) -> ShownValue {

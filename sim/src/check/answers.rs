@@ -11,14 +11,14 @@ use reknit::model::{Causality, Key, Policies, Stamp, Version};
 use reknit::protocol::conflict::view;
 
 use super::Finding;
-use super::census::{Census, Scope};
+use super::census::{CallScope, Census};
 use super::promises::{ABSENT, ALIVE, ATOM, LIST, MIRROR, REPLY, TTL};
 use super::version_text::ValueText;
 use crate::scenario::calls::CallKind;
 
 /// What a client was told.
 #[derive(Clone, Debug)]
-pub(crate) enum Answer {
+pub(crate) enum CallAnswer {
     Keys(Shown),
     Exported(BTreeSet<Key>),
     /// The result of a write.
@@ -36,15 +36,15 @@ pub(crate) enum Answer {
 /// The keys of a read, a listing or a mirror.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Shown {
-    pub keys: BTreeMap<Key, KeyState>,
+    pub keys: BTreeMap<Key, ShownState>,
     /// The keys that arrived in this call, in their order.
-    pub delivered: Vec<(Key, KeyState)>,
+    pub delivered: Vec<(Key, ShownState)>,
     /// Whether the store said that nothing is missing.
     pub is_complete: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum KeyState {
+pub(crate) enum ShownState {
     Values(Vec<ShownValue>),
     Unreadable,
 }
@@ -70,7 +70,7 @@ pub(crate) struct GuardedKey {
 #[derive(Debug)]
 pub(crate) struct JudgedCall<'a> {
     pub kind: &'a CallKind,
-    pub scope: &'a Scope,
+    pub scope: &'a CallScope,
     pub guards: &'a [GuardedKey],
     pub policies: &'a Policies,
     /// The disks before and after the call. `None` if a disk or a member was lost or added in between.
@@ -84,54 +84,54 @@ pub(crate) struct JudgedCall<'a> {
 }
 
 impl Shown {
-    pub fn of(delivered: Vec<(Key, KeyState)>, is_complete: bool) -> Shown {
+    pub fn of(delivered: Vec<(Key, ShownState)>, is_complete: bool) -> Shown {
         Shown { keys: delivered.iter().cloned().collect(), delivered, is_complete }
     }
 }
 
-impl Answer {
+impl CallAnswer {
     /// The answer as a scenario writes it after `is`.
     pub fn word(&self, kind: &CallKind) -> String {
         match (self, kind) {
-            (Answer::Keys(shown), CallKind::Read(_)) => match shown.keys.values().next() {
-                Some(KeyState::Values(values)) if values.len() == 1 => {
+            (CallAnswer::Keys(shown), CallKind::Read(_)) => match shown.keys.values().next() {
+                Some(ShownState::Values(values)) if values.len() == 1 => {
                     String::from_utf8_lossy(&values[0].bytes).into_owned()
                 }
                 Some(_) => "conflict".to_owned(),
                 None => "absent".to_owned(),
             },
-            (Answer::Keys(shown), _) if shown.is_complete => shown.keys.len().to_string(),
-            (Answer::Keys(_), _) => "behind".to_owned(),
-            (Answer::Exported(keys), _) => keys.len().to_string(),
-            (Answer::Done(text), _) => text.clone(),
-            (Answer::Error { word, .. }, _) => (*word).to_owned(),
-            (Answer::Silence, _) => "unconfirmed".to_owned(),
+            (CallAnswer::Keys(shown), _) if shown.is_complete => shown.keys.len().to_string(),
+            (CallAnswer::Keys(_), _) => "behind".to_owned(),
+            (CallAnswer::Exported(keys), _) => keys.len().to_string(),
+            (CallAnswer::Done(text), _) => text.clone(),
+            (CallAnswer::Error { word, .. }, _) => (*word).to_owned(),
+            (CallAnswer::Silence, _) => "unconfirmed".to_owned(),
         }
     }
 }
 
-impl KeyState {
+impl ShownState {
     /// The state without the values that have a deadline.
-    fn permanent(&self) -> KeyState {
-        let KeyState::Values(values) = self else { return KeyState::Unreadable };
+    fn permanent(&self) -> ShownState {
+        let ShownState::Values(values) = self else { return ShownState::Unreadable };
         let mut values: Vec<_> = values.iter().filter(|value| value.expires_at.is_none()).cloned().collect();
         values.sort();
-        KeyState::Values(values)
+        ShownState::Values(values)
     }
 
     fn expires(&self) -> bool {
-        matches!(self, KeyState::Values(values) if values.iter().any(|value| value.expires_at.is_some()))
+        matches!(self, ShownState::Values(values) if values.iter().any(|value| value.expires_at.is_some()))
     }
 
     fn is_nothing(&self) -> bool {
-        matches!(self, KeyState::Values(values) if values.is_empty())
+        matches!(self, ShownState::Values(values) if values.is_empty())
     }
 
     fn text(&self) -> String {
         match self {
-            KeyState::Unreadable => "an unreadable record".to_owned(),
-            KeyState::Values(values) if values.is_empty() => "no value".to_owned(),
-            KeyState::Values(values) => {
+            ShownState::Unreadable => "an unreadable record".to_owned(),
+            ShownState::Values(values) if values.is_empty() => "no value".to_owned(),
+            ShownState::Values(values) => {
                 let values: Vec<String> =
                     values.iter().map(|one| ValueText(&one.bytes).to_string()).collect();
                 values.join(" and ")
@@ -142,32 +142,34 @@ impl KeyState {
 
 impl JudgedCall<'_> {
     /// The first promise that an answer violates.
-    pub fn judge(&self, answer: &Answer) -> Option<Finding> {
+    pub fn judge(&self, answer: &CallAnswer) -> Option<Finding> {
         let (verb, is_write) =
             (self.kind.verb(), matches!(self.kind, CallKind::Apply(_) | CallKind::Increment(..)));
         match (answer, self.kind) {
-            (Answer::Keys(shown), _) if shown.is_complete || !self.is_final => self
+            (CallAnswer::Keys(shown), _) if shown.is_complete || !self.is_final => self
                 .judge_delivery(shown)
                 .or_else(|| self.judge_deadlines(shown))
                 .or_else(|| self.judge_keys(shown)),
-            (Answer::Keys(_), _) => Some(Finding::new(MIRROR, "the mirror never became current")),
-            (Answer::Exported(keys), _) => self.judge_coverage(|key| keys.contains(key)),
+            (CallAnswer::Keys(_), _) => Some(Finding::new(MIRROR, "the mirror never became current")),
+            (CallAnswer::Exported(keys), _) => self.judge_coverage(|key| keys.contains(key)),
             // A key that was deleted has changed.
-            (Answer::Done(_), CallKind::Purge(_)) => self.judge_coverage(|_| false),
-            (Answer::Done(_), _) => self.judge_accepted(),
-            (Answer::Error { kind: StoreErrorKind::ConditionFailed, .. }, _) => self.judge_refused(),
-            (Answer::Error { kind: StoreErrorKind::Internal, text, .. }, _) => {
+            (CallAnswer::Done(_), CallKind::Purge(_)) => self.judge_coverage(|_| false),
+            (CallAnswer::Done(_), _) => self.judge_accepted(),
+            (CallAnswer::Error { kind: StoreErrorKind::ConditionFailed, .. }, _) => self.judge_refused(),
+            (CallAnswer::Error { kind: StoreErrorKind::Internal, text, .. }, _) => {
                 Some(Finding::new(REPLY, format!("{verb} failed: {text}")))
             }
-            (Answer::Error { kind: StoreErrorKind::Invalid, text, .. }, _)
-                if !is_write && matches!(self.scope, Scope::Prefix(_)) =>
+            (CallAnswer::Error { kind: StoreErrorKind::Invalid, text, .. }, _)
+                if !is_write && matches!(self.scope, CallScope::Prefix(_)) =>
             {
                 Some(Finding::new(LIST, format!("a valid {verb} was refused as invalid: {text}")))
             }
-            (Answer::Error { text, .. }, _) => {
+            (CallAnswer::Error { text, .. }, _) => {
                 self.is_final.then(|| Finding::new(ALIVE, format!("{verb} kept failing: {text}")))
             }
-            (Answer::Silence, _) => self.is_final.then(|| Finding::new(ALIVE, format!("{verb} never ended"))),
+            (CallAnswer::Silence, _) => {
+                self.is_final.then(|| Finding::new(ALIVE, format!("{verb} never ended")))
+            }
         }
     }
 
@@ -178,7 +180,7 @@ impl JudgedCall<'_> {
             return Some(Finding::of_key(REPLY, key, text));
         }
         let CallKind::List { is_reverse, .. } = self.kind else { return None };
-        let is_wrong = |pair: &&[(Key, KeyState)]| match is_reverse {
+        let is_wrong = |pair: &&[(Key, ShownState)]| match is_reverse {
             true => pair[0].0 <= pair[1].0,
             false => pair[0].0 >= pair[1].0,
         };
@@ -189,7 +191,7 @@ impl JudgedCall<'_> {
     fn judge_deadlines(&self, shown: &Shown) -> Option<Finding> {
         let now = self.slowest_clock?;
         shown.delivered.iter().find_map(|(key, state)| {
-            let KeyState::Values(values) = state else { return None };
+            let ShownState::Values(values) = state else { return None };
             let value = values.iter().find(|value| value.expires_at.is_some_and(|at| at <= now))?;
             let (verb, value, late) = (self.kind.verb(), ValueText(&value.bytes), now - value.expires_at?);
             Some(Finding::of_key(TTL, key, format!("{verb} returned {value} {late} ms after it had expired")))
@@ -208,8 +210,10 @@ impl JudgedCall<'_> {
             let right = self.state_of(key, row, 0);
             // Increments after a deadline can outlast it, and expiry is no change for a mirror.
             let depends_on_time = right != self.state_of(key, row, Stamp::MILLIS_MAX)
-                || is_mirror && row.iter().any(is_cell) && shown.keys.get(key).is_some_and(KeyState::expires);
-            let told = shown.keys.get(key).map_or(KeyState::Values(Vec::new()), KeyState::permanent);
+                || is_mirror
+                    && row.iter().any(is_cell)
+                    && shown.keys.get(key).is_some_and(ShownState::expires);
+            let told = shown.keys.get(key).map_or(ShownState::Values(Vec::new()), ShownState::permanent);
             let (code, what) = match self.kind {
                 _ if told == right || depends_on_time => return None,
                 CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
@@ -280,16 +284,16 @@ impl JudgedCall<'_> {
         self.owed.get(key).map(Vec::as_slice)
     }
 
-    fn state_of(&self, key: &Key, row: &[Version], millis: u64) -> KeyState {
+    fn state_of(&self, key: &Key, row: &[Version], millis: u64) -> ShownState {
         let policy = self.policies.of(key);
         if view::conflict(policy, row).is_some() {
-            return KeyState::Unreadable;
+            return ShownState::Unreadable;
         }
         let shown = |version: Version| ShownValue {
             expires_at: version.expires_at.map(|at| at.0),
             bytes: version.value,
         };
-        KeyState::Values(view::values(policy, row, millis).into_iter().map(shown).collect()).permanent()
+        ShownState::Values(view::values(policy, row, millis).into_iter().map(shown).collect()).permanent()
     }
 }
 

@@ -45,14 +45,19 @@ fn keys(text: &str) -> Shown {
         bytes: Bytes::copy_from_slice(value.as_bytes()),
         expires_at: (value == "expired").then_some(99),
     };
-    Shown::of(pairs(text).map(|(key, one)| (key, KeyState::Values(vec![value(one)]))).collect(), true)
+    Shown::of(pairs(text).map(|(key, one)| (key, ShownState::Values(vec![value(one)]))).collect(), true)
 }
 
-fn judged(kind: &CallKind, guards: &[GuardedKey], disks: [&str; 2], answer: &Answer) -> Option<&'static str> {
+fn judged(
+    kind: &CallKind,
+    guards: &[GuardedKey],
+    disks: [&str; 2],
+    answer: &CallAnswer,
+) -> Option<&'static str> {
     let [before, after] = disks.map(census);
     let call = JudgedCall {
         kind,
-        scope: &Scope::Prefix(Vec::new()),
+        scope: &CallScope::Prefix(Vec::new()),
         guards,
         policies: &Policies::default(),
         censuses: Some((&before, &after)),
@@ -64,7 +69,7 @@ fn judged(kind: &CallKind, guards: &[GuardedKey], disks: [&str; 2], answer: &Ans
 }
 
 fn told(kind: &CallKind, disks: [&str; 2], answer: &str) -> Option<&'static str> {
-    judged(kind, &[], disks, &Answer::Keys(keys(answer)))
+    judged(kind, &[], disks, &CallAnswer::Keys(keys(answer)))
 }
 
 const LISTING: CallKind = CallKind::List { prefix: Vec::new(), limit: None, is_reverse: false };
@@ -102,10 +107,10 @@ fn a_listing_has_the_keys_that_existed_throughout_once_and_in_order() {
 #[test]
 fn exports_and_prefix_deletes_miss_no_key() {
     let (export, purge) = (CallKind::Export(Vec::new()), CallKind::Purge(Vec::new()));
-    assert_eq!(judged(&export, &[], ["k=1"; 2], &Answer::Exported([].into())), Some("LIST"));
-    assert_eq!(judged(&export, &[], ["k=1"; 2], &Answer::Exported([key("k")].into())), None);
-    assert_eq!(judged(&purge, &[], ["k=1"; 2], &Answer::Done("0".into())), Some("LIST"));
-    assert_eq!(judged(&purge, &[], ["k=1", "k=deleted"], &Answer::Done("1".into())), None);
+    assert_eq!(judged(&export, &[], ["k=1"; 2], &CallAnswer::Exported([].into())), Some("LIST"));
+    assert_eq!(judged(&export, &[], ["k=1"; 2], &CallAnswer::Exported([key("k")].into())), None);
+    assert_eq!(judged(&purge, &[], ["k=1"; 2], &CallAnswer::Done("0".into())), Some("LIST"));
+    assert_eq!(judged(&purge, &[], ["k=1", "k=deleted"], &CallAnswer::Done("1".into())), None);
 }
 
 #[test]
@@ -114,15 +119,15 @@ fn a_current_mirror_equals_the_store() {
     assert_eq!(told(&watch, ["a=1"; 2], "a=1"), None);
     assert_eq!(told(&watch, ["a=1"; 2], "a=1 collected=1"), Some("MIRROR"));
     assert_eq!(told(&watch, ["a=22"; 2], "a=1"), Some("MIRROR"));
-    let behind = Answer::Keys(Shown { is_complete: false, ..keys("") });
+    let behind = CallAnswer::Keys(Shown { is_complete: false, ..keys("") });
     assert_eq!(judged(&watch, &[], ["a=1"; 2], &behind), None);
 }
 
 #[test]
 fn conditions_decide_about_atomic_steps() {
-    let (apply, done) = (CallKind::Apply(Vec::new()), Answer::Done("done".into()));
+    let (apply, done) = (CallKind::Apply(Vec::new()), CallAnswer::Done("done".into()));
     let refused =
-        Answer::Error { kind: StoreErrorKind::ConditionFailed, word: "refused", text: String::new() };
+        CallAnswer::Error { kind: StoreErrorKind::ConditionFailed, word: "refused", text: String::new() };
     let guard = |value: Option<&str>| {
         [GuardedKey {
             key: key("k"),

@@ -12,26 +12,26 @@ use reknit::store::prefix_range;
 
 /// The keys that a call is about.
 #[derive(Clone, Debug)]
-pub(crate) enum Scope {
+pub(crate) enum CallScope {
     Keys(Vec<Key>),
     Prefix(Vec<u8>),
 }
 
-impl Scope {
+impl CallScope {
     pub fn contains(&self, key: &Key) -> bool {
         match self {
-            Scope::Keys(keys) => keys.contains(key),
-            Scope::Prefix(prefix) => key.as_bytes().starts_with(prefix),
+            CallScope::Keys(keys) => keys.contains(key),
+            CallScope::Prefix(prefix) => key.as_bytes().starts_with(prefix),
         }
     }
 
     fn records(&self, disk: &dyn Read) -> Result<BTreeMap<Key, Record>, StorageError> {
         let mut records = match self {
-            Scope::Keys(keys) => {
+            CallScope::Keys(keys) => {
                 let record = |key: &Key| Ok((key.clone(), rows::record(disk, key)?));
                 keys.iter().map(record).collect::<Result<Vec<_>, StorageError>>()?
             }
-            Scope::Prefix(prefix) => {
+            CallScope::Prefix(prefix) => {
                 let (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>) = prefix_range(prefix);
                 let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
                 rows::records(disk, range, usize::MAX, false)?
@@ -63,7 +63,7 @@ pub(crate) struct Census {
 
 impl Census {
     /// Adds the replicas on one disk.
-    pub fn add(&mut self, node: usize, disk: &dyn Read, scope: &Scope) -> Result<(), StorageError> {
+    pub fn add(&mut self, node: usize, disk: &dyn Read, scope: &CallScope) -> Result<(), StorageError> {
         for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
             let reader = PartitionReader::new(disk, partition);
             let (is_filling, records) = (rows::is_filling(&reader)?, scope.records(&reader)?);

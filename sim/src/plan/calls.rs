@@ -8,7 +8,7 @@ use reknit::model::{Key, Policy};
 use super::RUN_TIME;
 use super::catalogue::{CALLS_PERCENT, LARGE_LISTINGS_PERCENT};
 use super::draws::Draws;
-use crate::scenario::calls::{Action, CallKind, Guard, Operation};
+use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction};
 use crate::scenario::power::{PowerState, PowerStates};
 use crate::scenario::{Scenario, Step, Timed};
 
@@ -112,7 +112,7 @@ impl CallDraw<'_> {
             return CallKind::Redis(vec![words.to_vec()]);
         }
         let mut operations = self.group(1, None);
-        operations.push(Operation { key, action: Action::Add(amount), guard: None });
+        operations.push(ApplyPart { key, action: PartAction::Add(amount), guard: None });
         CallKind::Apply(operations)
     }
 
@@ -121,17 +121,17 @@ impl CallDraw<'_> {
         let key = format!("u/{}", self.rng.number(1, 3)).into_bytes();
         self.add(at, node, CallKind::Read(key.clone()));
         let action = match self.rng.number(0, 9) {
-            0..2 => Action::Delete,
-            2..4 => Action::Check,
+            0..2 => PartAction::Delete,
+            2..4 => PartAction::Check,
             _ => {
                 let ttl =
                     self.rng.chance(40).then(|| self.rng.log_between(Duration::from_millis(100), RUN_TIME));
-                Action::Put { value: self.value(), size: None, ttl }
+                PartAction::Put { value: self.value(), size: None, ttl }
             }
         };
         let others = self.rng.number(0, 2);
         let mut operations = self.group(others, None);
-        operations.push(Operation {
+        operations.push(ApplyPart {
             key,
             action,
             guard: Some(*self.rng.pick(&[Guard::Absent, Guard::AsRead])),
@@ -158,11 +158,11 @@ impl CallDraw<'_> {
     }
 
     /// Puts of new keys.
-    fn group(&mut self, count: u64, size: Option<usize>) -> Vec<Operation> {
+    fn group(&mut self, count: u64, size: Option<usize>) -> Vec<ApplyPart> {
         let put = |_| {
             let value = self.value();
             let key = format!("t/{}", self.values).into_bytes();
-            Operation { key, action: Action::Put { value, size, ttl: None }, guard: None }
+            ApplyPart { key, action: PartAction::Put { value, size, ttl: None }, guard: None }
         };
         (0..count).map(put).collect()
     }

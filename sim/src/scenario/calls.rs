@@ -16,14 +16,14 @@ const LIMIT_MAX: usize = 1000;
 /// A call of a node's store.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub struct Call {
+pub struct StoreCall {
     /// The operation.
     pub kind: CallKind,
     /// `is ANSWER`: the answer that the client must get.
     pub expected: Option<String>,
 }
 
-/// The operation of a [`Call`]. Keys and prefixes are percent-decoded.
+/// The operation of a [`StoreCall`]. Keys and prefixes are percent-decoded.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum CallKind {
@@ -46,7 +46,7 @@ pub enum CallKind {
         limit: Option<usize>,
     },
     /// `apply N put KEY VALUE and delete KEY …`: atomic steps.
-    Apply(Vec<Operation>),
+    Apply(Vec<ApplyPart>),
     /// `incr N KEY AMOUNT`
     Increment(Vec<u8>, i64),
     /// `purge N PREFIX`
@@ -62,19 +62,19 @@ pub enum CallKind {
 /// One part of `apply`.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub struct Operation {
+pub struct ApplyPart {
     /// The key.
     pub key: Vec<u8>,
     /// The change.
-    pub action: Action,
+    pub action: PartAction,
     /// The condition on the key.
     pub guard: Option<Guard>,
 }
 
-/// The change of an [`Operation`].
+/// The change of an [`ApplyPart`].
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub enum Action {
+pub enum PartAction {
     /// `put KEY VALUE [size=70000] [ttl=5s]`
     Put {
         /// The value, or its beginning.
@@ -92,7 +92,7 @@ pub enum Action {
     Check,
 }
 
-/// The condition of an [`Operation`].
+/// The condition of an [`ApplyPart`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Guard {
@@ -105,7 +105,7 @@ pub enum Guard {
 impl CallKind {
     /// The step in which a client makes this call at a node.
     pub(crate) fn at(self, node: &str) -> Step {
-        Step::Call { node: node.to_owned(), call: Call { kind: self, expected: None } }
+        Step::Call { node: node.to_owned(), call: StoreCall { kind: self, expected: None } }
     }
 
     pub(crate) fn verb(&self) -> &'static str {
@@ -138,7 +138,7 @@ type KindReader = fn(&mut LineReader<'_>) -> Result<CallKind, SyntaxError>;
 pub(super) fn read_call(line: &mut LineReader<'_>, read: KindReader) -> Result<Vec<Step>, SyntaxError> {
     let (node, kind) = (line.node()?, read(line)?);
     let expected = if takes(line, "is") { Some(line.take("an answer")?.text.clone()) } else { None };
-    Ok(vec![Step::Call { node, call: Call { kind, expected } }])
+    Ok(vec![Step::Call { node, call: StoreCall { kind, expected } }])
 }
 
 pub(super) fn read_list(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
@@ -174,7 +174,7 @@ pub(super) fn read_redis(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxEr
     Ok(CallKind::Redis(commands))
 }
 
-fn read_operation(line: &mut LineReader<'_>) -> Result<Operation, SyntaxError> {
+fn read_operation(line: &mut LineReader<'_>) -> Result<ApplyPart, SyntaxError> {
     const WORDS: [&str; 4] = ["put", "delete", "add", "check"];
     let word = line.take("'put', 'delete', 'add' or 'check'")?;
     if !WORDS.iter().any(|known| word.is(known)) {
@@ -182,21 +182,21 @@ fn read_operation(line: &mut LineReader<'_>) -> Result<Operation, SyntaxError> {
     }
     let key = line.key()?;
     let action = match word.text.as_str() {
-        "put" => Action::Put {
+        "put" => PartAction::Put {
             value: line.take("a value")?.text.clone(),
             size: option(line, "size=", |text| number_up_to(text, Version::VALUE_BYTES_MAX))?,
             ttl: option(line, "ttl=", duration)?,
         },
-        "delete" => Action::Delete,
-        "add" => Action::Add(line.number("an amount such as 5")?),
-        _ => Action::Check,
+        "delete" => PartAction::Delete,
+        "add" => PartAction::Add(line.number("an amount such as 5")?),
+        _ => PartAction::Check,
     };
     let guard = option(line, "if=", |text| match text {
         "absent" => Ok(Guard::Absent),
         "read" => Ok(Guard::AsRead),
         _ => Err(format!("found 'if={text}', expected if=absent or if=read")),
     })?;
-    Ok(Operation { key, action, guard })
+    Ok(ApplyPart { key, action, guard })
 }
 
 fn read_limit(line: &mut LineReader<'_>) -> Result<Option<usize>, SyntaxError> {
@@ -224,7 +224,7 @@ fn takes(line: &mut LineReader<'_>, keyword: &str) -> bool {
 }
 
 /// The operands that follow the node, each after a blank.
-impl fmt::Display for Call {
+impl fmt::Display for StoreCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let show_limit =
             |limit: &Option<usize>| limit.map_or(String::new(), |limit| format!(" limit={limit}"));
@@ -238,7 +238,7 @@ impl fmt::Display for Call {
             }
             CallKind::Watch { prefix, limit } => write!(f, " {}{}", show_key(prefix), show_limit(limit))?,
             CallKind::Apply(operations) => {
-                let operations: Vec<String> = operations.iter().map(Operation::to_string).collect();
+                let operations: Vec<String> = operations.iter().map(ApplyPart::to_string).collect();
                 write!(f, " {}", operations.join(" and "))?;
             }
             CallKind::Increment(key, amount) => write!(f, " {} {amount}", show_key(key))?,
@@ -256,18 +256,18 @@ impl fmt::Display for Call {
     }
 }
 
-impl fmt::Display for Operation {
+impl fmt::Display for ApplyPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let key = show_key(&self.key);
         match &self.action {
-            Action::Put { value, size, ttl } => {
+            PartAction::Put { value, size, ttl } => {
                 write!(f, "put {key} {}", show_word(value))?;
                 size.iter().try_for_each(|size| write!(f, " size={size}"))?;
                 ttl.iter().try_for_each(|ttl| write!(f, " ttl={}", show_duration(*ttl)))?;
             }
-            Action::Delete => write!(f, "delete {key}")?,
-            Action::Add(amount) => write!(f, "add {key} {amount}")?,
-            Action::Check => write!(f, "check {key}")?,
+            PartAction::Delete => write!(f, "delete {key}")?,
+            PartAction::Add(amount) => write!(f, "add {key} {amount}")?,
+            PartAction::Check => write!(f, "check {key}")?,
         }
         match self.guard {
             None => Ok(()),

@@ -334,7 +334,7 @@ pub enum Step {
         /// The node.
         node: String,
         /// The call.
-        call: calls::Call,
+        call: calls::StoreCall,
     },
     /// `place`, `label` and `capacity`: take effect at the next start of a node.
     Placement(PlacementStep),

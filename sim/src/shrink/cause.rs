@@ -14,7 +14,7 @@ use crate::trace::{TraceEvent, TraceObserver};
 
 /// The facts about a failure that shrinking must keep.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Cause {
+pub(super) struct FailureCause {
     signature: String,
     /// The place of a panic, the name of a logged error, or the wrong answer to an expectation.
     detail: String,
@@ -26,8 +26,8 @@ pub(super) struct Cause {
 #[derive(Clone, Default)]
 pub(super) struct RequestLog(Arc<Mutex<BTreeMap<u64, (Key, Option<u16>)>>>);
 
-impl Cause {
-    pub fn of(violation: &Violation, requests: &RequestLog) -> Cause {
+impl FailureCause {
+    pub fn of(violation: &Violation, requests: &RequestLog) -> FailureCause {
         let (mut detail, mut statuses) = ("", Vec::new());
         if [CRASH, LOG].contains(&violation.code) {
             detail = violation.text.split(": ").next().unwrap_or_default();
@@ -37,7 +37,7 @@ impl Cause {
             let own = requests.values().filter(|(key, _)| Some(key) == violation.key.as_ref());
             statuses = own.map(|(_, status)| *status).collect();
         }
-        Cause { signature: violation.signature(), detail: detail.to_owned(), statuses }
+        FailureCause { signature: violation.signature(), detail: detail.to_owned(), statuses }
     }
 }
 

@@ -18,11 +18,11 @@ use super::progress::RunState;
 use crate::calls::WorldDisks;
 use crate::calls::client::{ClientMemory, StoreClient};
 use crate::calls::process::StoreProcess;
-use crate::check::answers::Answer;
+use crate::check::answers::CallAnswer;
 use crate::panics::catch_panic;
 use crate::random::nanos;
 use crate::scenario::Step;
-use crate::scenario::calls::{Call, CallKind};
+use crate::scenario::calls::{CallKind, StoreCall};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::order::Order;
 use judging::{CallFacts, CallStart};
@@ -50,7 +50,7 @@ pub(super) struct StoreCalls {
 
 struct OpenCall {
     node: usize,
-    call: Call,
+    call: StoreCall,
     /// Whether it is one of the checks at the end of the run.
     is_final: bool,
     /// `None` until the store has got it.
@@ -72,7 +72,7 @@ impl fmt::Debug for StoreCalls {
 
 impl Harness {
     /// A client calls the store of a node.
-    pub(super) fn begin_call(&mut self, at: Duration, node: usize, call: &Call, is_final: bool) {
+    pub(super) fn begin_call(&mut self, at: Duration, node: usize, call: &StoreCall, is_final: bool) {
         // A mirror has one client, which makes one call at a time.
         let is_watch = matches!(call.kind, CallKind::Watch { .. });
         let is_in_use = is_watch && self.calls.open.values().any(|open| open.call.kind == call.kind);
@@ -89,7 +89,7 @@ impl Harness {
             self.calls.open.insert(id, open);
         } else {
             self.clients.unreachable += 1;
-            self.end_call(at, id, open, &Answer::Silence, None);
+            self.end_call(at, id, open, &CallAnswer::Silence, None);
         }
     }
 
@@ -104,7 +104,7 @@ impl Harness {
         let listing = CallKind::List { prefix: Vec::new(), limit: None, is_reverse: false };
         let listings = nodes.iter().map(|node| (node, listing.clone()));
         for (node, kind) in listings.chain(nodes.iter().cycle().zip(watches)) {
-            self.begin_call(at, *node, &Call { kind, expected: None }, true);
+            self.begin_call(at, *node, &StoreCall { kind, expected: None }, true);
         }
     }
 
@@ -229,7 +229,7 @@ impl Harness {
             self.answer_parts(at, id, &request.parts, None);
         }
         for (id, open) in take_all(&mut self.calls.open, |open| open.node == node) {
-            self.end_call(at, id, open, &Answer::Silence, None);
+            self.end_call(at, id, open, &CallAnswer::Silence, None);
         }
     }
 }

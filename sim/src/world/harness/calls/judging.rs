@@ -8,13 +8,13 @@ use reknit::model::{Key, PartitionId, Version};
 
 use super::OpenCall;
 use crate::calls::WorldDisks;
-use crate::check::answers::{Answer, AtomicGroup, GuardedKey, JudgedCall, Shown};
-use crate::check::census::{Census, Scope};
+use crate::check::answers::{AtomicGroup, CallAnswer, GuardedKey, JudgedCall, Shown};
+use crate::check::census::{CallScope, Census};
 use crate::check::promises::EXPECT;
 use crate::check::version_text::ValueText;
 use crate::check::{Finding, Site};
 use crate::scenario::Step;
-use crate::scenario::calls::{Action, Call, CallKind, Guard, Operation};
+use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction, StoreCall};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::Harness;
 use crate::world::harness::nodes::NodePower;
@@ -44,7 +44,7 @@ struct EndedGroup {
 pub(super) struct CallStart {
     at: Duration,
     epoch: u64,
-    scope: Scope,
+    scope: CallScope,
     census: Census,
     guards: Vec<GuardedKey>,
     slowest_clock: u64,
@@ -105,7 +105,7 @@ impl Harness {
         CallStart { at, epoch, scope, census, guards: self.guards(&open.call.kind), slowest_clock, groups }
     }
 
-    fn take_census(&self, node: usize, scope: &Scope, disks: &dyn WorldDisks) -> Census {
+    fn take_census(&self, node: usize, scope: &CallScope, disks: &dyn WorldDisks) -> Census {
         let mut census = Census { node, placement: self.placement_at(node), replicas: Vec::new() };
         let add = |census: &mut Census, node| {
             disks.read(node, &mut |disk| census.add(node, disk, scope).expect("the disk is intact"));
@@ -120,7 +120,7 @@ impl Harness {
     }
 
     fn guards(&self, kind: &CallKind) -> Vec<GuardedKey> {
-        let guard = |Operation { key, guard, .. }: &Operation| {
+        let guard = |ApplyPart { key, guard, .. }: &ApplyPart| {
             let is_as_read = (*guard)? == Guard::AsRead;
             let tag = self.calls.memory.lock().tags.get(key).filter(|_| is_as_read).map(ToString::to_string);
             let is_permanent = self.writes_of(key).all(|is_lasting| is_lasting);
@@ -148,9 +148,9 @@ impl Harness {
                 }
                 CallKind::Increment(key, _) => (key == wanted).then_some(true),
                 kind => {
-                    let is_write = |one: &&Operation| one.key == wanted && one.action != Action::Check;
+                    let is_write = |one: &&ApplyPart| one.key == wanted && one.action != PartAction::Check;
                     let write = operations_of(kind).iter().find(is_write)?;
-                    Some(matches!(write.action, Action::Put { ttl: None, .. } | Action::Add(_)))
+                    Some(matches!(write.action, PartAction::Put { ttl: None, .. } | PartAction::Add(_)))
                 }
             },
             _ => None,
@@ -163,10 +163,10 @@ impl Harness {
         at: Duration,
         id: u64,
         open: OpenCall,
-        answer: &Answer,
+        answer: &CallAnswer,
         disks: Option<&dyn WorldDisks>,
     ) {
-        let (node, Call { kind, expected }) = (open.node, &open.call);
+        let (node, StoreCall { kind, expected }) = (open.node, &open.call);
         let word = answer.word(kind);
         self.record_answer(at, id, node, answer, &word);
         let mut finding = None;
@@ -176,7 +176,7 @@ impl Harness {
         }
         let unmet = expected.as_ref().filter(|expected| **expected != word).map(|expected| {
             let reason =
-                if let Answer::Error { text, .. } = answer { format!(": {text}") } else { String::new() };
+                if let CallAnswer::Error { text, .. } = answer { format!(": {text}") } else { String::new() };
             let text = format!(
                 "expected {expected:?} from {}, but got {}{reason}",
                 kind.verb(),
@@ -189,10 +189,10 @@ impl Harness {
         }
     }
 
-    fn record_answer(&mut self, at: Duration, id: u64, node: usize, answer: &Answer, word: &str) {
+    fn record_answer(&mut self, at: Duration, id: u64, node: usize, answer: &CallAnswer, word: &str) {
         let (status, text) = match answer {
-            Answer::Silence => return self.trace.record(at, Some(node), &TraceEvent::NoAnswer { id }),
-            Answer::Error { kind, text, .. } => (status_of(*kind), text.clone()),
+            CallAnswer::Silence => return self.trace.record(at, Some(node), &TraceEvent::NoAnswer { id }),
+            CallAnswer::Error { kind, text, .. } => (status_of(*kind), text.clone()),
             _ => (200, ValueText(word.as_bytes()).to_string()),
         };
         self.trace.record(at, Some(node), &TraceEvent::Answer { id, status, stamp: None, dot: None });
@@ -204,7 +204,7 @@ impl Harness {
         at: Duration,
         open: &OpenCall,
         start: &CallStart,
-        answer: &Answer,
+        answer: &CallAnswer,
         disks: &dyn WorldDisks,
     ) -> Option<Finding> {
         let (facts, nothing) = (&self.calls.facts, BTreeMap::new());
@@ -225,21 +225,21 @@ impl Harness {
             is_final: open.is_final,
         };
         call.judge(answer).or_else(|| match (answer, &open.call.kind) {
-            (Answer::Keys(listing), CallKind::List { .. }) => self.judge_groups(open, start, listing),
+            (CallAnswer::Keys(listing), CallKind::List { .. }) => self.judge_groups(open, start, listing),
             _ => None,
         })
     }
 
     /// Notes the keys of an `apply` that no other step changes.
-    fn note_group(&mut self, open: &OpenCall, epoch: u64, answer: &Answer, has_crashed: bool) {
-        let is_own = |one: &&Operation| {
-            matches!(one.action, Action::Put { ttl: None, .. }) && self.writes_of(&one.key).count() == 1
+    fn note_group(&mut self, open: &OpenCall, epoch: u64, answer: &CallAnswer, has_crashed: bool) {
+        let is_own = |one: &&ApplyPart| {
+            matches!(one.action, PartAction::Put { ttl: None, .. }) && self.writes_of(&one.key).count() == 1
         };
         let own = operations_of(&open.call.kind).iter().filter(is_own);
         let keys: Vec<Key> = own.filter_map(|one| Key::new(one.key.clone()).ok()).collect();
         let is_written = match answer {
-            Answer::Done(_) => Some(true),
-            Answer::Silence | Answer::Error { kind: StoreErrorKind::Unconfirmed, .. } => None,
+            CallAnswer::Done(_) => Some(true),
+            CallAnswer::Silence | CallAnswer::Error { kind: StoreErrorKind::Unconfirmed, .. } => None,
             _ => Some(false),
         };
         if !keys.is_empty() {
@@ -261,20 +261,20 @@ impl Harness {
     }
 }
 
-fn scope_of(kind: &CallKind) -> Scope {
+fn scope_of(kind: &CallKind) -> CallScope {
     match kind {
         CallKind::List { prefix, .. }
         | CallKind::Watch { prefix, .. }
         | CallKind::Purge(prefix)
-        | CallKind::Export(prefix) => Scope::Prefix(prefix.strip_prefix(b"/").unwrap_or(prefix).to_vec()),
+        | CallKind::Export(prefix) => CallScope::Prefix(prefix.strip_prefix(b"/").unwrap_or(prefix).to_vec()),
         _ => {
             let keys = operations_of(kind).iter().map(|one| one.key.as_slice()).chain(kind.key());
-            Scope::Keys(keys.filter_map(|key| Key::new(key.to_vec()).ok()).collect())
+            CallScope::Keys(keys.filter_map(|key| Key::new(key.to_vec()).ok()).collect())
         }
     }
 }
 
-fn operations_of(kind: &CallKind) -> &[Operation] {
+fn operations_of(kind: &CallKind) -> &[ApplyPart] {
     if let CallKind::Apply(operations) = kind { operations } else { &[] }
 }
 

@@ -56,7 +56,7 @@ impl Harness {
 
 /// An id that no request has.
 fn part(id: u64, position: usize) -> OpId {
-    OpId(id | (position as u64 + 1) << 40)
+    OpId(id | ((position as u64 + 1) << 40))
 }
 
 /// The writes among the atomic steps of a request, with their positions.
