@@ -11,8 +11,10 @@ pub mod dot;
 pub mod dots;
 #[cfg(feature = "server")]
 pub(crate) mod duration;
+mod increment;
 pub mod key;
 pub(crate) mod key_space;
+mod lifetime;
 pub mod log_position;
 pub mod member;
 pub mod member_placement;

@@ -12,6 +12,7 @@ use super::amount::Amount;
 use super::dot::Dot;
 use super::dots::DotSet;
 use super::key::Key;
+pub use super::lifetime::Lifetime;
 use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
 use super::notice::Notice;
@@ -76,17 +77,6 @@ impl From<StepCondition> for Condition {
             StepCondition::Differs(tag) => Condition::Differs(vec![tag]),
         }
     }
-}
-
-/// The time at which a value expires after a change.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Lifetime {
-    /// It does not expire.
-    Forever,
-    /// It expires after this time.
-    For(Duration),
-    /// It expires when the old value would have.
-    Keep,
 }
 
 /// The causal context of a read. The client returns it with its next write to the key.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::amount::Amount;
 use super::key::Key;
-use super::request::Lifetime;
+use super::lifetime::Lifetime;
 use super::version::{Version, VersionId};
 
 /// Maximum number of steps in one request.

@@ -13,6 +13,7 @@ mod member;
 mod quarantine;
 mod recent_places;
 mod sets;
+mod stamp;
 pub(crate) mod verdicts;
 mod range_digests;
 

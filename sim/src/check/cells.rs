@@ -27,7 +27,7 @@ pub const LONG: Duration = Duration::from_secs(3600);
 #[derive(Debug, Default)]
 pub struct CellChecker {
     policies: Policies,
-    keys: BTreeMap<Key, KeyHistory>,
+    keys: BTreeMap<Key, KeyOperations>,
     /// The key and the place of each operation without an answer.
     open: BTreeMap<u64, (Key, usize)>,
     /// Counts requests, replies, and the moments at which a node may lose versions.
@@ -39,7 +39,7 @@ pub struct CellChecker {
 }
 
 #[derive(Debug, Default)]
-struct KeyHistory {
+struct KeyOperations {
     operations: Vec<CellOperation>,
     /// Whether its numbers are ambiguous, or it was changed below cluster level 3.
     is_unjudged: bool,
@@ -364,7 +364,7 @@ impl KeyEnding<'_> {
     }
 }
 
-impl KeyHistory {
+impl KeyOperations {
     /// Whether an acknowledged operation has used the same number.
     fn has_done(&self, effect: CellEffect) -> bool {
         let has_number = matches!(effect, CellEffect::Add(_) | CellEffect::Replace(Some(_)));

@@ -13,10 +13,11 @@
 use std::collections::BTreeMap;
 
 use super::cursor::Cursor;
+use super::stamp::{decode_stamp, encode_stamp};
 use super::{cell, count, encode_dot};
 use crate::model::{
     Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, RetiredSum,
-    Stamp, TransactionId, VersionVector, WallTime,
+    TransactionId, VersionVector, WallTime,
 };
 
 const REPLACES: u8 = 1;
@@ -111,15 +112,6 @@ fn decode_counter(at: &mut Cursor<'_>) -> Option<Counter> {
         parts.insert(id, Part { seq: at.u64()?, sum: at.u64()?.cast_signed() });
     }
     Some(Counter { reset, deadline: Deadline { set, at: deadline }, retired, parts })
-}
-
-pub(super) fn encode_stamp(out: &mut Vec<u8>, stamp: Stamp) {
-    out.extend_from_slice(&stamp.millis.to_be_bytes());
-    out.extend_from_slice(&stamp.counter.to_be_bytes());
-}
-
-pub(super) fn decode_stamp(at: &mut Cursor<'_>) -> Option<Stamp> {
-    Some(Stamp { millis: at.u64()?, counter: at.u16()? })
 }
 
 fn encode_dots(out: &mut Vec<u8>, dots: &DotSet) {

@@ -9,8 +9,8 @@
 
 use std::cmp::Reverse;
 
-use super::causality::{decode_stamp, encode_stamp};
 use super::cursor::Cursor;
+use super::stamp::{decode_stamp, encode_stamp};
 use super::{count, encode_dot};
 use crate::model::cell::{FoldedSum, RunningSum, Share, ShareId, ShareStart, WriteRank};
 use crate::model::{Amount, Cell, Origin, WallTime};
