@@ -35,7 +35,7 @@ struct ShellLine {
 #[derive(clap::Subcommand)]
 enum ShellCommand {
     #[command(flatten)]
-    Client(ClientCommand),
+    Client(Box<ClientCommand>),
     /// Leave the shell
     #[command(alias = "quit")]
     Exit,
