@@ -112,7 +112,7 @@
   class: hard
   effect: A resync keeps every version of the returning node, also those that may have been deleted.
   edits:
-    - file: src/protocol/gc/resync.rs
+    - file: src/protocol/gc/resync/answers.rs
       find: |
         } else if is_held || outlives_deletes || held.stamp >
       replace: |
@@ -122,7 +122,7 @@
   class: hard
   effect: A resync also orphans a version that beats a version of the peer.
   edits:
-    - file: src/protocol/gc/resync.rs
+    - file: src/protocol/gc/resync/answers.rs
       find: |
         outlives_deletes |= merge::outlives_deletes(
       replace: |
@@ -162,7 +162,7 @@
   class: hard
   effect: After a resync, a new version under a retired origin keeps its dot, so no peer takes it.
   edits:
-    - file: src/protocol/gc/resync.rs
+    - file: src/protocol/gc/resync/answers.rs
       find: |
         if is_retired { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
       replace: |

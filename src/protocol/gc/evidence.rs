@@ -100,7 +100,7 @@ impl Copied {
 
 /// What the evidence says about a version that the peer of a resync has not seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Finding {
+pub(super) enum Weighed {
     /// Its key was not deleted later.
     Alive,
     /// The evidence does not reach back to it, but no member has seen it. It stays, and is reported.
@@ -128,24 +128,24 @@ impl Weighing<'_> {
     }
 
     /// Decides about a version that is not later than the peer's GC watermark. `store` has the peer's evidence.
-    pub(super) fn weigh(&self, store: &impl Read, held: &HeldVersion) -> Result<Finding, StorageError> {
+    pub(super) fn weigh(&self, store: &impl Read, held: &HeldVersion) -> Result<Weighed, StorageError> {
         if is_deleted(store, &held.key, held.stamp)? {
-            return Ok(Finding::Deleted);
+            return Ok(Weighed::Deleted);
         }
         // This node may have dropped some of the peer's keys to make room.
         if held.stamp > self.gaps.end().max(evidence::gaps(store)?.dropped) {
-            return Ok(Finding::Alive);
+            return Ok(Weighed::Alive);
         }
         Ok(if self.is_retired(held) {
-            Finding::Deleted
+            Weighed::Deleted
         } else if self.collected.contains(held.dot) {
             // The peer has adopted a cut with this version, and has not received the data yet. If the cut came from this
             // node's side, so did the gaps, and this node has missed none of their deletes.
-            if self.own_latest < self.gaps.end() { Finding::Deleted } else { Finding::Alive }
+            if self.own_latest < self.gaps.end() { Weighed::Deleted } else { Weighed::Alive }
         } else if held.stamp <= self.gaps.unrecorded {
-            Finding::Deleted
+            Weighed::Deleted
         } else {
-            Finding::Unknown
+            Weighed::Unknown
         })
     }
 }

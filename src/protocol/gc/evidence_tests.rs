@@ -86,14 +86,14 @@ fn a_version_is_hidden_only_if_its_own_key_was_deleted_or_the_cluster_may_have_s
         weighing.weigh(&store, &held).unwrap()
     };
 
-    assert_eq!(weigh("deleted", unseen, 50, 0), Finding::Deleted);
-    assert_eq!(weigh("deleted", unseen, 51, 0), Finding::Alive);
-    assert_eq!([retired, in_cut, unseen].map(|dot| weigh("other", dot, 21, 0)), [Finding::Alive; 3]);
-    assert_eq!(weigh("other", unseen, 20, 0), Finding::Unknown);
-    assert_eq!(weigh("other", unseen, 10, 0), Finding::Deleted, "only a watermark stands for its time");
-    assert_eq!(weigh("other", retired, 20, 0), Finding::Deleted);
-    assert_eq!(weigh("other", in_cut, 5, 19), Finding::Deleted);
-    assert_eq!(weigh("other", in_cut, 5, 20), Finding::Alive, "the peer has its gaps from this side");
+    assert_eq!(weigh("deleted", unseen, 50, 0), Weighed::Deleted);
+    assert_eq!(weigh("deleted", unseen, 51, 0), Weighed::Alive);
+    assert_eq!([retired, in_cut, unseen].map(|dot| weigh("other", dot, 21, 0)), [Weighed::Alive; 3]);
+    assert_eq!(weigh("other", unseen, 20, 0), Weighed::Unknown);
+    assert_eq!(weigh("other", unseen, 10, 0), Weighed::Deleted, "only a watermark stands for its time");
+    assert_eq!(weigh("other", retired, 20, 0), Weighed::Deleted);
+    assert_eq!(weigh("other", in_cut, 5, 19), Weighed::Deleted);
+    assert_eq!(weigh("other", in_cut, 5, 20), Weighed::Alive, "the peer has its gaps from this side");
 }
 
 /// Keys that share the GC watermark of `name`.

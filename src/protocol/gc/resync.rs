@@ -31,6 +31,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
+pub use self::answers::judge;
 use self::parts::PartQueue;
 use self::removal::Removal;
 use crate::model::{Dot, DotSet, Instant, Key, NodeId, Origin, Policy, Stamp};
@@ -39,7 +40,7 @@ use crate::protocol::conflict::cell::stale::CellPart;
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::{merge, siblings};
 use crate::protocol::context::Context;
-use crate::protocol::gc::evidence::{self, Copied, Finding, Weighing};
+use crate::protocol::gc::evidence::{self, Copied, Weighed, Weighing};
 use crate::protocol::gc::handshake::{Handshakes, accounts_for_cut};
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::timing::Timing;
@@ -47,7 +48,7 @@ use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, GcWatermarks, GcWatermarksRequest, HeldVersion, Message, ResyncCheck,
     ResyncVerdict, ResyncVerdicts,
 };
-use crate::storage::rows::verdicts::{self, Fate};
+use crate::storage::rows::verdicts::{self, ResyncFate};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Read, Storage, StorageError};
 
@@ -345,9 +346,9 @@ impl Resync {
         for (held, verdict) in held.iter().zip(fates) {
             let fate = match (verdict, &weighing) {
                 (ResyncVerdict::Keep, _) => None,
-                (ResyncVerdict::Remove, _) => Some(Fate::Remove),
-                (ResyncVerdict::Reissue, _) => Some(Fate::Reissue),
-                (ResyncVerdict::Orphan, None) => Some(Fate::Orphan),
+                (ResyncVerdict::Remove, _) => Some(ResyncFate::Remove),
+                (ResyncVerdict::Reissue, _) => Some(ResyncFate::Reissue),
+                (ResyncVerdict::Orphan, None) => Some(ResyncFate::Orphan),
                 (ResyncVerdict::Orphan, Some(weighing)) => fate_by(cx, weighing, held, &mut running.unknown)?,
             };
             let fate = match weighing {
@@ -551,11 +552,11 @@ fn fate_by(
     weighing: &Weighing<'_>,
     held: &HeldVersion,
     unknown: &mut u64,
-) -> Result<Option<Fate>, StorageError> {
+) -> Result<Option<ResyncFate>, StorageError> {
     match weighing.weigh(&cx.store, held)? {
-        Finding::Deleted => return Ok(Some(Fate::Orphan)),
-        Finding::Alive => {}
-        Finding::Unknown => {
+        Weighed::Deleted => return Ok(Some(ResyncFate::Orphan)),
+        Weighed::Alive => {}
+        Weighed::Unknown => {
             *unknown += 1;
             if *unknown <= NAMED_KEYS_MAX {
                 let text = format!("{} stays, but others may have deleted it after it was written", held.key);
@@ -563,54 +564,7 @@ fn fate_by(
             }
         }
     }
-    Ok(weighing.is_retired(held).then_some(Fate::Reissue))
-}
-
-/// Decides about a version of a stale member, from the state of this node.
-///
-/// The version stays if this node holds it, or if a merge with this node's versions will decide about it. A
-/// tombstone that this node has not seen always stays, because it cannot restore a value. A transaction that
-/// this node has not seen also stays, because it may be based on transactions that were truncated since.
-///
-/// # Errors
-/// Fails if the disk is broken.
-pub fn judge(
-    store: &impl Read,
-    known: Known<'_>,
-    policy: Policy,
-    held: &HeldVersion,
-) -> Result<ResyncVerdict, StorageError> {
-    if parts::is_question(held) {
-        return parts::judge(store, known, policy, held);
-    }
-    let Known { seen, collected } = known;
-    let is_retired = held.dot.origin.generation() < seen.retired().below;
-    let has_seen = rows::has_seen(store, seen, held.dot)?;
-    let mut outlives_deletes = held.tombstone;
-    let is_held = match rows::record(store, &held.key)? {
-        // The corrupt record may contain the version, so this node does not treat it as missing.
-        Record::Corrupt => true,
-        record => {
-            let versions = record.versions();
-            if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
-                return Ok(ResyncVerdict::Remove);
-            }
-            outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces);
-            merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp)
-        }
-    };
-    Ok(if is_held && (has_seen || !is_retired) {
-        ResyncVerdict::Keep
-    } else if !rows::dots(store, held.dot, held.dot, 1)?.is_empty() {
-        // The log still contains the version, so this node lost the row and did not delete the version.
-        ResyncVerdict::Keep
-    } else if has_seen {
-        ResyncVerdict::Remove
-    } else if is_held || outlives_deletes || held.stamp > rows::gc_watermark(store, rows::chunk(&held.key))? {
-        if is_retired { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
-    } else {
-        ResyncVerdict::Orphan
-    })
+    Ok(weighing.is_retired(held).then_some(ResyncFate::Reissue))
 }
 
 #[cfg(test)]

@@ -21,14 +21,14 @@ const DISCARDED_PAGES: usize = 64;
 
 /// The change that a verdict makes to a version. The numbers are part of the disk format.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Fate {
+pub(crate) enum ResyncFate {
     Remove = 0,
     Orphan = 1,
     Reissue = 2,
 }
 
 /// Adds a page of verdicts to `batch`, unless it is empty.
-pub(crate) fn put_page(batch: &mut Batch, page: &[(Dot, Fate)]) {
+pub(crate) fn put_page(batch: &mut Batch, page: &[(Dot, ResyncFate)]) {
     let Some((first, _)) = page.first() else { return };
     let mut value = Vec::new();
     for (dot, fate) in page {
@@ -40,7 +40,7 @@ pub(crate) fn put_page(batch: &mut Batch, page: &[(Dot, Fate)]) {
 }
 
 /// Removes the first page, and returns its verdicts.
-pub(crate) fn take_page(store: &mut impl Storage) -> Result<Option<Vec<(Dot, Fate)>>, StorageError> {
+pub(crate) fn take_page(store: &mut impl Storage) -> Result<Option<Vec<(Dot, ResyncFate)>>, StorageError> {
     let Some((name, value)) = pages(store, 1)?.pop() else { return Ok(None) };
     let page = decode_page(&value).ok_or_else(|| damaged("verdicts of a resync", "wrong checksum"))?;
     let mut batch = Batch::default();
@@ -83,12 +83,15 @@ fn pages(store: &impl Read, limit: usize) -> Result<Vec<RawRow>, StorageError> {
     store.scan(Table::Meta, (Bound::Included(PAGE), Bound::Excluded(END)), limit, false)
 }
 
-fn decode_page(value: &[u8]) -> Option<Vec<(Dot, Fate)>> {
+fn decode_page(value: &[u8]) -> Option<Vec<(Dot, ResyncFate)>> {
     let (verdicts, _) =
         value.split_last_chunk().filter(|(rest, sum)| xxh3_64(rest).to_be_bytes() == **sum)?;
     let decode = |verdict: &[u8]| {
         let (fate, dot) = verdict.split_last()?;
-        Some((decode_dot(dot)?, *[Fate::Remove, Fate::Orphan, Fate::Reissue].get(usize::from(*fate))?))
+        Some((
+            decode_dot(dot)?,
+            *[ResyncFate::Remove, ResyncFate::Orphan, ResyncFate::Reissue].get(usize::from(*fate))?,
+        ))
     };
     verdicts.chunks(DOT_BYTES + 1).map(decode).collect()
 }

@@ -73,3 +73,50 @@ impl Resync {
         true
     }
 }
+
+/// Decides about a version of a stale member, from the state of this node.
+///
+/// The version stays if this node holds it, or if a merge with this node's versions will decide about it. A
+/// tombstone that this node has not seen always stays, because it cannot restore a value. A transaction that
+/// this node has not seen also stays, because it may be based on transactions that were truncated since.
+///
+/// # Errors
+/// Fails if the disk is broken.
+pub fn judge(
+    store: &impl Read,
+    known: Known<'_>,
+    policy: Policy,
+    held: &HeldVersion,
+) -> Result<ResyncVerdict, StorageError> {
+    if parts::is_question(held) {
+        return parts::judge(store, known, policy, held);
+    }
+    let Known { seen, collected } = known;
+    let is_retired = held.dot.origin.generation() < seen.retired().below;
+    let has_seen = rows::has_seen(store, seen, held.dot)?;
+    let mut outlives_deletes = held.tombstone;
+    let is_held = match rows::record(store, &held.key)? {
+        // The corrupt record may contain the version, so this node does not treat it as missing.
+        Record::Corrupt => true,
+        record => {
+            let versions = record.versions();
+            if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
+                return Ok(ResyncVerdict::Remove);
+            }
+            outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces);
+            merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp)
+        }
+    };
+    Ok(if is_held && (has_seen || !is_retired) {
+        ResyncVerdict::Keep
+    } else if !rows::dots(store, held.dot, held.dot, 1)?.is_empty() {
+        // The log still contains the version, so this node lost the row and did not delete the version.
+        ResyncVerdict::Keep
+    } else if has_seen {
+        ResyncVerdict::Remove
+    } else if is_held || outlives_deletes || held.stamp > rows::gc_watermark(store, rows::chunk(&held.key))? {
+        if is_retired { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
+    } else {
+        ResyncVerdict::Orphan
+    })
+}

@@ -11,9 +11,9 @@ use crate::protocol::conflict::cell;
 use crate::protocol::conflict::cell::stale::{self, CellPart, PartState};
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::context::Context;
-use crate::protocol::gc::evidence::{Finding, Weighing};
+use crate::protocol::gc::evidence::{Weighed, Weighing};
 use crate::protocol::wire::message::{HeldVersion, ResyncVerdict};
-use crate::storage::rows::verdicts::Fate;
+use crate::storage::rows::verdicts::ResyncFate;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, Storage, StorageError};
 
@@ -35,8 +35,8 @@ impl PartQueue {
         cx: &Context<impl Storage>,
         collected: &DotSet,
         held: &HeldVersion,
-        fate: Option<Fate>,
-    ) -> Result<Option<Fate>, StorageError> {
+        fate: Option<ResyncFate>,
+    ) -> Result<Option<ResyncFate>, StorageError> {
         let (policy, record) = (cx.replica.policy(&held.key), rows::record(&cx.store, &held.key)?);
         if policy != Policy::Counter && !cell::applies(policy, record.versions()) {
             return Ok(fate);
@@ -44,8 +44,9 @@ impl PartQueue {
         // A cell may have more than the later write of the peer replaces.
         let is_cell =
             record.versions().iter().any(|version| version.dot == held.dot && cell::of(version).is_some());
-        let fate = fate.filter(|fate| *fate != Fate::Remove || !is_cell || collected.contains(held.dot));
-        if matches!(fate, None | Some(Fate::Reissue)) {
+        let fate =
+            fate.filter(|fate| *fate != ResyncFate::Remove || !is_cell || collected.contains(held.dot));
+        if matches!(fate, None | Some(ResyncFate::Reissue)) {
             self.add(policy, &held.key, record.versions());
         }
         Ok(fate)
@@ -147,7 +148,7 @@ pub(super) fn remove_deleted(
     for (asked, verdict) in parts.iter().zip(verdicts) {
         let is_deleted = match verdict {
             ResyncVerdict::Remove => true,
-            ResyncVerdict::Orphan => weighing.weigh(&cx.store, &question(asked))? == Finding::Deleted,
+            ResyncVerdict::Orphan => weighing.weigh(&cx.store, &question(asked))? == Weighed::Deleted,
             ResyncVerdict::Keep | ResyncVerdict::Reissue => false,
         };
         let joined = cx.membership.me().joined;

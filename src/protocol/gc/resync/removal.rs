@@ -7,7 +7,7 @@ use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
-use crate::storage::rows::verdicts::{self, Fate};
+use crate::storage::rows::verdicts::{self, ResyncFate};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Storage, StorageError};
 
@@ -70,18 +70,18 @@ impl Removal {
         cx: &mut Context<impl Storage>,
         level: ClusterLevel,
         dot: Dot,
-        fate: Fate,
+        fate: ResyncFate,
     ) -> Result<(), StorageError> {
         // A client may have replaced the version since its verdict.
         let Some((_, key)) = rows::dots(&cx.store, dot, dot, 1)?.pop() else { return Ok(()) };
         let Record::Row(row) = rows::record(&cx.store, &key)? else { return Ok(()) };
         let Some(version) = row.version(dot) else { return Ok(()) };
         match fate {
-            Fate::Reissue => {
+            ResyncFate::Reissue => {
                 cx.out.count("versions_reissued", 1);
                 return cx.replica.reissue(&mut cx.store, &mut cx.rng, &key, dot);
             }
-            Fate::Orphan => {
+            ResyncFate::Orphan => {
                 let mut batch = Batch::default();
                 rows::put_orphan(&mut batch, &Entry { key: key.clone(), version: version.clone() });
                 cx.store.apply(batch)?;
@@ -91,7 +91,7 @@ impl Removal {
                 }
                 self.orphaned += 1;
             }
-            Fate::Remove => {
+            ResyncFate::Remove => {
                 let is_over =
                     cx.replica.is_over(cx.now, version) && !cx.replica.clock().is_far(version.stamp, cx.now);
                 if is_over && !cx.replica.policy(&key).is_history() {
