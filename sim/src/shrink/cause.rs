@@ -24,7 +24,10 @@ pub(super) struct FailureCause {
 
 /// Notes the key and the status of each request of a run.
 #[derive(Clone, Default)]
-pub(super) struct RequestLog(Arc<Mutex<BTreeMap<u64, (Key, Option<u16>)>>>);
+pub(super) struct RequestLog(Arc<Mutex<BTreeMap<u64, LoggedRequest>>>);
+
+/// The key of a request, and the status of its reply.
+type LoggedRequest = (Key, Option<u16>);
 
 impl FailureCause {
     pub fn of(violation: &Violation, requests: &RequestLog) -> FailureCause {

@@ -25,7 +25,7 @@ use crate::scenario::Step;
 use crate::scenario::calls::{CallKind, StoreCall};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::order::Order;
-use judging::{CallFacts, CallStart};
+use judging::{CallFacts, OpenCall};
 use parts::writes_of_steps;
 
 /// Minimum interval between two rounds of a store. Each step of a call takes this long.
@@ -46,15 +46,6 @@ pub(super) struct StoreCalls {
     planned: Arc<Mutex<Vec<(u64, Request)>>>,
     memory: ClientMemory,
     facts: CallFacts,
-}
-
-struct OpenCall {
-    node: usize,
-    call: StoreCall,
-    /// Whether it is one of the checks at the end of the run.
-    is_final: bool,
-    /// `None` until the store has got it.
-    start: Option<CallStart>,
 }
 
 struct StoreRequest {

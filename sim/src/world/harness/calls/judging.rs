@@ -6,7 +6,6 @@ use std::time::Duration;
 use reknit::StoreErrorKind;
 use reknit::model::{Key, PartitionId, Version};
 
-use super::OpenCall;
 use crate::calls::WorldDisks;
 use crate::check::answers::{AtomicGroup, CallAnswer, GuardedKey, JudgedCall, Shown};
 use crate::check::census::{CallScope, Census};
@@ -18,6 +17,16 @@ use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction, StoreCall};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::Harness;
 use crate::world::harness::nodes::NodePower;
+
+/// A call without an answer.
+pub(super) struct OpenCall {
+    pub node: usize,
+    pub call: StoreCall,
+    /// Whether it is one of the checks at the end of the run.
+    pub is_final: bool,
+    /// `None` until the store has got it.
+    pub start: Option<CallStart>,
+}
 
 /// Facts that outlive a call.
 #[derive(Default)]
