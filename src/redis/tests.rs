@@ -1,4 +1,5 @@
 //! Conversations between a client and a node. The client types its commands as lines.
+#![allow(clippy::disallowed_methods, reason = "each connection has a task")]
 
 use std::time::Duration;
 
