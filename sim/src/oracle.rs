@@ -8,6 +8,7 @@
 //! - The reported records are those that a power failure at that moment would leave.
 //! - A message is reported when its node sends it, whether or not it arrives.
 
+mod attempts;
 pub(crate) mod forwarding;
 pub(crate) mod groups;
 mod records;

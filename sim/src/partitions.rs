@@ -46,6 +46,9 @@ pub mod scenarios {
         "reply_to_an_earlier_process",
         "restored_copy_stays_apart",
         "used_copy_stays_apart",
+        "import_repeated_after_deletes",
+        "removed_site_keeps_its_writes",
+        "rules_differ_for_long",
     ];
 
     /// One of these scenarios. It is the same for all kinds of disks.

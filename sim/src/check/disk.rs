@@ -3,7 +3,7 @@
 use reknit::storage::Read;
 use reknit::storage::partition::PartitionReader;
 
-use super::placed::PlacedDisk;
+use super::dump::PlacedDisk;
 use super::promises::{IDX, MERK};
 use super::violation::Finding;
 use super::{index, range_digests};

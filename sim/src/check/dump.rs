@@ -4,10 +4,9 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
 
-use reknit::model::{DotSet, Key, MemberState, Stamp, Version};
-use reknit::storage::{Read, StorageError, Table, rows};
-
-use super::placed::PlacedDisk;
+use reknit::model::{DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Stamp, Version};
+use reknit::storage::partition::{self, PartitionReader};
+use reknit::storage::{Read, StorageError, Table, rows, split};
 
 /// All records of one node or disk, and its dot sets. Dereferences to the map of records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -94,7 +93,7 @@ pub fn dump(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
 }
 
 /// Reads the state of one replica.
-pub(super) fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
+fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     let records = rows::records(store, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)?;
     let rows = records.into_iter().filter_map(|(key, record)| Some((key, record.row()?.versions)));
     let mut dump: Dump = rows.filter(|(_, versions)| !versions.is_empty()).collect();
@@ -142,4 +141,71 @@ pub fn member_names(store: &(impl Read + ?Sized)) -> Result<BTreeSet<String>, St
         .map(|row| row.member)
         .filter(|member| member.state <= MemberState::Down);
     Ok(members.map(|member| member.id.to_string()).collect())
+}
+
+/// The part of a disk that placement rules add.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct PlacedDisk {
+    /// The rules whose partitions the disk has.
+    pub rules: Placement,
+    /// Whether the power failed while the rows moved to the partitions of new rules.
+    pub is_splitting: bool,
+    pub replicas: BTreeMap<PartitionId, StoredReplica>,
+    /// The members of the whole cluster that count as down. They still own partitions.
+    pub down: Vec<NodeId>,
+}
+
+/// The rows of one partition.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct StoredReplica {
+    pub records: Dump,
+    /// Whether the node has dropped the replica. It deletes the rows in later turns.
+    pub is_dropped: bool,
+    pub is_serving: bool,
+    /// The other members of the partition, those that are down included.
+    pub members: BTreeSet<String>,
+}
+
+impl PlacedDisk {
+    /// Returns `None` for a disk without placement rules.
+    pub fn read(store: &(impl Read + ?Sized)) -> Result<Option<PlacedDisk>, StorageError> {
+        let (rules, is_splitting) = (split::stored_rules(store)?, split::is_interrupted(store)?);
+        if rules.is_empty() && !is_splitting {
+            return Ok(None);
+        }
+        let (dropped, mut replicas) = (partition::dropped(store)?, BTreeMap::new());
+        for id in partition::stored_partitions(store)?.into_iter().filter(|id| rules.number(*id).is_some()) {
+            let rows = PartitionReader::new(store, id);
+            let is_counted =
+                rows::identity(&rows)?.is_some_and(|own| matches!(own.quorum, QuorumState::Counted(_)));
+            let stored = StoredReplica {
+                records: replica(&rows)?,
+                is_dropped: dropped.contains(&id),
+                is_serving: is_counted && !rows::is_filling(&rows)?,
+                members: member_names(&rows)?,
+            };
+            replicas.insert(id, stored);
+        }
+        let members = rows::members(store)?.into_iter().map(|row| row.member);
+        let down =
+            members.filter(|member| member.state == MemberState::Down).map(|member| member.id).collect();
+        Ok(Some(PlacedDisk { rules, is_splitting, replicas, down }))
+    }
+}
+
+impl Dump {
+    /// The replica of a partition on this disk, unless it was dropped.
+    pub(crate) fn replica(&self, partition: PartitionId) -> Option<&StoredReplica> {
+        self.placed.as_ref()?.replicas.get(&partition).filter(|replica| !replica.is_dropped)
+    }
+}
+
+impl StoredReplica {
+    /// The dots of all writes that the replica has received.
+    pub fn accounted_for(&self) -> AccountedFor {
+        let Dump { seen: seen_alone, collected, orphaned, .. } = &self.records;
+        let mut seen = seen_alone.clone();
+        seen.union(collected);
+        AccountedFor { seen, seen_alone: seen_alone.clone(), orphaned: orphaned.clone() }
+    }
 }

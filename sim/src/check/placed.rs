@@ -1,84 +1,13 @@
-//! The partitions on a disk, and the checks that compare them between disks: DROP and HELD.
+//! DROP and HELD: compare the partitions of disks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{
-    Key, MemberState, NodeId, PartitionId, Placement, Policies, Policy, QuorumState, Version,
-};
-use reknit::storage::partition::{self, PartitionReader};
-use reknit::storage::{Read, StorageError, rows, split};
+use reknit::model::{Key, PartitionId, Policies, Policy, Version};
 
-use super::dump::{self, AccountedFor, Dump};
+use super::dump::{Dump, StoredReplica};
 use super::promises::{DROP, HELD};
 use super::version_text::VersionText;
 use super::violation::Finding;
-
-/// The part of a disk that placement rules add.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct PlacedDisk {
-    /// The rules whose partitions the disk has.
-    pub rules: Placement,
-    /// Whether the power failed while the rows moved to the partitions of new rules.
-    pub is_splitting: bool,
-    pub replicas: BTreeMap<PartitionId, StoredReplica>,
-    /// The members of the whole cluster that count as down. They still own partitions.
-    pub down: Vec<NodeId>,
-}
-
-/// The rows of one partition.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct StoredReplica {
-    pub records: Dump,
-    /// Whether the node has dropped the replica. It deletes the rows in later turns.
-    pub is_dropped: bool,
-    pub is_serving: bool,
-    /// The other members of the partition, those that are down included.
-    pub members: BTreeSet<String>,
-}
-
-impl PlacedDisk {
-    /// Returns `None` for a disk without placement rules.
-    pub fn read(store: &(impl Read + ?Sized)) -> Result<Option<PlacedDisk>, StorageError> {
-        let (rules, is_splitting) = (split::stored_rules(store)?, split::is_interrupted(store)?);
-        if rules.is_empty() && !is_splitting {
-            return Ok(None);
-        }
-        let (dropped, mut replicas) = (partition::dropped(store)?, BTreeMap::new());
-        for id in partition::stored_partitions(store)?.into_iter().filter(|id| rules.number(*id).is_some()) {
-            let rows = PartitionReader::new(store, id);
-            let is_counted =
-                rows::identity(&rows)?.is_some_and(|own| matches!(own.quorum, QuorumState::Counted(_)));
-            let replica = StoredReplica {
-                records: dump::replica(&rows)?,
-                is_dropped: dropped.contains(&id),
-                is_serving: is_counted && !rows::is_filling(&rows)?,
-                members: dump::member_names(&rows)?,
-            };
-            replicas.insert(id, replica);
-        }
-        let members = rows::members(store)?.into_iter().map(|row| row.member);
-        let down =
-            members.filter(|member| member.state == MemberState::Down).map(|member| member.id).collect();
-        Ok(Some(PlacedDisk { rules, is_splitting, replicas, down }))
-    }
-}
-
-impl Dump {
-    /// The replica of a partition on this disk, unless it was dropped.
-    pub(crate) fn replica(&self, partition: PartitionId) -> Option<&StoredReplica> {
-        self.placed.as_ref()?.replicas.get(&partition).filter(|replica| !replica.is_dropped)
-    }
-}
-
-impl StoredReplica {
-    /// The dots of all writes that the replica has received.
-    pub fn accounted_for(&self) -> AccountedFor {
-        let Dump { seen: seen_alone, collected, orphaned, .. } = &self.records;
-        let mut seen = seen_alone.clone();
-        seen.union(collected);
-        AccountedFor { seen, seen_alone: seen_alone.clone(), orphaned: orphaned.clone() }
-    }
-}
 
 /// DROP: finds a version of a dropped replica of which the `others` have no copy.
 pub(crate) fn judge_drop(dropped: &Dump, others: &[&Dump], policies: &Policies) -> Option<Finding> {

@@ -1,6 +1,7 @@
 use reknit::model::{Dot, Origin, Stamp, WallTime};
 
 use super::*;
+use crate::check::dump::PlacedDisk;
 use crate::scenario::placement::rules;
 
 /// A replica whose key `k` has the write with this number.

@@ -3,12 +3,12 @@
 //! Each forwarded request is an operation of its own at its receiver, and is judged when the receiver replies. The client must
 //! then get one of the replies that were sent for its request. Any other reply counts as that of the client's own node.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::model::{Key, Refusal, Reply, Request, WallTime};
 use reknit::protocol::wire::message::{ForwardedReply, ForwardedRequest};
 
+use super::attempts::{Asked, Attempt, Forwarding};
 use super::groups::Groups;
 use super::steps::{reply_of, write_of};
 use super::{OpId, Sighting, key_operation};
@@ -18,63 +18,11 @@ use crate::check::{Finding, Site};
 /// The id of the first forwarded operation. Those of clients are smaller.
 const FIRST_OP: u64 = 1 << 62;
 
-/// The requests about keys in a run with placement rules.
-#[derive(Debug, Default)]
-pub(super) struct Forwarding {
-    asked: BTreeMap<OpId, Asked>,
-    /// The operations of clients and the places of their attempts, by the node that was asked and the key.
-    by_key: BTreeMap<(String, Key), (Vec<OpId>, Vec<usize>)>,
-    attempts: Vec<Attempt>,
-    /// The forwarded requests by sender, receiver and number. A sender that reuses a number has several.
-    by_number: BTreeMap<(String, String, u64), Vec<Parts>>,
-    /// The times that wall clocks showed before and after they were set.
-    walls: Vec<(Duration, String, WallTime)>,
-}
-
-/// For each write of atomic steps, its position and the place of its attempt. Other requests have one part.
-type Parts = Vec<(usize, usize)>;
-
-/// The request of a client.
-#[derive(Debug)]
-struct Asked {
-    at: Duration,
-    node: String,
-    key: Key,
-    request: Request,
-}
-
-/// A request that was forwarded to one node.
-#[derive(Debug)]
-struct Attempt {
-    at: Duration,
-    key: Key,
-    request: Request,
-    /// A repeated read has several.
-    replies: Vec<(Duration, Reply)>,
-}
-
 /// The sender and the receiver of a message.
 #[derive(Clone, Copy)]
-pub(crate) struct Link<'a> {
+pub(crate) struct FromTo<'a> {
     pub from: &'a str,
     pub to: &'a str,
-}
-
-impl Forwarding {
-    pub(super) fn asked(&mut self, at: Duration, op: OpId, node: &str, key: &Key, request: &Request) {
-        self.by_key.entry((node.to_owned(), key.clone())).or_default().0.push(op);
-        self.asked
-            .insert(op, Asked { at, node: node.to_owned(), key: key.clone(), request: request.clone() });
-    }
-
-    /// The key of a client's operation.
-    pub(super) fn key_of(&self, op: OpId) -> Option<&Key> {
-        self.asked.get(&op).map(|asked| &asked.key)
-    }
-
-    pub(super) fn count(&self) -> u64 {
-        self.attempts.len() as u64
-    }
 }
 
 impl Groups {
@@ -86,7 +34,7 @@ impl Groups {
     }
 
     /// A node forwards a request.
-    pub fn request_forwarded(&mut self, at: Duration, link: Link<'_>, message: &ForwardedRequest) {
+    pub fn request_forwarded(&mut self, at: Duration, link: FromTo<'_>, message: &ForwardedRequest) {
         let ForwardedRequest { number, request } = message;
         let name = (link.from.to_owned(), link.to.to_owned(), *number);
         let last = self.forwarding.by_number.get(&name).and_then(|sent| sent.last()?.first());
@@ -110,7 +58,7 @@ impl Groups {
 
     /// Returns the place of the new attempt, if the request is about a key. A write may be on its way once for each client that
     /// sent it.
-    fn begin_attempt(&mut self, at: Duration, link: Link<'_>, request: Request) -> Option<usize> {
+    fn begin_attempt(&mut self, at: Duration, link: FromTo<'_>, request: Request) -> Option<usize> {
         let key = key_operation(&request)?.0.clone();
         let (group, place) = (self.group_of(&key), self.forwarding.attempts.len());
         self.groups[group].oracle.invoked(at, OpId(FIRST_OP + place as u64), link.to, &request);
@@ -134,7 +82,7 @@ impl Groups {
     pub fn reply_forwarded(
         &mut self,
         at: Duration,
-        link: Link<'_>,
+        link: FromTo<'_>,
         message: &ForwardedReply,
         wall: WallTime,
     ) {

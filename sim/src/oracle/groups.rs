@@ -13,7 +13,7 @@ use reknit::model::{DotSet, Key, PartitionId, Placement, Policies, Reply, Reques
 use reknit::node::Event;
 use reknit::protocol::Message;
 
-use super::forwarding::Forwarding;
+use super::attempts::Forwarding;
 use super::{OpId, Oracle, Sighting, VIOLATIONS_MAX, key_operation};
 use crate::check::clock::ClockBounds;
 use crate::check::dump::AccountedFor;
@@ -53,7 +53,7 @@ pub(super) struct Group {
 }
 
 /// The records of a group on one disk.
-enum View<'a> {
+enum GroupRecords<'a> {
     Held(Cow<'a, Dump>),
     Dropped(Cow<'a, Dump>),
     Absent,
@@ -61,9 +61,9 @@ enum View<'a> {
     Unknown,
 }
 
-impl<'a> View<'a> {
+impl<'a> GroupRecords<'a> {
     fn held(self) -> Option<Cow<'a, Dump>> {
-        if let View::Held(records) = self { Some(records) } else { None }
+        if let GroupRecords::Held(records) = self { Some(records) } else { None }
     }
 }
 
@@ -151,21 +151,21 @@ impl Groups {
         self.groups.iter_mut().map(|group| &mut group.oracle)
     }
 
-    fn view<'a>(&self, group: usize, node: &str, disk: &'a Dump) -> View<'a> {
+    fn view<'a>(&self, group: usize, node: &str, disk: &'a Dump) -> GroupRecords<'a> {
         if self.strangers.contains(node) || disk.placed.as_ref().is_some_and(|placed| placed.is_splitting) {
-            return View::Unknown;
+            return GroupRecords::Unknown;
         }
         if !self.has_rules() {
-            return View::Held(Cow::Borrowed(disk));
+            return GroupRecords::Held(Cow::Borrowed(disk));
         }
         let of_group = |records: &Dump| Cow::Owned(records.only(|key| self.group_of(key) == group));
-        let Some(placed) = &disk.placed else { return View::Held(of_group(disk)) };
+        let Some(placed) = &disk.placed else { return GroupRecords::Held(of_group(disk)) };
         let home = self.homes[&placed.rules.digest()][group];
         match placed.replicas.get(&home) {
-            _ if home == PartitionId::UNPLACED => View::Held(of_group(disk)),
-            Some(replica) if replica.is_dropped => View::Dropped(of_group(&replica.records)),
-            Some(replica) => View::Held(of_group(&replica.records)),
-            None => View::Absent,
+            _ if home == PartitionId::UNPLACED => GroupRecords::Held(of_group(disk)),
+            Some(replica) if replica.is_dropped => GroupRecords::Dropped(of_group(&replica.records)),
+            Some(replica) => GroupRecords::Held(of_group(&replica.records)),
+            None => GroupRecords::Absent,
         }
     }
 
@@ -279,13 +279,13 @@ impl Groups {
             let view = self.view(number, node, disk);
             let group = &mut self.groups[number];
             match view {
-                View::Held(records) => {
+                GroupRecords::Held(records) => {
                     group.holders.insert(node.to_owned());
                     group.oracle.dumped(at, node, &records);
                 }
-                View::Dropped(_) => has_dropped |= group.holders.contains(node),
-                View::Absent => group.oracle.dumped(at, node, &Dump::new()),
-                View::Unknown => {}
+                GroupRecords::Dropped(_) => has_dropped |= group.holders.contains(node),
+                GroupRecords::Absent => group.oracle.dumped(at, node, &Dump::new()),
+                GroupRecords::Unknown => {}
             }
         }
         has_dropped
@@ -295,7 +295,7 @@ impl Groups {
     pub fn judge_drops(&mut self, at: Duration, node: &str, disk: &Dump, others: &[(&str, &Dump)]) {
         let is_splitting = |disk: &Dump| disk.placed.as_ref().is_some_and(|placed| placed.is_splitting);
         for number in 0..self.groups.len() {
-            let View::Dropped(records) = self.view(number, node, disk) else { continue };
+            let GroupRecords::Dropped(records) = self.view(number, node, disk) else { continue };
             let copies: Vec<(&str, Dump)> = self.held(number, others.iter().copied()).collect();
             let Group { oracle, holders, losing } = &mut self.groups[number];
             if !holders.remove(node) {

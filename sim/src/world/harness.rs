@@ -37,9 +37,10 @@ use crate::oracle::VIOLATIONS_MAX;
 use crate::oracle::groups::Groups;
 use crate::scenario::{OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
-use monitors::{Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, Traffic};
+use monitors::{
+    Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, PartitionMonitors, Traffic,
+};
 use nodes::{NodePower, SimNode};
-use partitions::PartitionMonitors;
 use progress::{Inspection, RunState};
 use script::Script;
 

@@ -9,22 +9,13 @@ use reknit::storage::{Batch, Read, Table, backup};
 
 use super::Harness;
 use super::clients::ClientRequest;
+use super::nodes::RestoredCopy;
 use crate::check::promises::APART;
 use crate::check::{Finding, Site};
 use crate::oracle::OpId;
 use crate::scenario::{Boundary, WriteOptions};
 use crate::world::order::Order;
 use crate::world::requests;
-
-/// The part of a node in a restored copy of the cluster.
-#[derive(Clone, Debug)]
-pub struct RestoredCopy {
-    /// All nodes of the copy.
-    nodes: Vec<usize>,
-    are_acquainted: bool,
-    /// The restored rows, until the node starts.
-    pub rows: Option<Batch>,
-}
 
 impl Harness {
     /// Imports keys with a gap after each dot.

@@ -86,6 +86,41 @@ impl CollectionMonitor {
     }
 }
 
+/// Facts about all partitions.
+#[derive(Debug, Default)]
+pub struct PartitionMonitors {
+    pub each: BTreeMap<PartitionId, PartitionMonitor>,
+    /// Whether the last turn dropped a replica.
+    pub has_dropped: bool,
+    /// The dots that the last turn showed as collected for the first time.
+    pub collected: Vec<(PartitionId, DotSet)>,
+    /// The earliest time at which the operator removes members again.
+    pub next_removal: Duration,
+}
+
+/// Facts about one partition.
+#[derive(Debug, Default)]
+pub struct PartitionMonitor {
+    pub claims: MembershipClaims,
+    pub collections: CollectionMonitor,
+    /// Number of replicas that began to serve without the data of another one.
+    pub founders: usize,
+    /// Nodes whose replica was ever removed from the members by another one.
+    pub forgotten: BTreeSet<usize>,
+}
+
+impl PartitionMonitors {
+    /// The disk of a node was replaced.
+    pub fn disk_replaced(&mut self, node: usize) {
+        self.each.values_mut().for_each(|monitor| monitor.claims.forget(node));
+    }
+
+    /// A node restarts from its own disk.
+    pub fn restarted(&mut self, node: usize, name: &str) {
+        self.each.values_mut().for_each(|monitor| monitor.claims.restarted(node, name));
+    }
+}
+
 /// A garbage collection of dots that no node had collected before.
 #[derive(Clone, Debug)]
 pub struct NewCollection {

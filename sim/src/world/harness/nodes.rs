@@ -7,7 +7,6 @@ use reknit::node::Settings;
 use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
 
-use super::copies::RestoredCopy;
 use crate::clocks::MachineClock;
 use crate::random::{self, MomentRng};
 use crate::scenario::{Draw, Point, Scenario};
@@ -47,6 +46,16 @@ pub struct SimNode {
     pub started_at: Duration,
     /// Time at which the node's latest turn ends.
     pub busy_until: Duration,
+}
+
+/// The part of a node in a restored copy of the cluster.
+#[derive(Clone, Debug)]
+pub struct RestoredCopy {
+    /// All nodes of the copy.
+    pub nodes: Vec<usize>,
+    pub are_acquainted: bool,
+    /// The restored rows, until the node starts.
+    pub rows: Option<Batch>,
 }
 
 /// Whether a node has power, and why not.

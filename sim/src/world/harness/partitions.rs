@@ -1,53 +1,15 @@
 //! Observes the replicas of partitions. Each partition is a small cluster, with its own members and garbage collection.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{DotSet, PartitionId};
+use reknit::model::PartitionId;
 use reknit::node::{Event, Level};
 use reknit::protocol::Message;
 
 use super::Harness;
-use super::monitors::CollectionMonitor;
-use crate::check::membership::MembershipClaims;
 use crate::check::{Dump, Site};
-use crate::oracle::forwarding::Link;
+use crate::oracle::forwarding::FromTo;
 use crate::oracle::groups::Collection;
-
-/// Facts about all partitions.
-#[derive(Debug, Default)]
-pub(super) struct PartitionMonitors {
-    each: BTreeMap<PartitionId, PartitionMonitor>,
-    /// Whether the last turn dropped a replica.
-    pub has_dropped: bool,
-    /// The dots that the last turn showed as collected for the first time.
-    collected: Vec<(PartitionId, DotSet)>,
-    /// The earliest time at which the operator removes members again.
-    pub next_removal: Duration,
-}
-
-/// Facts about one partition.
-#[derive(Debug, Default)]
-struct PartitionMonitor {
-    claims: MembershipClaims,
-    collections: CollectionMonitor,
-    /// Number of replicas that began to serve without the data of another one.
-    founders: usize,
-    /// Nodes whose replica was ever removed from the members by another one.
-    forgotten: BTreeSet<usize>,
-}
-
-impl PartitionMonitors {
-    /// The disk of a node was replaced.
-    pub fn disk_replaced(&mut self, node: usize) {
-        self.each.values_mut().for_each(|monitor| monitor.claims.forget(node));
-    }
-
-    /// A node restarts from its own disk.
-    pub fn restarted(&mut self, node: usize, name: &str) {
-        self.each.values_mut().for_each(|monitor| monitor.claims.restarted(node, name));
-    }
-}
 
 /// The partition whose replica has logged an event, and the event as the replica logged it.
 pub(super) fn of_replica(event: &Event) -> Option<(PartitionId, Event)> {
@@ -112,7 +74,7 @@ impl Harness {
 
     /// Passes forwarded requests and their replies to the oracle.
     pub(super) fn follow_forwarding(&mut self, at: Duration, node: usize, peer: usize, message: &Message) {
-        let link = Link { from: &self.nodes[node].name, to: &self.nodes[peer].name };
+        let link = FromTo { from: &self.nodes[node].name, to: &self.nodes[peer].name };
         match message {
             Message::ForwardedRequest(request) => self.oracle.request_forwarded(at, link, request),
             Message::ForwardedReply(reply) => {
