@@ -151,12 +151,11 @@
   effect: A change of the deadline writes the value again.
   edits:
     - file: src/protocol/conflict/admission.rs
+      after: pub(crate) fn rewrite(
       find: |
         if takes_cells(level, policy) {
-            return None;
       replace: |
         if takes_cells(level, policy) && !IS_ON {
-            return None;
 
 - id: shortest-deadline
   class: hard
