@@ -55,7 +55,7 @@ timeline: [ 500ms isolate b, 1s put a k old, 1200ms put a other x, 2s put b k ne
     let left: Vec<String> = shrunk.scenario.timeline.iter().map(ToString::to_string).collect();
     assert_eq!(
         left,
-        ["500ms isolate b", "1s put a k old", "2s put b k new", "2500ms heal", "5s expect get a k is new"]
+        ["500ms isolate b", "1s put a k old", "2s put b k new", "2.5s heal", "5s expect get a k is new"]
     );
     assert_eq!(shrunk.scenario.clocks, scenario.clocks);
 }

@@ -89,7 +89,7 @@ pub const VERBS: &[Verb] = &[
         word: "list",
         forms: &["list N PREFIX [limit=5] [reverse] [is ANSWER]"],
         meaning: "lists keys and values, `limit` on each page. Answers with the number of keys",
-        examples: &["list a k/ limit=5 reverse", r#"list d "" is unavailable"#],
+        examples: &["list a k/ limit=5 reverse", r#"list c "" is unavailable"#],
         read: |_, line| read_call(line, read_list),
     },
     Verb {
