@@ -1,6 +1,7 @@
 about: >
   Node c returns from a backup with keys that were deleted since. It loses its power after it has adopted the GC cut
   and removed a part of them. No handshake shows any more that it is stale, so it has to remove the rest by itself.
+  Hazards: D18.
 
 cluster:
   nodes: a c

@@ -2,6 +2,7 @@ about: >
   Node c works on behind a partition, under three policies, and is forgotten. The others delete keys that share GC
   watermarks with its writes, and one of its own keys. They collect the tombstones, and hand over to a new node. When c
   returns, that node's evidence hides the one write, and all others stay.
+  Hazards: D17.
 
 cluster:
   nodes: a b c

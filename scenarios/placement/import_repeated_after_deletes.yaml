@@ -1,6 +1,7 @@
 about: >
   Most versions of an import get new dots in their partition. The keys are deleted and collected, and the partition
   moves to a new node. A second import restores none of them.
+  Hazards: D21.
 
 cluster:
   nodes: a

@@ -1,6 +1,7 @@
 about: >
   Node b has new placement rules long before a. Each side writes one key, and deletes another with the same GC
   watermark as the other side's. At cluster level 1, a side that collected alone would orphan that write.
+  Hazards: D20.
 
 cluster:
   nodes: a b

@@ -2,6 +2,7 @@ about: >
   Nodes c and d return from backups. Only c has the tombstone of k, and d still has the value. Node c loses its peer in
   the middle of its resync, and meets d. It had already removed the tombstone, but had not yet adopted the GC cut, so it
   took the value from d again.
+  Hazards: D18.
 
 cluster:
   nodes: a c d

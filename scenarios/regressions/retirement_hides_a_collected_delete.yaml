@@ -1,6 +1,7 @@
 about: >
   Both sides of a partition forget each other. Node d deletes a key and collects the tombstone, while the others retire
   the origin of that delete. They took all dots of a retired origin as seen, so none of them resynced, and the key returned.
+  Hazards: D19.
 
 cluster:
   nodes: d
