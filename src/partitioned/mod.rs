@@ -425,6 +425,8 @@ fn finish_turn<S: Storage>(node: &mut Node<S>, now: Now) -> Result<Flushed, Stor
 #[cfg(test)]
 mod collection_tests;
 #[cfg(test)]
+mod moves_tests;
+#[cfg(test)]
 mod tests;
 #[cfg(test)]
 mod idle_tests;
