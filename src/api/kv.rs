@@ -22,7 +22,6 @@ use super::state::ApiState;
 use super::tags::Tags;
 use super::write::WriteParams;
 use super::written::WrittenVersion;
-use crate::http::server::ReusableTimer;
 use crate::model::{Ack, Amount, Condition, Key, Lifetime, Refusal, Request, VersionId, row};
 use crate::store::{Cause, LiveValues, TTL_MAX, written};
 
@@ -30,33 +29,27 @@ use crate::store::{Cause, LiveValues, TTL_MAX, written};
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
 
 /// Answers a `GET` or a `PUT`.
-pub async fn read_or_write(
-    state: &Arc<ApiState>,
-    request: &mut HttpRequest,
-    body: Bytes,
-    timer: &ReusableTimer,
-) -> Response {
+pub async fn read_or_write(state: &Arc<ApiState>, request: &mut HttpRequest, body: Bytes) -> Response {
     match *request.method() {
         Method::GET => read_key(state, request).await.into_response(),
-        _ => write_key(state, request, body, timer).await.into_response(),
+        _ => write_key(state, request, body).await.into_response(),
     }
 }
 
 /// `PUT /kv/{key}`
 pub async fn put(State(state): State<Arc<ApiState>>, mut request: HttpRequest) -> Result<Response, Problem> {
     let value = media::whole_body(std::mem::take(request.body_mut())).await?;
-    write_key(&state, &mut request, value, &ReusableTimer::default()).await
+    write_key(&state, &mut request, value).await
 }
 
 async fn write_key(
     state: &Arc<ApiState>,
     request: &mut HttpRequest,
     value: Bytes,
-    timer: &ReusableTimer,
 ) -> Result<Response, Problem> {
     let ParsedPut { put, ack, timeout, sibling } = parse_put(state, request, value)?;
     let reply = state.store.start(put).await?;
-    let (id, acked) = written(state.store.finish_with(reply, timeout, |limit| timer.sleep(limit)).await?)?;
+    let (id, acked) = written(state.store.finish_with(reply, timeout, tokio::time::sleep).await?)?;
     // The response reuses the memory of the request's headers.
     let headers = request.headers_mut();
     headers.clear();

@@ -105,7 +105,7 @@ impl RequestHandler for ApiRouter {
             return Box::pin(self.routes.handle(request, connection)).await;
         }
         let state = &self.state;
-        let answer = |request, body| kv::read_or_write(state, request, body, &connection.timer);
+        let answer = |request, body| kv::read_or_write(state, request, body);
         let limited =
             |request| state.limiter.run(request, &connection.closing, state.app.value_bytes_max, answer);
         middleware::handle(state, metrics::Route::KEY, request, limited).await

@@ -21,7 +21,6 @@ use super::activity::Activity;
 use super::body::{DrainOnDrop, PermitBody};
 use super::connection_slot::ConnectionSlot;
 use super::handler::{ConnectionInfo, RequestHandler};
-use super::joined_writes::JoinedWrites;
 use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::polling::when_woken;
@@ -97,7 +96,7 @@ impl<H: RequestHandler> ClientConnection<H> {
         // neither socket option is essential.
         let _ = stream.set_nodelay(true);
         let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES);
-        let Some(tls) = tls else { return self.serve_http(JoinedWrites(stream), None).await };
+        let Some(tls) = tls else { return self.serve_http(stream, None).await };
         let must_close = async { tokio::join!(self.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
         let accepted = tokio::select! {
             biased;

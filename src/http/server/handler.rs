@@ -30,7 +30,7 @@ pub struct ConnectionInfo {
     pub(super) slot: Option<ConnectionSlot>,
     /// Cancelled once the connection has to close.
     pub closing: CancellationToken,
-    /// A timer for the request in progress.
+    /// Unused; earlier releases offered it.
     pub timer: ReusableTimer,
 }
 

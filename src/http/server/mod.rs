@@ -9,7 +9,6 @@ mod body;
 mod connection;
 mod connection_slot;
 mod handler;
-mod joined_writes;
 mod limits;
 mod metrics;
 mod polling;
