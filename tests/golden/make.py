@@ -117,6 +117,15 @@ def fill(node: Node, run: int, has_counters: bool) -> None:
         node.write(f"counter/{run}", b"%d" % run)
 
 
+def fill_cells(node: Node, run: int) -> None:
+    """Increments and changed deadlines, which format 4 adds."""
+    node.write(f"cell/renewed/{run}?ttl=1h", b"value")
+    for path in ("cell/sum?add=7", "cell/fraction?add=0.25", f"counter/{run}?add=-3", f"cell/renewed/{run}?ttl=never"):
+        status, text = node.ask("POST", "/kv/" + path)[:2]
+        assert status in (200, 204), text
+        node.keys.add(path.split("?")[0])
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -143,12 +152,14 @@ def save(node: Node, folder: Path, with_copies: bool) -> None:
             compress(file, folder / "data" / file.name)
 
 
-def alone(command: list[str], work: Path, folder: Path, flags: list[str]) -> None:
+def alone(command: list[str], work: Path, folder: Path, flags: list[str], number: int) -> None:
     node = Node(command, work / folder.name, "a", flags)
     for run in (1, 2):
         node.kill()
         node.start()
         fill(node, run, has_counters="counter/" in flags[1])
+        if number >= 4:
+            fill_cells(node, run)
     save(node, folder, with_copies=True)
 
 
@@ -189,11 +200,11 @@ def main() -> None:
     shutil.rmtree(folder, ignore_errors=True)
     flags = ["--policies", ",".join(POLICIES + ["counter/=counter"] * (number > 1))]
     with tempfile.TemporaryDirectory() as work:
-        alone(command, Path(work), folder / "alone", flags)
+        alone(command, Path(work), folder / "alone", flags, number)
         if number == 1:
             pair(command, Path(work), folder / "pair", flags)
         else:
-            alone(command, Path(work), folder / "partitioned", [*flags, "--placement", "=4x1"])
+            alone(command, Path(work), folder / "partitioned", [*flags, "--placement", "=4x1"], number)
 
 
 if __name__ == "__main__":

@@ -9,8 +9,15 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 5] =
-    ["format-1/alone", "format-2/alone", "format-2/partitioned", "format-3/alone", "format-3/partitioned"];
+const NODES: [&str; 7] = [
+    "format-1/alone",
+    "format-2/alone",
+    "format-2/partitioned",
+    "format-3/alone",
+    "format-3/partitioned",
+    "format-4/alone",
+    "format-4/partitioned",
+];
 
 fn expected(node: &str) -> Json {
     serde_json::from_slice(&golden::read(&format!("{node}/expected.json"))).unwrap()
