@@ -75,9 +75,9 @@ impl Directory {
 
     /// Fails if a name does not lead to the open file any more. `is_open` gets an inode number.
     fn check_name(&self, name: &str, is_open: impl Fn(u64) -> bool) -> io::Result<()> {
-        let fate = match self.path.join(name).metadata() {
-            Ok(file) if !is_open(inode(&file)) => "replaced",
-            Ok(file) if file.len() == 0 => "emptied",
+        let fate = match inode_and_length(&self.path.join(name)) {
+            Ok((inode, _)) if !is_open(inode) => "replaced",
+            Ok((_, 0)) => "emptied",
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => "removed",
             Ok(_) | Err(_) => return Ok(()),
         };
@@ -177,6 +177,18 @@ pub(super) fn exists(path: &Path) -> io::Result<bool> {
 /// Whether a file exists and is not empty.
 pub(super) fn has_content(path: &Path) -> io::Result<bool> {
     Ok(exists(path)? && path.metadata()?.len() > 0)
+}
+
+/// Linux stores exact times for a file whose times were read, so each later sync would write its metadata, too.
+fn inode_and_length(path: &Path) -> io::Result<(u64, u64)> {
+    #[cfg(all(feature = "server", target_os = "linux"))]
+    {
+        use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+        if let Ok(file) = statx(CWD, path, AtFlags::empty(), StatxFlags::INO | StatxFlags::SIZE) {
+            return Ok((file.stx_ino, file.stx_size));
+        }
+    }
+    path.metadata().map(|file| (inode(&file), file.len()))
 }
 
 #[cfg(unix)]
