@@ -39,6 +39,7 @@ impl<S: Storage> Node<S> {
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
             Message::Handshake(handshake) => {
                 if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
+                    self.handoff.give_way(now.mono, handshake.question);
                     self.pulls.on_question(now, from, handshake.question);
                 }
                 handshakes.on_handshake(cx, from, handshake);

@@ -52,6 +52,14 @@ impl Handoff {
         self.question.is_some()
     }
 
+    /// A peer asks a question for which this node has to read its log. An asking node reads nothing, so two of them could
+    /// block each other for ever. The greater question goes first.
+    pub(crate) fn give_way(&mut self, now: Instant, question: u64) {
+        if self.owners.is_some() && self.question.is_none_or(|own| own < question) {
+            (self.question, self.next) = (None, self.next.max(now + ASKING_MAX));
+        }
+    }
+
     /// The reason why the replica cannot be dropped yet, if it should be.
     pub fn waits_for(&self) -> Option<&str> {
         self.owners.as_ref().map(|_| self.waits_for.as_str())
