@@ -63,7 +63,7 @@ impl<S: Storage> PartitionedNode<S> {
         if force && self.main.is_leaving() { self.leave_cluster(now, true) } else { Ok(()) }
     }
 
-    /// What the cluster would lose without this node, if only the members remain that `stays` selects.
+    /// Describes the loss from this node's departure, if only the members remain that `stays` selects.
     fn objection(&self, stays: impl Fn(&Member, &MemberPlacement) -> bool) -> Option<String> {
         let placement = &self.own.placement;
         let others =

@@ -1,4 +1,4 @@
-//! What a command for keys works with: a transaction, and the client that runs it.
+//! The context of a command for keys: a transaction, and the client that runs it.
 
 use bytes::Bytes;
 

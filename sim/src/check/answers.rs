@@ -16,7 +16,7 @@ use super::promises::{ABSENT, ALIVE, ATOM, LIST, MIRROR, REPLY, TTL};
 use super::version_text::ValueText;
 use crate::scenario::calls::CallKind;
 
-/// What a client was told.
+/// The answer that a client received.
 #[derive(Clone, Debug)]
 pub(crate) enum CallAnswer {
     Keys(Shown),

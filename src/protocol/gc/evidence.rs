@@ -62,7 +62,7 @@ pub(super) fn is_well_formed(part: &Evidence, after: Option<u64>) -> bool {
         && part.keys.len() <= MESSAGE_KEYS_MAX
 }
 
-/// What a node has learned while it copied the evidence of a peer.
+/// The facts that a node has learned while it copied the evidence of a peer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Copied {
     /// The gaps in the peer's evidence.
@@ -98,7 +98,7 @@ impl Copied {
     }
 }
 
-/// What the evidence says about a version that the peer of a resync has not seen.
+/// The verdict of the evidence on a version that the peer of a resync has not seen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Weighed {
     /// Its key was not deleted later.

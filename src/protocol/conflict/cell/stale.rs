@@ -20,7 +20,7 @@ pub(crate) enum CellPart {
     Folded(Dot),
 }
 
-/// What a node has of a part.
+/// The state of a part on one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum PartState {
     /// A version that a merge will weigh against it.
@@ -67,7 +67,7 @@ impl CellPart {
     }
 }
 
-/// What these versions have of a value with this timestamp.
+/// The state of the value with this timestamp in these versions.
 pub(crate) fn state_of_value(
     policy: Policy,
     versions: &[Version],
@@ -84,7 +84,7 @@ pub(crate) fn state_of_value(
     part_state(versions.iter().filter_map(state_in))
 }
 
-/// What these versions have of the increment with this dot.
+/// The state of the increment with this dot in these versions.
 pub(crate) fn state_of_increment(
     policy: Policy,
     versions: &[Version],
