@@ -3,6 +3,10 @@
 //!
 //! Every turn has the same form: first a tick, then messages, then requests. No source can therefore block another,
 //! and runs are reproducible. This code uses none of tokio's timers or tasks, so it also runs inside the simulator.
+//!
+//! A storage error ends the run of the node. The process opens the disk again, which shows the state before
+//! or after the failed turn. Both are safe, because a new start writes under a new origin and never reuses a
+//! dot.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

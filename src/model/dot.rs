@@ -1,4 +1,8 @@
 //! Dots: the unique names of versions, each an origin and a sequence number.
+//!
+//! An origin is drawn before the first write after each process start. It has a generation and 32 random
+//! bits. The generation is one more than the last one that the node knew, and at least the time of the start
+//! in seconds. Origins are thus ordered by age, even if a node with a new disk knows no other origin.
 
 use std::fmt;
 

@@ -2,6 +2,8 @@
 //!
 //! A rule divides the keys below its prefix into partitions. The owners of a partition are the members that should hold
 //! it. Each node computes them from the rules and the member table, so there is no leader and no stored layout.
+//!
+//! Owners follow from rendezvous hashing. If a node joins or leaves, only its own share moves.
 
 use std::collections::BTreeMap;
 use std::fmt;

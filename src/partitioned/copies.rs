@@ -2,6 +2,8 @@
 //!
 //! If it received all of them at once, each stream would be slow. A slow stream counts as failed, and the next one then repeats
 //! entries that are still on their way.
+//!
+//! A node copies at most four partitions at a time, each from one node.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -2,6 +2,9 @@
 //!
 //! Timestamps follow the wall clock and never go back. A timestamp too far in the future does not move the
 //! clock.
+//!
+//! The clock never falls behind a timestamp that the node has stored, or the clock that a peer sent. A
+//! timestamp further ahead than `max_clock_drift` only orders its own key.
 
 use std::time::Duration;
 

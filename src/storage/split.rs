@@ -6,6 +6,8 @@
 //!
 //! The rows are copied first and deleted afterwards, in bounded steps. After a crash, the copy of a partition begins again, or
 //! its deletion continues.
+//!
+//! The replicas of different nodes then differ only as after a network partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -4,6 +4,9 @@
 //! A digest changes in the same transaction as the row, so it is always current. A keyed hash selects the keys at
 //! which chunks start. Nodes with the same keys therefore have the same chunks, and no client can choose keys that
 //! make a chunk large. The digests are in memory, with one row on disk per chunk and one for the whole store.
+//!
+//! A digest holds the number of versions and the sum of their keyed hashes. The *scrub* recounts one chunk
+//! each second. A missing row then changes the digest, so the next sync session finds it.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;

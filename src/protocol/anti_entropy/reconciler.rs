@@ -10,6 +10,9 @@
 //!
 //! Each message is bounded in bytes, ranges and rows read. An end handles the most recently received ranges first, so
 //! a session completes ranges in key order. Ranges that were repaired stay repaired if the session breaks off.
+//!
+//! A range is split into 16 parts. Each message states a *budget* for the reply, in bytes and ranges, so
+//! neither end can overload the other.
 
 use std::collections::{BTreeSet, VecDeque};
 

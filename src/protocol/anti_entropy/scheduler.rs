@@ -8,6 +8,9 @@
 //!
 //! Sessions are limited in number, time, bytes, ranges and memory. Two nodes never have more than one session
 //! with each other.
+//!
+//! Running streams go first, and can delay a session up to three times. Tombstones are compared only between
+//! nodes that have garbage-collected the same dots.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -14,6 +14,10 @@
 //!
 //! Related modules: `handshake` computes the stable cut, `history` defines checkpoints, and `resync` handles
 //! members that missed a garbage collection.
+//!
+//! A version whose timestamp is still ahead of the clocks stays. A collection ends the current steps of all
+//! streams, so it waits up to 30 seconds for running ones. A node that has lost its disk believes that it is
+//! alone. It collects nothing until it has received the member table of another node.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;

@@ -3,6 +3,8 @@
 //! A GC watermark stands for a whole group of keys, so it only shows that a version *may* have been deleted. The evidence
 //! decides. A resync copies it from the peer, so a node has the evidence for all cuts in its `collected`. The evidence has a
 //! limit, and begins at cluster level 3. Its [`Gaps`] tell up to which timestamps it is incomplete.
+//!
+//! A disk has 4096 groups of keys, and keeps evidence of the latest 320 or more collected keys of each.
 
 use std::collections::BTreeMap;
 

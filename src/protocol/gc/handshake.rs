@@ -13,6 +13,9 @@
 //! the members send here.
 //!
 //! Related modules: `collector` removes versions, and `resync` brings a stale member up to date.
+//!
+//! A handshake also carries the sender's clock, so the receiver's next write is later than all that the
+//! sender has collected.
 
 mod level;
 mod queries;

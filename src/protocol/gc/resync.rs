@@ -22,6 +22,15 @@
 //! The stale member exchanges no data until the resync ends. Clients can still write. The node first adopts
 //! the peer's GC watermarks, so that new writes get later timestamps. The peer keeps no state about the
 //! resync.
+//!
+//! A tombstone that the peer has not seen stays, because a delete restores nothing.
+//!
+//! The peer postpones its own collection for at most five minutes. If it then collects only what the stale
+//! member had seen, the verdicts stay valid and the resync goes on. Otherwise it starts again.
+//!
+//! Both sides of a network partition may remove each other, and collect alone. Each side then resyncs from
+//! the other, and the halves merge, as the scenario `split_by_force` tests. So a side that goes on alone
+//! needs no cluster id of its own.
 
 mod answers;
 mod parts;

@@ -9,6 +9,14 @@
 //!
 //! The other members compute the same digest from their own sets, and then retire the same origins. A node that
 //! computes another digest missed something: it has to resync, as after a garbage collection.
+//!
+//! A node that receives other dots of these origins before it has retired them must resync, too. It checks
+//! for this at least every 15 minutes. The disk keeps the ranges of the last 1,024 retired origins, to decide
+//! about the versions of a stale member.
+//!
+//! After a forced split, one side may have retired the origin of a delete that the other has collected, and
+//! so takes it as seen. The node that adopts this retirement notices that it has evidence which its peer
+//! lacks. It adds a new dot to its `collected`, which makes the others resync from it.
 
 use std::time::Duration;
 

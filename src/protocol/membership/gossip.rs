@@ -2,6 +2,8 @@
 //!
 //! A change is sent to a few members immediately, and later travels with pings and pongs. Each node sends a record a
 //! limited number of times. Exchanges of whole tables repair gossip that was lost.
+//!
+//! Pings also carry a digest of the table. Two nodes with different digests exchange their tables.
 
 use super::*;
 use crate::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};

@@ -3,6 +3,9 @@
 //! The node says which members have a replica, and which of them are down. The replica then pings a member only while the two are
 //! not known to have the same versions and the same table. A replica that changes notices that itself, so an idle partition sends nothing.
 //! Members for which the node does not vouch are probed as usual, because they may have dropped their replica.
+//!
+//! The pings of the node overtake all messages of partitions, and any such message shows that its sender is
+//! alive. So overload delays moves, but no member looks dead.
 
 use super::*;
 

@@ -4,6 +4,9 @@
 //! copy the data of the third. These three are a majority of five, and none of them has the write. A new member therefore
 //! joins the quorum first, see [`crate::protocol::replication::quorum_join`]. Nodes may know different quorums for a while.
 //! A confirmation counts only if its sender knows the same quorum as the receiver.
+//!
+//! Each message with data carries a digest of the sender's quorum for this purpose. Once a majority knows a
+//! new quorum, the old one can therefore no longer reach a majority.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,6 @@
 //! Quarantine: moves corrupt records out of the way, so that peers can send their versions again.
+//!
+//! Reads, streams and the scrub test the checksum of each record. The dots of a corrupt one leave `seen`.
 
 use super::*;
 

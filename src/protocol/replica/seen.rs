@@ -1,4 +1,11 @@
 //! Adds dots to the set `seen`, and removes them.
+//!
+//! Half a stream brings versions with gaps between them. A version is marked as seen only while its origin
+//! has few ranges. The rest stay unmarked until the stream ends, so `seen` is small at all times.
+//!
+//! An import can leave more than 256 gaps in the dots of one origin. `seen` then lacks some of its versions,
+//! and no origin is retired while they exist. Partitions avoid this under the policy `lww`, by giving such
+//! versions new dots.
 
 use super::*;
 

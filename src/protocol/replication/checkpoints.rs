@@ -3,6 +3,9 @@
 //! A checkpoint is a place in the log, together with a copy of the set `seen` from that time. The set contains every
 //! version in the log up to that place. A peer that has seen the whole set can start to read after that place. A
 //! checkpoint therefore lies before the first *unconfirmed* version: one that this node holds and has not seen.
+//!
+//! A node keeps 32 checkpoints, and the ids of 64 process starts in its log. A peer that needs an older one
+//! reads more of the log again.
 
 use crate::model::{Bounds, DotSet};
 use crate::storage::rows;

@@ -10,6 +10,8 @@
 //! The last replica of a version is therefore never dropped. Suppose that it was, and that X dropped last. Each owner that X
 //! knew agreed while X asked, and did not ask itself, because it knew that it was an owner. So it dropped its own replica
 //! later than X, or still has it.
+//!
+//! Each answer repeats a random number from the question, so that an old answer does not count.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -7,6 +7,9 @@
 //!
 //! A stream fails if the peer sends nothing for `silence_max`. It is retried with exponential backoff, and continues
 //! from its position.
+//!
+//! A node also pulls when a peer reconnects. If a stream breaks off, at most the entries of one message are
+//! sent again.
 
 mod stream;
 

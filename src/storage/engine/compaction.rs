@@ -3,6 +3,8 @@
 //! redb reuses free pages, but shrinks its file only if they lie at the end. So the rows are copied to a new file, step by step.
 //! Each flush in between is written to both files. The complete copy then takes the place of the old file by a rename.
 //! Both files hold the same turns at that moment, so a crash may leave either one.
+//!
+//! A compaction begins when deleted rows take a third of the file and at least 4 MiB. A step copies 16 MiB.
 
 use std::fmt;
 use std::ops::Bound;

@@ -1,4 +1,8 @@
 //! The redb database, and read access to one state of it.
+//!
+//! A transaction syncs its pages, and only then the header that names them. After a failed sync, Linux keeps
+//! pages in its cache that the disk never got; no header names those. Each transaction also stores the map of
+//! free pages, so a start after a crash need not walk the file.
 
 use std::iter::Peekable;
 use std::ops::{Bound, Deref};

@@ -1,6 +1,8 @@
 //! A hash table that finds the number of a row in a layer. One thread adds rows while others search without a lock.
 //!
 //! It uses open addressing with linear probing. Rows are never removed, so a search ends at the first empty slot.
+//!
+//! The seed of the hashes differs between processes, but no result depends on it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -2,6 +2,9 @@
 //!
 //! All bits of a key lie in one word, so a lookup reads one cache line (Putze, Sanders and Singler, 2007). The filter exists
 //! only in memory. Each flush adds its own keys, and reads some more of the stored keys until the filter has them all.
+//!
+//! A full filter is built again. It takes at most 32 MiB, so beyond 30 million keys more first writes read a
+//! block.
 
 use std::ops::Bound;
 use std::sync::Arc;

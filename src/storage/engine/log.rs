@@ -9,6 +9,13 @@
 //!
 //! A log that has lost its last records looks like a shorter one. redb therefore notes the last turn at an orderly stop. A file
 //! also never begins with zeros, and never gets shorter than it was at first.
+//!
+//! Each write ends at a page boundary, so that the operating system need not read old pages first. The log is
+//! our own code, because it must overwrite its files in place, and the simulator must be able to fail each of
+//! its writes.
+//!
+//! redb stores the number of the last turn that it contains, and opening a store reads all later turns from
+//! the log. Before a turn is acknowledged, the node checks that its files still have their names.
 
 use redb::StorageBackend;
 

@@ -2,6 +2,8 @@
 //!
 //! A lookup in redb locks and counts each page on its way, which is slow if several processors do it. A hit in this cache
 //! writes no shared memory. Entries never change. A full shard is replaced by an empty one.
+//!
+//! Each flush empties the cache.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};

@@ -1,4 +1,7 @@
 //! The state that the node, the readers and the flush share, and consistent snapshots of it.
+//!
+//! A snapshot combines one committed state of redb with the layers above it, up to one turn. Readers hold no
+//! lock and copy nothing. They wait only while another thread indexes a turn.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};

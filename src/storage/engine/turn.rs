@@ -1,6 +1,8 @@
 //! The changes of a turn that is not persisted yet.
 //!
 //! A turn reads few of the tables that it changes, so changes enter an index only when a read needs them.
+//!
+//! A record that changes many times in a turn is written once.
 
 use std::cell::{RefCell, RefMut};
 use std::collections::BTreeMap;

@@ -1,4 +1,19 @@
 //! Persists turns in the log and flushes them to redb in the background.
+//!
+//! A layer is complete when its log file is full or its first turn is 30 s old. A flush writes it in key
+//! order. It uses several small transactions, because each keeps the pages that it replaces until it ends.
+//! The layer overrides redb until the last of them, also after a crash.
+//!
+//! A flush of more turns writes fewer pages for each. So a log file grows from 16 to 64 MiB while writes
+//! exceed 16 MiB/s, or if it fills before the last flush has ended. If it fills faster than the flush
+//! proceeds, turns pause for up to 18 ms and take fewer requests. A turn waits for the flush only if the file
+//! has twice its intended size. Under moderate load afterwards, a file keeps up to 80 MiB. After a minute
+//! with few writes, it shrinks to less than 5 MiB.
+//!
+//! The log grows while a turn is built, and keeps a reserve of 4.5 MiB behind it. The node checks the reserve
+//! before each input. If the log cannot grow, the node refuses the remaining writes of the turn, and the
+//! accepted ones fit into the reserve. redb serves no reads after a failed write. So a flush stops when less
+//! than 4 MiB are free, and the reserve is not renewed then.
 
 use std::fmt;
 use std::sync::Arc;

@@ -9,6 +9,8 @@
 //! - A deadline ends the value and all increments before it.
 //!
 //! A plain version counts as a cell that has only its value. Writes stay plain until their key is incremented.
+//!
+//! The shares of retired origins are folded into one sum. The collector joins a row before it removes it.
 
 mod join;
 pub(crate) mod stale;
