@@ -38,6 +38,11 @@
 //! The store is eventually consistent. A condition holds on one node, not in the cluster, so it cannot serve as a lock.
 //! The *policy* of a key decides about concurrent writes: by default the last writer wins, and `siblings`, `counter` and
 //! `history` keep all. The folder `docs/` of the repository describes these, and all settings.
+//!
+//! A node that is still copying data refuses listings and watches, so wait for `caught_up` first. After an
+//! error of the kind `Unconfirmed`, repeat a put or a delete; an increment may count twice. After `Conflict`,
+//! read with `get_all`, and write one value with their tag. The other modules are internal, and the feature
+//! `internals` shows their documentation.
 
 // The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
 // Before `driver`, time, randomness and disk are arguments. Only the storage engine and `text` open files.

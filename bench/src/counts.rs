@@ -4,6 +4,9 @@
 //! shutdown. The load of the machine does not change the counts. The compiler and the vector instructions of the
 //! processor do change them. So the compiler version is pinned, and the comparison is skipped on processors without
 //! `FEATURE`.
+//!
+//! `just bench counts` compares with `bench/counts.json`. 5 % more is a regression, and `.ci/nightly` fails.
+//! `just bench counts write` accepts the new counts; the commit message then says why.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

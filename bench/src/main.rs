@@ -1,6 +1,14 @@
 //! Benchmarks of Reknit, side by side with other servers and other sync algorithms.
 //!
 //! All figures of one table come from one run on one machine. Figures from a model are marked as such.
+//!
+//! The parts are `speed`, `bulk`, `lag`, `rejoin`, `partitions`, `sync`, `simulator`, `overload` and `scale`.
+//! The last one measures what 0 to a million keys, and 1 to 7 nodes, cost in start time, memory, disk and
+//! speed. `docs/results.md` describes the figures. `quick` and `counts` do not use the optimized build of
+//! `deploy/build`.
+//!
+//! Times depend on the machine and on its other work. Compare ratios within one run first, then processor
+//! time per operation. A shortcut in the node stays only if it brings 5 %.
 
 #![allow(clippy::disallowed_methods, reason = "a benchmark needs clocks and threads")]
 

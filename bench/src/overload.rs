@@ -3,6 +3,10 @@
 //!
 //! Nodes and load run on separate processors if possible, so that the load does not slow down the nodes.
 //! Normal load and overload alternate, so that a growing store and changes of the machine affect both.
+//!
+//! The load comes from 1,000 connections to one of three nodes. The benchmark fails if the node completes
+//! less than 80 % of its normal writes, grows by more than 128 MiB, or fails a request in another way than
+//! with 503.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

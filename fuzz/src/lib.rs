@@ -2,6 +2,19 @@
 //!
 //! They are plain functions, so `replay` can run them with stable Rust. `fuzz_targets/` passes them to the
 //! fuzzer. Each target derives its operations from the bytes, so a small change of the input changes little.
+//!
+//! Overflows, debug assertions and inputs that run for over a minute are failures, too. After a failure, add
+//! a unit test beside the code, fix the bug, and add the input to `fuzz/corpus/`.
+//!
+//! `.ci/fuzz.py` uses `libfuzzer` if rustup has a nightly toolchain. Inputs that reach new code then stay in
+//! `fuzz/found/` for the next run. Otherwise it uses `replay`, which changes the committed inputs at random;
+//! a seed always gives the same sequence.
+//!
+//! `.ci/run` replays all committed inputs. It then fuzzes `sync` for 45 s, and `wire` and `membership` for 15
+//! s each, with a new seed that it prints. `.ci/nightly` tries 10,000 variations for each target, and fuzzes
+//! each for two minutes. It also runs `.ci/fuzz_known_bugs.py`, which must find the bugs of the reconciler in
+//! `fuzz/bugs/` with both engines and five seeds. The committed inputs find two of them, and only new inputs
+//! find `last-chunks-not-compared`.
 
 #[cfg(feature = "server")]
 pub mod config;

@@ -1,4 +1,16 @@
 //! Cluster levels: which messages and kinds of data the members of a cluster may use.
+//!
+//! To change a format or a message:
+//! - Never change an existing type of the wire, the frame header or the token `reknit/1`. Add a variant at
+//!   the end of its enum.
+//! - Use a new message or kind of data only from a new level on. Each level has its own format, which locks
+//!   out earlier releases.
+//! - Do not leave out versions for a peer of a lower level. It would count them as seen. Data flows only
+//!   between nodes of the same level.
+//! - The checksums of blocks and the table `notes` of redb need no level. Earlier releases ignore them, so a
+//!   checksum may be missing and a note may be outdated.
+//! - A new layout of the files needs a new number in the header of the thin file, and a conversion.
+//! - Record golden data of the new format.
 
 use std::fmt;
 

@@ -4,6 +4,15 @@
 //! it. Each node computes them from the rules and the member table, so there is no leader and no stored layout.
 //!
 //! Owners follow from rendezvous hashing. If a node joins or leaves, only its own share moves.
+//!
+//! These limits would come first at 1,000 nodes and 100 TB. They follow from the design, and were not
+//! measured.
+//! - Every node probes and forwards to every other one, over at most 256 peer connections.
+//! - With 1,024 partitions of three replicas, some nodes would hold none, and others three times their share.
+//! - A partition would have 100 GB, so one move would take 17 minutes at 100 MB/s.
+//! - The member table travels in one message of 1.25 MiB. A record takes up to 1 KiB with labels and replica
+//!   states, and every change of a replica is gossiped to all nodes.
+//! - One page of a listing would cost hundreds of requests, and wait for the slowest node.
 
 use std::collections::BTreeMap;
 use std::fmt;

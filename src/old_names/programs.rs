@@ -1,4 +1,8 @@
 //! The programs `kv` and `node`.
+//!
+//! `cargo build` builds both. The packages and the image have `kv` and `reknit-node` as links to `reknit`.
+//! `node token` and `node cert dev` stand for the same commands of `reknit`, `export --aside` for `export
+//! --orphaned`, and `just bench lives` for `just bench simulator`.
 
 use std::env::args_os;
 use std::path::{Path, PathBuf};

@@ -2,6 +2,10 @@
 //!
 //! A release opens every format up to [`Format::LATEST`], and refuses later ones. A node writes the format of its
 //! cluster level, so an earlier release can open its data until that level rises.
+//!
+//! A data directory names its format in a row. Without that row, its tables tell format 1 from format 2. A
+//! backup names it in its first line, such as `reknit backup 3`. Formats 1 and 2 both begin with `reknit
+//! backup 1`, and their rows tell them apart. An export has the field `format` in each version.
 
 use std::fmt;
 

@@ -1,7 +1,15 @@
 //! Hostile or faulty clients and peers against a real process. The node refuses and counts them, loses no
 //! data, and uses limited memory.
 //!
-//! `cargo test --release -- --nocapture hostile` prints the figures for docs/overload.md.
+//! `cargo test --test it hostile -- --nocapture` prints the memory of the node.
+//!
+//! The tests fail above this additional memory, or if one of the 900 slow clients delays another one by 2 s:
+//! - 64 MiB for heads of 1 MiB, 10,000 headers, endless chunks and lengths, or 200 peers with an invalid
+//!   handshake.
+//! - 128 MiB for 900 clients that never finish their head (slowloris).
+//! - 192 MiB for 900 clients that announce large bodies and send single bytes.
+//! - 448 MiB for 200 clients that request 4 MiB each and read nothing, or 250 event streams that nobody
+//!   reads.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;

@@ -2,6 +2,10 @@
 //!
 //! A key that changes during a call has many right answers. The others have one, which the [`Census`]es before and after
 //! the call determine. Values with a deadline are judged only by that deadline, because the clocks of nodes differ.
+//!
+//! At the end of a run, every node must list all keys, and every mirror must become equal to the store. A key
+//! that is incremented or gets a new deadline has all other checks only under `cell/` or, for increments, the
+//! policy `counter`. Elsewhere it must only converge.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,14 @@
 //!
 //! Most checks judge [`facts`], which only the [`crate::oracle`] gathers; the others read a disk or a message
 //! directly. A check never raises a false alarm: if the facts do not prove a violation, it reports nothing.
+//!
+//! Each check has a unit test with a history that it must reject, and a similar one that it must accept.
+//! These properties have no check:
+//! - Sessions of clients across nodes: no token promises anything. At a single node, reads never go back,
+//!   which `ORD`, `DUR` and `NORES` cover.
+//! - Bounds of queues and tables: unit tests of the node cover them.
+//! - The internal state of a sync session: `CONV`, `MERK`, `L-REPL` and `QUIET` check its result.
+//! - Linearizability: Reknit does not promise it.
 
 pub mod promises;
 pub mod violation;

@@ -1,5 +1,5 @@
-//! Names that an earlier release of the simulator offered, as aliases of the current ones. `docs/old-names.md` lists
-//! them.
+//! Names that an earlier release of the simulator offered, as aliases of the current ones. See
+//! `docs/compatibility.md`.
 
 mod members;
 pub(crate) mod paths;

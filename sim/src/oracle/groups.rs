@@ -3,6 +3,12 @@
 //!
 //! Rules only divide partitions. So on each disk, one replica contains all keys of a group: its *home*. Each oracle sees the
 //! messages, events and records of the homes of its group, as if they were whole nodes. A run without rules has one group.
+//!
+//! A forwarded request is judged at the node that carries it out, and its client must get that node's reply.
+//! Both copies of a duplicated one reach the same process, because a connection ends with its process. The
+//! checks of failure detection concern the whole cluster. `MAJ` ends once nodes run with different
+//! partitions. When the faults end, nodes with earlier rules are restarted, and members that will not return
+//! are removed.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};

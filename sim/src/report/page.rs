@@ -2,6 +2,10 @@
 //!
 //! This module writes the data and `page.js` draws them. Each row is a JSON array without field names, which keeps
 //! the file small. Times are in microseconds.
+//!
+//! The page samples the data of a node after turns that write, and less often for large stores. With ten
+//! thousand keys it can be 0.2 s late; the checks and `summary.json` are exact. Beyond 60,000 messages, it
+//! omits those without entries and says how many. A run with 34,000 events gives a page of 1.8 MB.
 
 use std::collections::BTreeMap;
 

@@ -10,6 +10,8 @@
 //!
 //! The messages contain the encrypted [`Hello`] of each side. Afterwards, all frames are encrypted. Without a
 //! secret, the pre-shared key is public, and frames are not encrypted.
+//!
+//! A secret needs 32 random bytes, because a shorter one could be guessed from recorded traffic.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, RwLock};

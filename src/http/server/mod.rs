@@ -2,7 +2,7 @@
 //!
 //! The server bounds connections, time and memory, so that slow or hostile clients cannot lock others out. Request
 //! handlers do not need to know these bounds. axum's own `serve` does not have them. Limits of requests are layers of
-//! the router, see [`RequestLimiter`]; `docs/overload.md` lists all limits.
+//! the router, see [`RequestLimiter`]; `docs/limits.md` lists all limits.
 
 mod activity;
 mod body;

@@ -1,8 +1,11 @@
 //! Permits for requests in progress, and pacing of clients that retry at once after a 503.
 //!
 //! Load shedding alone does not protect a node from clients that ignore `Retry-After`: refusing them again
-//! and again takes a third of its throughput (`docs/overload.md`). Neither hyper nor tower delays such a
+//! and again takes a third of its throughput (`docs/limits.md`). Neither hyper nor tower delays such a
 //! connection.
+//!
+//! A delayed connection continues when half of the slots are free, or at its turn. There are 1,200 turns per
+//! second, and no connection waits longer than one second.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

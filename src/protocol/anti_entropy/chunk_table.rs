@@ -1,4 +1,6 @@
 //! The digests of all chunks in memory, and the changes that the disk does not have yet.
+//!
+//! A start reads one row for each chunk.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
