@@ -6,7 +6,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "{{ $labels.instance }} cannot be reached. The other nodes continue. See 'A node was down' in docs/operations.md."
+          summary: "{{ $labels.instance }} cannot be reached. The other nodes continue. See 'Members' in docs/operations.md."
       - alert: ReknitNodeStuck
         expr: reknit_node_answers == 0
         for: 1m

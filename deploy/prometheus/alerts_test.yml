@@ -25,7 +25,7 @@ tests:
         alertname: ReknitNodeUnreachable
         exp_alerts:
           - exp_labels: { severity: page, job: reknit, instance: "node1:8080" }
-            exp_annotations: { summary: "node1:8080 cannot be reached. The other nodes continue. See 'A node was down' in docs/operations.md." }
+            exp_annotations: { summary: "node1:8080 cannot be reached. The other nodes continue. See 'Members' in docs/operations.md." }
       - eval_time: 10m
         alertname: ReknitMemberDown
         exp_alerts: []

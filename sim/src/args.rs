@@ -297,7 +297,7 @@ Words, in any order, also as --word value or --word=value:
 
 Exit status: 0 if all promises were kept, 1 if one was violated, 2 if the simulator could not run.
 A single run writes its files to target/sim/SCENARIO-WORLD-SEED/: report.html for a browser, summary.json, trace.jsonl
-and plan.yaml, which is itself a scenario. docs/runs.md describes them all.
+and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
 
   just mutants [ID …]   mutation test: checks that known bugs are found
   just mutant ID …      runs the simulator with a known bug in the node; docs/mutants.md lists them
