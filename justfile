@@ -55,12 +55,12 @@ soak minutes="30":
 upgrade-test *args:
     @.ci/upgrade/main.py "$@"
 
-# Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts
+# Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts | just bench against PROGRAM
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
-    # These two need no profile-guided build.
-    if [[ "${1-}" == quick || "${1-}" == counts ]]; then
+    # These need no profile-guided build.
+    if [[ "${1-}" == quick || "${1-}" == counts || "${1-}" == against ]]; then
         cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
         exec target/production/bench "$@"
     fi

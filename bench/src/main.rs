@@ -12,6 +12,7 @@
 
 #![allow(clippy::disallowed_methods, reason = "a benchmark needs clocks and threads")]
 
+mod against;
 mod bare;
 mod bulk;
 mod counts;
@@ -51,6 +52,7 @@ fn main() -> Result<()> {
         [] => run_parts(&BenchSize::full(), &PARTS),
         ["quick"] => run_parts(&BenchSize::quick(), &PARTS),
         ["quick", ref parts @ ..] if are_parts(parts) => run_parts(&BenchSize::quick(), parts),
+        ["against", program] => against::run(Path::new(program)).map(|table| table.print()),
         ["train"] => training::run(),
         ["counts"] => counts::run(false),
         ["counts", "write"] => counts::run(true),
@@ -58,7 +60,10 @@ fn main() -> Result<()> {
         ["serve", port, "constant", _] => bare::serve_constant(port.parse()?),
         ["serve", port, "redb", folder] => bare::serve_redb(port.parse()?, Path::new(folder)),
         ref parts if are_parts(parts) => run_parts(&BenchSize::full(), parts),
-        _ => bail!("bench [quick] [{}]... | bench counts [write] | bench train", PARTS.join(" | ")),
+        _ => bail!(
+            "bench [quick] [{}]... | bench against PROGRAM | bench counts [write] | bench train",
+            PARTS.join(" | ")
+        ),
     }
 }
 

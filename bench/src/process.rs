@@ -41,7 +41,18 @@ impl Server {
 
     /// Like [`Server::node`], with more options on the command line.
     pub fn node_with(folder: &Path, name: &str, port: u16, options: &[&str]) -> Result<Server> {
-        let mut command = Command::new(beside("reknit")?);
+        Server::of_program(&beside("reknit")?, folder, name, port, options)
+    }
+
+    /// Like [`Server::node_with`], for any release of the program `reknit`.
+    pub fn of_program(
+        program: &Path,
+        folder: &Path,
+        name: &str,
+        port: u16,
+        options: &[&str],
+    ) -> Result<Server> {
+        let mut command = Command::new(program);
         command.args(["serve", "--node_id", name, "--port", &port.to_string()]).args(options);
         command.args(["--data_dir", &folder.join(name).display().to_string()]).current_dir(folder);
         let node = Server::start(&mut command, &folder.join(format!("{name}.log")), port)?;

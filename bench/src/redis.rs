@@ -84,7 +84,7 @@ pub fn table(size: &BenchSize, folder: &Path, benchmark: &Path, redis: u16) -> R
     };
     for (pipeline, goals) in PIPELINES {
         for (command, goal) in ["SET", "GET"].into_iter().zip(goals) {
-            add_row(command, pipeline, goal, &|port| rate(benchmark, port, command, pipeline))?;
+            add_row(command, pipeline, goal, &|port| rate(benchmark, port, command, pipeline, COMMANDS))?;
         }
     }
     for exchange in &EXCHANGES {
@@ -94,10 +94,10 @@ pub fn table(size: &BenchSize, folder: &Path, benchmark: &Path, redis: u16) -> R
     Ok(table)
 }
 
-/// Commands per second.
-fn rate(benchmark: &Path, port: u16, command: &str, pipeline: usize) -> Result<f64> {
+/// Commands per second. `count` is their number without pipelining.
+pub fn rate(benchmark: &Path, port: u16, command: &str, pipeline: usize, count: usize) -> Result<f64> {
     let (port, pipeline, count) =
-        (port.to_string(), pipeline.to_string(), (COMMANDS * pipeline.min(4)).to_string());
+        (port.to_string(), pipeline.to_string(), (count * pipeline.min(4)).to_string());
     let options = ["-c", "64", "-d", "200", "-r", "100000", "--csv"];
     let run = Command::new(benchmark)
         .args(options)

@@ -15,9 +15,9 @@ use crate::report::{Cell, ResultTable};
 use crate::size::BenchSize;
 
 /// Number of keys for reads; they are written first.
-const READ_KEYS: u64 = 10_000;
+pub const READ_KEYS: u64 = 10_000;
 /// Number of keys for writes.
-const WRITE_KEYS: u64 = 100_000;
+pub const WRITE_KEYS: u64 = 100_000;
 const CONNECTIONS: [usize; 3] = [1, 16, 64];
 
 /// A server or cluster to measure.
