@@ -2,7 +2,8 @@
 //!
 //! A node numbers its notices, and keeps them in memory until every member has confirmed them. Each member has one batch
 //! in flight, which is repeated until it is confirmed. If the sender had to drop notices, the receiver reports
-//! [`Notice::Lost`] in their place. Notices that are unconfirmed when their sender crashes are gone.
+//! [`Notice::Lost`] in their place. Unconfirmed notices end with the process of their sender, and no receiver can tell whether
+//! there were any. So each restart or removal of a member is reported as a loss, too.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -129,6 +130,12 @@ impl Broadcasts {
 
     /// Ends a turn: answers the listeners, and sends the batches that are due.
     pub fn send_due<S>(&mut self, cx: &mut Context<S>) {
+        if cx.membership.take_has_ended()
+            && let Some(received) = &mut self.received
+            && received.last() != Some(&Notice::Lost(None))
+        {
+            received.push(Notice::Lost(None));
+        }
         if let Some(received) = &mut self.received
             && !received.is_empty()
             && !self.listeners.is_empty()

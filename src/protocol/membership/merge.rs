@@ -66,6 +66,8 @@ impl Membership {
         self.unsaved.insert(id.clone());
         self.gossip.record_changed(now);
         let is_new_boot = after.boot_count > before.boot_count;
+        self.has_ended |=
+            before.state <= MemberState::Down && (is_new_boot || after.state > MemberState::Down);
         let is_back = after.state == MemberState::Alive && (is_new_boot || before.state >= MemberState::Down);
         if is_back && !self.met.contains(id) {
             self.met.push(id.clone());

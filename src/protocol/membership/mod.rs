@@ -67,6 +67,8 @@ pub struct Membership {
     has_unsaved_names: bool,
     /// Members that joined or returned since the last call of [`Membership::take_met`].
     met: Vec<NodeId>,
+    /// Whether the process of a member has ended since the last call of [`Membership::take_has_ended`].
+    has_ended: bool,
     /// The time since which the records of all members support a higher cluster level.
     supported_since: Option<Instant>,
     /// Set in the replica of a partition.
@@ -115,6 +117,7 @@ impl Membership {
             members_max: MEMBERS_MAX,
             peers: BTreeMap::new(),
             met: Vec::new(),
+            has_ended: false,
             supported_since: None,
             hosted: None,
             me,
@@ -277,6 +280,11 @@ impl Membership {
     /// Members that joined or returned since the last call.
     pub fn take_met(&mut self) -> Vec<NodeId> {
         std::mem::take(&mut self.met)
+    }
+
+    /// Whether a member has restarted or was removed since the last call.
+    pub(crate) fn take_has_ended(&mut self) -> bool {
+        std::mem::take(&mut self.has_ended)
     }
 
     /// Whether a record has changed since the last call of [`Membership::save`].
