@@ -46,6 +46,16 @@ impl RedisCommand {
         self.words.iter().map(|word| word.len() + 32).sum()
     }
 
+    /// Whether the command may fail or mean something else below the highest cluster level.
+    pub fn needs_level(&self, database: u8) -> bool {
+        const BEGINNINGS: [&str; 10] =
+            ["incr", "decr", "expire", "pexpire", "persist", "getex", "eval", "pub", "move", "copy"];
+        let is_marked = |name: &Bytes| Key::named(database, name).is_ok_and(|key| key.is_marked());
+        BEGINNINGS.iter().any(|beginning| self.spec.name.starts_with(beginning))
+            || self.spec.name == "select" && self.words[1] != "0"
+            || self.spec.key_names(&self.words).any(is_marked)
+    }
+
     fn run(&self, call: &mut CommandCall<'_, '_>) -> RedisReply {
         call.transaction.begin_command(self.spec.right == NeededRight::Write);
         self.spec.function().map_or(RedisReply::Null, |function| function(call, &mut self.arguments()).into())

@@ -278,6 +278,9 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Err(error) => return self.refuse(error),
         };
         self.counters.add(ClientEvent::Command, 1);
+        if self.shared.store.has_low_level() && command.needs_level(self.state.database) {
+            Box::pin(self.shared.store.await_level()).await;
+        }
         let (name, state) = (command.spec.name, &*self.state);
         // Clients of RESP2 take every reply for a message while they have subscriptions.
         let is_listening = state.subscriptions.is_some() && state.identity.protocol == Protocol::Resp2;

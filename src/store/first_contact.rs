@@ -9,7 +9,7 @@ use super::state::Store;
 use crate::model::{Member, MemberState, QuorumState};
 
 /// Maximum time for which an empty node waits for its cluster. It then works alone, like a site that is offline.
-const FIRST_CONTACT_TIME_MAX: Duration = Duration::from_secs(10);
+pub(super) const FIRST_CONTACT_TIME_MAX: Duration = Duration::from_secs(10);
 /// Interval between two looks at the node.
 const INTERVAL: Duration = Duration::from_millis(5);
 

@@ -21,6 +21,7 @@ mod first_contact;
 mod history;
 mod key_edit;
 mod lagging;
+mod level;
 mod list;
 mod notices;
 mod options;

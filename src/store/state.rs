@@ -12,6 +12,7 @@ use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch}
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
+use super::level::LevelWatch;
 use super::settings_look::SettingsLook;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
@@ -80,13 +81,12 @@ pub(super) struct StoreState {
     #[cfg(feature = "server")]
     tokens: super::tokens::Tokens,
     is_closed: watch::Sender<bool>,
-    /// Whether this node is known to have finished its first copy of the data. It never begins another one.
+    /// Whether this node is known to have finished its first copy of the data, and can never lack keys again.
     is_filled: AtomicBool,
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
-    /// Whether this node is known to have the highest cluster level. A level never falls.
-    pub has_latest_level: AtomicBool,
+    pub level: LevelWatch,
     key_turns: [Mutex<()>; KEY_TURNS],
     scans: Arc<Semaphore>,
     quota: Semaphore,
@@ -127,6 +127,7 @@ impl StoreParts {
         Store(Arc::new(StoreState {
             mailbox: ArcSwapOption::from_pointee(self.mailbox),
             reader: self.reader,
+            level: LevelWatch::new(self.clock.now().mono),
             clock: self.clock,
             tasks: self.tasks,
             notifier: self.notifier,
@@ -140,7 +141,6 @@ impl StoreParts {
             is_filled: AtomicBool::new(false),
             expects_contact: AtomicBool::new(false),
             last_look: ArcSwapOption::empty(),
-            has_latest_level: AtomicBool::new(false),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             quota: Semaphore::new(QUOTA_MAX),
@@ -233,9 +233,11 @@ impl Store {
     }
 
     fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
-        let is_filling = rows::is_filling(disk)?;
-        // Only a node that has seen nothing can begin to copy.
-        if !is_filling && !disk.scan(Table::Seen, (Bound::Unbounded, Bound::Unbounded), 1, false)?.is_empty()
+        let is_filling = rows::may_lack_keys(disk)?;
+        // Only a node that has seen nothing can begin to copy, and only policies let a resync leave gaps.
+        if !is_filling
+            && self.0.policies.is_empty()
+            && !disk.scan(Table::Seen, (Bound::Unbounded, Bound::Unbounded), 1, false)?.is_empty()
         {
             self.0.is_filled.store(true, Ordering::Release);
         }

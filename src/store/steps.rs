@@ -15,8 +15,7 @@ impl Store {
         }
         self.check_steps(&steps)?;
         let keys: Vec<_> = steps.iter().map(|step| step.key.clone()).collect();
-        let _permit = self.reserve(1).await;
-        match self.ask(Request::Atomic { steps }, Duration::ZERO).await? {
+        match self.write(Request::Atomic { steps }, Duration::ZERO).await? {
             Reply::Applied(outcomes) if outcomes.len() == keys.len() => Ok(outcomes),
             Reply::StepRefused { index, refusal } if (index as usize) < keys.len() => {
                 let error = StoreError::from(refusal);

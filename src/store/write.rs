@@ -1,6 +1,5 @@
 //! Writes of one key: their limits, and those that depend on the old value.
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,7 +11,6 @@ use crate::model::{
     Ack, Amount, ClusterLevel, Condition, Key, Lifetime, Policy, Reply, Request, Version, VersionId,
     WallTime, row,
 };
-use crate::storage::format;
 
 /// Maximum time to live: ten years.
 pub const TTL_MAX: Duration = Duration::from_secs(3650 * 86_400);
@@ -27,6 +25,9 @@ impl Store {
     /// Checks a write and gives it to the node, which handles writes in this order. [`Store::finish`] waits for it.
     pub(crate) async fn start(&self, request: Request) -> Result<PendingReply, StoreError> {
         self.check_limits(&request)?;
+        if self.needs_level(&request) && self.has_low_level() {
+            Box::pin(self.await_level()).await;
+        }
         if let Some(key) = depends_on(&request)
             && !self.is_placed(key)
             && self.is_filling()?
@@ -122,6 +123,7 @@ impl Store {
 
     /// Changes the deadline of a key. Returns whether the key has a value.
     pub(crate) async fn change_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
+        self.await_level().await;
         if self.level()? < ClusterLevel::THIRD {
             return self.rewrite_deadline(key, lifetime).await;
         }
@@ -132,16 +134,6 @@ impl Store {
             Err(error) if error.is_condition_failed() => Ok(false),
             result => result.map(|_| true),
         }
-    }
-
-    /// The cluster level that this node has stored.
-    pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
-        if self.0.has_latest_level.load(Ordering::Relaxed) {
-            return Ok(ClusterLevel::LATEST);
-        }
-        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
-        self.0.has_latest_level.store(level == ClusterLevel::LATEST, Ordering::Relaxed);
-        Ok(level)
     }
 
     async fn write_for_value(&self, request: Request) -> Result<Version, StoreError> {

@@ -94,6 +94,57 @@ fn messages_reach_other_nodes_in_order_or_their_subscribers_are_disconnected() {
 }
 
 #[test]
+fn a_subscriber_is_disconnected_if_a_message_ends_with_its_node() {
+    for placement in ["", "=4x2"] {
+        let mut cluster = TestCluster::new(1, 2, &config(&[("placement", placement)]));
+        let mut subscriber = listening(&cluster, 1).connect();
+        cluster.run(ask_session(&mut subscriber, "SUBSCRIBE news"));
+        cluster.partition([1]);
+        ask(&cluster, 0, "PUBLISH news lost");
+
+        cluster.restart(0);
+        cluster.heal();
+
+        assert!(messages(&cluster, &mut subscriber)[0].contains("some messages did not reach this node"));
+    }
+}
+
+#[test]
+fn the_first_clients_of_a_new_node_get_all_that_the_highest_level_offers() {
+    let cases = [
+        ("MULTI | SET t 1 | INCR t | EXPIRE t 9 | EXEC", "+OK +QUEUED +QUEUED +QUEUED *3 +OK :2 :1"),
+        ("INCRBYFLOAT t 0.5", "$3 0.5"),
+        ("SET /users a | EXISTS users", "+OK :0"),
+        ("SELECT 1 | SET t 1", "+OK +OK"),
+    ];
+    for (seed, placement) in (0..4).flat_map(|seed| [(seed, ""), (seed, "=4x2")]) {
+        let (lines, replies) = cases[seed as usize];
+        let mut cluster = TestCluster::new(seed, 1, &config(&[("placement", placement)]));
+        let (first, second) = (cluster.add_node(), cluster.add_node());
+        assert!(cluster.store(first).has_low_level());
+
+        let (increment, answer) = cluster.run(async {
+            tokio::join!(biased; cluster.store(first).increment("n", 1), ask_store(cluster.store(second), lines))
+        });
+
+        assert_eq!((increment.unwrap(), answer.as_str()), (1, replies), "{seed} {placement}");
+    }
+}
+
+#[test]
+fn a_node_that_meets_none_of_its_seeds_waits_for_the_level_only_in_its_first_seconds() {
+    let mut cluster = TestCluster::new(1, 1, &config(&[]));
+    let node = cluster.add_node();
+    cluster.partition([node]);
+    let waits = [(); 2].map(|()| {
+        let began = cluster.executor.now().mono;
+        assert!(ask(&cluster, node, "INCR n").contains("needs cluster level 3"));
+        cluster.executor.now().mono.since(began).as_secs()
+    });
+    assert_eq!(waits, [10, 0]);
+}
+
+#[test]
 fn below_level_3_keys_keep_their_old_rules_and_other_databases_stay_empty() {
     for placement in ["", "=4x1"] {
         let config = config(&[("placement", placement)]);

@@ -128,7 +128,7 @@ fn refuse_partial(policy: Policy, change: &Change) -> Option<Refusal> {
             "a key of policy counter stores whole numbers only"
         }
         Change::Add { .. } | Change::AddDecimal { .. } if policy == Policy::Lww => {
-            "an increment needs cluster level 3, or the policy counter; `reknit status` names the members that lag"
+            "an increment needs cluster level 3, or the policy counter; the level waits for members and seed nodes that lag or are away, see `reknit status`"
         }
         Change::Add { .. } | Change::AddDecimal { .. } => {
             "keys of the policies siblings and history cannot be incremented"

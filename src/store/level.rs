@@ -1,0 +1,114 @@
+//! The cluster level as clients meet it. A new cluster reaches the highest level a moment after its members have met. Requests
+//! that need this level wait for that moment, so that a program can start together with its nodes.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use super::error::StoreError;
+use super::first_contact::FIRST_CONTACT_TIME_MAX;
+use super::state::Store;
+use crate::model::steps::{AtomicStep, StepAction};
+use crate::model::{ClusterLevel, Instant, Key, Member, MemberState, Policy, Request};
+use crate::storage::format;
+
+/// Maximum time for which a request waits. A seed node that does not answer delays the rise by 15 s.
+const WAIT_MAX: Duration = Duration::from_secs(20);
+/// Interval between two looks at the members.
+const INTERVAL: Duration = Duration::from_millis(20);
+/// Time without a look after one that has found a member with a lower limit.
+const HELD_PAUSE: Duration = Duration::from_millis(250);
+/// Time without a look after a request has waited in vain.
+const FAILED_PAUSE: Duration = Duration::from_secs(300);
+
+/// The knowledge of a store about the level.
+pub(super) struct LevelWatch {
+    started: Instant,
+    /// Whether this node is known to have the highest level. A level never falls.
+    is_latest: AtomicBool,
+    /// The time before which no request waits, in milliseconds since `started`.
+    next_look: AtomicU64,
+}
+
+/// Whether a node is about to reach the highest level.
+enum LevelOutlook {
+    Rising,
+    /// A member is an earlier release, or has a `max_cluster_level`.
+    Held,
+    /// A member does not answer, or this node has met none.
+    Unknown,
+}
+
+impl LevelWatch {
+    pub(super) fn new(started: Instant) -> LevelWatch {
+        LevelWatch { started, is_latest: AtomicBool::new(false), next_look: AtomicU64::new(0) }
+    }
+}
+
+impl Store {
+    /// The cluster level that this node has stored.
+    pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
+        if self.0.level.is_latest.load(Ordering::Relaxed) {
+            return Ok(ClusterLevel::LATEST);
+        }
+        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
+        self.0.level.is_latest.store(level == ClusterLevel::LATEST, Ordering::Relaxed);
+        Ok(level)
+    }
+
+    /// Whether this node has not reached the highest level yet. An error is left to the request itself.
+    pub(crate) fn has_low_level(&self) -> bool {
+        self.level().is_ok_and(|level| level < ClusterLevel::LATEST)
+    }
+
+    /// Waits while this node is about to reach the highest level, for at most [`WAIT_MAX`].
+    pub(crate) async fn await_level(&self) {
+        let watch = &self.0.level;
+        let age = || self.uptime().since(watch.started);
+        let pause =
+            |time: Duration| watch.next_look.store((age() + time).as_millis() as u64, Ordering::Relaxed);
+        let began = age();
+        while self.has_low_level() && age().as_millis() as u64 >= watch.next_look.load(Ordering::Relaxed) {
+            match self.level_outlook(age()).await {
+                Ok(LevelOutlook::Rising) if age() - began < WAIT_MAX => self.sleep(INTERVAL).await,
+                Ok(LevelOutlook::Rising) => return pause(FAILED_PAUSE),
+                Ok(LevelOutlook::Held) => return pause(HELD_PAUSE),
+                Ok(LevelOutlook::Unknown) | Err(_) => return,
+            }
+        }
+    }
+
+    /// Whether a lower level would refuse a write, or carry it out in another way.
+    pub(super) fn needs_level(&self, request: &Request) -> bool {
+        match request {
+            Request::Add { key, .. } if self.is_plain(key) => true,
+            Request::AddDecimal { .. } | Request::Expire { .. } => true,
+            Request::Atomic { steps } => steps.iter().any(|step| self.step_needs_level(step)),
+            _ => request.has_marked_key(),
+        }
+    }
+
+    fn step_needs_level(&self, AtomicStep { key, action, .. }: &AtomicStep) -> bool {
+        let is_counted = matches!(action, StepAction::Add(_)) && self.is_plain(key);
+        is_counted || key.is_marked() || matches!(action, StepAction::AddDecimal(_) | StepAction::Expire(_))
+    }
+
+    fn is_plain(&self, key: &Key) -> bool {
+        self.policy(key) == Policy::Lww
+    }
+
+    async fn level_outlook(&self, age: Duration) -> Result<LevelOutlook, StoreError> {
+        let table = self.member_table().await?;
+        let members =
+            table.iter().map(|view| &view.member).filter(|member| member.state <= MemberState::Down);
+        let members: Vec<&Member> = members.collect();
+        let latest = ClusterLevel::LATEST.number();
+        let is_silent = |member: &&Member| member.state != MemberState::Alive && member.protocol.min < latest;
+        Ok(if members.iter().any(|member| member.protocol.max < latest) {
+            LevelOutlook::Held
+        } else if members.iter().any(is_silent) || members.len() < 2 && age >= FIRST_CONTACT_TIME_MAX {
+            LevelOutlook::Unknown
+        } else {
+            LevelOutlook::Rising
+        })
+    }
+}
