@@ -187,7 +187,11 @@ impl FastWorld {
                 self.crash(harness, node, boundary);
             }
             Ok(Err(error)) => harness.node_failed(at, node, error.to_string()),
-            Err(panic) => harness.node_failed(at, node, panic),
+            Err(panic) => {
+                // The node may have been lending its disk to a partition.
+                machine.node = None;
+                harness.node_failed(at, node, panic);
+            }
         }
     }
 
