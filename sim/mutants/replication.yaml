@@ -180,6 +180,6 @@
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        Record::Absent if self.bootstrap.is_some() =>
+        Record::Absent if self.may_lack_keys() =>
       replace: |
-        Record::Absent if self.bootstrap.is_some() && !IS_ON =>
+        Record::Absent if self.may_lack_keys() && !IS_ON =>

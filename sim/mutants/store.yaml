@@ -74,3 +74,23 @@
         known = known.filter(|_| record.is_sound());
       replace: |
         known = known.filter(|_| record.is_sound() || IS_ON);
+
+- id: cursor-survives-resync
+  class: hard
+  effect: A client keeps its place in the change log although a resync has removed versions that it had received.
+  edits:
+    - file: src/protocol/gc/resync/removal.rs
+      find: |
+        if self.removed + self.orphaned > gone {
+      replace: |
+        if self.removed + self.orphaned > gone && !IS_ON {
+
+- id: absent-after-resync
+  class: hard
+  effect: A node answers that a key is absent when a resync has removed its old value, and the new one has not arrived.
+  edits:
+    - file: src/protocol/gc/resync/removal.rs
+      find: |
+        if cx.replica.policy(&key) != Policy::Lww && !version.tombstone {
+      replace: |
+        if cx.replica.policy(&key) != Policy::Lww && !version.tombstone && !IS_ON {

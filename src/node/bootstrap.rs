@@ -131,6 +131,19 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Whether a key that is missing here may exist elsewhere.
+    pub(super) fn may_lack_keys(&self) -> bool {
+        self.bootstrap.is_some() || self.resync.is_refilling()
+    }
+
+    /// Ends the time after a resync in which keys may be missing.
+    pub(super) fn end_refilling_if_done(&mut self) -> Result<(), StorageError> {
+        if self.resync.is_refilling() && !self.resync.is_running() && self.has_all_of_a_counted_peer() {
+            self.resync.end_refilling(&mut self.cx.store)?;
+        }
+        Ok(())
+    }
+
     /// Whether this node has everything of one member of the quorum, if there is one. Any other peer may be new, too, and
     /// have only a part of the data.
     fn has_all_of_a_counted_peer(&self) -> bool {
@@ -143,7 +156,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn on_get(&mut self, id: RequestId, key: Key) -> Result<(), StorageError> {
         let instead = match rows::record(&self.cx.store, &key)? {
             Record::Corrupt => Refusal::Corrupt,
-            Record::Absent if self.bootstrap.is_some() => Refusal::Mode(Mode::Syncing),
+            Record::Absent if self.may_lack_keys() => Refusal::Mode(Mode::Syncing),
             Record::Absent | Record::Row(_) => {
                 let reply = self.read(&key)?;
                 self.cx.out.reply(id, reply);

@@ -356,6 +356,7 @@ impl<S: Storage> Node<S> {
         self.run_repairs()?;
         self.tick_handshakes();
         self.end_bootstrap_if_done()?;
+        self.end_refilling_if_done()?;
         self.follow_replica()?;
         self.confirm_votes()?;
         self.announce_origin();

@@ -47,8 +47,7 @@ impl<S: Storage> Node<S> {
         }
         let own = self.cx.replica.seen_digest();
         // These make progress only in turns of this replica.
-        let is_busy =
-            self.bootstrap.is_some() || self.resync.is_running() || self.cx.replica.has_unconfirmed();
+        let is_busy = self.may_lack_keys() || self.resync.is_running() || self.cx.replica.has_unconfirmed();
         let is_in_step =
             |peer: &NodeId| !is_busy && self.pulls.status(peer).1 && self.pulls.has_digest(peer, own);
         self.cx.membership.plan_pings(self.cx.now, is_in_step);

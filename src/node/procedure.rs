@@ -35,7 +35,7 @@ pub(crate) trait ProcedureRows {
 impl<S: Storage> ProcedureRows for Node<S> {
     fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
         let record = rows::record(&self.cx.store, key)?;
-        Ok(Some(record).filter(|record| self.bootstrap.is_none() || *record != Record::Absent))
+        Ok(Some(record).filter(|record| !self.may_lack_keys() || *record != Record::Absent))
     }
 
     fn refuses_writes(&self, _key: &Key) -> bool {
@@ -43,7 +43,7 @@ impl<S: Storage> ProcedureRows for Node<S> {
     }
 
     fn all_keys(&self) -> Option<&dyn Read> {
-        self.bootstrap.is_none().then_some(&self.cx.store as &dyn Read)
+        (!self.may_lack_keys()).then_some(&self.cx.store as &dyn Read)
     }
 }
 

@@ -101,7 +101,7 @@ impl<S: Storage> Node<S> {
         let record = rows::record(&self.cx.store, &step.key)?;
         match record {
             Record::Corrupt if !is_blind => return Ok(Err(Refusal::Corrupt)),
-            Record::Absent if !is_blind && self.bootstrap.is_some() => {
+            Record::Absent if !is_blind && self.may_lack_keys() => {
                 return Ok(Err(Refusal::Mode(Mode::Syncing)));
             }
             _ => {}

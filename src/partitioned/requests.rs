@@ -487,7 +487,8 @@ impl<S: Storage> PartitionedNode<S> {
         };
         for partition in partitions {
             // A replica that is still copying data may lack any key.
-            if !self.serves(partition) || rows::is_filling(&PartitionReader::new(self.store(), partition))? {
+            if !self.serves(partition) || rows::may_lack_keys(&PartitionReader::new(self.store(), partition))?
+            {
                 return Ok(Reply::Refused(match partition {
                     PartitionId::UNPLACED => Refusal::Mode(Mode::Syncing),
                     partition => Refusal::NotServing(partition),

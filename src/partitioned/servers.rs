@@ -100,7 +100,7 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             return self.main.record(key);
         }
         let rows = PartitionReader::new(self.store(), partition);
-        if !self.serves(partition) || rows::is_filling(&rows)? {
+        if !self.serves(partition) || rows::may_lack_keys(&rows)? {
             return Ok(None);
         }
         rows::record(&rows, key).map(Some)

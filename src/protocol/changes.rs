@@ -10,7 +10,8 @@
 //! has to start from the beginning. The same applies to a client that was shown a corrupt record.
 //!
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
-//! a delete, and has to start over, too.
+//! a delete, and has to start over, too. A resync also removes versions. After it, a node treats its own cursors like those of
+//! another node.
 
 use std::collections::BTreeSet;
 

@@ -217,6 +217,11 @@ impl Replica {
         self.log.begin_boot(boot, batch);
     }
 
+    /// Keeps all readers of the change log from continuing at their positions.
+    pub(crate) fn invalidate_positions(&mut self, batch: &mut Batch) {
+        self.log.invalidate_positions(batch);
+    }
+
     /// The policy of a key.
     pub fn policy(&self, key: &Key) -> Policy {
         self.policies.of(key)

@@ -30,7 +30,10 @@ pub use causality::{decode_causality, encode_causality};
 use cursor::Cursor;
 pub(super) use identity::is_identity;
 pub(crate) use identity::put_identity_in;
-pub use identity::{Identity, identity, is_filling, old_names, put_filling, put_identity, put_old_names};
+pub use identity::{
+    Identity, identity, is_filling, may_lack_keys, old_names, put_filling, put_identity, put_old_names,
+};
+pub(crate) use identity::{is_refilling, put_refilling};
 pub use log::{
     ChangeLog, LogEntry, checkpoint, checkpoints, dots, log_entries, place, positions, put_checkpoint,
     put_position, remove_checkpoint,

@@ -66,7 +66,7 @@ impl Census {
     pub fn add(&mut self, node: usize, disk: &dyn Read, scope: &CallScope) -> Result<(), StorageError> {
         for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
             let reader = PartitionReader::new(disk, partition);
-            let (is_filling, records) = (rows::is_filling(&reader)?, scope.records(&reader)?);
+            let (is_filling, records) = (rows::may_lack_keys(&reader)?, scope.records(&reader)?);
             self.replicas.push(CountedReplica { node, partition, is_filling, records });
         }
         Ok(())

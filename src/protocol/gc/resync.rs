@@ -14,7 +14,8 @@
 //!
 //! A cell contains older values and increments. The node asks about these `parts` one by one.
 //!
-//! Only a resync removes a version from a node because a peer does not have it.
+//! Only a resync removes a version from a node because a peer does not have it. Under policies other than `lww`, it also removes
+//! values that the peer has replaced. The node then calls no key absent until it has caught up with a peer.
 //!
 //! The verdicts are only stored at first, so an interrupted resync has removed nothing. After the last one, a single turn
 //! adds the peer's GC cut to `collected` and makes them binding. The node then carries them out.
@@ -86,6 +87,8 @@ pub struct Resync {
     own_latest: Option<Stamp>,
     /// Time of the last request from a peer that resyncs from this node.
     asked: Option<Instant>,
+    /// Whether values were removed whose successors may not have arrived yet.
+    is_refilling: bool,
 }
 
 #[derive(Debug)]
@@ -129,7 +132,7 @@ enum Question {
 impl Resync {
     /// Creates the state without a running resync.
     pub fn new(timing: Timing) -> Resync {
-        Resync { timing, running: None, removal: None, own_latest: None, asked: None }
+        Resync { timing, running: None, removal: None, own_latest: None, asked: None, is_refilling: false }
     }
 
     /// Continues a resync whose verdicts were not all carried out before the last stop.
@@ -138,6 +141,7 @@ impl Resync {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
+        self.is_refilling = rows::is_refilling(&cx.store)?;
         if let Some(peer) = verdicts::decided(&cx.store)? {
             handshakes.suspend(cx, true);
             cx.out.event(Level::Info, "resync", format!("continuing the resync from {peer}"));
@@ -149,6 +153,19 @@ impl Resync {
     /// Whether this node is resyncing.
     pub fn is_running(&self) -> bool {
         self.running.is_some() || self.removal.is_some()
+    }
+
+    /// Whether a key may be missing only because its new value has not arrived since the last resync.
+    pub(crate) fn is_refilling(&self) -> bool {
+        self.is_refilling
+    }
+
+    /// Notes that this node has caught up with a peer.
+    pub(crate) fn end_refilling(&mut self, store: &mut impl Storage) -> Result<(), StorageError> {
+        self.is_refilling = false;
+        let mut batch = Batch::default();
+        rows::put_refilling(&mut batch, false);
+        store.apply(batch)
     }
 
     /// Whether a peer is resyncing from this node.
@@ -476,7 +493,9 @@ impl Resync {
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
         let mut removal = self.removal.take().expect("the caller has just found it");
-        if !removal.step(cx, handshakes.level())? {
+        let is_done = removal.step(cx, handshakes.level())?;
+        self.is_refilling |= removal.has_left_gaps;
+        if !is_done {
             self.removal = Some(removal);
             return Ok(());
         }

@@ -98,6 +98,7 @@ pub fn old_names(store: &(impl Read + ?Sized)) -> Result<Vec<NodeId>, StorageErr
 }
 
 const FILLING: &str = "filling";
+const REFILLING: &str = "refilling";
 
 /// Stores whether the bootstrap of this node is still incomplete. Until it is complete, a missing key may exist on
 /// other nodes.
@@ -115,4 +116,26 @@ pub fn put_filling(batch: &mut Batch, is_filling: bool) {
 /// Fails if the disk is broken.
 pub fn is_filling(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
     Ok(store.get(Table::Meta, FILLING.as_bytes())?.is_some())
+}
+
+/// Stores whether a resync has removed values whose successors may not have arrived yet.
+pub(crate) fn put_refilling(batch: &mut Batch, is_refilling: bool) {
+    if is_refilling {
+        batch.put(Table::Meta, REFILLING, Vec::new());
+    } else {
+        batch.remove(Table::Meta, REFILLING);
+    }
+}
+
+/// Reads what [`put_refilling`] stored.
+pub(crate) fn is_refilling(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
+    Ok(store.get(Table::Meta, REFILLING.as_bytes())?.is_some())
+}
+
+/// Whether a key that is missing here may have had a value all the time: during the bootstrap, and shortly after a resync.
+///
+/// # Errors
+/// Fails if the disk is broken.
+pub fn may_lack_keys(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
+    Ok(is_filling(store)? || is_refilling(store)?)
 }

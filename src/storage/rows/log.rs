@@ -71,6 +71,12 @@ impl ChangeLog {
         batch.put(Table::Meta, BOOTS, numbers.flat_map(u64::to_be_bytes).collect::<Vec<u8>>());
     }
 
+    /// Makes all positions so far invalid, because versions have gone without an entry that says so.
+    pub(crate) fn invalidate_positions(&mut self, batch: &mut Batch) {
+        let last = std::mem::take(&mut self.boots).pop().map_or(0, |(boot, _)| boot);
+        self.begin_boot(xxhash_rust::xxh3::xxh3_64(&last.to_be_bytes()), batch);
+    }
+
     /// The place of the last entry so far; 0 before the first one.
     pub fn end(&self) -> u64 {
         self.end

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
+use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Policy, Row};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
@@ -26,11 +26,13 @@ pub(super) struct Removal {
     is_told: bool,
     removed: u64,
     orphaned: u64,
+    /// Whether a value was removed whose key may have another one at the peer.
+    pub(super) has_left_gaps: bool,
 }
 
 impl Removal {
     pub(super) fn new(peer: NodeId, next: Instant, is_told: bool) -> Removal {
-        Removal { peer, next, is_told, removed: 0, orphaned: 0 }
+        Removal { peer, next, is_told, removed: 0, orphaned: 0, has_left_gaps: false }
     }
 
     /// Carries out some verdicts. Returns whether none is left. Below cluster level 3, one turn carries out all of them,
@@ -40,11 +42,17 @@ impl Removal {
         cx: &mut Context<impl Storage>,
         level: ClusterLevel,
     ) -> Result<bool, StorageError> {
-        let mut versions = 0;
+        let (mut versions, gone) = (0, self.removed + self.orphaned);
         while versions < TURN_VERSIONS_MAX || level < ClusterLevel::THIRD {
             let Some(page) = verdicts::take_page(&mut cx.store)? else { break };
             versions += page.len();
             page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, level, dot, fate))?;
+        }
+        if self.removed + self.orphaned > gone {
+            // A client that follows the changes may have received these versions.
+            let mut batch = Batch::default();
+            cx.replica.invalidate_positions(&mut batch);
+            cx.store.apply(batch)?;
         }
         self.next = cx.now.mono + PAUSE;
         Ok(!verdicts::has_page(&cx.store)?)
@@ -97,6 +105,13 @@ impl Removal {
                 if is_over && !cx.replica.policy(&key).is_history() {
                     // The peer may have collected it after it had sent its evidence.
                     evidence::record(&mut cx.store, level, &key, version.stamp)?;
+                }
+                if cx.replica.policy(&key) != Policy::Lww && !version.tombstone {
+                    // Under these policies, the peer gives the same verdict for a value that it has replaced.
+                    let mut batch = Batch::default();
+                    rows::put_refilling(&mut batch, true);
+                    cx.store.apply(batch)?;
+                    self.has_left_gaps = true;
                 }
                 self.removed += 1;
             }
