@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
@@ -194,7 +195,14 @@ fn run_all(
             if !plan.seeds().contains(&seed) || is_stopped() {
                 return;
             }
-            let outcome = plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
+            let run = || plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
+            let outcome = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
+                next.store(plan.end_seed, Ordering::Relaxed);
+                let scenario = plan.scenario_arg.map(|name| format!(" scenario={name}")).unwrap_or_default();
+                let world = plan.world.word();
+                eprintln!("the simulator itself failed; again: just sim seed={seed}{scenario} world={world}");
+                resume_unwind(panic)
+            });
             match &outcome {
                 // An interrupted run has no result.
                 Ok(outcome) if outcome.verdict == RunVerdict::Stopped && is_stopped() => return,

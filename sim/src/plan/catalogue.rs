@@ -58,6 +58,8 @@ pub const DISK_LOSS_PERCENT: u32 = 40;
 pub const MEMBERSHIP_PERCENT: u32 = 30;
 /// Percentage of the random runs with rolling restarts whose nodes begin as an earlier release.
 pub(super) const UPGRADE_PERCENT: u32 = 25;
+/// Percentage of the random runs with partitions and three nodes or more in which one link stays broken.
+pub(super) const BROKEN_LINK_PERCENT: u32 = 10;
 /// Percentage of random runs in which clients also call the stores of nodes.
 pub(super) const CALLS_PERCENT: u32 = 30;
 /// Percentage of those in which a listing is larger than a message.
@@ -81,6 +83,12 @@ pub const CATALOGUE: &[Fault] = &[
         100,
         "of runs, one per 2 s to 15 s: one node 45 %, two halves 30 %, a bridge 15 %, a ring 10 %, one \
          directed link 10 %, every node alone 5 %; lasts 0.2 to 3 times the length of a timer",
+    ),
+    always(
+        NETWORK,
+        "broken link",
+        BROKEN_LINK_PERCENT,
+        "of runs with partitions and 3 nodes or more: between two nodes, until the faults end",
     ),
     fault(NETWORK, "one-way partition", FaultKind::OneWay, 35, "of partitions"),
     fault(

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use super::catalogue::{UPGRADE_PERCENT, percent};
+use super::catalogue::{BROKEN_LINK_PERCENT, UPGRADE_PERCENT, percent};
 use super::draws::{Draws, readable};
 use super::kinds::{FaultKind, Kinds};
 use super::surroundings::{TIMERS, millis, signed};
@@ -53,7 +53,28 @@ pub fn draw(seed: u64, kinds: &Kinds, faults: Faults, scenario: &Scenario) -> Ve
     }
     // The sort is stable, so steps of one entity keep their order at the same time.
     steps.0.sort_by_key(|timed| timed.at);
-    steps.0
+    break_link(seed, kinds, scenario, steps.0)
+}
+
+/// Breaks the link between two nodes until the end of the faults, whatever else is healed. Both still reach the others.
+fn break_link(seed: u64, kinds: &Kinds, scenario: &Scenario, steps: Vec<Timed>) -> Vec<Timed> {
+    let mut rng = Draws::of(seed, "broken link");
+    if !kinds.has(FaultKind::Partition) || scenario.nodes.len() < 3 || !rng.chance(BROKEN_LINK_PERCENT) {
+        return steps;
+    }
+    let (ends, since) = (rng.shuffled(&scenario.nodes), rng.between(Duration::ZERO, RUN_TIME / 3));
+    let (one, other) = (&ends[..1], &ends[1..2]);
+    let cuts = [cuts_between(one, other), cuts_between(other, one)].concat();
+    let cuts_at = |at| cuts.iter().map(move |cut| Timed { at, step: cut.clone() });
+    let (before, after) = steps.split_at(steps.partition_point(|timed| timed.at < since));
+    let mut all: Vec<Timed> = before.iter().cloned().chain(cuts_at(since)).collect();
+    for timed in after {
+        all.push(timed.clone());
+        if matches!(timed.step, Step::Heal | Step::Partition(_)) {
+            all.extend(cuts_at(timed.at));
+        }
+    }
+    all
 }
 
 /// Collects steps; drops those after the end of the run.

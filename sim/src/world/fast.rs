@@ -174,6 +174,9 @@ impl FastWorld {
         let at = self.at;
         let inputs = self.take_inputs(harness, node);
         let machine = &mut self.machines[node];
+        // An error can take the disk with it, while the node opens a partition.
+        let may_fail = matches!(machine.armed, Boundary::IoError | Boundary::DiskFull);
+        let durable = may_fail.then(|| machine.durable().clone());
         match catch_panic(|| machine.take_turn(harness, node, at, inputs)) {
             Ok(Ok(TurnOutcome::Persists)) => {
                 if machine.busy.as_ref().is_some_and(|busy| busy.until <= at) {
@@ -182,17 +185,20 @@ impl FastWorld {
             }
             Ok(Ok(TurnOutcome::PowerFails)) => self.crash(harness, node, Boundary::BeforePersist),
             // The harness ordered this disk fault. The error ends the process, which counts as a crash.
-            Ok(Err(_)) if matches!(machine.armed, Boundary::IoError | Boundary::DiskFull) => {
+            Ok(Err(_)) if may_fail => {
                 let boundary = machine.armed;
+                (machine.node, machine.disk) = (None, durable.unwrap_or_default());
                 self.crash(harness, node, boundary);
             }
-            Ok(Err(error)) => harness.node_failed(at, node, error.to_string()),
-            Err(panic) => {
-                // The node may have been lending its disk to a partition.
-                machine.node = None;
-                harness.node_failed(at, node, panic);
-            }
+            Ok(Err(error)) => self.fail(harness, node, error.to_string()),
+            Err(panic) => self.fail(harness, node, panic),
         }
+    }
+
+    /// Ends the run. The node is dropped, because it may have lent its disk to a partition.
+    fn fail(&mut self, harness: &mut Harness, node: usize, text: String) {
+        self.machines[node].node = None;
+        harness.node_failed(self.at, node, text);
     }
 
     /// Takes the frames and requests that wait for a node, as inputs of its next turn.
