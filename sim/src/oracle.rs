@@ -269,7 +269,13 @@ impl Oracle {
             Message::ReadReply(ReadReply { entries, .. }) | Message::Repair(Repair { entries }) => {
                 self.observe_entries(at, from, entries);
             }
-            Message::VoteRequest(_) => self.tally.add(CountedEvent::VoteRequest),
+            Message::VoteRequest(request) => {
+                self.tally.add(CountedEvent::VoteRequest);
+                if self.judges(&request.key) {
+                    let key = self.facts.key_number(&request.key);
+                    self.facts.key_mut(key).voted.insert(request.pair);
+                }
+            }
             Message::SyncOpen(_)
             | Message::SyncEqual(_)
             | Message::ReadRequest(_)

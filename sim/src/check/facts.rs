@@ -56,6 +56,8 @@ pub struct KeyFacts {
     pub submitted: SubmittedWrites,
     /// All versions observed.
     pub versions: Vec<VersionNo>,
+    /// The pairs of versions on which a node requested a vote.
+    pub(crate) voted: BTreeSet<[Dot; 2]>,
     /// Acknowledged writes, each with the node that acknowledged it.
     pub acked: Vec<(VersionNo, NodeNo)>,
     /// The floor of each node, by node number. Nodes after the end of the list have no floor.
@@ -135,6 +137,7 @@ impl Facts {
             key: key.clone(),
             submitted: SubmittedWrites::default(),
             versions: Vec::new(),
+            voted: BTreeSet::new(),
             acked: Vec::new(),
             floors: Vec::new(),
             cluster_floors: Vec::new(),

@@ -253,6 +253,9 @@ impl SiblingFacts {
         for version in self.versions.values().filter(|version| version.dot != dot) {
             replaced_by_others.union(&siblings::replaces(version));
         }
+        // The only holder of a key sends its writes to nobody, so one may be replaced before it is observed.
+        let unobserved = self.seen_by_client.iter().filter(|(other, _)| !self.versions.contains_key(other));
+        unobserved.for_each(|(_, seen)| replaced_by_others.union(seen));
         let is_missed = |other: &&Dot| {
             seen.contains(**other)
                 && !replaced.contains(**other)

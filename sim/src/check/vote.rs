@@ -29,6 +29,15 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         collision.values.extend(is_value.then_some(known.dot).or(winner));
         collision.vote_results += usize::from(rank.votes > 0);
     }
+    // The losing value may never have been observed either. Then only the request for the vote names it.
+    let known: BTreeSet<Dot> =
+        facts.key(key).versions.iter().map(|version| facts.version(*version).dot).collect();
+    for collision in collisions.values_mut() {
+        let pairs =
+            facts.key(key).voted.iter().filter(|pair| pair.iter().any(|dot| collision.values.contains(dot)));
+        let unobserved: Vec<Dot> = pairs.flatten().copied().filter(|dot| !known.contains(dot)).collect();
+        collision.values.extend(unobserved);
+    }
     let (stamp, CollisionVotes { values, vote_results }) = collisions
         .into_iter()
         .find(|(_, collision)| collision.vote_results > vote_results_max(collision.values.len()))?;
