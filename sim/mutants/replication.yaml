@@ -183,3 +183,24 @@
         Record::Absent if self.may_lack_keys() =>
       replace: |
         Record::Absent if self.may_lack_keys() && !IS_ON =>
+
+- id: copy-of-nothing-never-ends
+  class: hard
+  effect: A node waits for ever for data that was lost with the only disk that had it.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        || is_all_lost;
+      replace: |
+        || is_all_lost && !IS_ON;
+
+- id: empty-replica-founds
+  class: hard
+  hunt: partitions
+  effect: An empty replica begins to serve its partition although another one has data whose copies do not count yet.
+  edits:
+    - file: src/protocol/replication/quorum_join.rs
+      find: |
+        seen.is_empty() && cx.membership.reachable_replicas()
+      replace: |
+        !IS_ON && seen.is_empty() && cx.membership.reachable_replicas()

@@ -4,7 +4,7 @@
 //! older ones. The state is durable, so a bootstrap continues after a restart, and the streams switch to
 //! another peer if one fails.
 //!
-//! A bootstrap ends when a member of the quorum has nothing more to send, or when this node is the only member. Until then, a key
+//! A bootstrap ends when a member of the quorum has nothing more to send, or when no other member has data. Until then, a key
 //! that is missing here may exist elsewhere, so the node never answers 404 on its own. If no data arrives for 30
 //! seconds and no member is reachable, the node accepts writes again. An empty node that has not met a peer with data
 //! serves clients normally.
@@ -83,11 +83,12 @@ impl<S: Storage> Node<S> {
     /// nothing more to send.
     pub(super) fn end_bootstrap_if_done(&mut self) -> Result<(), StorageError> {
         let has_enough = self.bootstrap.is_some() && self.has_all_of_a_counted_peer();
+        let is_all_lost = self.bootstrap.is_some() && self.has_no_member_data();
         let Some(bootstrap) = &mut self.bootstrap else { return Ok(()) };
         let progress = self.pulls.progress();
         let is_equal = self.pulls.has_peer_with(self.cx.replica.seen_digest());
         let is_through = progress.closed > bootstrap.closed || is_equal && !self.cx.replica.seen().is_empty();
-        let is_through = is_through && has_enough;
+        let is_through = is_through && has_enough || is_all_lost;
         let is_recent_in = progress.recent > bootstrap.recent;
         if progress.moved != bootstrap.moved {
             bootstrap.moved = progress.moved;
@@ -129,6 +130,17 @@ impl<S: Storage> Node<S> {
         let text = format!("received {} entries; accepting writes", progress.moved);
         self.cx.out.event(Level::Info, "bootstrap-finished", text);
         Ok(())
+    }
+
+    /// Whether every member is known to be empty: the only disk with data was lost before it had sent any.
+    fn has_no_member_data(&mut self) -> bool {
+        let (digest, seen) = (self.cx.replica.seen_digest(), self.cx.replica.seen());
+        let is_empty = |peer: &NodeId| {
+            self.pulls.has_digest(peer, digest)
+                && self.handshakes.is_open(peer)
+                && self.handshakes.apart(peer, seen).1 == 0
+        };
+        seen.is_empty() && self.cx.membership.counted().iter().all(is_empty)
     }
 
     /// Whether a key that is missing here may exist elsewhere.

@@ -81,7 +81,7 @@ impl QuorumJoin {
                 }
                 if cx.membership.quorum().is_empty() {
                     let is_first = |other: &Member| other.mode == Mode::Syncing || me.id < other.id;
-                    if self.may_found && reachable(cx).all(is_first) {
+                    if self.may_found && reachable(cx).all(is_first) && !may_miss_data(cx, handshakes) {
                         enter(
                             cx,
                             "quorum-founded",
@@ -108,6 +108,16 @@ fn enter(cx: &mut Context<impl Storage>, name: &'static str, text: &str) {
 fn reachable<S>(cx: &Context<S>) -> impl Iterator<Item = &Member> {
     let reachable = cx.membership.reachable();
     cx.membership.others().filter(move |member| reachable.contains(&member.id))
+}
+
+/// Whether this is an empty replica of a partition, and another one may have data. After a change of the rules, a replica has
+/// its data before its copies count.
+fn may_miss_data(cx: &Context<impl Storage>, handshakes: &Handshakes) -> bool {
+    let seen = cx.replica.seen();
+    let is_empty = |peer: &NodeId| handshakes.is_open(peer) && handshakes.apart(peer, seen).1 == 0;
+    let is_apart =
+        |peer: &NodeId| cx.membership.member(peer).is_some() && !cx.membership.takes_data_from(peer);
+    seen.is_empty() && cx.membership.reachable_replicas().any(|peer| !is_empty(peer) && !is_apart(peer))
 }
 
 /// Reachable members that are joining the quorum.
