@@ -1,10 +1,13 @@
 //! The changes of one table in key order, for a flush.
-
-use std::cmp::Reverse;
+//!
+//! Keys are scattered in memory, so comparing them is slow. This is a most-significant-digit sort: it copies seven bytes
+//! of each key into a number, and sorts the numbers. It reads further bytes only of keys whose numbers are equal.
 
 use crate::storage::prefetch::{CACHE_LINE_BYTES, prefetch, prefetch_all};
 use crate::storage::{Batch, RowChange};
 
+/// Number of key bytes in one digit. The last byte of a digit says how many bytes of the key are left.
+const DIGIT_BYTES: usize = 7;
 /// Number of changes that are loaded into the processor's cache together.
 const PREFETCHED_CHANGES: usize = 128;
 
@@ -19,6 +22,7 @@ pub struct SortedChanges<'a> {
 
 #[derive(Clone, Copy, Debug)]
 struct SortEntry {
+    digit: u64,
     /// The index of a batch, and the offset of a change in it.
     place: (u32, u32),
 }
@@ -26,14 +30,15 @@ struct SortEntry {
 impl<'a> SortedChanges<'a> {
     /// Sorts batches that all change the same table. Later changes replace earlier ones.
     pub fn new(batches: Vec<&'a Batch>) -> SortedChanges<'a> {
-        let mut keys = Vec::new();
+        let mut entries = Vec::new();
         for (index, batch) in (0..).zip(&batches) {
             prefetch_all(batch.as_bytes());
-            keys.extend(batch.iter_from(0).map(|(offset, change)| (change.key, Reverse((index, offset)))));
+            for (offset, change) in batch.iter_from(0) {
+                entries.push(SortEntry { digit: digit(change.key), place: (index, offset) });
+            }
         }
-        keys.sort_unstable();
-        keys.dedup_by_key(|(key, _)| *key);
-        let entries = keys.into_iter().map(|(_, Reverse(place))| SortEntry { place }).collect();
+        sort(&mut entries, &batches);
+        entries.dedup_by_key(|entry| entry.place);
         SortedChanges { batches, entries, taken: 0, prefetched: 0 }
     }
 
@@ -81,6 +86,38 @@ impl SortEntry {
         let rest = &batches[self.place.0 as usize].as_bytes()[self.place.1 as usize..];
         &rest[..rest.len().min(CACHE_LINE_BYTES + 1)]
     }
+}
+
+/// Sorts entries that have the first digits of their keys. All entries of a key get the place of its last change.
+fn sort(entries: &mut [SortEntry], batches: &[&Batch]) {
+    let mut groups = vec![(entries, DIGIT_BYTES)];
+    while let Some((group, sorted_bytes)) = groups.pop() {
+        group.sort_unstable_by_key(|entry| entry.digit);
+        for equal in group.chunk_by_mut(|one, other| one.digit == other.digit).filter(|equal| equal.len() > 1)
+        {
+            let has_more_bytes = usize::from(equal[0].digit as u8) > DIGIT_BYTES;
+            if has_more_bytes {
+                equal
+                    .chunks_mut(PREFETCHED_CHANGES)
+                    .for_each(|part| read_digits(part, batches, sorted_bytes));
+                groups.push((equal, sorted_bytes + DIGIT_BYTES));
+            } else if let Some(last) = equal.iter().max_by_key(|entry| entry.place) {
+                equal.fill(*last);
+            }
+        }
+    }
+}
+
+fn read_digits(entries: &mut [SortEntry], batches: &[&Batch], skipped_bytes: usize) {
+    prefetch(entries.iter().map(|entry| entry.head(batches)));
+    entries.iter_mut().for_each(|entry| entry.digit = digit(&entry.change(batches).key[skipped_bytes..]));
+}
+
+#[inline]
+fn digit(rest: &[u8]) -> u64 {
+    let padded = || std::array::from_fn(|at| rest.get(at).copied().unwrap_or(0));
+    let bytes = u64::from_be_bytes(rest.first_chunk().copied().unwrap_or_else(padded));
+    bytes & !0xff | rest.len().min(DIGIT_BYTES + 1) as u64
 }
 
 #[cfg(test)]
