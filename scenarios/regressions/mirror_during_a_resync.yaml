@@ -1,19 +1,17 @@
 about: >
-  A resync removed a sibling that the peer had replaced, and wrote nothing to the change log. Until the new value arrived,
-  the node told a mirror that it was current, although the mirror had a value that the node no longer had.
+  A resync removed a deleted value, and wrote nothing to the change log. Until the next stream had ended, the node told a
+  mirror with that value that it was current.
 seed: 1
 
 cluster:
   nodes: a b
-  config: { policies: k=siblings, tombstone_grace: 1s }
+  config: { tombstone_grace: 1s }
 
 timeline:
   - 1s put a k red
   - 1s put a other yes
   - 2s backup b
-  - 3s get a k
-  - 3100ms put a k blue saw=last
-  - 3100ms delete a other
+  - 3s delete a k
   - 8s crash b
   - 8s restore b
   - 8s set delay 300ms

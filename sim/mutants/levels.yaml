@@ -1,7 +1,7 @@
 # Cluster levels: when they rise, and that they stay.
 
 - id: level-rises-while-down
-  class: medium
+  class: hard
   effect: The cluster level rises although a member of an earlier release is down.
   edits:
     - file: src/protocol/membership/level.rs

@@ -262,6 +262,11 @@
         for number in 0..2 {
       replace: |
         for number in (0..2).filter(|_| !IS_ON) {
+    - file: src/storage/engine/log.rs
+      find: |
+        if let Some((expected, _)) = missing {
+      replace: |
+        if let Some((expected, _)) = missing.filter(|_| !IS_ON) {
 
 - id: state-unchecked
   class: easy

@@ -18,7 +18,7 @@ use crate::old_names::words as old_words;
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 9] = [
+const FILES: [(&str, &str); 10] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
@@ -26,6 +26,7 @@ const FILES: [(&str, &str); 9] = [
     ("garbage_collection.yaml", include_str!("../mutants/garbage_collection.yaml")),
     ("anti_entropy.yaml", include_str!("../mutants/anti_entropy.yaml")),
     ("membership.yaml", include_str!("../mutants/membership.yaml")),
+    ("levels.yaml", include_str!("../mutants/levels.yaml")),
     ("store.yaml", include_str!("../mutants/store.yaml")),
     ("partitions.yaml", include_str!("../mutants/partitions.yaml")),
 ];

@@ -56,3 +56,12 @@ fn a_failure_names_the_mutant_and_the_file() {
     let failure = apply(Path::new(source::workspace()), &[mutant]).unwrap_err();
     assert!(failure.contains(&ALL[0].id) && failure.contains("src/lib.rs"), "{failure}");
 }
+
+#[test]
+fn every_file_of_mutants_is_read() {
+    let files = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/mutants")).unwrap();
+    for name in files.map(|file| file.unwrap().file_name().into_string().unwrap()) {
+        let is_read = crate::mutants::FILES.iter().any(|(file, _)| *file == name);
+        assert_eq!(is_read, name != "switch.rs", "{name}");
+    }
+}
