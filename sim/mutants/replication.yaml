@@ -201,6 +201,6 @@
   edits:
     - file: src/protocol/replication/quorum_join.rs
       find: |
-        seen.is_empty() && cx.membership.reachable_replicas()
+        seen.is_empty() && cx.membership.other_replicas()
       replace: |
-        !IS_ON && seen.is_empty() && cx.membership.reachable_replicas()
+        !IS_ON && seen.is_empty() && cx.membership.other_replicas()

@@ -52,10 +52,9 @@ impl Membership {
         self.hosted.as_ref()?.is_reachable.get(id).copied()
     }
 
-    /// The other nodes that have a replica and are reachable, members of the partition or not yet. None outside partitions.
-    pub(crate) fn reachable_replicas(&self) -> impl Iterator<Item = &NodeId> {
-        let replicas = self.hosted.iter().flat_map(|hosted| &hosted.is_reachable);
-        replicas.filter_map(|(id, is_reachable)| is_reachable.then_some(id))
+    /// The other nodes that have a replica, whether or not they are members of the partition yet. None outside partitions.
+    pub(crate) fn other_replicas(&self) -> impl Iterator<Item = &NodeId> {
+        self.hosted.iter().flat_map(|hosted| hosted.is_reachable.keys())
     }
 
     /// Marks the members as down that the node counts as down, unless they have sent something lately.

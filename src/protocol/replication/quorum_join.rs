@@ -117,7 +117,7 @@ fn may_miss_data(cx: &Context<impl Storage>, handshakes: &Handshakes) -> bool {
     let is_empty = |peer: &NodeId| handshakes.is_open(peer) && handshakes.apart(peer, seen).1 == 0;
     let is_apart =
         |peer: &NodeId| cx.membership.member(peer).is_some() && !cx.membership.takes_data_from(peer);
-    seen.is_empty() && cx.membership.reachable_replicas().any(|peer| !is_empty(peer) && !is_apart(peer))
+    seen.is_empty() && cx.membership.other_replicas().any(|peer| !is_empty(peer) && !is_apart(peer))
 }
 
 /// Reachable members that are joining the quorum.
