@@ -119,6 +119,8 @@ pub struct Placement {
     first: Vec<usize>,
     /// The partitions of all rules, in order.
     ids: Vec<PartitionId>,
+    /// The place of each partition in `ids`.
+    numbers: BTreeMap<PartitionId, usize>,
 }
 
 /// A member that can become an owner.
@@ -182,7 +184,8 @@ impl Placement {
                 rules.iter().filter(is_inner).map(|other| other.prefix.as_slice()).collect();
             ids.extend((0..rule.partitions).map(|number| id(rule, number, &inner)));
         }
-        Ok(Placement { rules, first, ids })
+        let numbers = ids.iter().copied().zip(0..).collect();
+        Ok(Placement { rules, first, ids, numbers })
     }
 
     /// Whether every member holds every key.
@@ -202,7 +205,7 @@ impl Placement {
 
     /// The number of a partition; `None` if the rules do not define it.
     pub fn number(&self, partition: PartitionId) -> Option<usize> {
-        self.ids.iter().position(|id| *id == partition)
+        self.numbers.get(&partition).copied()
     }
 
     /// The number of the partition to which a key belongs; `None` if every member holds it.

@@ -60,6 +60,8 @@ pub struct PartitionedNode<S> {
     main: Node<PartitionStore<S>>,
     settings: Settings,
     own: PlacementSettings,
+    /// Digest of the partitions that the rules define.
+    rules_digest: u64,
     held: BTreeMap<PartitionId, HeldPartition<S>>,
     /// Partitions that were dropped and still have rows on the disk.
     dropped: BTreeSet<PartitionId>,
@@ -133,7 +135,8 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<PartitionedNode<S>, StorageError> {
         let moved = apply_rules(&mut store, &own.placement)?;
         let store = PartitionStore::new(Box::new(store), PartitionId::UNPLACED);
-        let of_main = Settings { placement: own.placement.digest(), ..settings.clone() };
+        let rules_digest = own.placement.digest();
+        let of_main = Settings { placement: rules_digest, ..settings.clone() };
         let main = Node::open(store, of_main, rng, now)?;
         let disk = main.store().whole();
         let (stored, dropped) = (partition::stored_partitions(disk)?, partition::dropped(disk)?);
@@ -143,6 +146,7 @@ impl<S: Storage> PartitionedNode<S> {
             main,
             settings,
             own,
+            rules_digest,
             held: BTreeMap::new(),
             dropped: dropped.into_iter().collect(),
             deleted_at: None,

@@ -140,7 +140,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The members whose rules define the same partitions, with this node.
     pub(super) fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
-        let partitions = self.own.placement.digest();
+        let partitions = self.rules_digest;
         let membership = self.main.membership();
         let members = membership.others().chain([membership.me()]);
         let members = members.filter(|member| member.state <= MemberState::Down);
@@ -150,7 +150,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The members whose rules define other partitions. They may hold any key.
     fn with_other_rules(&self) -> impl Iterator<Item = &NodeId> {
-        let partitions = self.own.placement.digest();
+        let partitions = self.rules_digest;
         let members = self.main.membership().others().filter(|member| member.state <= MemberState::Down);
         let differs =
             move |member: &&Member| member.placement.as_ref().is_none_or(|it| it.partitions != partitions);
@@ -326,7 +326,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// Tells the other members which replicas this node has.
     pub(super) fn announce(&mut self, now: Now) {
         let mut record = MemberPlacement {
-            partitions: self.own.placement.digest(),
+            partitions: self.rules_digest,
             labels: self.own.labels.clone(),
             capacity: self.capacity(),
             replicas: Vec::new(),
