@@ -69,6 +69,11 @@ impl Hlc {
         self.drift_max
     }
 
+    /// Whether each timestamp that is issued now is later than this one.
+    pub(crate) fn is_past(&self, stamp: Stamp, now: Now) -> bool {
+        stamp <= wall(now)
+    }
+
     /// Whether a timestamp is more than `drift_max` ahead of the wall clock.
     pub fn is_far(&self, stamp: Stamp, now: Now) -> bool {
         stamp.millis > now.wall.after(self.drift_max).0

@@ -10,6 +10,7 @@ mod merging;
 mod quarantine;
 mod retired;
 mod seen;
+mod watermarks;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -105,6 +106,8 @@ pub struct Replica {
     collected: DotSet,
     /// Origins whose stored ranges in `collected` are outdated.
     uncollected: BTreeSet<Origin>,
+    /// The latest of all GC watermarks; `None` until a write needs it.
+    latest_watermark: Option<Stamp>,
     digest: Option<u64>,
     clock: Hlc,
     origin: Option<Origin>,
@@ -164,6 +167,7 @@ impl Replica {
             unsaved: BTreeSet::new(),
             last_ranges: Vec::new(),
             has_retired: false,
+            latest_watermark: None,
             digest: None,
             clock,
             origin: None,
@@ -262,7 +266,9 @@ impl Replica {
         }
         // The record no longer shows a delete that was garbage-collected. The new write still needs a later timestamp
         // than that delete.
-        floor = floor.max(rows::gc_watermark(store, rows::chunk(&key))?);
+        if self.has_watermark_ahead(now, store)? {
+            floor = floor.max(rows::gc_watermark(store, rows::chunk(&key))?);
+        }
         if let Saw::Token(token) = saw {
             floor = floor.max(token.stamp);
         }

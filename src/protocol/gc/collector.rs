@@ -312,7 +312,7 @@ impl Round {
                 dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key, &row)?);
             } else if let Some(stamp) = waiting_tombstone(cx, &record) {
                 // A node that adopts the cut may never receive it.
-                evidence::record(&mut cx.store, handshakes.level(), &key, stamp)?;
+                evidence::record_in(cx, handshakes.level(), &key, stamp)?;
             }
         }
         if let Some(twice) = &self.twice {
@@ -391,7 +391,7 @@ fn drop_one(
         cx.store.apply(batch)?;
         return Ok(false);
     };
-    evidence::record(&mut cx.store, level, key, version.stamp)?;
+    evidence::record_in(cx, level, key, version.stamp)?;
     let left = row.versions.iter().filter(|held| held.dot != dot).cloned().collect();
     let after = Row { versions: left };
     cx.replica.set_row(&mut cx.store, key, &after, &row.versions)?;

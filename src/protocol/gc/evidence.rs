@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 
 use crate::model::{ClusterLevel, DotSet, Key, Stamp};
+use crate::protocol::context::Context;
 use crate::protocol::wire::message::{Evidence, HeldVersion};
 use crate::storage::rows::evidence::{self, Gaps, KeyHash};
 use crate::storage::{Batch, Read, Storage, StorageError, rows};
@@ -22,7 +23,18 @@ pub(crate) fn is_kept(level: ClusterLevel) -> bool {
 }
 
 /// Records that a tombstone or an expired version is removed for good.
-pub(crate) fn record(
+pub(crate) fn record_in(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+    stamp: Stamp,
+) -> Result<(), StorageError> {
+    cx.replica.note_watermark(stamp);
+    record(&mut cx.store, level, key, stamp)
+}
+
+/// Stores the evidence of such a version, and raises its GC watermark.
+fn record(
     store: &mut impl Storage,
     level: ClusterLevel,
     key: &Key,

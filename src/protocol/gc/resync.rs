@@ -292,6 +292,7 @@ impl Resync {
         for (chunk, stamp) in chunks.iter().filter(|(chunk, _)| *chunk < rows::CHUNKS) {
             if stamp.millis <= Stamp::MILLIS_MAX && rows::gc_watermark(&cx.store, *chunk)? < *stamp {
                 rows::put_gc_watermark(&mut batch, *chunk, *stamp);
+                cx.replica.note_watermark(*stamp);
             }
         }
         cx.store.apply(batch)?;

@@ -104,7 +104,7 @@ impl Removal {
                     cx.replica.is_over(cx.now, version) && !cx.replica.clock().is_far(version.stamp, cx.now);
                 if is_over && !cx.replica.policy(&key).is_history() {
                     // The peer may have collected it after it had sent its evidence.
-                    evidence::record(&mut cx.store, level, &key, version.stamp)?;
+                    evidence::record_in(cx, level, &key, version.stamp)?;
                 }
                 if cx.replica.policy(&key) != Policy::Lww && !version.tombstone {
                     // Under these policies, the peer gives the same verdict for a value that it has replaced.
