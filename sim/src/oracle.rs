@@ -290,6 +290,10 @@ impl Oracle {
             | Message::ResyncCheck(_)
             | Message::ResyncVerdicts(_)
             | Message::Partition(_)
+            | Message::Bundle(_)
+            | Message::SharedDigest(_)
+            | Message::PartitionDigests(_)
+            | Message::PartitionChanged
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_)
             | Message::NoticeBatch(_)
@@ -500,6 +504,9 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Broadcast(_)
         | Request::Listen
         | Request::Copies { .. }
+        | Request::CountCopies { .. }
+        | Request::RecentWrites { .. }
+        | Request::AwaitChanges { .. }
         | Request::Partitions { .. } => None,
     }
 }

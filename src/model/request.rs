@@ -19,7 +19,7 @@ use super::notice::Notice;
 use super::placement::PartitionId;
 use super::procedure::Procedure;
 use super::steps::{AtomicStep, StepCondition, StepOutcome};
-use super::time::Stamp;
+use super::time::{Instant, Stamp};
 use super::timing::Timing;
 use super::version::{Entry, Version, VersionId};
 
@@ -242,6 +242,12 @@ pub enum Request {
         /// The deadline changes only if this condition holds.
         condition: Condition,
     },
+    /// Counts the reachable replicas that have some writes, and all earlier ones of their origins. The reply is the lowest
+    /// count of any partition. Forwarded from cluster level 3 on.
+    CountCopies {
+        /// The writes, in the order of their partitions.
+        writes: Vec<(PartitionId, Dot)>,
+    },
     // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
     /// Keeps a cursor of changes that is too long for its client.
     #[serde(skip)]
@@ -331,6 +337,18 @@ pub enum Request {
     Copies {
         /// The last write of interest; `None` for the latest one.
         through: Option<Dot>,
+    },
+    /// Returns the last writes to each partition that this process has made or forwarded.
+    #[serde(skip)]
+    RecentWrites {
+        /// Earlier writes may be left out.
+        since: Instant,
+    },
+    /// Waits until a partition whose changes this node has read may have further ones. The reply counts as the next `known`.
+    #[serde(skip)]
+    AwaitChanges {
+        /// The number in the last reply.
+        known: u64,
     },
 }
 
@@ -520,6 +538,9 @@ pub enum Reply {
         /// The number of other members that have it and all before it.
         members: usize,
     },
+    /// The result of a [`Request::RecentWrites`].
+    #[serde(skip)]
+    RecentWrites(Vec<(PartitionId, Dot)>),
 }
 
 /// The reason why a request was not carried out as requested.

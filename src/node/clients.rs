@@ -118,6 +118,10 @@ impl<S: Storage> Node<S> {
             }
             Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
             Request::Copies { through } => self.on_copies(id, through),
+            Request::CountCopies { .. } | Request::RecentWrites { .. } | Request::AwaitChanges { .. } => {
+                let refusal = Refusal::Policy("this request needs placement rules".into());
+                self.cx.out.reply(id, Reply::Refused(refusal));
+            }
             // The cursors of a node without partitions are short.
             Request::Cursor { .. } => self.cx.out.reply(id, Reply::Cursor(None)),
             Request::KeepCursor { .. } => self.cx.out.reply(id, Reply::CursorKept(None)),
@@ -278,8 +282,8 @@ impl<S: Storage> Node<S> {
         self.handshakes.set_timing(timing.clone());
         self.sessions.set_timing(self.cx.now, timing.clone());
         self.votes.set_patience(timing.vote_max);
-        self.next_scrub = timing.scrub_interval.map(|interval| self.cx.now.mono + interval);
         self.settings.timing = timing;
+        self.next_scrub = super::timers::next_scrub(&self.settings, self.cx.now);
         self.cx.out.event(Level::Info, "timers-changed", "the new intervals apply from now on".into());
     }
 

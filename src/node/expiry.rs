@@ -76,6 +76,7 @@ impl<S: Storage> Node<S> {
         if now != self.expiry.last {
             self.follow_wall_clock(now)?;
         }
+        self.wake(now);
         self.cx.now = now;
         self.cx.replica.correct_clock(now);
         match self.expiry.sweep {

@@ -24,6 +24,9 @@ impl<S: Storage> Node<S> {
 
     /// Raises the level of a partition's replica to that of the node which holds it.
     pub(crate) fn follow_level(&mut self, now: Now, level: ClusterLevel) -> Result<(), StorageError> {
+        if level >= ClusterLevel::THIRD {
+            self.sessions.await_differences();
+        }
         if level <= self.cluster_level() {
             return Ok(());
         }

@@ -19,6 +19,7 @@ pub mod settings;
 mod state_machine;
 pub(crate) mod steps;
 mod sync;
+mod timers;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -76,9 +77,8 @@ pub struct Node<S> {
     handoff: Handoff,
     /// Start of the chunk that the scrub checks next.
     scrub_at: Vec<u8>,
+    /// `None` in the replica of a partition. Its node decides when it scrubs.
     next_scrub: Option<Instant>,
-    /// Number of scrub intervals between two chunks. The partitions of a node share its scrub.
-    scrub_share: u32,
     /// The last key in quarantine that the scrub has checked.
     quarantine_at: Option<Key>,
     resync: Resync,
@@ -91,6 +91,8 @@ pub struct Node<S> {
     expiry: expiry::ExpiryGuard,
     leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
+    /// Whether this is the replica of a partition, and its periodic timers wait for its next input.
+    is_dormant: bool,
 }
 
 impl<S: Storage> StateMachine for Node<S> {
@@ -199,11 +201,11 @@ impl<S: Storage> Node<S> {
             has_been_filled,
             bootstrap: None,
             scrub_at: Vec::new(),
-            scrub_share: 1,
             quarantine_at: None,
-            next_scrub: settings.timing.scrub_interval.map(|interval| now.mono + interval),
+            next_scrub: timers::next_scrub(&settings, now),
             leaving: None,
             disk: disk_full::DiskState::Enough,
+            is_dormant: false,
             settings,
         };
         if is_filling {
@@ -249,31 +251,6 @@ impl<S: Storage> Node<S> {
         let actions = self.cx.out.take();
         let outputs = actions.into_iter().filter_map(|action| self.output(action)).collect();
         Ok(Flushed { persist_takes, outputs })
-    }
-
-    /// The time of the next [`Input::Tick`], if no other input comes first.
-    pub fn next_wakeup(&self) -> Option<Instant> {
-        let wakeups = [
-            self.cx.membership.next_wakeup(),
-            self.pulls.next_wakeup(),
-            self.handshakes.next_wakeup(),
-            Some(self.sessions.next_wakeup()),
-            self.reads.next_wakeup(),
-            self.quorum_join.next_wakeup(&self.cx.membership),
-            self.handoff.next_wakeup(),
-            self.next_scrub,
-            self.resync.next_wakeup(),
-            self.collector.next_wakeup(),
-            self.retirement.next_wakeup(),
-            self.bootstrap.as_ref().map(|bootstrap| bootstrap.stalls_at),
-            self.acks.next_wakeup(),
-            self.broadcasts.next_wakeup(),
-            self.votes.next_wakeup(),
-            self.disk.next_wakeup(),
-            self.expiry.next_wakeup(),
-            self.leaving.as_ref().map(leaving::Leaving::next_wakeup),
-        ];
-        wakeups.into_iter().flatten().min()
     }
 
     /// The node's id.

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rand::{Rng, RngExt};
+use rand::Rng;
 
 use super::{BootstrapStreams, Level, Node};
 use crate::model::{
-    Address, Member, MemberPlacement, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState, Stamp,
+    Address, Dot, DotSet, Member, MemberPlacement, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState,
+    Stamp,
 };
 use crate::protocol::membership::Membership;
 use crate::storage::Storage;
@@ -53,13 +54,30 @@ impl<S: Storage> Node<S> {
         self.cx.membership.plan_pings(self.cx.now, is_in_step);
     }
 
-    /// Scrubs one chunk in this many intervals, beginning at a random moment.
-    pub(crate) fn share_scrub(&mut self, now: Now, share: u32) {
-        if std::mem::replace(&mut self.scrub_share, share) != share {
-            let part = f64::from(share) * self.cx.rng.random_range(0.0..1.0);
-            self.next_scrub =
-                self.settings.timing.scrub_interval.map(|interval| now.mono + interval.mul_f64(part));
+    /// A value that changes whenever a client that follows the changes may get further.
+    pub(crate) fn change_mark(&mut self) -> (u64, u64) {
+        (self.cx.replica.log().end(), self.cx.replica.seen_digest())
+    }
+
+    /// The last write of this process.
+    pub(crate) fn last_write(&self) -> Option<Dot> {
+        self.cx.replica.last_write()
+    }
+
+    /// Number of reachable members that have seen these writes and all earlier ones of their origins, with this node.
+    pub(crate) fn copies_of(&self, writes: impl Iterator<Item = Dot>) -> u64 {
+        let mut dots = DotSet::default();
+        for last in writes.filter(|last| (1..=Dot::SEQ_MAX).contains(&last.seq)) {
+            dots.insert_run(last.origin, 1, last.seq);
         }
+        let peers = self.cx.membership.data_peers();
+        let others = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
+        others as u64 + u64::from(dots.minus(self.cx.replica.seen()).count() == 0)
+    }
+
+    /// Whether the replica answers clients, and has all data.
+    pub(crate) fn is_readable(&self) -> bool {
+        self.is_serving() && !self.may_lack_keys()
     }
 
     /// Changes the partitions in this node's member record.

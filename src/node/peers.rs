@@ -50,6 +50,10 @@ impl<S: Storage> Node<S> {
             Message::NoticeReceipt(receipt) => self.broadcasts.on_receipt(from, receipt),
             Message::Data(_)
             | Message::Partition(_)
+            | Message::Bundle(_)
+            | Message::SharedDigest(_)
+            | Message::PartitionDigests(_)
+            | Message::PartitionChanged
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_) => cx.out.count("messages_malformed", 1),
             Message::SyncOpen(open) => sessions.on_sync_open(cx, handshakes, from, open)?,

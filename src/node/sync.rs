@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use super::buggify::RareBehavior;
-use super::{Node, is_due};
-use crate::model::{Ack, Dot, Entry, Key, NodeId, Refusal, Reply, RequestId};
+use super::{Node, is_due, timers};
+use crate::model::{Ack, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
 use crate::protocol::Message;
+use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::send_ahead;
@@ -31,11 +32,32 @@ impl<S: Storage> Node<S> {
             self.reads.on_tick(cx);
         }
         if is_due(self.next_scrub, now) {
-            self.next_scrub =
-                self.settings.timing.scrub_interval.map(|interval| now.mono + interval * self.scrub_share);
+            self.next_scrub = timers::next_scrub(&self.settings, now);
             self.scrub_step()?;
         }
         Ok(())
+    }
+
+    /// Lets the replica of a partition scrub one chunk.
+    pub(crate) fn scrub(&mut self, now: Now) -> Result<(), StorageError> {
+        self.set_time(now)?;
+        self.check_disk()?;
+        self.scrub_step()?;
+        self.follow_up()
+    }
+
+    /// A digest that is equal on this node and a peer if they have the same handshake and the same rows. `None` unless
+    /// the handshake is open.
+    pub(crate) fn digest_with(&self, peer: &NodeId) -> Result<Option<u64>, StorageError> {
+        let Some(handshake) = self.handshakes.number(peer).filter(|_| self.handshakes.is_open(peer)) else {
+            return Ok(None);
+        };
+        Ok(Some(handshake ^ scheduler::fingerprint_for(&self.cx, &self.handshakes, peer)?))
+    }
+
+    /// Plans a sync session with a peer whose digest differs.
+    pub(crate) fn on_difference(&mut self, now: Now, peer: &NodeId) {
+        self.sessions.on_difference(now, peer);
     }
 
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds

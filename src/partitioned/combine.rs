@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::PartitionedNode;
-use super::replies::{add_imported, add_synced, common_prefix, limit_changes, merge_records};
+use super::replies::{add_imported, add_synced, common_prefix, count_in, limit_changes, merge_records};
 use super::requests::is_read_part;
 use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH_PAUSE};
 use crate::model::{
@@ -79,7 +79,7 @@ impl<S: Storage> PartitionedNode<S> {
                 Request::Sync { .. } => self.deliver_here(now, partition, request, recipient)?,
                 request if self.serves(partition) => {
                     // The node that serves the first partition of a part serves all of them.
-                    let reply = self.read_here(&request)?;
+                    let reply = self.read_here(&recipient, &request)?;
                     self.answer(now, recipient, reply)?;
                 }
                 request => self.deliver(now, partition, request, recipient)?,
@@ -142,6 +142,10 @@ impl<S: Storage> PartitionedNode<S> {
                         is_partial: false,
                     }
                 }
+                Request::CountCopies { writes } => {
+                    let writes = writes.iter().filter(|(partition, _)| partitions.contains(partition));
+                    Request::CountCopies { writes: writes.copied().collect() }
+                }
                 _ => Request::Count { partitions },
             };
             (first, request)
@@ -156,6 +160,9 @@ impl<S: Storage> PartitionedNode<S> {
     fn partitions_of(&self, request: &Request) -> Vec<PartitionId> {
         match request {
             Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
+            Request::CountCopies { writes } => {
+                writes.chunk_by(|one, other| one.0 == other.0).map(|writes| writes[0].0).collect()
+            }
             Request::List { partitions, .. } if !partitions.is_empty() => partitions.clone(),
             Request::List { query, .. } => {
                 let (mut partitions, has_others) = self.own.placement.below(&common_prefix(query));
@@ -221,10 +228,8 @@ impl<S: Storage> PartitionedNode<S> {
                 });
                 Reply::Changes(limit_changes(changes.flatten().collect(), &after, bounds))
             }
-            Request::Count { .. } => {
-                let keys = replies.iter().map(|reply| if let Reply::Count(keys) = reply { *keys } else { 0 });
-                Reply::Count(keys.sum())
-            }
+            Request::Count { .. } => Reply::Count(replies.iter().map(count_in).sum()),
+            Request::CountCopies { .. } => Reply::Count(replies.iter().map(count_in).min().unwrap_or(0)),
             Request::Import { .. } => Reply::Imported(replies.iter().fold(Imported::default(), add_imported)),
             _ => Reply::Synced(replies.into_iter().fold(SyncReport::default(), add_synced)),
         };

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use super::*;
-use crate::model::Ack;
+use crate::model::{Ack, Request, Timing};
 use crate::protocol::wire::message::Gossip;
+use crate::storage::{Table, rows};
 use crate::testing::partitions::{PartitionedCluster, id, key, put, rule};
 
 fn secs(seconds: u64) -> Duration {
@@ -72,4 +73,63 @@ fn a_member_whose_partitions_are_heard_is_not_suspected() {
     assert!(
         cluster.events.iter().all(|(.., event)| !["member-suspect", "member-down"].contains(&event.name))
     );
+}
+
+fn timers(cluster: &PartitionedCluster) -> usize {
+    cluster.names().into_iter().map(|name| cluster.node(name).wakeups.len()).sum()
+}
+
+#[test]
+fn idle_partitions_have_no_timer_and_no_sync_session() {
+    let mut cluster = PartitionedCluster::with_rules("a b c", 4, vec![rule("", 16, 3, None)]);
+    cluster.put('a', "k", "1");
+    cluster.run(secs(5));
+    assert_eq!(timers(&cluster), 0);
+    let before = cluster.partition_messages();
+    cluster.run(Timing::default().sync_interval);
+    assert_eq!(cluster.partition_messages(), before);
+
+    let (condition, timeout) = (Default::default(), secs(1));
+    cluster.ask('a', Request::Delete { key: key("k"), condition, ack: Ack::Local, timeout });
+    cluster.run(secs(2));
+    assert_eq!(timers(&cluster), 3, "the tombstone waits for garbage collection");
+    cluster.run(secs(20));
+    assert_eq!(cluster.latest('b', &[key("k")]), [None]);
+    assert_eq!(timers(&cluster), 0);
+}
+
+#[test]
+fn the_shared_digest_finds_a_row_that_a_disk_has_lost() {
+    let mut cluster = PartitionedCluster::with_rules("a b", 5, vec![rule("", 16, 2, None)]);
+    (0..40).for_each(|number| drop(cluster.put('a', &format!("k{number}"), "v")));
+    cluster.run(secs(2));
+    cluster.crash('b');
+    let (mut disk, damaged) = (cluster.backup('b'), cluster.own_mut('b').placement.partition_of(b"k7"));
+    let mut lost = Batch::default();
+    lost.remove(Table::Records, "k7");
+    rows::remove_root(&mut lost);
+    for row in lost.iter() {
+        disk.rows_mut(Table::Partitions).remove(&partition::place(damaged, row.table, row.key)).unwrap();
+    }
+    cluster.replace_disk('b', Some(disk));
+    cluster.start('b');
+    cluster.run(secs(10));
+    assert_eq!(cluster.get('b', "k7"), "-");
+
+    let before = cluster.partition_messages();
+    cluster.run(Timing::default().sync_interval);
+    assert_eq!(cluster.get('b', "k7"), "v");
+    assert!(cluster.partition_messages() - before < 16, "only one partition is compared");
+}
+
+#[test]
+fn the_time_for_which_a_partition_was_dormant_is_no_downtime() {
+    let mut cluster = PartitionedCluster::with_rules("a b c", 6, vec![rule("", 1, 3, None)]);
+    cluster.run(secs(700));
+    cluster.crash('c');
+    cluster.run(secs(5));
+    let replica = &cluster.node('a').held.values().next().unwrap().node;
+    let member = replica.membership().member(&id('c')).unwrap();
+    assert!(member.state == MemberState::Down && member.down_ms < 5000, "{member:?}");
+    assert!(replica.counters().iter().all(|(name, _)| *name != "stalls"));
 }

@@ -5,21 +5,26 @@
 //!
 //! One more [`Node`] belongs to the whole cluster. It knows all members, and holds the keys that no rule places. `moves`
 //! compares the owners of each partition with the replicas that exist. `requests` sends the requests of clients to the
-//! replicas, on this node or on others.
+//! replicas, on this node or on others. `upkeep` does the periodic work of all replicas.
 
 mod boundary;
+mod bundles;
 mod combine;
 mod copies;
 mod departure;
 mod kept_cursors;
 mod links;
 mod moves;
+mod part_reads;
 mod reasons;
+mod recent_writes;
 mod repeats;
 mod replies;
 mod requests;
 mod servers;
 mod spreading;
+mod upkeep;
+mod watchers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,12 +37,15 @@ use crate::protocol::Message;
 use crate::protocol::wire::message::PartitionMessage;
 use crate::storage::partition::{self, PartitionStore};
 use crate::storage::split::apply_rules;
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Batch, Storage, StorageError};
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
 use links::Links;
+use recent_writes::RecentWrites;
 use repeats::ForwardedWrites;
 use spreading::{Recipient, Spreading};
+use upkeep::Upkeep;
+use watchers::ChangeWatchers;
 
 /// Maximum number of bytes in flight on one stream to a replica. A node can receive many streams at once.
 const STREAM_CREDIT: u32 = 256 << 10;
@@ -97,6 +105,11 @@ pub struct PartitionedNode<S> {
     cursors: KeptCursors,
     spreading: Spreading,
     forwarded_writes: ForwardedWrites,
+    recent_writes: RecentWrites,
+    watchers: ChangeWatchers,
+    upkeep: Upkeep,
+    /// Whether the stored list of readable partitions is outdated.
+    has_unsaved_readable: bool,
     /// Whether the events of replicas with level `info` are reported, too.
     reports_all: bool,
     /// The latest timestamp of all partitions.
@@ -110,9 +123,12 @@ pub struct PartitionedNode<S> {
 #[derive(Debug)]
 struct HeldPartition<S> {
     node: Node<PartitionStore<S>>,
+    /// `None` while it is dormant.
     wakeup: Option<Instant>,
     /// The state that other members know.
     announced: ReplicaState,
+    /// Whether clients may read it from snapshots.
+    is_readable: bool,
     /// Whether this node should drop its replica.
     is_losing: bool,
     /// Members of the partition that do not answer. They may have dropped their replica.
@@ -134,6 +150,8 @@ impl<S: Storage> PartitionedNode<S> {
         now: Now,
     ) -> Result<PartitionedNode<S>, StorageError> {
         let moved = apply_rules(&mut store, &own.placement)?;
+        // The list of an earlier process may be wrong. Opening the main replica makes its removal durable.
+        partition::clear_readable(&mut store)?;
         let store = PartitionStore::new(Box::new(store), PartitionId::UNPLACED);
         let rules_digest = own.placement.digest();
         let of_main = Settings { placement: rules_digest, ..settings.clone() };
@@ -143,6 +161,7 @@ impl<S: Storage> PartitionedNode<S> {
         let cursors = KeptCursors::load(disk)?;
         let mut node = PartitionedNode {
             replicas_level: main.cluster_level(),
+            upkeep: Upkeep::new(&settings.timing, now),
             main,
             settings,
             own,
@@ -168,6 +187,9 @@ impl<S: Storage> PartitionedNode<S> {
             cursors,
             spreading: Spreading::new(&rng),
             forwarded_writes: ForwardedWrites::default(),
+            recent_writes: RecentWrites::default(),
+            watchers: ChangeWatchers::default(),
+            has_unsaved_readable: false,
             reports_all: false,
             clock: Stamp::default(),
             outputs: Vec::new(),
@@ -275,6 +297,21 @@ impl<S: Storage> PartitionedNode<S> {
                 }
                 self.input(now, partition, Input::Message { from, message: *message })
             }
+            Message::Bundle(messages) => {
+                messages.into_iter().try_for_each(|message| self.on_message(now, from.clone(), message))
+            }
+            Message::SharedDigest(_) | Message::PartitionDigests(_) | Message::PartitionChanged
+                if !self.is_member(&from) =>
+            {
+                self.main.count("messages_from_strangers");
+                Ok(())
+            }
+            Message::SharedDigest(digest) => self.on_shared_digest(&from, digest),
+            Message::PartitionDigests(digests) => self.on_partition_digests(now, &from, digests),
+            Message::PartitionChanged => {
+                self.watchers.wake(&self.settings.id);
+                Ok(())
+            }
             Message::ForwardedRequest(forwarded) => self.on_forwarded(now, &from, forwarded),
             Message::ForwardedReply(reply) => {
                 self.on_answer(now, &from)?;
@@ -286,6 +323,48 @@ impl<S: Storage> PartitionedNode<S> {
             }
             message => self.main.handle(now, Input::Message { from, message }),
         }
+    }
+
+    /// Ends the turn of a replica. Returns whether its state differs from the announced one.
+    fn flush_replica(&mut self, now: Now, partition: PartitionId) -> Result<bool, StorageError> {
+        let Some(flushed) = self.run(partition, |node| finish_turn(node, now))? else { return Ok(false) };
+        self.touched.remove(&partition);
+        self.on_outputs(now, partition, flushed.outputs)?;
+        let Some(held) = self.held.get_mut(&partition) else {
+            self.copies.update(now.mono, partition, None);
+            return Ok(false);
+        };
+        // A replica that this node will drop needs no more data, unless it is in the quorum. Others wait for it then.
+        let is_kept = !held.is_losing || held.node.is_in_quorum();
+        self.copies.update(now.mono, partition, held.node.bootstrap_progress().filter(|_| is_kept));
+        let before = std::mem::replace(&mut held.wakeup, held.node.rest());
+        if before != held.wakeup {
+            if let Some(at) = before {
+                self.wakeups.remove(&(at, partition));
+            }
+            self.wakeups.extend(held.wakeup.map(|at| (at, partition)));
+        }
+        let is_readable = held.node.is_readable();
+        self.has_unsaved_readable |= std::mem::replace(&mut held.is_readable, is_readable) != is_readable;
+        self.watchers.on_turn(partition, &mut held.node);
+        self.recent_writes.extend(now.mono, partition, held.node.last_write());
+        let members = held.node.membership().others();
+        let down = members.filter(|member| member.state == MemberState::Down);
+        let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
+        self.has_changed |= down != held.down;
+        held.down = down;
+        Ok(held.node.replica_state() != held.announced)
+    }
+
+    /// Stores which partitions clients may read from snapshots, in the turn that changes this.
+    fn save_readable(&mut self) -> Result<(), StorageError> {
+        if !std::mem::take(&mut self.has_unsaved_readable) {
+            return Ok(());
+        }
+        let readable = self.held.iter().filter(|(_, held)| held.is_readable);
+        let mut batch = Batch::default();
+        partition::put_readable(&mut batch, readable.filter_map(|(id, _)| self.own.placement.number(*id)));
+        self.main.store_mut().apply(batch)
     }
 
     /// Handles the outputs of a replica.
@@ -342,11 +421,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             Input::Message { from, message } => self.on_message(now, from, message)?,
             Input::Tick => {
                 self.main.handle(now, Input::Tick)?;
-                let due = self.wakeups.iter().take_while(|(at, _)| *at <= now.mono);
-                let due: Vec<PartitionId> = due.map(|(_, partition)| *partition).collect();
-                for partition in due {
-                    self.input(now, partition, Input::Tick)?;
-                }
+                self.tick_replicas(now)?;
                 self.continue_requests(now)?;
             }
         }
@@ -359,30 +434,19 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             self.main.membership().me().placement.as_ref().map(|own| own.capacity) != Some(self.capacity());
         // The replicas write to the same transaction. Nothing leaves before the main replica has persisted it.
         while let Some(partition) = self.touched.pop_first() {
-            let Some(flushed) = self.run(partition, |node| finish_turn(node, now))? else { continue };
-            self.touched.remove(&partition);
-            self.on_outputs(now, partition, flushed.outputs)?;
-            // A replica that this node will drop needs no more data, unless it is in the quorum. Others wait for it then.
-            let kept = self.held.get(&partition).filter(|held| !held.is_losing || held.node.is_in_quorum());
-            let progress = kept.and_then(|held| held.node.bootstrap_progress());
-            self.copies.update(now.mono, partition, progress);
-            if let Some(held) = self.held.get_mut(&partition) {
-                if let Some(at) = std::mem::replace(&mut held.wakeup, held.node.next_wakeup()) {
-                    self.wakeups.remove(&(at, partition));
-                }
-                self.wakeups.extend(held.wakeup.map(|at| (at, partition)));
-                has_news |= held.node.replica_state() != held.announced;
-                let members = held.node.membership().others();
-                let down = members.filter(|member| member.state == MemberState::Down);
-                let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
-                self.has_changed |= down != held.down;
-                held.down = down;
-            }
+            has_news |= self.flush_replica(now, partition)?;
         }
         if has_news || self.has_changed {
             self.announce(now);
         }
+        self.save_readable()?;
+        if self.main.membership().has_changed() {
+            // A node that was asked for changes may have restarted, or may no longer serve a partition.
+            self.watchers.wake(&self.settings.id);
+        }
         let Flushed { persist_takes, outputs } = finish_turn(&mut self.main, now)?;
+        self.watchers.on_turn(PartitionId::UNPLACED, &mut self.main);
+        self.recent_writes.extend(now.mono, PartitionId::UNPLACED, self.main.last_write());
         let is_counted = matches!(self.main.membership().me().quorum, QuorumState::Counted(_));
         self.has_changed |= is_counted != self.is_counted;
         self.is_counted = is_counted;
@@ -400,12 +464,20 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
                 output => self.outputs.push(output),
             }
         }
-        Ok(Flushed { persist_takes, outputs: std::mem::take(&mut self.outputs) })
+        self.tell_watchers(now)?;
+        let outputs = std::mem::take(&mut self.outputs);
+        let outputs = if self.has_third_level() { bundles::bundled(outputs) } else { outputs };
+        Ok(Flushed { persist_takes, outputs })
     }
 
     fn next_wakeup(&self) -> Option<Instant> {
         let held = self.wakeups.first().map(|(at, _)| *at).into_iter();
-        let own = [self.main.next_wakeup(), self.spreading.next_wakeup(), self.next_move()];
+        let own = [
+            self.main.next_wakeup(),
+            self.spreading.next_wakeup(),
+            self.next_move(),
+            Some(self.upkeep.next_wakeup()),
+        ];
         held.chain(own.into_iter().flatten()).min()
     }
 

@@ -30,9 +30,6 @@ const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Maximum number of reasons in the status for which keys cannot be reached.
 const UNSERVED_REASONS_MAX: usize = 3;
 
-/// Maximum number of chunks that the replicas of a node scrub together in one interval.
-const SCRUBS_MAX: usize = 8;
-
 /// The facts about the other nodes that a replica needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ReplicaSurroundings {
@@ -45,7 +42,6 @@ pub(super) struct ReplicaSurroundings {
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
-    scrub_share: u32,
 }
 
 impl ReplicaSurroundings {
@@ -57,7 +53,6 @@ impl ReplicaSurroundings {
         node.set_seeds(now, self.seeds);
         node.set_may_found(self.may_found);
         node.set_holders(self.holders);
-        node.share_scrub(now, self.scrub_share);
         if self.founds {
             node.found_quorum(now);
         }
@@ -238,11 +233,16 @@ impl<S: Storage> PartitionedNode<S> {
         node.set_may_found(false);
         node.set_holders(self.main.membership().counted());
         node.limit_bootstrap(BootstrapStreams::Nothing);
-        let announced = ReplicaState::Absent;
-        self.held.insert(
-            partition,
-            HeldPartition { node, wakeup: None, announced, is_losing: false, down: Vec::new(), told: None },
-        );
+        let held = HeldPartition {
+            node,
+            wakeup: None,
+            announced: ReplicaState::Absent,
+            is_readable: false,
+            is_losing: false,
+            down: Vec::new(),
+            told: None,
+        };
+        self.held.insert(partition, held);
         self.touched.insert(partition);
         Ok(())
     }
@@ -288,7 +288,6 @@ impl<S: Storage> PartitionedNode<S> {
             holders: others.iter().map(|(id, ..)| id).chain(self.with_other_rules()).cloned().collect(),
             may_found,
             founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
-            scrub_share: self.held.len().div_ceil(SCRUBS_MAX).next_power_of_two() as u32,
         }
     }
 
@@ -362,12 +361,14 @@ impl<S: Storage> PartitionedNode<S> {
             self.wakeups.remove(&(at, partition));
         }
         self.answer_for_dropped(now, partition)?;
+        self.watchers.on_dropped(partition);
         self.touched.remove(&partition);
         self.dropped.insert(partition);
         self.leaving.iter_mut().for_each(|leaving| leaving.on_progress(now));
         self.has_changed = true;
         let mut batch = Batch::default();
         partition::put_dropped(&mut batch, partition, true);
+        self.has_unsaved_readable |= held.is_readable;
         self.main.store_mut().whole_mut().apply(batch)?;
         self.report_handoff("partition-lost", partition, "this node has dropped it");
         Ok(())

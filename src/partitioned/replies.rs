@@ -84,6 +84,10 @@ pub(super) fn bytes_of(record: &KeyRecord) -> usize {
     weight(&record.key, record.versions.as_deref().unwrap_or_default())
 }
 
+pub(super) fn count_in(reply: &Reply) -> u64 {
+    if let Reply::Count(count) = reply { *count } else { 0 }
+}
+
 pub(super) fn add_imported(mut sum: Imported, reply: &Reply) -> Imported {
     if let Reply::Imported(part) = reply {
         sum.taken += part.taken;

@@ -5,28 +5,26 @@
 //! for each partition or node. If a part fails because replicas are moving, the whole request is tried again.
 
 use std::collections::BTreeSet;
-use std::ops::Bound;
 use std::time::Duration;
 
+use super::PartitionedNode;
 use super::spreading::{
     AT_ONCE, FORWARD_PATIENCE, FORWARDED_MAX, Forwarded, INTERNAL, READ_PATIENCE, Recipient, SEARCH_MAX,
     SEARCH_PAUSE,
 };
-use super::{PartitionedNode, replies};
+use super::upkeep::Upkeep;
 use crate::model::steps::AtomicStep;
 use crate::model::{
-    ClusterLevel, Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, RecordQuery, Refusal,
-    Reply, Request, RequestId, Timing,
+    Ack, ClusterLevel, Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply,
+    Request, RequestId, Timing,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
-use crate::node::{Input, Output, scan};
+use crate::node::{Input, Output};
 use crate::protocol::Message;
-use crate::protocol::changes::StepBounds;
 use crate::protocol::wire::codec;
 use crate::protocol::wire::message::{ForwardedReply, ForwardedRequest};
-use crate::storage::partition::PartitionReader;
-use crate::storage::{Storage, StorageError, rows};
+use crate::storage::{Storage, StorageError};
 
 /// The key of a request about one key.
 fn key_of(request: &Request) -> Option<&Key> {
@@ -63,7 +61,10 @@ fn is_write(request: &Request) -> bool {
 
 /// Whether a request is one part of a read of many keys. If it fails, all parts are sent again.
 pub(super) fn is_read_part(request: &Request) -> bool {
-    matches!(request, Request::List { .. } | Request::Changes { .. } | Request::Count { .. })
+    matches!(
+        request,
+        Request::List { .. } | Request::Changes { .. } | Request::Count { .. } | Request::CountCopies { .. }
+    )
 }
 
 /// The time that a request itself allows for its answer.
@@ -106,12 +107,13 @@ impl<S: Storage> PartitionedNode<S> {
         }
         match request {
             request if is_read_part(&request) && matches!(recipient, Recipient::Peer { .. }) => {
-                let reply = self.read_here(&request)?;
+                let reply = self.read_here(&recipient, &request)?;
                 self.answer(now, recipient, reply)
             }
             Request::List { .. }
             | Request::Changes { .. }
             | Request::Count { .. }
+            | Request::CountCopies { .. }
             | Request::Import { .. }
             | Request::Sync { .. } => self.combine(now, recipient, request),
             Request::Atomic { .. } | Request::Cursor { .. } => {
@@ -136,23 +138,39 @@ impl<S: Storage> PartitionedNode<S> {
             Request::PlacementProblems => {
                 self.answer(now, recipient, Reply::PlacementProblems(self.problems(now)))
             }
+            Request::RecentWrites { since } => {
+                self.answer(now, recipient, Reply::RecentWrites(self.recent_writes.since(since)))
+            }
+            Request::AwaitChanges { known } => self.await_changes(now, recipient, known),
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
             Request::Drain | Request::SetMode { .. } | Request::Retime { .. } | Request::Rekey { .. } => {
-                // Replicas that are created later have the same settings.
-                match &request {
-                    Request::Retime { timing } => self.settings.timing = Timing::clone(timing),
-                    Request::SetMode { mode } => self.settings.mode = *mode,
-                    Request::Rekey { secret } => self.settings.cluster_secret.clone_from(secret),
-                    _ => self.cursors.save(self.main.store_mut())?,
-                }
-                let held: Vec<PartitionId> = self.held.keys().copied().collect();
-                for partition in held {
-                    self.deliver_here(now, partition, request.clone(), Recipient::Nobody)?;
-                }
-                self.deliver_here(now, PartitionId::UNPLACED, request, recipient)
+                self.deliver_to_all(now, request, recipient)
             }
             request => self.deliver_here(now, PartitionId::UNPLACED, request, recipient),
         }
+    }
+
+    /// Gives a change of the settings to all replicas. Those that are created later have the same settings.
+    fn deliver_to_all(
+        &mut self,
+        now: Now,
+        request: Request,
+        recipient: Recipient,
+    ) -> Result<(), StorageError> {
+        match &request {
+            Request::Retime { timing } => {
+                self.settings.timing = Timing::clone(timing);
+                self.upkeep = Upkeep::new(timing, now);
+            }
+            Request::SetMode { mode } => self.settings.mode = *mode,
+            Request::Rekey { secret } => self.settings.cluster_secret.clone_from(secret),
+            _ => self.cursors.save(self.main.store_mut())?,
+        }
+        let held: Vec<PartitionId> = self.held.keys().copied().collect();
+        for partition in held {
+            self.deliver_here(now, partition, request.clone(), Recipient::Nobody)?;
+        }
+        self.deliver_here(now, PartitionId::UNPLACED, request, recipient)
     }
 
     /// Whether this node answers clients for a partition.
@@ -214,6 +232,10 @@ impl<S: Storage> PartitionedNode<S> {
             Request::Cursor { id, .. } => {
                 return self.answer(now, recipient, Reply::Cursor(self.cursors.get(id)));
             }
+            Request::CountCopies { .. } => {
+                let reply = self.read_here(&recipient, &request)?;
+                return self.answer(now, recipient, reply);
+            }
             Request::Atomic { steps } => {
                 let reply = self.run_steps(now, steps)?;
                 self.follow_steps(now, partitions)?;
@@ -223,6 +245,8 @@ impl<S: Storage> PartitionedNode<S> {
         };
         let id = match (recipient, partition) {
             (Recipient::Client(id), PartitionId::UNPLACED) => id,
+            // The replica answers such a write at once, so it cannot be dropped before.
+            (Recipient::Client(id), _) if matches!(request, Request::Put { ack: Ack::Local, .. }) => id,
             (recipient, _) => {
                 let number = self.spreading.number();
                 self.spreading.local.insert(number, (partition, recipient));
@@ -310,7 +334,7 @@ impl<S: Storage> PartitionedNode<S> {
         waiting.into_iter().try_for_each(|number| self.try_forwarding(now, number))
     }
 
-    fn send(&mut self, to: &NodeId, message: Message) {
+    pub(super) fn send(&mut self, to: &NodeId, message: Message) {
         if let Some(address) = self.main.membership().address(to) {
             self.outputs.push(Output::Send { to: address.clone(), message });
         }
@@ -384,6 +408,7 @@ impl<S: Storage> PartitionedNode<S> {
             return self.try_forwarding(now, number);
         }
         let forwarded = self.spreading.forwarded.remove(&number).expect("just looked");
+        self.note_forwarded(now, forwarded.partition, &forwarded.request, &reply);
         self.answer(now, forwarded.recipient, *reply)
     }
 
@@ -476,89 +501,5 @@ impl<S: Storage> PartitionedNode<S> {
             self.spread(now, number)?;
         }
         Ok(())
-    }
-
-    /// Carries out one part of a read of many keys.
-    pub(super) fn read_here(&self, request: &Request) -> Result<Reply, StorageError> {
-        let partitions = match request {
-            Request::List { partitions, .. } | Request::Count { partitions } => partitions.clone(),
-            Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
-            _ => Vec::new(),
-        };
-        for partition in partitions {
-            // A replica that is still copying data may lack any key.
-            if !self.serves(partition) || rows::may_lack_keys(&PartitionReader::new(self.store(), partition))?
-            {
-                return Ok(Reply::Refused(match partition {
-                    PartitionId::UNPLACED => Refusal::Mode(Mode::Syncing),
-                    partition => Refusal::NotServing(partition),
-                }));
-            }
-        }
-        match request {
-            Request::List { partitions, query, .. } => self.list_here(partitions, query),
-            Request::Changes { after, keys_max, bytes_max, .. } => {
-                self.changes_here(after, *keys_max as usize, *bytes_max as usize)
-            }
-            Request::Count { partitions } => self.count_here(partitions),
-            _ => unreachable!("other requests have one part"),
-        }
-    }
-
-    fn count_here(&self, partitions: &[PartitionId]) -> Result<Reply, StorageError> {
-        let mut keys = 0;
-        for partition in partitions {
-            let root = rows::root(&PartitionReader::new(self.store(), *partition))?;
-            keys += root.map_or(0, |(_, root)| root.keys);
-        }
-        Ok(Reply::Count(keys))
-    }
-
-    /// Reads records of partitions that this node serves.
-    fn list_here(&self, partitions: &[PartitionId], query: &RecordQuery) -> Result<Reply, StorageError> {
-        let (mut merged, mut rest) = ((Vec::new(), true), query.clone());
-        for partition in partitions {
-            let part = scan::records(&PartitionReader::new(self.store(), *partition), &rest)?;
-            merged = replies::merge_records(vec![merged, part], query);
-            // Keys beyond a full reply need not be read.
-            if let (records, false) = &merged
-                && let Some(last) = records.last()
-            {
-                *(if query.reverse { &mut rest.from } else { &mut rest.to }) =
-                    Bound::Included(last.key.clone().into());
-            }
-        }
-        let (records, is_complete) = merged;
-        Ok(Reply::Records { records, is_complete, unserved: Vec::new() })
-    }
-
-    /// Reads changes of partitions that this node serves. Once the reply is full, the other partitions have no changes in it.
-    fn changes_here(
-        &self,
-        after: &[(PartitionId, bytes::Bytes)],
-        keys_max: usize,
-        bytes_max: usize,
-    ) -> Result<Reply, StorageError> {
-        let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
-        for (partition, after) in after {
-            if keys_max > 0 && (keys == 0 || bytes == 0) {
-                all.push(replies::unread(*partition, after.clone()));
-                continue;
-            }
-            let rows = PartitionReader::new(self.store(), *partition);
-            let step =
-                scan::changes(&rows, *partition, after, StepBounds { keys_max: keys, bytes_max: bytes })?;
-            let size: usize = step.changes.iter().map(replies::bytes_of).sum();
-            if size > bytes && keys < keys_max {
-                // Only the first change of a reply may exceed its size.
-                bytes = 0;
-                all.push(replies::unread(*partition, after.clone()));
-                continue;
-            }
-            keys = keys.saturating_sub(step.changes.len());
-            bytes = bytes.saturating_sub(size);
-            all.push(step);
-        }
-        Ok(Reply::Changes(all))
     }
 }

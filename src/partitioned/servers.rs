@@ -66,6 +66,11 @@ impl<S: Storage> PartitionedNode<S> {
         self.cluster_level() >= ClusterLevel::SECOND
     }
 
+    /// Whether all members understand bundles, shared digests and the news of changes.
+    pub(super) fn has_third_level(&self) -> bool {
+        self.cluster_level() >= ClusterLevel::THIRD
+    }
+
     /// The partitions of atomic steps, without the one that every node holds.
     pub(super) fn placed_partitions(&self, request: &Request) -> BTreeSet<PartitionId> {
         let Request::Atomic { steps } = request else { return BTreeSet::new() };
@@ -89,7 +94,10 @@ fn needs_third_level(request: &Request) -> bool {
     let is_new = |step: &AtomicStep| matches!(step.action, StepAction::AddDecimal(_) | StepAction::Expire(_));
     match request {
         Request::Atomic { steps } => steps.iter().any(is_new),
-        _ => matches!(request, Request::AddDecimal { .. } | Request::Expire { .. }),
+        _ => matches!(
+            request,
+            Request::AddDecimal { .. } | Request::Expire { .. } | Request::CountCopies { .. }
+        ),
     }
 }
 

@@ -16,6 +16,7 @@ const NAME_BYTES_MAX: usize = 1024;
 
 pub(super) struct ClientIdentity {
     pub id: u64,
+    pub connected: crate::model::Instant,
     pub counters: Arc<ClientCounters>,
     /// `None` until the client has authenticated.
     pub rights: Option<ClientRights>,
@@ -26,9 +27,11 @@ impl ClientIdentity {
     /// A client that has just connected. On a node without tokens, it has all rights.
     pub fn new(shared: &RedisShared, address: String) -> ClientIdentity {
         let counters = Arc::<ClientCounters>::default();
-        let id = shared.clients.lock().add(shared.store.uptime(), address, Arc::clone(&counters));
+        let connected = shared.store.uptime();
+        let id = shared.clients.lock().add(connected, address, Arc::clone(&counters));
         ClientIdentity {
             id,
+            connected,
             counters,
             rights: ClientRights::of(&shared.store, None),
             protocol: Protocol::default(),

@@ -18,7 +18,7 @@ use super::shared::RedisShared;
 use super::subscriptions::Subscriptions;
 use super::{describe, info, relay};
 use crate::model::{Instant, Key, Refusal};
-use crate::store::{Cause, KeyMark, Store};
+use crate::store::{AwaitedWrites, Cause, KeyMark, Store};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
 const QUEUED_BYTES_MAX: usize = 32 << 20;
@@ -174,7 +174,8 @@ impl RedisSession {
     /// Waits for the reply to a `WAIT`, if one has begun.
     pub(super) async fn unblock(&mut self, sink: &mut impl ReplySink) {
         if let Some((nodes, deadline)) = self.state.waits_for.take() {
-            sink.add(wait(&self.shared.store, nodes, deadline).await.into(), self.state.identity.protocol);
+            let reply = wait(&self.shared.store, self.state.identity.connected, nodes, deadline).await;
+            sink.add(reply.into(), self.state.identity.protocol);
         }
     }
 
@@ -428,7 +429,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
                 let mut own = self.session_command(&command).await.into_iter();
                 replies[place] = match self.state.waits_for.take() {
                     // As in Redis, a transaction does not wait.
-                    Some(_) => wait(&self.shared.store, 0, None).await.into(),
+                    Some(_) => wait(&self.shared.store, self.state.identity.connected, 0, None).await.into(),
                     None => own.next().unwrap_or(RedisReply::Null),
                 };
                 further.extend(own);
@@ -532,10 +533,10 @@ impl<S: ReplySink> SessionRun<'_, S> {
 }
 
 /// Waits until this many other nodes have all writes that this node has made so far. Returns their number.
-async fn wait(store: &Store, nodes: i64, deadline: Option<Instant>) -> ReplyResult {
-    let (mut through, mut pause) = (None, WAIT_PAUSES.0);
+async fn wait(store: &Store, connected: Instant, nodes: i64, deadline: Option<Instant>) -> ReplyResult {
+    let (mut writes, mut pause) = (AwaitedWrites::since(connected), WAIT_PAUSES.0);
     loop {
-        let copies = store.copies(&mut through).await?;
+        let copies = store.copies(&mut writes).await?;
         let left = deadline.map_or(Duration::MAX, |deadline| deadline.since(store.uptime()));
         if copies as i64 >= nodes || left.is_zero() {
             return Ok(count(copies));

@@ -213,6 +213,35 @@ pub fn dropped(store: &(impl Read + ?Sized)) -> Result<Vec<PartitionId>, Storage
     Ok(ids.map(|id| PartitionId(u64::from_be_bytes(id))).collect())
 }
 
+/// The row of [`Table::Meta`] with one bit for each partition. It is valid only for the process that has written it.
+const READABLE: &[u8] = b"readable-partitions";
+
+/// Stores the numbers of the partitions that the node serves and holds completely.
+pub(crate) fn put_readable(batch: &mut Batch, numbers: impl Iterator<Item = usize>) {
+    let mut bits = Vec::new();
+    for number in numbers {
+        bits.resize(bits.len().max(number / 8 + 1), 0_u8);
+        bits[number / 8] |= 1 << (number % 8);
+    }
+    batch.put(Table::Meta, READABLE, bits);
+}
+
+/// Marks all partitions as not readable.
+pub(crate) fn clear_readable(store: &mut impl Storage) -> Result<(), StorageError> {
+    if store.get(Table::Meta, READABLE)?.is_none() {
+        return Ok(());
+    }
+    let mut batch = Batch::default();
+    batch.remove(Table::Meta, READABLE);
+    store.apply(batch)
+}
+
+/// Whether the node serves the partition with this number and holds all of it.
+pub(crate) fn is_readable(store: &dyn Read, number: usize) -> Result<bool, StorageError> {
+    let bits = store.get(Table::Meta, READABLE)?.unwrap_or_default();
+    Ok(bits.get(number / 8).is_some_and(|byte| byte >> (number % 8) & 1 == 1))
+}
+
 /// The same changes for the rows of a partition.
 pub(super) fn placed(partition: PartitionId, batch: Batch) -> Batch {
     if partition == PartitionId::UNPLACED {

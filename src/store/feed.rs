@@ -12,7 +12,7 @@ use super::disk;
 use super::error::{Cause, StoreError, StoreErrorKind};
 use super::row::KeyRow;
 use super::state::Store;
-use crate::model::{CursorId, PartitionChanges, PartitionId, Reply, Request};
+use crate::model::{ClusterLevel, CursorId, Instant, PartitionChanges, PartitionId, Reply, Request};
 use crate::node::scan;
 pub(crate) use crate::protocol::changes::StepBounds;
 
@@ -24,8 +24,10 @@ pub(crate) const SMALL_STEP: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes
 pub(super) const NO_KEYS: StepBounds = StepBounds { keys_max: 0, bytes_max: 0 };
 /// Maximum interval between two reads of the disk, even if no notification about new data arrives.
 const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
-/// Interval between two looks at the partitions of other nodes.
+/// Interval between two looks at partitions below cluster level 3. From that level on, it is the longest pause between two looks.
 const PARTITIONS_INTERVAL: Duration = Duration::from_millis(100);
+/// A look at partitions occupies the loops of nodes. The next one waits for this many times its duration.
+const PAUSE_FACTOR: u32 = 10;
 /// Pause after a look for notifications has failed.
 pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
@@ -38,7 +40,10 @@ pub(crate) struct Feed {
     /// Whether the client keeps no state, and only wants to hear of changes. Those of unreachable partitions then come
     /// later than others, and a reset leads to the present instead of the beginning.
     is_stateless: bool,
+    /// Changes when there may be new changes.
     turns: watch::Receiver<u64>,
+    /// The earliest time of the next look at partitions.
+    next_look: Instant,
     /// Whether the client has to discard its state. The next step says so.
     is_reset: bool,
     /// The client's last cursor, if a node keeps it.
@@ -126,10 +131,30 @@ impl Store {
             prefix: prefix.to_vec(),
             bounds,
             is_stateless: false,
-            turns: self.0.notifier.listen(),
+            turns: if self.is_partitioned() {
+                self.0.change_signal.subscribe()
+            } else {
+                self.0.notifier.listen()
+            },
+            next_look: Instant::default(),
             is_reset: false,
             kept: None,
         }
+    }
+
+    /// Waits until a partition that this node has looked at may have changed, and then wakes all feeds.
+    async fn await_changes(&self) {
+        if self.level().is_ok_and(|level| level >= ClusterLevel::THIRD) {
+            let _turn = self.0.signal_turn.lock().await;
+            let known = *self.0.change_signal.borrow();
+            if let Ok(reply) = self.send(Request::AwaitChanges { known })
+                && let Ok(Reply::Count(signal)) = reply.wait().await
+            {
+                self.0.change_signal.send_replace(signal);
+                return;
+            }
+        }
+        self.sleep(PARTITIONS_INTERVAL).await;
     }
 
     /// The changes of each partition after its cursor, and the hybrid time.
@@ -172,8 +197,11 @@ impl Feed {
                 self.is_reset = false;
                 return Ok(Some(FeedStep { rows: Vec::new(), is_whole: false, is_reset: true }));
             }
+            let began = self.store.uptime();
             let (parts, millis) =
                 self.store.changes_after(&self.cursor, self.bounds, self.is_stateless).await?;
+            self.next_look =
+                began + (self.store.uptime().since(began) * PAUSE_FACTOR).min(PARTITIONS_INTERVAL);
             // A client cannot go on while one partition is behind. Otherwise, it would never start over while the others
             // change all the time, and would miss the changes of this one.
             let stuck = || parts.iter().filter(|part| part.cursor.is_none());
@@ -207,14 +235,22 @@ impl Feed {
 
     /// Waits until there may be new changes, for at most `time`. Fails if the store is closed.
     pub async fn wait(&mut self, time: Duration) -> Result<(), StoreError> {
-        // Turns of this node say nothing about the partitions of others.
-        let is_local = !self.store.is_partitioned();
-        let time = time.min(if is_local { LOOK_INTERVAL_MAX } else { PARTITIONS_INTERVAL });
+        let Feed { store, turns, next_look, .. } = self;
+        let changed = async {
+            if store.is_partitioned() {
+                store.0.clock.sleep_until(Some(*next_look)).await;
+            }
+            tokio::select! {
+                biased;
+                _ = turns.changed() => {}
+                () = store.await_changes(), if store.is_partitioned() => {}
+            }
+        };
         tokio::select! {
             biased;
-            error = self.store.closed() => return Err(error),
-            _ = self.turns.changed(), if is_local => {}
-            () = self.store.sleep(time) => {}
+            error = store.closed() => return Err(error),
+            () = changed => {}
+            () = store.sleep(time.min(LOOK_INTERVAL_MAX)) => {}
         }
         Ok(())
     }

@@ -1,11 +1,11 @@
-//! What clients exchange with other nodes apart from keys: notices, and confirmations of earlier writes.
+//! What clients exchange with other nodes apart from keys: notices.
 
 use std::time::Duration;
 
-use super::error::{Cause, StoreError};
+use super::error::StoreError;
 use super::state::Store;
 use crate::model::notice::Notice;
-use crate::model::{Dot, Reply, Request};
+use crate::model::{Reply, Request};
 
 impl Store {
     /// Sends notices to all other members. Returns the number of those that are reachable.
@@ -28,22 +28,6 @@ impl Store {
                 other => Err(StoreError::unexpected(&other)),
             },
             error = self.closed() => Err(error),
-        }
-    }
-
-    /// Counts the reachable members that have this node's writes up to `through`. The first call sets it to the latest write.
-    pub(crate) async fn copies(&self, through: &mut Option<Dot>) -> Result<usize, StoreError> {
-        if self.is_partitioned() {
-            let text =
-                "with placement rules, a node cannot count the copies of its writes; use `ack` over HTTP";
-            return Err(StoreError::new(Cause::Argument, text));
-        }
-        match self.ask(Request::Copies { through: *through }, Duration::ZERO).await? {
-            Reply::Copies { through: last, members } => {
-                *through = last;
-                Ok(members)
-            }
-            other => Err(StoreError::unexpected(&other)),
         }
     }
 }

@@ -12,7 +12,9 @@ use super::state::Store;
 use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
 use crate::protocol::conflict::siblings;
 pub(crate) use crate::protocol::replication::read_repair::READ_PATIENCE;
+use crate::storage::partition::PartitionReader;
 use crate::storage::rows::{self, Record};
+use crate::storage::{Read, StorageError};
 
 /// The live values of a key.
 pub(crate) struct LiveValues {
@@ -33,7 +35,7 @@ impl Store {
     /// The live values of a key, on this node or merged from several. If the local record is corrupt, the node reads
     /// the key from a peer and repairs the record. It does the same if the record is missing during the initial sync.
     pub(crate) async fn read(&self, key: &Key, quorum: Option<QuorumRead>) -> Result<LiveValues, StoreError> {
-        if quorum.is_none() && !self.is_placed(key) {
+        if quorum.is_none() {
             // A long history takes time to read, and must not delay other clients.
             let found = if self.policy(key).is_history() {
                 let key = key.clone();
@@ -72,24 +74,45 @@ impl Store {
 
     /// `None` if a peer has to be asked.
     fn read_disk(&self, key: &Key) -> Result<Option<LiveValues>, StoreError> {
-        let has_token = self.policy(key).has_causality_tokens();
-        let (row, context, is_filling) = self.snapshot_of_keys(|disk, is_filling| {
-            let record = rows::record(disk, key)?;
-            // The causality context belongs to the same snapshot as the values.
-            let context = has_token.then(|| disk::context(disk, record.versions())).transpose()?;
-            let millis = if KeyRow::may_expire(&record) { disk::read_millis(disk, self.now())? } else { 0 };
-            Ok((KeyRow::new(key.clone(), record, &self.0.policies, millis), context, is_filling))
+        if let Some(number) = self.0.placement.number_of_key(key.as_bytes()) {
+            return self.read_partition(number, key);
+        }
+        let ((row, token), is_filling) = self.snapshot_of_keys(|disk, is_filling| {
+            Ok((self.row_with_token(disk, key, rows::record(disk, key)?)?, is_filling))
         })?;
         match row.record {
             Record::Corrupt => (self.0.on_corrupt_read)(),
             Record::Absent if is_filling => {}
             Record::Absent | Record::Row(_) => {
-                let stamp = || row.versions().iter().map(|version| version.stamp).max().unwrap_or_default();
-                let token = context.map(|context| Token { context, stamp: stamp() });
                 return Ok(Some(LiveValues { versions: row.into_values()?, token }));
             }
         }
         Ok(None)
+    }
+
+    /// Like [`Store::read_disk`], for a key in the partition with this number.
+    fn read_partition(&self, number: usize, key: &Key) -> Result<Option<LiveValues>, StoreError> {
+        let found = self.snapshot(|disk| {
+            let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
+            let record = self.placed_record(disk, number, key)?;
+            record.map(|record| self.row_with_token(&replica, key, record)).transpose()
+        })?;
+        found.map(|(row, token)| Ok(LiveValues { versions: row.into_values()?, token })).transpose()
+    }
+
+    /// A record as a row, and its causality token. `disk` is the snapshot from which the record was read.
+    fn row_with_token(
+        &self,
+        disk: &dyn Read,
+        key: &Key,
+        record: Record,
+    ) -> Result<(KeyRow, Option<Token>), StorageError> {
+        let has_token = self.policy(key).has_causality_tokens();
+        let context = has_token.then(|| disk::context(disk, record.versions())).transpose()?;
+        let stamp = || record.versions().iter().map(|version| version.stamp).max().unwrap_or_default();
+        let token = context.map(|context| Token { context, stamp: stamp() });
+        let millis = if KeyRow::may_expire(&record) { disk::read_millis(disk, self.now())? } else { 0 };
+        Ok((KeyRow::new(key.clone(), record, &self.0.policies, millis), token))
     }
 
     async fn read_through_node(

@@ -93,6 +93,10 @@ pub(super) struct StoreState {
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
     pub waiters: WaiterTable,
+    /// The last answer of the node to [`Request::AwaitChanges`].
+    pub change_signal: watch::Sender<u64>,
+    /// Lets one feed at a time wait for the next answer, on behalf of all.
+    pub signal_turn: Mutex<()>,
 }
 
 /// Allows one scan. Clones share it, so that a thread keeps it after its client has left.
@@ -147,6 +151,8 @@ impl StoreParts {
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
             lagging: LaggingCursors::default(),
             waiters: WaiterTable::default(),
+            change_signal: watch::Sender::new(0),
+            signal_turn: Mutex::new(()),
         }))
     }
 }
@@ -227,12 +233,16 @@ impl Store {
         &self,
         read: impl FnOnce(&dyn Read, bool) -> Result<T, StorageError>,
     ) -> Result<T, StoreError> {
-        // The flag says nothing about a snapshot that was taken before it was read.
-        let is_filled = self.0.is_filled.load(Ordering::Acquire);
+        let is_filled = self.is_known_filled();
         self.snapshot(|disk| read(disk, !is_filled && self.check_filling(disk)?))
     }
 
-    fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
+    /// Whether this node is known to have finished its first copy. It says nothing about a snapshot that was taken earlier.
+    pub(super) fn is_known_filled(&self) -> bool {
+        self.0.is_filled.load(Ordering::Acquire)
+    }
+
+    pub(super) fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
         let is_filling = rows::may_lack_keys(disk)?;
         // Only a node that has seen nothing can begin to copy, and only policies let a resync leave gaps.
         if !is_filling

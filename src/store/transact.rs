@@ -59,8 +59,9 @@ impl Store {
     pub(crate) async fn view<T>(&self, code: impl Fn(&mut KeyTransaction<'_>) -> T) -> Result<T, StoreError> {
         let mut fetched = FetchedKeys::new();
         for _ in 0..ATTEMPTS_MAX {
-            let (result, end) = self.snapshot_of_keys(|disk, is_filling| {
-                Ok(self.run_code(TransactionSource::Disk { disk, is_filling }, &fetched, &code))
+            let is_filled = self.is_known_filled();
+            let (result, end) = self.snapshot(|disk| {
+                Ok(self.run_code(TransactionSource::Disk { disk, is_filled }, &fetched, &code))
             })?;
             match end {
                 TransactionEnd::Missing(keys) => Box::pin(self.fetch(keys, &mut fetched)).await?,

@@ -439,7 +439,11 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     fn transmit(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {
         let to = only_letter(to.as_str());
-        self.partition_messages += u64::from(matches!(message, crate::protocol::Message::Partition(_)));
+        self.partition_messages += match message {
+            crate::protocol::Message::Partition(_) => 1,
+            crate::protocol::Message::Bundle(messages) => messages.len() as u64,
+            _ => 0,
+        };
         if self.apart.contains(&from) != self.apart.contains(&to) {
             self.crossed.get_or_insert((from, to));
         }

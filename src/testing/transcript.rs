@@ -423,6 +423,10 @@ impl Play {
             Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
             | Message::Partition(_)
+            | Message::Bundle(_)
+            | Message::SharedDigest(_)
+            | Message::PartitionDigests(_)
+            | Message::PartitionChanged
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_) => {
                 format!("{message:?}")
@@ -511,6 +515,7 @@ impl Play {
             | Reply::PlacementProblems(_)
             | Reply::Notices(_)
             | Reply::Copies { .. }
+            | Reply::RecentWrites(_)
             | Reply::Partitions(_) => {
                 format!("{reply:?}")
             }

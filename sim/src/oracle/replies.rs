@@ -115,6 +115,7 @@ impl Oracle {
             | Reply::CursorKept(_)
             | Reply::Notices(_)
             | Reply::Copies { .. }
+            | Reply::RecentWrites(_)
             | Reply::Partitions(_)
             | Reply::Done => {
                 let text = "got the reply to another kind of request";

@@ -18,7 +18,11 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         }
         Message::Data(Data { data, .. }) => keys(data),
         Message::Partition(message) => keys(&message.message),
+        Message::Bundle(messages) => messages.iter().flat_map(keys).collect(),
         Message::MemberTable(_)
+        | Message::SharedDigest(_)
+        | Message::PartitionDigests(_)
+        | Message::PartitionChanged
         | Message::Ping(_)
         | Message::Pong(_)
         | Message::Durable(_)

@@ -29,7 +29,7 @@ pub const SOURCE_BYTES_MAX: usize = 16 << 20;
 /// Maximum number of steps, including every key of a range, every repetition and the background load.
 pub const STEPS_MAX: usize = 200_000;
 /// Maximum number of nodes.
-pub const NODES_MAX: usize = 64;
+pub const NODES_MAX: usize = 256;
 
 /// Why a scenario cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -70,6 +70,9 @@ impl Point {
     pub fn is_met_by(self, output: &Output) -> bool {
         let name = match output {
             Output::Reply { .. } => Some("reply"),
+            Output::Send { message: Message::Bundle(messages), .. } => {
+                return messages.iter().any(|message| name_of(message) == Some(self.name()));
+            }
             Output::Send { message, .. } => name_of(message),
             Output::Event(event) => Some(event.name).filter(|_| self.needs_placement()),
             Output::Stop => None,

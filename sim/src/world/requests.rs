@@ -84,6 +84,7 @@ pub fn status(reply: &Reply) -> u16 {
         | Reply::CursorKept(_)
         | Reply::Notices(_)
         | Reply::Copies { .. }
+        | Reply::RecentWrites(_)
         | Reply::Partitions(_)
         | Reply::Done => 200,
         Reply::Value(Some(_)) => 200,

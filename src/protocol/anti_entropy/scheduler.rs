@@ -12,7 +12,7 @@
 //! Running streams go first, and can delay a session up to three times. Tombstones are compared only between
 //! nodes that have garbage-collected the same dots.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -60,6 +60,10 @@ pub struct Sessions {
     next_check: Instant,
     is_urgent: bool,
     postponed: u32,
+    /// The peers whose digest differed, if the node compares the digests for this replica. No other peer needs a session then.
+    differing: Option<BTreeSet<NodeId>>,
+    /// The earliest time of the next session with one of them.
+    next_allowed: Instant,
     manual_syncs: VecDeque<ManualSync>,
     /// The result of the last session with each peer.
     last: BTreeMap<NodeId, Ended>,
@@ -129,6 +133,19 @@ fn reconciler(
     Reconciler::new(handshakes.has_collected_alike(peer, &cx.replica), scope.dry_run)
 }
 
+/// The fingerprint of all rows, as a session with this peer would begin with it.
+pub(crate) fn fingerprint_for(
+    cx: &Context<impl Storage>,
+    handshakes: &Handshakes,
+    peer: &NodeId,
+) -> Result<u64, StorageError> {
+    reconciler(cx, handshakes, peer, &Scope::default()).fingerprint(
+        &cx.store,
+        cx.replica.chunks(),
+        &KeyRange::all(),
+    )
+}
+
 impl Sessions {
     /// Starts without sessions. `byte_budget` is the maximum size in bytes of the entries that one message
     /// may bring.
@@ -140,6 +157,8 @@ impl Sessions {
             by_peer: BTreeMap::new(),
             is_urgent: false,
             postponed: 0,
+            differing: None,
+            next_allowed: now.mono,
             manual_syncs: VecDeque::new(),
             last: BTreeMap::new(),
             bucket: TokenBucket { bytes: RATE_BYTES, at: now.mono },
@@ -333,6 +352,25 @@ impl Sessions {
         self.is_urgent = true;
     }
 
+    /// From now on, periodic sessions begin only after [`Sessions::on_difference`].
+    pub(crate) fn await_differences(&mut self) {
+        self.differing.get_or_insert_default();
+    }
+
+    /// The digest of a peer differs. At most one session in each `sync_interval` follows from such calls.
+    pub(crate) fn on_difference(&mut self, now: Now, peer: &NodeId) {
+        if let Some(differing) = &mut self.differing {
+            differing.insert(peer.clone());
+            self.next_check = self.next_check.min(self.next_allowed.max(now.mono));
+        }
+    }
+
+    /// Whether no session runs or will begin by itself.
+    pub(crate) fn is_idle(&self) -> bool {
+        let is_equal = self.differing.as_ref().is_some_and(BTreeSet::is_empty);
+        is_equal && self.by_peer.is_empty() && self.manual_syncs.is_empty() && !self.is_urgent
+    }
+
     /// Whether a manual sync or an early check can start now.
     pub fn has_work(&self) -> bool {
         self.manual_syncs.iter().any(|manual_sync| !self.by_peer.contains_key(&manual_sync.peer))
@@ -360,7 +398,12 @@ impl Sessions {
         is_in_sync: impl Fn(&NodeId) -> bool,
     ) -> Result<(), StorageError> {
         self.next_check = cx.now.mono + self.timing.sync_interval;
-        let free: Vec<&NodeId> = reachable.iter().filter(|peer| !self.by_peer.contains_key(peer)).collect();
+        let mut free: Vec<&NodeId> =
+            reachable.iter().filter(|peer| !self.by_peer.contains_key(peer)).collect();
+        if let Some(differing) = self.differing.as_mut().filter(|_| !self.is_urgent) {
+            differing.retain(|peer| free.contains(&peer));
+            free.retain(|peer| differing.contains(peer));
+        }
         if free.is_empty() || self.by_peer.len() >= SESSIONS_MAX {
             return Ok(());
         }
@@ -373,6 +416,8 @@ impl Sessions {
         }
         self.postponed = 0;
         self.is_urgent = false;
+        self.next_allowed = self.next_check;
+        self.differing.iter_mut().for_each(BTreeSet::clear);
         self.open(cx, handshakes, &peer, Scope::default(), None)
     }
 

@@ -68,6 +68,8 @@ pub struct Collector {
     streamed_at: Option<Instant>,
     /// Members whose state was unknown at the last check. They block garbage collection.
     waits_for: Vec<NodeId>,
+    /// The end of the change log when the node last held nothing that can be garbage-collected.
+    empty_at: Option<u64>,
 }
 
 /// Finds the dots that are stable twice.
@@ -125,6 +127,7 @@ impl Collector {
             collected_at: now.mono,
             streamed_at: None,
             waits_for: Vec::new(),
+            empty_at: None,
         }
     }
 
@@ -141,6 +144,23 @@ impl Collector {
     /// Whether a round has added its cut to `collected`, and has not yet recorded all evidence of it.
     pub(crate) fn is_removing(&self) -> bool {
         self.round.as_ref().is_some_and(|round| round.dropped + round.truncated > 0)
+    }
+
+    /// Whether the node is known to hold nothing that can be garbage-collected one day.
+    pub(crate) fn is_idle(&self, replica: &Replica) -> bool {
+        self.empty_at == Some(replica.log().end()) && self.round.is_none()
+    }
+
+    /// Whether the node holds anything that can be garbage-collected one day. Forgets the stable cuts if not.
+    pub(crate) fn has_candidates(&mut self, cx: &Context<impl Storage>) -> Result<bool, StorageError> {
+        let is_empty = rows::gc_candidates(&cx.store, None, 1)?.is_empty();
+        self.empty_at = is_empty.then(|| cx.replica.log().end());
+        if is_empty {
+            self.cuts.clear();
+            self.twice = Twice::default();
+            self.waits_for.clear();
+        }
+        Ok(!is_empty)
     }
 
     /// Postpones the next check by one interval.
@@ -222,10 +242,7 @@ impl Collector {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
-        if rows::gc_candidates(&cx.store, None, 1)?.is_empty() {
-            self.cuts.clear();
-            self.twice = Twice::default();
-            self.waits_for.clear();
+        if !self.has_candidates(cx)? {
             return Ok(());
         }
         if !cx.membership.knows_members() {

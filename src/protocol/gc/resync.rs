@@ -21,8 +21,7 @@
 //! adds the peer's GC cut to `collected` and makes them binding. The node then carries them out.
 //!
 //! The stale member exchanges no data until the resync ends. Clients can still write. The node first adopts
-//! the peer's GC watermarks, so that new writes get later timestamps. The peer keeps no state about the
-//! resync.
+//! the peer's GC watermarks, so that new writes get later timestamps. The peer keeps no state for it.
 //!
 //! A tombstone that the peer has not seen stays, because a delete restores nothing.
 //!

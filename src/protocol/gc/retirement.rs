@@ -23,6 +23,7 @@ use std::time::Duration;
 use crate::model::{Instant, Now, Origin, Retired};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::replica::Replica;
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
@@ -42,6 +43,12 @@ impl Retirement {
     /// The time of the next look.
     pub fn next_wakeup(&self) -> Option<Instant> {
         Some(self.next_look)
+    }
+
+    /// Whether a look would find nothing to retire or to check.
+    pub(crate) fn is_idle(&self, replica: &Replica, handshakes: &Handshakes) -> bool {
+        replica.seen().origin_count() <= replica.bounds().origins
+            && !handshakes.has_peer_retired_more(replica)
     }
 
     /// Retires origins that a peer has retired, and old ones of this node if there are too many.

@@ -38,6 +38,11 @@ impl Downtime {
     pub(super) fn skip(&mut self, stopped: Duration) {
         self.counted_until = self.counted_until + stopped;
     }
+
+    /// Leaves out all time until now, because no member was down.
+    pub(super) fn skip_to(&mut self, now: Instant) {
+        (self.counted_until, self.next_step) = (now, self.next_step.max(now));
+    }
 }
 
 fn step(timing: &Timing) -> Duration {

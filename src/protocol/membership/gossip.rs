@@ -45,6 +45,11 @@ impl GossipState {
         self.next_round.into_iter().chain([self.next_exchange]).min()
     }
 
+    /// Whether no change waits to be sent.
+    pub(super) fn is_idle(&self) -> bool {
+        self.next_round.is_none()
+    }
+
     /// Schedules gossip after a change: in the same turn, unless a round has just been sent.
     pub(super) fn record_changed(&mut self, now: Now) {
         self.digest = None;

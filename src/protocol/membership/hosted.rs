@@ -30,6 +30,24 @@ impl Membership {
         self.hosted.as_ref().is_some_and(|hosted| hosted.round.is_empty())
     }
 
+    /// Whether no timer would find anything to do: no member is suspect or down, and nothing has to be sent.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.is_resting()
+            && self.probing.next_wakeup(true).is_none()
+            && self.gossip.is_idle()
+            && self.next_suspect_ping.is_none()
+            && self.old_names.is_empty()
+            && !self.others().any(|member| matches!(member.state, MemberState::Suspect | MemberState::Down))
+            && self.has_joined_all()
+    }
+
+    /// Continues after an idle time without ticks. That time is neither a stall of this node nor downtime of a member.
+    pub(crate) fn wake(&mut self, now: Now) {
+        self.joining.skip_to(now.mono);
+        self.downtime.skip_to(now.mono);
+        self.gossip.next_exchange = self.gossip.next_exchange.max(now.mono);
+    }
+
     /// Plans the next round of a resting table. `is_in_step` says whether a member is known to have the same versions.
     pub(crate) fn plan_pings(&mut self, now: Now, is_in_step: impl Fn(&NodeId) -> bool) {
         let table = self.digest();

@@ -74,6 +74,11 @@ impl Joining {
         self.next = Some(self.next.map_or(at, |next| next.min(at)));
     }
 
+    /// Makes an attempt that is overdue due now.
+    pub(super) fn skip_to(&mut self, now: Instant) {
+        self.next = self.next.map(|next| next.max(now));
+    }
+
     /// Whether this node has no seed nodes to join.
     pub(super) fn is_alone(&self) -> bool {
         self.seeds.is_empty()
@@ -141,6 +146,11 @@ impl Membership {
         };
         let is_alone = self.joining.is_alone() && self.peers.is_empty();
         self.joining.next = (!is_alone).then(|| now.mono + wait);
+    }
+
+    /// Whether there is nobody left to contact, and no claim to check.
+    pub(super) fn has_joined_all(&self) -> bool {
+        self.knows_members() && self.joining.claims.is_empty() && self.unknown_seeds().is_empty()
     }
 
     /// Seed addresses that belong to no known member.

@@ -369,6 +369,11 @@ impl Pulls {
         self.by_peer.values().any(PullStream::is_running)
     }
 
+    /// Whether no stream runs or can start by itself.
+    pub(crate) fn is_idle(&self) -> bool {
+        self.by_peer.values().all(|pull| !pull.is_running() && (pull.due().is_none() || !self.may_fill()))
+    }
+
     /// The last known digest of the peer's `seen`.
     pub fn digest(&self, peer: &NodeId) -> Option<u64> {
         self.by_peer.get(peer)?.digest

@@ -28,6 +28,8 @@ pub const FRAME_BYTES_MAX: usize = 64 * 1024;
 pub const MESSAGE_BYTES_MAX: usize = 5 * FRAME_BYTES_MAX / 4 * 16;
 /// Maximum number of incomplete messages per peer. The oldest is dropped first.
 pub const UNFINISHED_MAX: usize = 4;
+/// Maximum number of messages in a bundle. A turn takes a bounded number of frames, and so a bounded number of messages.
+pub(crate) const BUNDLED_MAX: usize = 64;
 /// The version of the frame header and of the upgrade token. It never changes: new messages need a [`ClusterLevel`].
 pub const PROTOCOL_VERSION: u16 = 1;
 /// The cluster levels that this build supports.
@@ -44,6 +46,8 @@ const KIND_AT: usize = 8;
 const HASH_AT: usize = 9;
 /// The first bytes of an encoded [`Message::Partition`]: the number of its variant.
 const PARTITION_TAG: [u8; 4] = 28_u32.to_le_bytes();
+/// The first bytes of an encoded [`Message::Bundle`].
+const BUNDLE_TAG: [u8; 4] = 35_u32.to_le_bytes();
 const PART_HEADER_BYTES: usize = 8 + 2 + 2;
 const PART_BYTES_MAX: usize = FRAME_BYTES_MAX - HEADER_BYTES - PART_HEADER_BYTES;
 
@@ -118,7 +122,12 @@ pub fn encode(message: &Message, number: u64) -> Result<Vec<Bytes>, WireError> {
 
 /// Whether a message is small enough to be sent.
 pub fn fits(message: &Message) -> bool {
-    encode_payload(message).is_ok_and(|payload| payload.len() <= MESSAGE_BYTES_MAX)
+    size(message).is_some_and(|bytes| bytes <= MESSAGE_BYTES_MAX)
+}
+
+/// The number of bytes of an encoded message, without headers of frames. `None` if it cannot be encoded.
+pub(crate) fn size(message: &Message) -> Option<usize> {
+    bincode::serde::encode_into_std_write(message, &mut std::io::sink(), config()).ok()
 }
 
 fn encode_payload(message: &Message) -> Result<Vec<u8>, WireError> {
@@ -213,6 +222,13 @@ pub fn kind(message: &Message) -> u8 {
         Message::Evidence(_) => 31,
         Message::NoticeBatch(_) => 32,
         Message::NoticeReceipt(_) => 33,
+        // A bundle with any data waits in the queue for data.
+        Message::Bundle(messages) => {
+            messages.iter().map(kind).min_by_key(|kind| !is_data_kind(*kind)).unwrap_or(0)
+        }
+        Message::SharedDigest(_) => 34,
+        Message::PartitionDigests(_) => 35,
+        Message::PartitionChanged => 36,
     }
 }
 
@@ -222,7 +238,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 33] = [
+const NAMES: [&str; 36] = [
     "member-table",
     "ping",
     "pong",
@@ -256,6 +272,9 @@ const NAMES: [&str; 33] = [
     "evidence",
     "notice-batch",
     "notice-receipt",
+    "shared-digest",
+    "partition-digests",
+    "partition-changed",
 ];
 
 /// The name of the kind with this byte.
@@ -265,13 +284,18 @@ pub fn name_of(kind: u8) -> &'static str {
 
 /// Whether a frame carries data. Control frames are sent before data frames.
 pub fn is_data(frame: &[u8]) -> bool {
-    matches!(frame.get(KIND_AT), Some(4 | 7 | 17 | 20 | 28 | 29 | 32))
+    frame.get(KIND_AT).is_some_and(|kind| is_data_kind(*kind))
 }
 
-/// Whether an uncompressed frame contains a whole [`Message::Partition`]. Its kind is that of the inner message.
+fn is_data_kind(kind: u8) -> bool {
+    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32)
+}
+
+/// Whether an uncompressed frame contains a whole [`Message::Partition`] or [`Message::Bundle`]. Its kind is that of an
+/// inner message.
 pub(crate) fn is_of_partition(frame: &[u8]) -> bool {
-    frame.get(FLAGS_AT) == Some(&0)
-        && frame.get(HEADER_BYTES..).is_some_and(|it| it.starts_with(&PARTITION_TAG))
+    let tag = frame.get(HEADER_BYTES..).and_then(<[u8]>::first_chunk);
+    frame.get(FLAGS_AT) == Some(&0) && matches!(tag, Some(&(PARTITION_TAG | BUNDLE_TAG)))
 }
 
 /// Whether bytes look like a frame. Only [`Assembler::push`] checks them fully.
@@ -386,17 +410,39 @@ fn is_nested(payload: &[u8]) -> bool {
             at += inner_at;
         }
     }
-    at > 0 && [PARTITION_VARIANT, DATA_VARIANT].into_iter().any(|(outer, _)| variant(at) == Some(outer))
+    let containers = [PARTITION_VARIANT.0, DATA_VARIANT.0, u32::from_le_bytes(BUNDLE_TAG)];
+    at > 0 && variant(at).is_some_and(|inner| containers.contains(&inner))
 }
 
-fn decode(kind_byte: u8, payload: &[u8]) -> Result<Message, WireError> {
-    if is_nested(payload) {
+/// Decodes the message at the start of `rest`, and moves behind it.
+fn take_message(rest: &mut &[u8]) -> Result<Message, WireError> {
+    if is_nested(rest) {
         return Err(WireError::Payload("a message with too many others inside".into()));
     }
-    let (message, used) = bincode::serde::decode_from_slice::<Message, _>(payload, config())
+    let (message, used) = bincode::serde::decode_from_slice::<Message, _>(rest, config())
         .map_err(|error| WireError::Payload(error.to_string()))?;
-    if used != payload.len() {
-        return Err(WireError::Payload(format!("{} unexpected bytes at the end", payload.len() - used)));
+    *rest = &rest[used..];
+    Ok(message)
+}
+
+/// Like [`take_message`], for a bundle. The nesting of each part is checked before it is decoded.
+fn take_bundle(rest: &mut &[u8]) -> Result<Message, WireError> {
+    let invalid = || WireError::Payload(format!("a bundle has 2 to {BUNDLED_MAX} messages of partitions"));
+    let (count, parts) = rest[BUNDLE_TAG.len()..].split_first_chunk().ok_or_else(invalid)?;
+    let count = u64::from_le_bytes(*count);
+    if !(2..=BUNDLED_MAX as u64).contains(&count) {
+        return Err(invalid());
+    }
+    *rest = parts;
+    let part = |_| if rest.starts_with(&PARTITION_TAG) { take_message(rest) } else { Err(invalid()) };
+    (0..count).map(part).collect::<Result<_, _>>().map(Message::Bundle)
+}
+
+fn decode(kind_byte: u8, mut payload: &[u8]) -> Result<Message, WireError> {
+    let take = if payload.starts_with(&BUNDLE_TAG) { take_bundle } else { take_message };
+    let message = take(&mut payload)?;
+    if !payload.is_empty() {
+        return Err(WireError::Payload(format!("{} unexpected bytes at the end", payload.len())));
     }
     if kind(&message) != kind_byte {
         return Err(WireError::Payload("the kind byte does not match".into()));

@@ -512,6 +512,19 @@ fn notices_keep_their_bytes() {
 }
 
 #[test]
+fn the_messages_about_partitions_keep_their_bytes() {
+    let (tag, number) = (|tag: u32| tag.to_le_bytes().to_vec(), |number: u64| number.to_le_bytes().to_vec());
+    let message = Box::new(Message::SyncEqual(SyncEqual { session: 4 }));
+    let part = Message::Partition(PartitionMessage { partition: PartitionId(7), message });
+    let bundle = [tag(35), number(2), payload(&part), payload(&part)];
+    assert_eq!(payload(&Message::Bundle(vec![part; 2])), bundle.concat());
+    assert_eq!(payload(&Message::SharedDigest(5)), [tag(36), number(5)].concat());
+    let digests = Message::PartitionDigests(vec![(PartitionId(7), 8)]);
+    assert_eq!(payload(&digests), [tag(37), number(1), number(7), number(8)].concat());
+    assert_eq!(payload(&Message::PartitionChanged), tag(38));
+}
+
+#[test]
 fn nested_data_messages_are_rejected_before_decoding() {
     let inner = Message::Data(Data {
         handshake: 1,

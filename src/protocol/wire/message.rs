@@ -83,6 +83,14 @@ pub enum Message {
     NoticeBatch(NoticeBatch),
     /// The reply to a batch of notices.
     NoticeReceipt(NoticeReceipt),
+    /// Two or more of [`Message::Partition`], in order. From cluster level 3 on.
+    Bundle(Vec<Message>),
+    /// The sum of the digests of all partitions that the sender shares with the receiver. From cluster level 3 on.
+    SharedDigest(u64),
+    /// The reply to a shared digest that differs: the digest of each shared partition.
+    PartitionDigests(Vec<(PartitionId, u64)>),
+    /// A partition has changed since the receiver last read its changes. From cluster level 3 on.
+    PartitionChanged,
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -564,6 +572,10 @@ impl Message {
             | Message::ForwardedRequest(_)
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
+            | Message::Bundle(_)
+            | Message::SharedDigest(_)
+            | Message::PartitionDigests(_)
+            | Message::PartitionChanged
             | Message::ForwardedReply(_) => false,
         }
     }

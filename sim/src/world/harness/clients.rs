@@ -176,6 +176,7 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         | Reply::CursorKept(_)
         | Reply::Notices(_)
         | Reply::Copies { .. }
+        | Reply::RecentWrites(_)
         | Reply::Partitions(_)
         | Reply::Done
         | Reply::Refused(_) => None,

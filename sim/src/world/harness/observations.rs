@@ -153,6 +153,9 @@ impl Harness {
             self.report(at, Site::Message, Some(node), Finding::new(WIRE, text));
         }
         let (replica, message) = match message {
+            Message::Bundle(messages) => {
+                return messages.iter().for_each(|message| self.message_sent(at, node, to, message));
+            }
             Message::Partition(inner) => (inner.partition, &*inner.message),
             _ => (PartitionId::UNPLACED, message),
         };

@@ -52,6 +52,12 @@ impl Handshakes {
         (is_new && replica.seen().includes_retired(retired)).then_some(retired)
     }
 
+    /// Whether a peer has retired more origins than this node.
+    pub(crate) fn has_peer_retired_more(&self, replica: &Replica) -> bool {
+        let mut theirs = self.by_peer.keys().filter_map(|peer| self.collected_by(peer));
+        theirs.any(|theirs| theirs.retired() > replica.collected().retired())
+    }
+
     /// The members whose last report about these origins does not agree with this node. This includes members that
     /// have sent no report since the list of members changed.
     pub fn disagree(&self, cx: &Context<impl Storage>, retired: Retired) -> Vec<NodeId> {

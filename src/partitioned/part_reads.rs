@@ -1,0 +1,106 @@
+//! Carries out the part of a read of many keys that concerns the replicas of this node.
+
+use std::ops::Bound;
+
+use super::spreading::Recipient;
+use super::{PartitionedNode, replies};
+use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
+use crate::node::scan;
+use crate::protocol::changes::StepBounds;
+use crate::storage::partition::PartitionReader;
+use crate::storage::{Storage, StorageError, rows};
+
+impl<S: Storage> PartitionedNode<S> {
+    /// Carries out one part of a read of many keys.
+    pub(super) fn read_here(
+        &mut self,
+        recipient: &Recipient,
+        request: &Request,
+    ) -> Result<Reply, StorageError> {
+        let partitions = match request {
+            Request::List { partitions, .. } | Request::Count { partitions } => partitions.clone(),
+            Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
+            Request::CountCopies { writes } => writes.iter().map(|(partition, _)| *partition).collect(),
+            _ => Vec::new(),
+        };
+        for partition in partitions {
+            // A replica that is still copying data may lack any key.
+            if !self.serves(partition) || rows::may_lack_keys(&PartitionReader::new(self.store(), partition))?
+            {
+                return Ok(Reply::Refused(match partition {
+                    PartitionId::UNPLACED => Refusal::Mode(Mode::Syncing),
+                    partition => Refusal::NotServing(partition),
+                }));
+            }
+        }
+        let reader =
+            if let Recipient::Peer { peer, .. } = recipient { peer } else { &self.settings.id }.clone();
+        self.add_watcher(&reader, request);
+        match request {
+            Request::CountCopies { writes } => Ok(self.count_copies(writes)),
+            Request::List { partitions, query, .. } => self.list_here(partitions, query),
+            Request::Changes { after, keys_max, bytes_max, .. } => {
+                self.changes_here(after, *keys_max as usize, *bytes_max as usize)
+            }
+            Request::Count { partitions } => self.count_here(partitions),
+            _ => unreachable!("other requests have one part"),
+        }
+    }
+
+    fn count_here(&self, partitions: &[PartitionId]) -> Result<Reply, StorageError> {
+        let mut keys = 0;
+        for partition in partitions {
+            let root = rows::root(&PartitionReader::new(self.store(), *partition))?;
+            keys += root.map_or(0, |(_, root)| root.keys);
+        }
+        Ok(Reply::Count(keys))
+    }
+
+    /// Reads records of partitions that this node serves.
+    fn list_here(&self, partitions: &[PartitionId], query: &RecordQuery) -> Result<Reply, StorageError> {
+        let (mut merged, mut rest) = ((Vec::new(), true), query.clone());
+        for partition in partitions {
+            let part = scan::records(&PartitionReader::new(self.store(), *partition), &rest)?;
+            merged = replies::merge_records(vec![merged, part], query);
+            // Keys beyond a full reply need not be read.
+            if let (records, false) = &merged
+                && let Some(last) = records.last()
+            {
+                *(if query.reverse { &mut rest.from } else { &mut rest.to }) =
+                    Bound::Included(last.key.clone().into());
+            }
+        }
+        let (records, is_complete) = merged;
+        Ok(Reply::Records { records, is_complete, unserved: Vec::new() })
+    }
+
+    /// Reads changes of partitions that this node serves. Once the reply is full, the other partitions have no changes in it.
+    fn changes_here(
+        &self,
+        after: &[(PartitionId, bytes::Bytes)],
+        keys_max: usize,
+        bytes_max: usize,
+    ) -> Result<Reply, StorageError> {
+        let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
+        for (partition, after) in after {
+            if keys_max > 0 && (keys == 0 || bytes == 0) {
+                all.push(replies::unread(*partition, after.clone()));
+                continue;
+            }
+            let rows = PartitionReader::new(self.store(), *partition);
+            let step =
+                scan::changes(&rows, *partition, after, StepBounds { keys_max: keys, bytes_max: bytes })?;
+            let size: usize = step.changes.iter().map(replies::bytes_of).sum();
+            if size > bytes && keys < keys_max {
+                // Only the first change of a reply may exceed its size.
+                bytes = 0;
+                all.push(replies::unread(*partition, after.clone()));
+                continue;
+            }
+            keys = keys.saturating_sub(step.changes.len());
+            bytes = bytes.saturating_sub(size);
+            all.push(step);
+        }
+        Ok(Reply::Changes(all))
+    }
+}

@@ -1,0 +1,54 @@
+//! Counts the nodes that have the earlier writes of a client.
+
+use std::time::Duration;
+
+use super::error::{Cause, StoreError};
+use super::state::Store;
+use crate::model::{Dot, Instant, PartitionId, Refusal, Reply, Request};
+
+/// The writes that a node has accepted before the first count. Later ones do not matter.
+pub(crate) struct AwaitedWrites {
+    /// The time at which the client connected.
+    since: Instant,
+    /// The last write without a partition.
+    through: Option<Dot>,
+    placed: Option<Vec<(PartitionId, Dot)>>,
+}
+
+impl AwaitedWrites {
+    /// The writes of a client that has connected at this time of [`Store::uptime`].
+    pub fn since(since: Instant) -> AwaitedWrites {
+        AwaitedWrites { since, through: None, placed: None }
+    }
+}
+
+impl Store {
+    /// The number of reachable nodes that have the writes, apart from the first one. With placement rules, the partition with
+    /// the fewest such replicas counts.
+    pub(crate) async fn copies(&self, awaited: &mut AwaitedWrites) -> Result<usize, StoreError> {
+        if self.is_partitioned() && awaited.placed.is_none() {
+            match self.ask(Request::RecentWrites { since: awaited.since }, Duration::ZERO).await? {
+                Reply::RecentWrites(writes) => awaited.placed = Some(writes),
+                other => return Err(StoreError::unexpected(&other)),
+            }
+        }
+        let request = match awaited.placed.clone().filter(|writes| !writes.is_empty()) {
+            Some(writes) => Request::CountCopies { writes },
+            None => Request::Copies { through: awaited.through },
+        };
+        match self.ask(request, Duration::ZERO).await {
+            Ok(Reply::Copies { through, members }) => {
+                awaited.through = through;
+                Ok(members)
+            }
+            Ok(Reply::Count(replicas)) => Ok(replicas.saturating_sub(1) as usize),
+            Ok(other) => Err(StoreError::unexpected(&other)),
+            Err(error) => match error.cause() {
+                Cause::Refused(Refusal::Unserved { .. } | Refusal::NotServing(_) | Refusal::Silent(_)) => {
+                    Ok(0)
+                }
+                _ => Err(error),
+            },
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Clients of a store with placement rules.
+
+use super::tests::config;
+use super::*;
+use crate::Mutation;
+use crate::model::ClusterLevel;
+use crate::redis::RedisService;
+use crate::redis::tests::{ask_session, ask_store};
+
+#[test]
+fn wait_counts_the_replicas_of_local_and_forwarded_writes() {
+    let cluster = TestCluster::new(1, 4, &config(&[("placement", "=8x3")]));
+    let ask = |lines: &str| cluster.run(ask_store(cluster.store(0), lines));
+    assert_eq!(ask("WAIT 3 0"), ":3");
+    let writes = ["SET # v", "INCR n#", "MULTI | SET # w | EXPIRE # 900 | EXEC"];
+    let all = || (0..8).flat_map(|number| writes.map(|write| write.replace('#', &format!("k{number}"))));
+    for write in all() {
+        assert!(ask(&format!("{write} | WAIT 2 0 | WAIT 3 50")).ends_with(" :2 :2"), "{write}");
+    }
+
+    // The others take the last node for alive at first. Only the copies that it confirms may count.
+    for write in all() {
+        cluster.heal();
+        cluster.advance(Duration::from_secs(3));
+        let name = write.split(' ').find(|word| word.contains('k')).unwrap();
+        let Ok(Reply::Partitions(views)) =
+            cluster.run(cluster.store(0).ask(Request::Partitions { without: None }, Duration::ZERO))
+        else {
+            panic!("no partitions")
+        };
+        let number = cluster.placement.as_ref().unwrap().placement.number_of_key(name.as_bytes()).unwrap();
+        let owner = views[number].owners.iter().rfind(|owner| owner.as_str() != "node0").unwrap();
+        cluster.partition(cluster.machines.iter().position(|machine| machine.settings.id == *owner));
+        assert!(ask(&format!("{write} | WAIT 2 50")).ends_with(" :1"), "{write}");
+    }
+}
+
+#[test]
+fn wait_ignores_the_writes_from_before_its_connection() {
+    let cluster = TestCluster::new(2, 2, &config(&[("placement", "=1x2,alone/=1x1")]));
+    let service = RedisService::new(cluster.store(0).clone(), 1);
+    assert_eq!(cluster.run(ask_session(&mut service.connect(), "SET alone/k v | WAIT 1 50")), "+OK :0");
+    assert_eq!(cluster.run(ask_session(&mut service.connect(), "SET k v | WAIT 1 50")), "+OK :1");
+}
+
+/// The longest time from the answer to a write until a watch at another node has it.
+fn longest_delay(level_max: ClusterLevel) -> Duration {
+    let config = config(&[("placement", "=8x1")]);
+    let settings = Settings { level_max, ..config.settings() };
+    let cluster = TestCluster::with_settings(3, 3, settings, config.placement_settings());
+    let (mut watch, now) = (cluster.store(0).watch(""), || cluster.executor.now().mono);
+    cluster.run(watch.next()).unwrap();
+    let delay = |number: u64| {
+        let write = async {
+            cluster.sleep(Duration::from_millis(1000 + 13 * number)).await;
+            cluster.store(1).put(format!("k{number}"), "v").await.unwrap();
+            now()
+        };
+        let (written, changes) = cluster.run(async { tokio::join!(write, watch.next()) });
+        assert_eq!(changes.unwrap().keys.len(), 1);
+        now().since(written)
+    };
+    (0..12).map(delay).max().unwrap()
+}
+
+#[test]
+fn changes_are_pushed_from_level_3_on_and_polled_below() {
+    let [pushed, polled] = [ClusterLevel::THIRD, ClusterLevel::SECOND].map(longest_delay);
+    assert!(pushed * 2 < polled && polled < Duration::from_millis(200), "{pushed:?} and {polled:?}");
+}
+
+#[test]
+fn a_node_reads_its_partitions_without_its_loop_until_it_has_handed_them_off() {
+    let mut cluster = TestCluster::new(4, 1, &config(&[("placement", "=8x1")]));
+    let keys: Vec<String> = (0..40).map(|number| format!("k{number}")).collect();
+    cluster.run(cluster.store(0).apply(keys.iter().map(|key| Mutation::put(key, "v")))).unwrap();
+    let read_at_once = |cluster: &TestCluster, node: usize| {
+        let is_ready = |key: &&String| {
+            let mut context = std::task::Context::from_waker(std::task::Waker::noop());
+            match std::pin::pin!(cluster.store(node).get(key)).poll(&mut context) {
+                std::task::Poll::Ready(value) => value.unwrap().expect("the key exists").value == "v",
+                std::task::Poll::Pending => false,
+            }
+        };
+        keys.iter().filter(is_ready).count()
+    };
+    assert_eq!(read_at_once(&cluster, 0), 40);
+
+    cluster.add_node();
+    for _ in 0..300 {
+        cluster.advance(Duration::from_millis(20));
+        assert!(read_at_once(&cluster, 0) + read_at_once(&cluster, 1) > 0);
+    }
+    cluster.settle();
+    cluster.advance(Duration::from_secs(5));
+    let counts = [0, 1].map(|node| read_at_once(&cluster, node));
+    assert!(counts[0] + counts[1] == 40 && !counts.contains(&0), "{counts:?}");
+}
