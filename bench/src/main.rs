@@ -53,6 +53,12 @@ fn main() -> Result<()> {
         ["quick"] => run_parts(&BenchSize::quick(), &PARTS),
         ["quick", ref parts @ ..] if are_parts(parts) => run_parts(&BenchSize::quick(), parts),
         ["against", program] => against::run(Path::new(program)).map(|table| table.print()),
+        ["partitions", table] if partitions::TABLES.contains(&table) => {
+            print_table(&BenchSize::full(), table)
+        }
+        ["quick", "partitions", table] if partitions::TABLES.contains(&table) => {
+            print_table(&BenchSize::quick(), table)
+        }
         ["train"] => training::run(),
         ["counts"] => counts::run(false),
         ["counts", "write"] => counts::run(true),
@@ -61,8 +67,9 @@ fn main() -> Result<()> {
         ["serve", port, "redb", folder] => bare::serve_redb(port.parse()?, Path::new(folder)),
         ref parts if are_parts(parts) => run_parts(&BenchSize::full(), parts),
         _ => bail!(
-            "bench [quick] [{}]... | bench against PROGRAM | bench counts [write] | bench train",
-            PARTS.join(" | ")
+            "bench [quick] [{}]... | bench [quick] partitions [{}] | bench against PROGRAM | bench counts [write] | bench train",
+            PARTS.join(" | "),
+            partitions::TABLES.join(" | ")
         ),
     }
 }
@@ -73,6 +80,12 @@ const PARTS: [&str; 9] =
 
 fn are_parts(names: &[&str]) -> bool {
     names.iter().all(|name| PARTS.contains(name))
+}
+
+/// Prints one table of the part `partitions`.
+fn print_table(size: &BenchSize, name: &str) -> Result<()> {
+    partitions::run(size, &[name])?.iter().for_each(ResultTable::print);
+    Ok(())
 }
 
 fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
@@ -103,7 +116,7 @@ fn measure(size: &BenchSize, part: &str) -> Result<Vec<ResultTable>> {
         "lag" => vec![lag::run(size)?],
         "rejoin" => vec![rejoin::table(&size.missed)?],
         "scale" => scale::run(size)?,
-        "partitions" => partitions::run(size)?,
+        "partitions" => partitions::run(size, &partitions::TABLES)?,
         "sync" => sync::tables(&size.entries)?,
         "simulator" => vec![simulator::run(size)?],
         _ => vec![overload::run(size)?],

@@ -1,7 +1,9 @@
-//! Placement rules with real processes: moves under load, throughput, and the cost of forwarding.
+//! Placement rules with real processes: moves under load, throughput, the cost of forwarding, and the cost of an idle cluster.
 
 mod client;
 mod cluster;
+mod idle;
+mod single;
 
 use std::time::Instant;
 
@@ -23,9 +25,19 @@ const THROUGHPUT_KEYS: u64 = 10_000;
 /// A change of the members.
 type MemberChange = fn(&mut PlacedCluster) -> Result<()>;
 
-/// All three tables. Fails if a key is lost, or if a client notices that nodes join or leave.
-pub fn run(size: &BenchSize) -> Result<Vec<ResultTable>> {
-    Ok(vec![moves(size.placed_keys)?, throughput(size)?, forwarding(size)?])
+/// The names of the tables.
+pub const TABLES: [&str; 5] = ["moves", "throughput", "forwarding", "single", "idle"];
+
+/// The tables with these names. Fails if a key is lost, or if a client notices that nodes join or leave.
+pub fn run(size: &BenchSize, names: &[&str]) -> Result<Vec<ResultTable>> {
+    let table = |name: &&str| match *name {
+        "moves" => moves(size.placed_keys),
+        "throughput" => throughput(size),
+        "forwarding" => forwarding(size),
+        "single" => single::table(size),
+        _ => idle::table(size),
+    };
+    names.iter().map(table).collect()
 }
 
 fn moves(keys: u64) -> Result<ResultTable> {
@@ -46,6 +58,7 @@ fn moves(keys: u64) -> Result<ResultTable> {
         "least",
         "MB received",
         "least MB",
+        "ratio (aim ≤ 1.3)",
         "requests",
         "failed",
         "slowest ms",
@@ -91,7 +104,9 @@ fn measure_move(cluster: &mut PlacedCluster, keys: u64, change: MemberChange) ->
     let least_bytes = least.iter().sum::<u64>() * (load::key(0).len() + VALUE_BYTES) as u64;
     cells.extend(balance(&after));
     cells.extend([new_replicas(&before, &after), least.len()].map(|count| Cell::Figure(count as f64, 0)));
-    cells.extend([received.sum(), least_bytes].map(|bytes| Cell::Figure(bytes as f64 / 1e6, 1)));
+    let received: u64 = received.sum();
+    cells.extend([received, least_bytes].map(|bytes| Cell::Figure(bytes as f64 / 1e6, 1)));
+    cells.push(Cell::Figure(received as f64 / least_bytes as f64, 2));
     Ok(cells)
 }
 

@@ -52,12 +52,23 @@ impl Server {
         port: u16,
         options: &[&str],
     ) -> Result<Server> {
+        let node = Server::spawn_node(program, folder, name, port, options)?;
+        node.wait_for("/livez")?;
+        Ok(node)
+    }
+
+    /// Like [`Server::of_program`], but does not wait.
+    pub fn spawn_node(
+        program: &Path,
+        folder: &Path,
+        name: &str,
+        port: u16,
+        options: &[&str],
+    ) -> Result<Server> {
         let mut command = Command::new(program);
         command.args(["serve", "--node_id", name, "--port", &port.to_string()]).args(options);
         command.args(["--data_dir", &folder.join(name).display().to_string()]).current_dir(folder);
-        let node = Server::start(&mut command, &folder.join(format!("{name}.log")), port)?;
-        node.wait_for("/livez")?;
-        Ok(node)
+        Server::start(&mut command, &folder.join(format!("{name}.log")), port)
     }
 
     /// Pins the process to one processor. Returns whether that worked.

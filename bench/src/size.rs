@@ -19,6 +19,8 @@ pub struct BenchSize {
     pub nodes: Vec<usize>,
     /// Number of keys in the cluster whose partitions move.
     pub placed_keys: u64,
+    /// Numbers of nodes and of partitions in idle clusters, one pair per row.
+    pub idle_clusters: Vec<(usize, usize)>,
     /// Numbers of entries in the stores to sync, one table each.
     pub entries: Vec<usize>,
     /// Number of random runs in the fast world.
@@ -38,6 +40,7 @@ impl BenchSize {
             keys: vec![10_000, 100_000, 1_000_000],
             nodes: vec![1, 2, 3, 5, 7],
             placed_keys: 1_000_000,
+            idle_clusters: vec![(3, 64), (3, 1024), (24, 1024)],
             entries: vec![10_000, 1_000_000],
             fast_runs: 400,
             full_runs: 20,
@@ -54,6 +57,7 @@ impl BenchSize {
             keys: vec![10_000],
             nodes: vec![1, 3],
             placed_keys: 20_000,
+            idle_clusters: vec![(3, 1024)],
             entries: vec![10_000],
             fast_runs: 50,
             full_runs: 5,

@@ -142,11 +142,11 @@ fn retry<T>(attempt: impl Fn() -> Result<T>) -> Result<T> {
     }
 }
 
-fn items(list: &Json) -> impl Iterator<Item = &Json> {
+pub fn items(list: &Json) -> impl Iterator<Item = &Json> {
     list.as_array().into_iter().flatten()
 }
 
-fn is_settled(partition: &Json) -> bool {
+pub fn is_settled(partition: &Json) -> bool {
     let is_owner = |replica: &Json| items(&partition["owners"]).any(|owner| *owner == replica["node"]);
     let replicas = &partition["replicas"];
     items(replicas).count() == REPLICAS && items(replicas).all(|it| is_owner(it) && it["state"] == "serving")
