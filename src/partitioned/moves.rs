@@ -30,9 +30,6 @@ const DELETE_PAUSE: Duration = Duration::from_millis(5);
 /// Maximum number of reasons in the status for which keys cannot be reached.
 const UNSERVED_REASONS_MAX: usize = 3;
 
-/// Maximum number of chunks that the replicas of a node scrub together in one interval.
-const SCRUBS_MAX: usize = 8;
-
 /// The facts about the other nodes that a replica needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ReplicaSurroundings {
@@ -45,7 +42,6 @@ pub(super) struct ReplicaSurroundings {
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
-    scrub_share: u32,
 }
 
 impl ReplicaSurroundings {
@@ -57,7 +53,6 @@ impl ReplicaSurroundings {
         node.set_seeds(now, self.seeds);
         node.set_may_found(self.may_found);
         node.set_holders(self.holders);
-        node.share_scrub(now, self.scrub_share);
         if self.founds {
             node.found_quorum(now);
         }
@@ -140,7 +135,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The members whose rules define the same partitions, with this node.
     pub(super) fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
-        let partitions = self.own.placement.digest();
+        let partitions = self.rules_digest;
         let membership = self.main.membership();
         let members = membership.others().chain([membership.me()]);
         let members = members.filter(|member| member.state <= MemberState::Down);
@@ -150,7 +145,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The members whose rules define other partitions. They may hold any key.
     fn with_other_rules(&self) -> impl Iterator<Item = &NodeId> {
-        let partitions = self.own.placement.digest();
+        let partitions = self.rules_digest;
         let members = self.main.membership().others().filter(|member| member.state <= MemberState::Down);
         let differs =
             move |member: &&Member| member.placement.as_ref().is_none_or(|it| it.partitions != partitions);
@@ -238,11 +233,16 @@ impl<S: Storage> PartitionedNode<S> {
         node.set_may_found(false);
         node.set_holders(self.main.membership().counted());
         node.limit_bootstrap(BootstrapStreams::Nothing);
-        let announced = ReplicaState::Absent;
-        self.held.insert(
-            partition,
-            HeldPartition { node, wakeup: None, announced, is_losing: false, down: Vec::new(), told: None },
-        );
+        let held = HeldPartition {
+            node,
+            wakeup: None,
+            announced: ReplicaState::Absent,
+            is_readable: false,
+            is_losing: false,
+            down: Vec::new(),
+            told: None,
+        };
+        self.held.insert(partition, held);
         self.touched.insert(partition);
         Ok(())
     }
@@ -288,7 +288,6 @@ impl<S: Storage> PartitionedNode<S> {
             holders: others.iter().map(|(id, ..)| id).chain(self.with_other_rules()).cloned().collect(),
             may_found,
             founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
-            scrub_share: self.held.len().div_ceil(SCRUBS_MAX).next_power_of_two() as u32,
         }
     }
 
@@ -326,7 +325,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// Tells the other members which replicas this node has.
     pub(super) fn announce(&mut self, now: Now) {
         let mut record = MemberPlacement {
-            partitions: self.own.placement.digest(),
+            partitions: self.rules_digest,
             labels: self.own.labels.clone(),
             capacity: self.capacity(),
             replicas: Vec::new(),
@@ -362,12 +361,14 @@ impl<S: Storage> PartitionedNode<S> {
             self.wakeups.remove(&(at, partition));
         }
         self.answer_for_dropped(now, partition)?;
+        self.watchers.on_dropped(partition);
         self.touched.remove(&partition);
         self.dropped.insert(partition);
         self.leaving.iter_mut().for_each(|leaving| leaving.on_progress(now));
         self.has_changed = true;
         let mut batch = Batch::default();
         partition::put_dropped(&mut batch, partition, true);
+        self.has_unsaved_readable |= held.is_readable;
         self.main.store_mut().whole_mut().apply(batch)?;
         self.report_handoff("partition-lost", partition, "this node has dropped it");
         Ok(())
