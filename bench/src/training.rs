@@ -34,7 +34,7 @@ pub fn run() -> Result<()> {
     drop(nodes);
 
     rejoin::table(&[KEYS as usize / 3])?;
-    partitions::run(&BenchSize::quick()).map(drop)
+    partitions::run(&BenchSize::quick(), &["moves", "throughput", "forwarding"]).map(drop)
 }
 
 fn write_and_read(protocol: Protocol, port: u16) -> Result<()> {

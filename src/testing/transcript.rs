@@ -428,15 +428,11 @@ impl Play {
             | Message::PartitionDigests(_)
             | Message::PartitionChanged
             | Message::ForwardedRequest(_)
-            | Message::ForwardedReply(_) => {
-                format!("{message:?}")
-            }
+            | Message::ForwardedReply(_) => format!("{message:?}"),
             Message::Data(_) => unreachable!("it was unwrapped"),
             Message::SyncOpen(_) => "sync-open".into(),
             Message::SyncEqual(_) => "sync-same".into(),
-            Message::Sync(sync) => {
-                format!("sync-message {}", self.origins.show_entries(&sync.entries))
-            }
+            Message::Sync(sync) => format!("sync-message {}", self.origins.show_entries(&sync.entries)),
             Message::ReadRequest(_) => "read-ask".into(),
             Message::ReadReply(ReadReply { entries, .. }) => {
                 format!("read-tell {}", self.origins.show_entries(&entries))
