@@ -249,7 +249,7 @@ fn a_module_uses_only_what_stands_before_it() {
 
 #[test]
 fn modules_do_not_import_each_other_in_a_cycle() {
-    for root in ["src", "sim/src"] {
+    for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
         let mut modules = imports(root);
         // A module re-exports the old paths of its own items.
         modules.remove("crate::old_names::paths");
@@ -364,7 +364,7 @@ fn each_type_name_is_used_once() {
 
 #[test]
 fn every_select_is_biased() {
-    let lines = lines_under(&["src", "sim/src", "sim/tests"]);
+    let lines = lines_under(&["src", "sim/src", "sim/tests", "actor/runtime/src"]);
     let mut broken = Vec::new();
     for (index, line) in lines.iter().enumerate().filter(|(_, line)| line.code.contains("select!")) {
         let (_, head) = line.code.split_once("select!").expect("just found");

@@ -7,11 +7,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-
-/// Maximum number of common lines shown before the difference.
-const LINES_BEFORE: usize = 5;
-/// Maximum number of lines of each trace shown after the first one that differs.
-const LINES_AFTER: usize = 3;
+use reknit_actor_sim::parts::diff::first_difference;
 
 /// Compares two traces. Each is a `trace.jsonl` or the folder of a run. Returns a report, and whether they
 /// are equal.
@@ -20,37 +16,8 @@ const LINES_AFTER: usize = 3;
 /// A trace cannot be read.
 pub fn diff(one: &Path, other: &Path) -> Result<(String, bool)> {
     let paths = [trace_of(one), trace_of(other)];
-    let [mut ours, mut theirs] = [lines(&paths[0])?, lines(&paths[1])?];
-    let mut before: Vec<String> = Vec::new();
-    for number in 1.. {
-        let (left, right) = (ours.next().transpose()?, theirs.next().transpose()?);
-        match (left, right) {
-            (None, None) => return Ok((format!("equal: {} lines\n", number - 1), true)),
-            (Some(left), Some(right)) if left == right => {
-                if before.len() == LINES_BEFORE {
-                    before.remove(0);
-                }
-                before.push(left);
-            }
-            (left, right) => {
-                let mut text = format!("The traces differ from line {number} on.\n");
-                before.iter().for_each(|line| text += &format!("  {line}\n"));
-                for (mark, first, rest) in [('-', left, &mut ours), ('+', right, &mut theirs)] {
-                    match first {
-                        None => text += &format!("{mark} (ends here)\n"),
-                        Some(first) => {
-                            text += &format!("{mark} {first}\n");
-                            for line in rest.take(LINES_AFTER) {
-                                text += &format!("{mark} {}\n", line?);
-                            }
-                        }
-                    }
-                }
-                return Ok((text, false));
-            }
-        }
-    }
-    unreachable!("traces end")
+    let [ours, theirs] = [lines(&paths[0])?, lines(&paths[1])?];
+    Ok(first_difference(ours, theirs)?)
 }
 
 fn trace_of(path: &Path) -> PathBuf {

@@ -16,12 +16,10 @@ pub mod aged_disks;
 pub mod args;
 mod calls;
 pub mod check;
-pub mod clocks;
 pub mod diff;
 pub mod disks;
 pub mod crash_points;
 mod file_damage;
-mod event_loop;
 pub mod oracle;
 pub mod links;
 pub mod members;
@@ -35,12 +33,14 @@ pub mod report;
 pub mod run;
 pub mod scenario;
 pub mod shrink;
-pub mod suggest;
 pub mod sweep;
 pub mod trace;
 pub mod world;
 
 mod old_names;
+
+use reknit_actor_sim::parts::event_loop;
+pub use reknit_actor_sim::parts::{clocks, suggest};
 
 #[doc(hidden)]
 pub use crate::old_names::paths::root::*;

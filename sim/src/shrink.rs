@@ -1,7 +1,7 @@
 //! Shrinks a failing run: searches for the smallest scenario that still fails in the same way.
 //!
 //! The search starts from the explicit scenario of the run. First it removes the steps at the end of the timeline,
-//! then network and disk problems, whole kinds of faults and nodes. Then a [`sieve`] removes faults and requests. A fault is
+//! then network and disk problems, whole kinds of faults and nodes. Then a [`Sieve`] removes faults and requests. A fault is
 //! removed together with its end. Finally it simplifies values and times.
 //!
 //! A candidate must fail first for the same [`cause`]. Any other failure is a different bug.
@@ -10,7 +10,6 @@
 
 mod cause;
 mod pieces;
-mod sieve;
 mod simpler;
 
 use std::collections::BTreeSet;
@@ -19,6 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use reknit_actor_sim::parts::sieve::Sieve;
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Violation;
@@ -29,7 +29,6 @@ use crate::scenario::write::to_yaml;
 use crate::scenario::{Scenario, Step};
 use cause::{FailureCause, RequestLog};
 use pieces::Kind;
-use sieve::Sieve;
 
 pub use pieces::Size;
 

@@ -2,13 +2,14 @@
 //! threads finish.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
+use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use reknit_actor_sim::parts::seeds::each_seed;
 use serde::Serialize;
 
 use crate::check::promises;
@@ -185,42 +186,29 @@ fn run_all(
     progress: &ProgressLines<'_>,
     stop: Option<&Arc<AtomicBool>>,
 ) -> Result<Vec<RunOutcome>, RunError> {
-    let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let next = AtomicU64::new(plan.first_seed);
-    let (sender, outcomes) = mpsc::channel();
-    let run_seeds = || {
-        let is_stopped = || stop.is_some_and(|stop| stop.load(Ordering::Relaxed));
-        loop {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
-            if !plan.seeds().contains(&seed) || is_stopped() {
-                return;
-            }
-            let run = || plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
-            let outcome = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
-                next.store(plan.end_seed, Ordering::Relaxed);
-                let scenario = plan.scenario_arg.map(|name| format!(" scenario={name}")).unwrap_or_default();
-                let world = plan.world.word();
-                eprintln!("the simulator itself failed; again: just sim seed={seed}{scenario} world={world}");
-                resume_unwind(panic)
-            });
-            match &outcome {
-                // An interrupted run has no result.
-                Ok(outcome) if outcome.verdict == RunVerdict::Stopped && is_stopped() => return,
-                Ok(outcome) => {
-                    progress.add(outcome.seed, outcome.violations.first().map(Violation::signature));
-                }
-                Err(_) => next.store(plan.end_seed, Ordering::Relaxed),
-            }
-            // The receiver outlives the threads.
-            let _ = sender.send(outcome);
+    let is_stopped = || stop.is_some_and(|stop| stop.load(Ordering::Relaxed));
+    let outcomes = each_seed(plan.seeds(), |seed| {
+        if is_stopped() {
+            return ControlFlow::Break(None);
         }
-    };
-    std::thread::scope(|scope| {
-        (0..threads).for_each(|_| drop(scope.spawn(run_seeds)));
+        let run = || plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
+        let outcome = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
+            let scenario = plan.scenario_arg.map(|name| format!(" scenario={name}")).unwrap_or_default();
+            let world = plan.world.word();
+            eprintln!("the simulator itself failed; again: just sim seed={seed}{scenario} world={world}");
+            resume_unwind(panic)
+        });
+        match outcome {
+            // An interrupted run has no result.
+            Ok(outcome) if outcome.verdict == RunVerdict::Stopped && is_stopped() => ControlFlow::Break(None),
+            Ok(outcome) => {
+                progress.add(outcome.seed, outcome.violations.first().map(Violation::signature));
+                ControlFlow::Continue(Ok(outcome))
+            }
+            Err(error) => ControlFlow::Break(Some(Err(error))),
+        }
     });
-    let mut outcomes: Vec<RunOutcome> = outcomes.try_iter().collect::<Result<_, _>>()?;
-    outcomes.sort_by_key(|outcome| outcome.seed);
-    Ok(outcomes)
+    outcomes.into_iter().collect()
 }
 
 /// Prints one character per seed: a dot for a passed run, a letter for each group of failures.

@@ -11,46 +11,15 @@ pub mod tokio_world;
 use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 
-use async_trait::async_trait;
-use bytes::Bytes;
-use tokio::sync::{mpsc, oneshot, watch};
+use reknit_actor::parts;
+use tokio::sync::{mpsc, watch};
 
-use crate::model::{Address, Instant, NodeId, Now, Reply, Request, WallTime};
+use crate::model::{Now, Reply, Request, WallTime};
 use crate::node::{Event, Output};
-pub use run::{LoopEnd, NoObserver, TurnObserver, run, run_observed};
-
-/// Sends and receives frames between nodes.
-///
-/// Sending never waits and never fails. A frame that cannot be sent is lost.
-#[async_trait]
-pub trait Network: Send {
-    /// Sends a frame, or drops it.
-    fn send(&mut self, to: &Address, frame: Bytes);
-
-    /// Waits for the next frame. Returns it with the id of its sender, or `None` if the network has ended.
-    ///
-    /// This function is cancel safe: cancelling it loses no frame.
-    async fn recv(&mut self) -> Option<(NodeId, Bytes)>;
-
-    /// Returns a frame that has already arrived.
-    fn try_recv(&mut self) -> Option<(NodeId, Bytes)>;
-}
-
-/// Reads the time and waits.
-#[async_trait]
-pub trait Clock: Send + Sync {
-    /// Returns the current time.
-    fn now(&self) -> Now;
-
-    /// Waits until `deadline`, or a little longer. `None` waits forever.
-    async fn sleep_until(&self, deadline: Option<Instant>);
-
-    /// Waits for `duration`, the time that a simulated disk needs to persist a turn. A real disk has already blocked
-    /// until the data was durable, so its `duration` is zero unless a flush is late.
-    async fn wait(&self, duration: Duration);
-}
+pub use reknit_actor::parts::{LoopEnd, MAILBOX_MAX};
+pub use reknit_actor::{Clock, Network, NoAnswer};
+pub use run::{NoObserver, TurnObserver, run, run_observed};
 
 /// Runs work beside the loop.
 pub trait Tasks: Send + Sync {
@@ -62,12 +31,15 @@ pub trait Tasks: Send + Sync {
 }
 
 /// A client's request, on its way to the loop.
-#[derive(Debug)]
-pub struct RequestEnvelope {
-    /// The request.
-    pub request: Request,
-    /// The channel for the reply. The client may have closed it.
-    pub answer: oneshot::Sender<Reply>,
+pub type RequestEnvelope = parts::RequestEnvelope<Request, Reply>;
+/// Sends requests to the loop. Cheap to clone.
+pub type Mailbox = parts::Mailbox<Request, Reply>;
+/// The reply to a request that the node has received.
+pub type PendingReply = parts::PendingReply<Reply>;
+
+/// Creates a mailbox: the end for clients, and the end for the loop.
+pub fn mailbox() -> (Mailbox, mpsc::Receiver<RequestEnvelope>) {
+    parts::mailbox()
 }
 
 /// Maximum number of events that are kept for clients.
@@ -158,77 +130,6 @@ impl DurableNotifier {
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
         self.kept.lock().expect("nobody panics with the lock")
-    }
-}
-
-/// Maximum number of requests that wait for the loop. Further requests are refused.
-pub const MAILBOX_MAX: usize = 4096;
-
-/// Creates a mailbox: the end for clients, and the end for the loop.
-pub fn mailbox() -> (Mailbox, mpsc::Receiver<RequestEnvelope>) {
-    let (sender, receiver) = mpsc::channel(MAILBOX_MAX);
-    (Mailbox { sender }, receiver)
-}
-
-/// Sends requests to the loop. Cheap to clone.
-#[derive(Clone, Debug)]
-pub struct Mailbox {
-    sender: mpsc::Sender<RequestEnvelope>,
-}
-
-/// The reason why a request got no reply.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum NoAnswer {
-    /// [`MAILBOX_MAX`] requests are already waiting. The request was not carried out.
-    #[error("the node is busy")]
-    Busy,
-    /// The node stopped. The request may have been carried out.
-    #[error("the node stopped before it answered")]
-    Stopped,
-}
-
-impl Mailbox {
-    /// Sends a request to the node and waits for the reply.
-    ///
-    /// # Errors
-    /// Fails if too many requests are waiting, or if the node stops.
-    pub async fn ask(&self, request: Request) -> Result<Reply, NoAnswer> {
-        self.send(request)?.wait().await
-    }
-
-    /// Sends a request to the node. The node handles requests in the order in which they were sent.
-    ///
-    /// # Errors
-    /// Fails if too many requests are waiting, or if the node has stopped.
-    pub fn send(&self, request: Request) -> Result<PendingReply, NoAnswer> {
-        let (answer, reply) = oneshot::channel();
-        self.sender.try_send(RequestEnvelope { request, answer }).map_err(|error| match error {
-            mpsc::error::TrySendError::Full(_) => NoAnswer::Busy,
-            mpsc::error::TrySendError::Closed(_) => NoAnswer::Stopped,
-        })?;
-        Ok(PendingReply(reply))
-    }
-}
-
-/// The reply to a request that the node has received.
-#[derive(Debug)]
-pub struct PendingReply(oneshot::Receiver<Reply>);
-
-impl PendingReply {
-    /// Returns the result of [`PendingReply::wait`] if it is known already. Do not wait after that.
-    pub fn try_take(&mut self) -> Option<Result<Reply, NoAnswer>> {
-        match self.0.try_recv() {
-            Err(oneshot::error::TryRecvError::Empty) => None,
-            reply => Some(reply.map_err(|_| NoAnswer::Stopped)),
-        }
-    }
-
-    /// Waits for the reply.
-    ///
-    /// # Errors
-    /// Fails if the node stops.
-    pub async fn wait(self) -> Result<Reply, NoAnswer> {
-        self.0.await.map_err(|_| NoAnswer::Stopped)
     }
 }
 

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 
 use super::*;
 use crate::driver::failing_disk::FailingDisk;
-use crate::driver::{Mailbox, mailbox};
+use crate::driver::{Mailbox, NoAnswer, PendingReply, mailbox};
 use crate::model::{Ack, Address, Condition, Key, WallTime};
 use crate::node::Node;
 use crate::node::Settings;
@@ -124,10 +124,8 @@ fn put(key: &str) -> Request {
 }
 
 /// Puts a request into the mailbox, as a client does.
-fn post(mailbox: &Mailbox, request: Request) -> oneshot::Receiver<Reply> {
-    let (answer, reply) = oneshot::channel();
-    mailbox.sender.try_send(RequestEnvelope { request, answer }).unwrap();
-    reply
+fn post(mailbox: &Mailbox, request: Request) -> PendingReply {
+    mailbox.send(request).unwrap()
 }
 
 fn peer() -> NodeId {
@@ -165,7 +163,7 @@ async fn a_burst_of_writes_is_answered_after_one_persist() {
     assert_eq!(recorder.turns.len(), 1);
     assert_eq!(clock.0.lock().unwrap().waited, [Duration::from_millis(5)]);
     for reply in &mut replies {
-        assert!(matches!(reply.try_recv(), Ok(Reply::Written { acked: 1, .. })));
+        assert!(matches!(reply.try_take(), Some(Ok(Reply::Written { acked: 1, .. }))));
     }
 }
 
@@ -277,7 +275,7 @@ async fn a_failing_disk_ends_the_loop_without_outputs() {
 
     assert!(matches!(ended, Err(StorageError::Disk(_))), "{ended:?}");
     assert!(network.sent.lock().unwrap().is_empty());
-    assert!(matches!(reply.try_recv(), Err(oneshot::error::TryRecvError::Closed)));
+    assert_eq!(reply.try_take(), Some(Err(NoAnswer::Stopped)));
 }
 
 #[tokio::test]
@@ -291,7 +289,7 @@ async fn the_power_can_fail_between_persist_and_reply() {
     let ended = run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::PowerFailed);
-    assert!(matches!(reply.try_recv(), Err(oneshot::error::TryRecvError::Closed)));
+    assert_eq!(reply.try_take(), Some(Err(NoAnswer::Stopped)));
     let disk = node.into_store().power_loss();
     assert_eq!(
         disk.scan(Table::Records, (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded), 9, false)
@@ -310,7 +308,7 @@ async fn a_node_that_leaves_answers_first() {
     let ended = run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::Left);
-    assert_eq!(reply.try_recv().unwrap(), Reply::Done);
+    assert_eq!(reply.try_take().unwrap().unwrap(), Reply::Done);
 }
 
 #[tokio::test]
@@ -350,7 +348,8 @@ async fn the_same_inputs_give_the_same_frames() {
         let replies: Vec<_> = (0..40).map(|n| post(&clients, put(&format!("k/{n}")))).collect();
         drop(clients);
         run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes).await.unwrap();
-        let replies: Vec<_> = replies.into_iter().map(|mut reply| reply.try_recv().unwrap()).collect();
+        let replies: Vec<_> =
+            replies.into_iter().map(|mut reply| reply.try_take().unwrap().unwrap()).collect();
         let sent = network.sent.lock().unwrap().clone();
         runs.push((sent, replies));
     }

@@ -1,7 +1,6 @@
 //! Requests of clients and the replies of a node, independent of HTTP.
 
 use std::borrow::Cow;
-use std::fmt;
 use std::ops::Bound;
 use std::time::Duration;
 
@@ -27,15 +26,7 @@ use super::version::{Entry, Version, VersionId};
 #[doc(hidden)]
 pub use super::status::{MemberView, PeerStatus, Status, SyncReport};
 
-/// Identifies one request since the start of the node.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct RequestId(pub u64);
-
-impl fmt::Display for RequestId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "#{}", self.0)
-    }
-}
+pub use reknit_actor::RequestId;
 
 /// The number of nodes that must hold a write durably before it is acknowledged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]

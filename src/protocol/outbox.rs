@@ -5,27 +5,7 @@ use std::collections::BTreeMap;
 use crate::model::{Address, NodeId, Reply, RequestId};
 use crate::protocol::wire::message::{Data, Message};
 
-/// A log event.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Event {
-    /// The severity.
-    pub level: Level,
-    /// A stable name, such as `member-down`.
-    pub name: &'static str,
-    /// The details for a reader.
-    pub text: String,
-}
-
-/// The severity of an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Level {
-    /// Normal operation.
-    Info,
-    /// A problem that the node handles itself.
-    Warn,
-    /// A problem that needs an operator. The simulator fails a run that reports one.
-    Error,
-}
+pub use reknit_actor::{Event, Level};
 
 /// One output.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@
 //! scenarios. The result is the same whichever editor or system has saved the file.
 
 mod decoder;
-mod terminal;
 
 use std::borrow::Cow;
 use std::fs::File;
@@ -12,7 +11,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 pub(crate) use decoder::TextReader;
-pub use terminal::printable;
+pub use reknit_actor::parts::printable;
 
 /// The byte order mark. Editors on Windows write it at the start of a file.
 pub(crate) const MARK: char = '\u{FEFF}';

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use reknit::model::{Key, Request, Version, VersionId, WallTime};
 use reknit::node::{Event, Output};
 
@@ -15,13 +14,11 @@ use crate::check::membership::{MembershipViews, TrueState};
 use crate::check::rank::VersionRank;
 use crate::check::siblings::SiblingChecker;
 use crate::disks::{DiskFault, SimDisk, SyncCrash};
-use crate::links::{FrameCopy, SimLinks};
 use crate::members::world::MembershipWorld;
 use crate::oracle::{OpId, Oracle};
 use crate::plan::kinds::FaultKind;
 use crate::report::recording::{Delivery, Recording, SentMessage};
 use crate::run::RunOutcome;
-use crate::scenario::lexer::{SyntaxError, Word};
 use crate::trace::{Trace, TraceDetail, TraceObserver};
 use crate::world::harness::NodeStart;
 use crate::world::requests::ExpectedReply;
@@ -32,13 +29,6 @@ impl ClockBounds {
     pub fn are_sane(&self) -> bool {
         self.are_within_drift()
     }
-}
-
-#[doc(hidden)]
-impl Delivery {
-    pub const CutOnItsWay: Delivery = Delivery::CutInFlight;
-    pub const NobodyThere: Delivery = Delivery::ReceiverDown;
-    pub const Damaged: Delivery = Delivery::Corrupt;
 }
 
 #[doc(hidden)]
@@ -206,13 +196,6 @@ impl SimDisk {
 }
 
 #[doc(hidden)]
-impl SimLinks {
-    pub fn fate(&mut self, at: Duration, from: usize, to: usize, frame: Bytes) -> [Option<FrameCopy>; 2] {
-        self.transmit(at, from, to, frame)
-    }
-}
-
-#[doc(hidden)]
 impl Trace {
     pub fn with_watch(self, observer: Box<dyn TraceObserver>) -> Trace {
         self.with_observer(observer)
@@ -238,12 +221,5 @@ impl TrueState {
 impl VersionRank {
     pub fn of_written(id: &VersionId, tombstone: bool) -> VersionRank {
         Self::of_acked(id, tombstone)
-    }
-}
-
-#[doc(hidden)]
-impl Word {
-    pub fn complain(&self, message: impl Into<String>) -> SyntaxError {
-        self.error(message)
     }
 }

@@ -8,7 +8,6 @@ mod calls;
 pub mod catalogue;
 mod cells;
 mod clients;
-pub mod draws;
 mod faults;
 pub mod kinds;
 mod materialise;
@@ -23,6 +22,8 @@ use kinds::Kinds;
 pub use cells::CELL_OPERATIONS_MAX;
 pub use clients::{INCREMENTS_MAX, OPERATIONS, STORM};
 pub use materialise::materialise;
+
+pub use reknit_actor_sim::parts::draws;
 
 use crate::scenario::Scenario;
 

@@ -1,15 +1,12 @@
 //! `report.html`: a space-time diagram of a run, in one file that needs no network.
 //!
-//! This module writes the data and `page.js` draws them. Each row is a JSON array without field names, which keeps
-//! the file small. Times are in microseconds.
-//!
 //! The page samples the data of a node after turns that write, and less often for large stores. With ten
 //! thousand keys it can be 0.2 s late; the checks and `summary.json` are exact. Beyond 60,000 messages, it
 //! omits those without entries and says how many. A run with 34,000 events gives a page of 1.8 MB.
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use reknit_actor_sim::parts::page::{MessageRow, PageData, RequestRow, ViolationRow};
 
 use super::recording::{Delivery, Recording, SentMessage, micros};
 use super::story::story;
@@ -26,76 +23,9 @@ const STORIES_MAX: usize = 12;
 /// Maximum number of events in a story.
 const STORY_LINES_MAX: usize = 24;
 
-const FRAME: &str = include_str!("page.html");
-const STYLE: &str = include_str!("page.css");
-const SCRIPT: &str = include_str!("page.js");
-
-#[derive(Serialize)]
-struct PageData<'a> {
-    scenario: &'a str,
-    about: &'a str,
-    world: &'static str,
-    seed: u64,
-    verdict: &'static str,
-    again: String,
-    hash: String,
-    count: u64,
-    end: u64,
-    /// Time until all replicas agreed; -1 if they never did.
-    agreed: i64,
-    nodes: &'a [String],
-    states: Vec<String>,
-    violations: Vec<ViolationRow<'a>>,
-    kinds: &'a [String],
-    deliveries: [&'static str; 6],
-    keys: Vec<String>,
-    /// Timestamp, version id, value, 1 for a tombstone.
-    versions: Vec<(String, String, &'a str, u8)>,
-    messages: Vec<MessageRow<'a>>,
-    /// Time, node or -1, kind, text, key or -1.
-    events: Vec<(u64, i64, &'static str, &'a str, i64)>,
-    requests: Vec<RequestRow<'a>>,
-    /// Time, node, key, versions.
-    held: Vec<(u64, usize, usize, &'a [usize])>,
-    digests: Vec<(u64, usize, u32)>,
-    differing: Vec<(u64, usize)>,
-    offsets: Vec<(u64, usize, i64)>,
-    /// Time, cut links as `from * nodes + to`.
-    cuts: Vec<(u64, Vec<usize>)>,
-    left_out: u64,
-}
-
-/// Time, sender, receiver, kind, bytes, arrival of both copies or -1, delivery, keys.
-type MessageRow<'a> = (u64, usize, usize, usize, usize, i64, i64, usize, &'a [usize]);
-
-/// Time, node, verb, key or -1, value, time of the response or -1, status or 0, response.
-type RequestRow<'a> = (u64, usize, &'a str, i64, &'a str, i64, u16, &'a str);
-
-#[derive(Serialize)]
-struct ViolationRow<'a> {
-    code: &'static str,
-    at: u64,
-    node: i64,
-    key: i64,
-    text: &'a str,
-    promise: String,
-    /// The events that led to it, each with its time.
-    story: Vec<(u64, String)>,
-}
-
 /// The page of a run. `about` is the description of the scenario.
 pub fn page(outcome: &RunOutcome, about: &str, recording: &Recording) -> String {
-    let data = serde_json::to_string(&data(outcome, about, recording)).expect("the data are plain values");
-    // `</` and `<!--` would change where the script element ends.
-    let data = data.replace('<', "\\u003c");
-    let title = format!("{} seed {}", outcome.scenario, outcome.seed);
-    let title = title.replace('&', "&amp;").replace('<', "&lt;");
-    // The data are inserted last, so placeholders in them are not replaced.
-    FRAME
-        .replace("%TITLE%", &title)
-        .replace("%STYLE%", STYLE)
-        .replace("%SCRIPT%", SCRIPT)
-        .replacen("%DATA%", &data, 1)
+    data(outcome, about, recording).html()
 }
 
 fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -> PageData<'a> {
@@ -134,6 +64,8 @@ fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -
         differing: recording.differing_keys.iter().map(|(at, count)| (micros(*at), *count)).collect(),
         offsets: recording.offsets.iter().map(|(at, node, millis)| (micros(*at), *node, *millis)).collect(),
         cuts: recording.cuts.iter().map(|(at, cuts)| (micros(*at), cut(cuts))).collect(),
+        has_keys: true,
+        contents: Vec::new(),
         left_out: recording.left_out + more + others as u64,
     }
 }

@@ -12,8 +12,9 @@ use reknit::model::{Dot, Key, Stamp, Version};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Dump;
-use crate::random::nanos;
 use crate::trace::{TraceDetail, TraceEvent, TraceObserver};
+
+pub use reknit_actor_sim::parts::page::{Delivery, micros};
 
 /// Maximum number of recorded messages. A random run has some ten thousand. Further ones are only counted.
 pub const MESSAGES_MAX: usize = 400_000;
@@ -45,47 +46,6 @@ pub struct SentMessage {
     pub keys: Vec<usize>,
     /// Whether the network flipped bits.
     pub is_corrupt: bool,
-}
-
-/// The outcome of a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
-    /// It arrived.
-    Arrived,
-    /// The network lost it.
-    Lost,
-    /// The link was cut when it was sent.
-    Cut,
-    /// The link was cut while it was in flight.
-    CutInFlight,
-    /// The receiver was down.
-    ReceiverDown,
-    /// It arrived with flipped bits.
-    Corrupt,
-}
-
-impl Delivery {
-    /// All outcomes, in the order of their numbers.
-    pub const ALL: [Delivery; 6] = [
-        Delivery::Arrived,
-        Delivery::Lost,
-        Delivery::Cut,
-        Delivery::CutInFlight,
-        Delivery::ReceiverDown,
-        Delivery::Corrupt,
-    ];
-
-    /// Its description on the page.
-    pub fn word(self) -> &'static str {
-        match self {
-            Delivery::Arrived => "arrived",
-            Delivery::Lost => "lost by the network",
-            Delivery::Cut => "the link was cut",
-            Delivery::CutInFlight => "the link was cut while it was in flight",
-            Delivery::ReceiverDown => "the receiver was down",
-            Delivery::Corrupt => "arrived corrupt",
-        }
-    }
 }
 
 /// Any event other than a message: a fault, a log line, a phase or a violation.
@@ -499,11 +459,6 @@ fn excerpt(value: &[u8]) -> String {
         line.push_str(&format!("… ({} bytes)", value.len()));
     }
     line
-}
-
-/// Microseconds, the time unit of the page and the exports.
-pub fn micros(at: Duration) -> u64 {
-    nanos(at) / 1_000
 }
 
 #[doc(hidden)]

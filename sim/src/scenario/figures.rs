@@ -3,51 +3,13 @@
 //!
 //! Every formatted value parses back to the same value.
 
-use std::ops::RangeInclusive;
-use std::time::Duration;
-
-use jiff::SignedDuration;
-
 use reknit::model::{Policies, Policy, key};
 use reknit::node::buggify::RareBehavior;
 
-use super::Draw;
 use crate::old_names::words as old_words;
 use crate::suggest::instead;
 
-/// Longest duration: two centuries, for clocks that are decades ahead.
-pub const LONGEST: Duration = Duration::from_secs(200 * 366 * 24 * 3600);
-
-/// Parses `5s`, `200ms`, `1.5s` or `1m30s`.
-///
-/// # Errors
-/// The text is not valid; the message says what was expected.
-pub fn duration(text: &str) -> Result<Duration, String> {
-    let begins_with_digit = text.starts_with(|c: char| c.is_ascii_digit());
-    let parsed = if begins_with_digit { text.parse::<SignedDuration>().ok() } else { None };
-    let duration = parsed.and_then(|signed| Duration::try_from(signed).ok());
-    let duration = duration
-        .ok_or_else(|| format!("'{text}' is not a duration; expected one such as 200ms, 5s or 1m30s"))?;
-    if duration > LONGEST {
-        return Err(format!("'{text}' is longer than the maximum of {}", show_duration(LONGEST)));
-    }
-    Ok(duration)
-}
-
-/// Formats a duration in seconds, or in milliseconds if it is shorter than one second.
-pub fn show_duration(duration: Duration) -> String {
-    let nanos = duration.as_nanos();
-    match (nanos, nanos >= 1_000_000_000) {
-        (0, _) => "0s".to_owned(),
-        (_, true) => decimal(nanos, 1_000_000_000, 9) + "s",
-        (_, false) => decimal(nanos, 1_000_000, 6) + "ms",
-    }
-}
-
-fn decimal(nanos: u128, unit: u128, digits: usize) -> String {
-    let text = format!("{}.{:0digits$}", nanos / unit, nanos % unit);
-    text.trim_end_matches('0').trim_end_matches('.').to_owned()
-}
+pub use reknit_actor_sim::parts::figures::*;
 
 /// Parses a positive number of bytes.
 ///
@@ -122,53 +84,6 @@ pub fn show_policies(policies: &Policies) -> String {
     policies.rules().map(rule).collect::<Vec<_>>().join(" ")
 }
 
-/// Parses `+5s`, `-1500ms` or `20ms` as signed milliseconds.
-///
-/// # Errors
-/// The text is not valid; the message says what was expected.
-pub fn signed_millis(text: &str) -> Result<i64, String> {
-    let (sign, rest) = match text.as_bytes().first() {
-        Some(b'-') => (-1, &text[1..]),
-        Some(b'+') => (1, &text[1..]),
-        _ => (1, text),
-    };
-    let size = duration(rest)
-        .map_err(|_| format!("'{text}' is not an offset; expected one such as +5s or -1500ms"))?;
-    if !size.as_nanos().is_multiple_of(1_000_000) {
-        return Err(format!("'{text}' is not a whole number of milliseconds"));
-    }
-    Ok(sign * i64::try_from(size.as_millis()).expect("two centuries fit"))
-}
-
-/// Formats the offset of a clock, always with its sign.
-pub fn show_offset(millis: i64) -> String {
-    let sign = if millis < 0 { '-' } else { '+' };
-    format!("{sign}{}", show_duration(Duration::from_millis(millis.unsigned_abs())))
-}
-
-/// Parses a share: `20%`, `0.5%` or `0.2`.
-///
-/// # Errors
-/// The text is not valid; the message says what was expected.
-pub fn share(text: &str) -> Result<f64, String> {
-    let complaint = || format!("'{text}' is not a share; expected one from 0% to 100%");
-    let (digits, whole) = match text.strip_suffix('%') {
-        Some(digits) => (digits, 100.0),
-        None => (text, 1.0),
-    };
-    let plain = digits.starts_with(|c: char| c.is_ascii_digit());
-    let share = digits.parse::<f64>().ok().filter(|_| plain).ok_or_else(complaint)? / whole;
-    if (0.0..=1.0).contains(&share) { Ok(share) } else { Err(complaint()) }
-}
-
-/// Formats a share in percent, or as a fraction if the percentage would not parse back to the same value.
-pub fn show_share(value: f64) -> String {
-    // Six decimals hide rounding errors: 0.07 times 100 is 7.000000000000001.
-    let percent = format!("{:.6}", value * 100.0);
-    let percent = format!("{}%", percent.trim_end_matches('0').trim_end_matches('.'));
-    if share(&percent) == Ok(value) { percent } else { value.to_string() }
-}
-
 /// Parses a rate such as `20/s`.
 ///
 /// # Errors
@@ -177,38 +92,6 @@ pub fn rate(text: &str) -> Result<f64, String> {
     let number = text.strip_suffix("/s").and_then(|digits| digits.trim().parse::<f64>().ok());
     let rate = number.filter(|rate| rate.is_finite() && *rate >= 0.0);
     rate.ok_or_else(|| format!("'{text}' is not a rate; expected one such as 20/s"))
-}
-
-/// Parses `5ms` or `1ms..20ms` (drawn each time), or `any of 1ms..20ms` (drawn once).
-///
-/// # Errors
-/// The text is not valid; the message says what was expected.
-pub fn draw<T: PartialOrd + Clone>(
-    text: &str,
-    one: impl Fn(&str) -> Result<T, String>,
-) -> Result<Draw<T>, String> {
-    let (once, rest) = match text.strip_prefix("any of ") {
-        Some(rest) => (true, rest.trim()),
-        None => (false, text),
-    };
-    let (low, high) = rest.split_once("..").unwrap_or((rest, rest));
-    let (low, high) = (one(low)?, one(high)?);
-    if low > high {
-        return Err(format!("the range '{rest}' ends before it begins"));
-    }
-    Ok(if once { Draw::Once(low..=high) } else { Draw::Each(low..=high) })
-}
-
-/// Formats a value for [`draw`].
-pub fn show_draw<T: PartialEq>(draw: &Draw<T>, one: impl Fn(&T) -> String) -> String {
-    let range = |range: &RangeInclusive<T>| match range.start() == range.end() {
-        true => one(range.start()),
-        false => format!("{}..{}", one(range.start()), one(range.end())),
-    };
-    match draw {
-        Draw::Each(each) => range(each),
-        Draw::Once(once) => format!("any of {}", range(once)),
-    }
 }
 
 #[doc(hidden)]

@@ -14,11 +14,9 @@ pub(crate) mod placement;
 pub mod points;
 pub mod schema;
 pub mod power;
-pub mod tree;
 pub mod verbs;
 pub mod write;
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use reknit::model::{Lifetime, Policies};
@@ -27,6 +25,10 @@ use reknit::node::settings::CollisionRule;
 
 pub use placement::PlacementStep;
 pub use points::Point;
+pub use reknit_actor_sim::parts::clocks::ClockModel;
+pub use reknit_actor_sim::parts::figures::Draw;
+pub use reknit_actor_sim::parts::links::NetworkModel;
+pub use reknit_actor_sim::parts::tree;
 
 /// A scenario, parsed from a file or drawn from a seed.
 #[derive(Clone, Debug, PartialEq)]
@@ -93,43 +95,6 @@ pub struct NodeConfig {
     pub bootstrap_window: Option<Duration>,
 }
 
-/// A value that is drawn from a range.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Draw<T> {
-    /// `1ms..20ms`: uniform, drawn for each message or persist. A single value such as `5ms` is a range with one
-    /// element.
-    Each(RangeInclusive<T>),
-    /// `any of 0ms..500ms`: uniform, drawn once per seed. The skew of clocks is drawn once per node.
-    Once(RangeInclusive<T>),
-}
-
-impl<T: Copy> Draw<T> {
-    /// The greatest value of the range.
-    pub fn greatest(&self) -> T {
-        let (Draw::Each(range) | Draw::Once(range)) = self;
-        *range.end()
-    }
-}
-
-/// The links between nodes.
-#[derive(Clone, Debug, PartialEq)]
-pub struct NetworkModel {
-    /// One-way delay.
-    pub delay: Draw<Duration>,
-    /// Share of messages that never arrive, 0 to 1.
-    pub loss: f64,
-    /// Share of messages that arrive a second time.
-    pub duplicate: f64,
-    /// Share of messages with flipped bits.
-    pub corrupt: f64,
-    /// Share of messages that are delayed by 1 s to 20 s.
-    pub tail: f64,
-    /// Average number of consecutive messages of a link that are lost together.
-    pub burst: u32,
-    /// Bytes per second of each direction of each link; `None` is no limit.
-    pub bandwidth: Option<u64>,
-}
-
 /// The wall clocks of all nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Clocks {
@@ -137,17 +102,6 @@ pub struct Clocks {
     pub all: ClockModel,
     /// Clocks of single nodes.
     pub nodes: Vec<(String, ClockModel)>,
-}
-
-/// One wall clock.
-#[derive(Clone, Debug, PartialEq)]
-pub struct ClockModel {
-    /// Offset from true time in milliseconds; positive is ahead.
-    pub skew: Draw<i64>,
-    /// Resolution: readings are rounded down to a multiple of it.
-    pub granularity: Duration,
-    /// Rate error in parts per million; positive runs fast.
-    pub drift_ppm: i64,
 }
 
 /// The disks of all nodes.
@@ -474,15 +428,7 @@ impl Scenario {
             nodes,
             later: Vec::new(),
             config: NodeConfig::default(),
-            network: NetworkModel {
-                delay: Draw::Each(Duration::from_millis(1)..=Duration::from_millis(5)),
-                loss: 0.0,
-                duplicate: 0.0,
-                corrupt: 0.0,
-                tail: 0.0,
-                burst: 1,
-                bandwidth: None,
-            },
+            network: NetworkModel::default(),
             clocks: Clocks {
                 all: ClockModel {
                     skew: Draw::Each(0..=0),

@@ -4,7 +4,6 @@
 //! connection. Peers connect to the same port as clients: see [`peers::Peers::accept`].
 
 mod ballast;
-mod clock;
 mod counters;
 pub mod cluster_identity;
 pub(crate) mod conversion;
@@ -27,12 +26,12 @@ pub(crate) mod testbed;
 
 pub use authentication::{ClusterKeys, RefusedPeer};
 pub(crate) use ballast::Ballast;
-pub use clock::SystemClock;
 pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
 pub(crate) use process::{TokioTasks, resident_bytes};
+pub use reknit_actor::parts::SystemClock;
 pub use storage_metrics::StorageMetrics;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;

@@ -10,8 +10,8 @@ use rand_chacha::ChaCha20Rng;
 use tokio::runtime::Handle;
 use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 
+use super::SystemClock;
 use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
-use super::clock::SystemClock;
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
 use super::counters::Counters;
 use super::registry::Registry;

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::{mpsc, oneshot};
 
+use super::SystemClock;
 use super::ballast::{self, Ballast};
-use super::clock::SystemClock;
 use super::counters::PeerCounter;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;

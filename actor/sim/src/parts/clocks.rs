@@ -6,15 +6,26 @@
 use std::time::Duration;
 
 use rand::RngExt;
-use reknit::model::{Instant, Now, WallTime};
+use reknit_actor::{Instant, Now, WallTime};
 
-use crate::random;
-use crate::scenario::{ClockModel, Draw};
+use super::figures::Draw;
+use super::random;
 
 /// Time that a correct wall clock shows when a run begins: 2026-01-01, in milliseconds.
 pub const START_MILLIS: u64 = 1_767_225_600_000;
 
 const MILLION: i128 = 1_000_000;
+
+/// One wall clock.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ClockModel {
+    /// Offset from true time in milliseconds; positive is ahead.
+    pub skew: Draw<i64>,
+    /// Resolution: readings are rounded down to a multiple of it.
+    pub granularity: Duration,
+    /// Rate error in parts per million; positive runs fast.
+    pub drift_ppm: i64,
+}
 
 /// One machine's clocks.
 #[derive(Clone, Debug)]

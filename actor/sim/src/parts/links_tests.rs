@@ -1,8 +1,4 @@
 use super::*;
-use crate::scenario::Scenario;
-use reknit::protocol::Message;
-use reknit::protocol::wire::codec::{self, Assembler};
-use reknit::protocol::wire::message::Refuse;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -11,14 +7,13 @@ fn names() -> Vec<String> {
 }
 
 fn links(change: impl FnOnce(&mut NetworkModel)) -> SimLinks {
-    let mut network = Scenario::quiet("test", names()).network;
+    let mut network = NetworkModel::default();
     change(&mut network);
     SimLinks::new(&network, &names(), 7)
 }
 
 fn frame() -> Bytes {
-    let message = Message::Refuse(Refuse { reason: "because".into() });
-    codec::encode(&message, 1).unwrap().remove(0)
+    Bytes::from_static(b"a frame of thirty-two characters")
 }
 
 fn arrivals(links: &mut SimLinks, at: Duration, to: usize) -> Vec<FrameCopy> {
@@ -73,18 +68,6 @@ fn frames_sent_at_the_same_time_have_independent_delays() {
     let second = arrivals(&mut links, SECOND, 1);
 
     assert_ne!(first[0].at, second[0].at);
-}
-
-#[test]
-fn the_wire_rejects_every_damaged_frame() {
-    let mut links = links(|network| network.corrupt = 1.0);
-
-    for n in 0..2_000 {
-        let arrival = arrivals(&mut links, n * SECOND, 1).remove(0);
-        let read = Assembler::default().push(arrival.frame.clone());
-        // An even number of flips may hit the same bit, which leaves the frame intact.
-        assert!(read.is_err() || arrival.frame == frame());
-    }
 }
 
 #[test]

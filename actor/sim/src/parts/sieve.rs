@@ -7,7 +7,7 @@
 const NEEDED: f64 = 0.9;
 
 /// The pieces of a scenario that are left.
-pub(super) struct Sieve {
+pub struct Sieve {
     /// The positions of each piece in the timeline, and the probability that it is needed.
     pieces: Vec<(Vec<usize>, f64)>,
     /// Number of the first pieces that are being tried.
@@ -17,6 +17,7 @@ pub(super) struct Sieve {
 }
 
 impl Sieve {
+    /// Takes the positions of each piece in the timeline, and the probability that it is needed.
     pub fn new(pieces: Vec<(Vec<usize>, f64)>) -> Sieve {
         Sieve { pieces, tried: 0, failures: (0.5, 1.0) }
     }

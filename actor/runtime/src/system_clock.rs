@@ -1,11 +1,11 @@
 //! The clocks of the operating system.
+#![allow(clippy::disallowed_methods, reason = "this is the real clock")]
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
 
-use crate::driver::Clock;
-use crate::model::{Instant, Now, WallTime};
+use crate::{Clock, Instant, Now, WallTime};
 
 /// The system's wall clock, and the monotonic time since this value was created. Clones show the same time.
 #[derive(Clone, Copy, Debug)]

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
-use crate::random::stream;
+use super::random::stream;
 
 /// The random stream of one entity of a plan.
 pub struct Draws(ChaCha8Rng);

@@ -4,21 +4,35 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// The frames in transit.
-pub(crate) struct EventLoop<F> {
+pub struct EventLoop<F> {
     /// By arrival, then in the order in which they were sent.
     in_transit: BTreeMap<(Duration, u64), F>,
     sent: u64,
 }
 
 /// The next thing to happen.
-pub(crate) enum NextEvent<F> {
+pub enum NextEvent<F> {
+    /// This frame reaches its receiver.
     FrameArrives(F),
+    /// The timer of this machine is due.
     MachineActs(usize),
 }
 
-impl<F> EventLoop<F> {
-    pub fn new() -> EventLoop<F> {
+impl<F> Default for EventLoop<F> {
+    fn default() -> EventLoop<F> {
         EventLoop { in_transit: BTreeMap::new(), sent: 0 }
+    }
+}
+
+impl<F> EventLoop<F> {
+    /// A loop without frames.
+    pub fn new() -> EventLoop<F> {
+        EventLoop::default()
+    }
+
+    /// The number of frames in transit.
+    pub(crate) fn in_transit(&self) -> usize {
+        self.in_transit.len()
     }
 
     /// Lets a frame arrive at this time.

@@ -8,7 +8,7 @@ const N = D.nodes.length, END = Math.max(D.end, 1000);
 const ARROWS_MAX = 5000, ROW = 20;
 const KNOWN = { push: '#1e88e5', step: '#00897b', 'step-end': '#26a69a', pull: '#8e24aa', durable: '#7cb342',
   table: '#b0a08a', ping: '#9aa5b1', pong: '#b9c2cb', refuse: '#e53935', sync: '#5e35b1' };
-const QUIET = ['ping', 'pong', 'table', 'ping-req', 'ack', 'gossip', 'unknown'];
+const QUIET = D.has_keys ? ['ping', 'pong', 'table', 'ping-req', 'ack', 'gossip', 'unknown'] : [];
 const FAULTS = ['crash', 'start', 'pause', 'resume', 'left', 'disk', 'clock', 'links', 'broken', 'agree', 'phase'];
 // Log events that can remove versions of any key.
 const CAUSES = /^\w+ (resync|garbage-collected|history-truncated|member-left|member-forgotten|replica-dropped)/;
@@ -21,7 +21,7 @@ const seconds = t => (t / 1e6).toFixed(3) + 's';
 const css = name => getComputedStyle(root).getPropertyValue(name).trim();
 const below = (list, t, at = x => x[0]) => { let a = 0, b = list.length; while (a < b) { const m = (a + b) >> 1; if (at(list[m]) < t) a = m + 1; else b = m; } return a; };
 const hue = h => `hsl(${(h * 137.508) % 360} ${52 + h % 3 * 12}% ${root.dataset.theme === 'dark' ? 46 + h % 4 * 5 : 52 + h % 4 * 5}%)`;
-const kindColour = kind => { const name = D.kinds[kind]; if (KNOWN[name]) return KNOWN[name]; let h = 7; for (const c of name) h = (h * 31 + c.charCodeAt(0)) & 0xffff; return `hsl(${h % 360} 55% 50%)`; };
+const kindColour = kind => { const name = D.kinds[kind]; if (D.has_keys && KNOWN[name]) return KNOWN[name]; let h = 7; for (const c of name) h = (h * 31 + c.charCodeAt(0)) & 0xffff; return `hsl(${h % 360} 55% 50%)`; };
 const millis = ms => (ms < 0 ? '−' : '+') + (Math.abs(ms) >= 1000 ? +(Math.abs(ms) / 1000).toFixed(2) + 's' : Math.abs(ms) + 'ms');
 
 // Per node: up and paused periods as [from, to, state], changes of its digest and of its clock offset.
@@ -65,7 +65,7 @@ D.messages.forEach((m, i) => items.push({ t: m[0], n: m[1], type: 'message', i }
 D.held.forEach((h, i) => items.push({ t: h[0], n: h[1], type: 'hold', i }));
 const RANK = { event: 0, ask: 1, hold: 2, message: 3 };
 items.sort((a, b) => a.t - b.t || RANK[a.type] - RANK[b.type] || a.i - b.i);
-const answer = a => a[5] < 0 ? 'no response' : `${a[6]} after ${((a[5] - a[0]) / 1000).toFixed(1)} ms${a[7] && !/^status \d+$/.test(a[7]) ? ': ' + a[7].replace(/^status \d+: /, '') : ''}`;
+const answer = a => a[5] < 0 ? 'no response' : `${a[6] || 'reply'} after ${((a[5] - a[0]) / 1000).toFixed(1)} ms${a[7] && !/^status \d+$/.test(a[7]) ? ': ' + a[7].replace(/^status \d+: /, '') : ''}`;
 const fate = m => D.deliveries[m[7]];
 function words(item) {
   switch (item.type) {
@@ -73,7 +73,7 @@ function words(item) {
     case 'ask': { const a = D.requests[item.i]; return `client ${a[2]}${a[3] >= 0 ? ' ' + name(a[3]) : ''}${a[4] ? ' = ' + short(a[4]) : ''} → ${short(answer(a))}`; }
     case 'hold': { const h = D.held[item.i]; return `holds ${name(h[2])}: ${brief(h[3])}`; }
     default: { const m = D.messages[item.i]; const keys = m[8].map(name);
-      return `${D.kinds[m[3]]} → ${D.nodes[m[2]]}${keys.length ? ' ' + keys.slice(0, 4).join(' ') + (keys.length > 4 ? ` +${keys.length - 4}` : '') : ''}${m[7] ? '  × ' + fate(m) : ''}`; }
+      return `${D.contents[item.i] ?? D.kinds[m[3]]} → ${D.nodes[m[2]]}${keys.length ? ' ' + keys.slice(0, 4).join(' ') + (keys.length > 4 ? ` +${keys.length - 4}` : '') : ''}${m[7] ? '  × ' + fate(m) : ''}`; }
   }
 }
 function whole(item) {
@@ -112,7 +112,7 @@ let shown = [];
 function refilter() { shown = items.filter(passes); $('spacer').style.height = shown.length * ROW + 'px'; redraw(); }
 
 // Layout, in CSS pixels.
-const AXIS = 42, APART = 62, CAP = 18;
+const AXIS = 42, APART = D.has_keys ? 62 : 18, CAP = 18;
 let wide = 0, lanes = [], laneHigh = 80, bottom = 0, keyTop = 0, high = 0, drawn = [];
 function layout() {
   lanes = D.nodes.map((_, n) => n).filter(n => !view.nodesOff.has(n));
@@ -195,7 +195,7 @@ function paintMessages(pen, ink) {
   pen.globalAlpha = 1;
   const hidden = [...view.off].map(k => D.kinds[k]);
   return [stride > 1 ? `${rest.length} messages in view, one in ${stride} drawn; zoom in to see all` : `${seen.length} messages in view`,
-    hidden.length ? `hidden: ${hidden.join(', ')}` : '', D.left_out ? `${D.left_out} events are not on this page; trace.jsonl has all of them` : ''].filter(Boolean).join(' · ');
+    hidden.length ? `hidden: ${hidden.join(', ')}` : '', D.left_out ? `${D.left_out} events are not on this page${D.has_keys ? '; trace.jsonl has all of them' : ''}` : ''].filter(Boolean).join(' · ');
 }
 function arrow(pen, ink, i, alpha, thick, heads) {
   const m = D.messages[i], y1 = laneY(m[1]), y2 = laneY(m[2]), x1 = X(m[0]);
@@ -341,7 +341,7 @@ function labels() {
   const parts = [], at = (top, name, html, more = '') => parts.push(`<div class="${name}" style="top:${top}px" ${more}>${html}</div>`);
   at(4, 'cap', 'time'); at(27, 'cap', 'links, phases');
   D.nodes.forEach((name, n) => { if (!view.nodesOff.has(n)) at(laneY(n) - 15, 'lane', `${escape(name)}<small>${laneHigh < 40 ? '' : escape(D.states[n] || '')}</small>`, `data-node="${n}" title="Hide ${escape(name)}"`); });
-  at(bottom + 8, 'cap', `keys that<br>differ (≤ ${Math.max(0, ...D.differing.map(a => a[1]))})`);
+  if (D.has_keys) at(bottom + 8, 'cap', `keys that<br>differ (≤ ${Math.max(0, ...D.differing.map(a => a[1]))})`);
   if (view.key >= 0) { at(keyTop + 1, 'cap', `<b title="${escape(D.keys[view.key])}">${escape(name(view.key))}</b>`); lanes.forEach((n, row) => at(keyTop + CAP + row * 24 + 3, 'cap', `on ${escape(D.nodes[n])}`)); }
   if (view.nodesOff.size) at(AXIS - 6, 'cap', '<button id="nodes-on">all nodes</button>');
   box.innerHTML = parts.join('');
@@ -377,7 +377,7 @@ function violation(nth) {
   document.querySelectorAll('#verdict tr').forEach((tr, i) => tr.classList.toggle('on', i === view.nth));
   $('story').hidden = false;
   $('story').innerHTML = `<h2>${escape(v.promise)}${v.story.length ? ' Events before it:' : ''}</h2><ol>${v.story.map(([t, text]) => `<li data-t="${t}"><span>${seconds(t)}</span> ${escape(short(text))}</li>`).join('')}</ol>`;
-  setKey(v.key); let from = v.at - 4e6;
+  setKey(v.key); let from = D.has_keys ? v.at - 4e6 : 0;
   if (v.key >= 0) { const touches = [...D.requests.filter(a => a[3] === v.key && a[0] <= v.at).map(a => a[0]), ...D.held.filter(h => h[2] === v.key && h[0] <= v.at).map(h => h[0])]; if (touches.length) from = Math.min(...touches); }
   const pad = Math.max(3e5, (v.at - from) * .06); show(from - pad, v.at + pad);
   const i = D.events.findIndex(e => e[2] === 'broken' && e[0] === v.at && e[3].includes(v.text)); if (i >= 0) pick({ type: 'event', i, t: v.at, n: v.node }, false);
@@ -387,8 +387,9 @@ function violation(nth) {
 document.title = `${D.verdict} ${D.scenario} seed ${D.seed}`;
 $('badge').textContent = D.verdict.toUpperCase(); $('badge').className = D.verdict;
 $('title').textContent = `${D.scenario} · seed ${D.seed} · ${D.world} world`;
-$('facts').innerHTML = `${D.about ? `<p class="about">${escape(D.about)}</p>` : ''}${N} nodes · ${(D.end / 1e6).toFixed(1)} s simulated · ${D.agreed >= 0 ? `replicas agreed ${(D.agreed / 1000).toFixed(0)} ms after the faults` : 'replicas never agreed'} · ${D.count} events · trace ${D.hash}`;
+$('facts').innerHTML = `${D.about ? `<p class="about">${escape(D.about)}</p>` : ''}${N} nodes · ${(D.end / 1e6).toFixed(1)} s simulated · ${!D.has_keys ? '' : D.agreed >= 0 ? `replicas agreed ${(D.agreed / 1000).toFixed(0)} ms after the faults · ` : 'replicas never agreed · '}${D.count} events · trace ${D.hash}`;
 $('again').textContent = D.again;
+if (!D.has_keys) $('key').parentElement.style.display = 'none';
 $('verdict').innerHTML = D.violations.length ? `<table>${D.violations.slice(0, 12).map((v, i) => `<tr data-i="${i}"><td><b>${escape(v.code)}</b></td><td class="t">${seconds(v.at)}</td><td>${v.node >= 0 ? escape(D.nodes[v.node]) : ''}</td><td class="mono">${v.key >= 0 ? escape(name(v.key)) : ''}</td><td>${escape(short(v.text))}</td></tr>`).join('')}</table>${D.violations.length > 12 ? `<div class="more">and ${D.violations.length - 12} more in summary.json</div>` : ''}` : `<span class="ok">✓ ${D.verdict === 'stopped' ? 'Stopped early; no violation so far.' : 'No violations.'}</span>`;
 $('keys').innerHTML = D.keys.slice(0, 2000).map(k => `<option value="${escape(k)}">`).join('');
 D.kinds.forEach((kind, k) => { if (QUIET.includes(kind)) view.off.add(k); });

@@ -1,0 +1,96 @@
+//! Actors as plain values, and a runtime for them.
+//!
+//! An [`Actor`] has no threads, sockets or clock of its own. It takes inputs and returns outputs. The same code
+//! therefore runs for real, with [`serve`], and under faults in the deterministic simulator `reknit-actor-sim`.
+//!
+//! ```
+//! use reknit_actor::{Actor, Disk, Fatal, Input, Now, Output, Start, serve};
+//!
+//! /// Hands out each number once, also across crashes.
+//! struct Tickets {
+//!     disk: Disk,
+//!     outputs: Vec<Output<Self>>,
+//! }
+//!
+//! impl Actor for Tickets {
+//!     type Config = ();
+//!     type Message = ();
+//!     type Request = ();
+//!     type Reply = u64;
+//!
+//!     fn open(start: Start<()>) -> Result<Self, Fatal> {
+//!         Ok(Tickets { disk: start.disk, outputs: Vec::new() })
+//!     }
+//!
+//!     fn handle(&mut self, _: Now, input: Input<Self>) -> Result<(), Fatal> {
+//!         if let Input::Request { id, .. } = input {
+//!             let ticket = self.disk.get("last")?.unwrap_or(0_u64) + 1;
+//!             self.disk.put("last", &ticket)?;
+//!             self.outputs.push(Output::Reply { id, reply: ticket });
+//!         }
+//!         Ok(())
+//!     }
+//!
+//!     fn flush(&mut self, _: Now) -> Result<Vec<Output<Self>>, Fatal> {
+//!         self.disk.sync()?;
+//!         Ok(std::mem::take(&mut self.outputs))
+//!     }
+//! }
+//!
+//! # #[tokio::main(flavor = "current_thread")]
+//! # async fn main() -> Result<(), Fatal> {
+//! # let folder = tempfile::tempdir()?;
+//! # let data_dir = folder.path();
+//! # let address = &*std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
+//! for expected in [1, 2] {
+//!     let node = serve::<Tickets>("a", &[("a", address)], data_dir, ()).await?;
+//!     assert_eq!(node.ask(()).await?, expected);
+//!     node.stop().await?;
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! The guide `docs/own-actors.md` in the repository leads from an empty crate to a bug that the simulator finds.
+
+mod time;
+mod names;
+mod event;
+mod disk;
+mod actor;
+mod world;
+mod mailbox;
+mod run;
+mod terminal;
+#[cfg(feature = "serve")]
+mod system_clock;
+#[cfg(feature = "serve")]
+mod disk_file;
+#[cfg(feature = "serve")]
+mod tcp;
+#[cfg(feature = "serve")]
+mod serve;
+
+pub use actor::{Actor, Fatal, Input, MESSAGE_BYTES_MAX, Output, Start};
+pub use disk::Disk;
+pub use event::{Event, Level};
+pub use mailbox::NoAnswer;
+pub use names::{Address, NameError, NodeId, RequestId};
+#[cfg(feature = "serve")]
+pub use serve::{Running, serve};
+pub use time::{Instant, Now, WallTime};
+pub use world::{Clock, Network};
+
+/// The parts from which the store and the simulator build runtimes of their own. They may change with any release.
+#[doc(hidden)]
+pub mod parts {
+    pub use crate::actor::{decode, encode, take_turn};
+    pub use crate::disk::{Changes, Device, Rows, open_disk};
+    pub use crate::mailbox::{MAILBOX_MAX, Mailbox, PendingReply, RequestEnvelope, mailbox};
+    pub use crate::run::{
+        Emitted, LoopEnd, SLEEP_MIN, TURN_BYTES_MAX, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, Turns, run,
+    };
+    #[cfg(feature = "serve")]
+    pub use crate::system_clock::SystemClock;
+    pub use crate::terminal::printable;
+}

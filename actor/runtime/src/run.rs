@@ -1,0 +1,272 @@
+//! The loop of a node. It waits for timers, messages and requests, and handles a bounded number of each per turn.
+//! One flush makes the whole turn durable (group commit).
+//!
+//! Every turn has the same form: first a tick, then messages, then requests. No source can therefore block another,
+//! and runs are reproducible. This code uses none of tokio's timers or tasks, so it also runs inside the simulator.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::sync::{mpsc, oneshot};
+
+use crate::mailbox::RequestEnvelope;
+use crate::{Clock, Instant, Network, NodeId, Now, RequestId};
+
+/// Maximum number of frames per turn.
+pub const TURN_FRAMES_MAX: usize = 256;
+/// Maximum number of requests per turn.
+pub const TURN_REQUESTS_MAX: usize = 1024;
+/// For each pause of this length, the next turn takes half as many requests. Short pauses can then slow
+/// writes down enough for a late flush.
+const HALVING_PAUSE: Duration = Duration::from_millis(5);
+/// Maximum number of such halvings.
+const HALVINGS_MAX: u128 = 3;
+/// A turn accepts no more frames once it has this many bytes of them. The same applies to requests.
+pub const TURN_BYTES_MAX: usize = 8 << 20;
+/// Minimum wait of the loop. It keeps the loop from spinning if a timer is due but does not fire.
+pub const SLEEP_MIN: Duration = Duration::from_millis(1);
+
+/// The reason why the loop ended without an error.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LoopEnd {
+    /// All senders of the mailbox were dropped.
+    NoClients,
+    /// The node left its cluster.
+    Left,
+    /// The observer simulated a power failure.
+    PowerFailed,
+}
+
+/// An actor together with its wire format, as the loop drives it.
+pub trait Turns {
+    /// A tick, a message or a request.
+    type Input;
+    /// A message, a reply, an event or the wish to stop.
+    type Output;
+    /// A client's request.
+    type Request;
+    /// The reply to a request.
+    type Reply;
+    /// An error that ends the loop.
+    type Error;
+
+    /// The input that runs the timers that are due.
+    fn tick() -> Self::Input;
+
+    /// The input for a request.
+    fn request(id: RequestId, request: Self::Request) -> Self::Input;
+
+    /// The size of a request, which counts towards [`TURN_BYTES_MAX`].
+    fn request_bytes(request: &Self::Request) -> usize;
+
+    /// The input for a frame. `None` if the frame is invalid, or not the last one of its message.
+    fn receive(&mut self, from: NodeId, frame: Bytes) -> Option<Self::Input>;
+
+    /// Handles the inputs and makes their effects durable. Returns a pause, and the outputs to send after it.
+    ///
+    /// # Errors
+    /// The actor cannot go on.
+    fn turn(
+        &mut self,
+        now: Now,
+        inputs: Vec<Self::Input>,
+    ) -> Result<(Duration, Vec<Self::Output>), Self::Error>;
+
+    /// The outputs come next. `Some(n)` simulates a power failure after `n` of them.
+    fn before_outputs(&mut self, _now: Now, _outputs: &[Self::Output]) -> Option<usize> {
+        None
+    }
+
+    /// Sends a message or logs an event. Returns the other outputs to the loop.
+    fn emit(&mut self, output: Self::Output, network: &mut dyn Network) -> Emitted<Self::Reply>;
+
+    /// The time of the next tick, if no other input comes first.
+    fn next_wakeup(&self) -> Option<Instant>;
+}
+
+/// The work that an output leaves to the loop.
+#[derive(Debug)]
+pub enum Emitted<R> {
+    /// None.
+    Done,
+    /// Answer this request.
+    Reply(RequestId, R),
+    /// End after this turn.
+    Stop,
+}
+
+type Envelope<T> = RequestEnvelope<<T as Turns>::Request, <T as Turns>::Reply>;
+
+/// Runs an actor until it stops, or until nobody can send it requests any more.
+///
+/// # Errors
+/// The error of a turn. Drop the actor then. Its last turn may or may not be durable.
+pub async fn run<T: Turns>(
+    actor: &mut T,
+    clock: &dyn Clock,
+    network: &mut dyn Network,
+    mailbox: &mut mpsc::Receiver<Envelope<T>>,
+) -> Result<LoopEnd, T::Error> {
+    let mut pending = PendingRequests::<T> { answers: BTreeMap::new(), requests: 0 };
+    // The first turn does not wait, because opening the actor may have produced outputs.
+    let mut ready = TurnInputs::new();
+    let mut pause = Duration::ZERO;
+    let mut has_network = true;
+    loop {
+        ready.fill(network, mailbox, requests_after(pause));
+        let closed = ready.closed;
+        let now = clock.now();
+        let inputs = pending.inputs(actor, ready);
+        let outputs;
+        (pause, outputs) = actor.turn(now, inputs)?;
+        clock.wait(pause).await;
+
+        let fails_after = actor.before_outputs(now, &outputs);
+        let count = fails_after.unwrap_or(outputs.len());
+        let stop = pending.send_outputs(actor, outputs.into_iter().take(count), network);
+        if fails_after.is_some() {
+            return Ok(LoopEnd::PowerFailed);
+        }
+        if stop {
+            return Ok(LoopEnd::Left);
+        }
+        if closed {
+            return Ok(LoopEnd::NoClients);
+        }
+        let deadline = actor.next_wakeup().map(|at| at.max(now.mono + SLEEP_MIN));
+        ready = wait(clock, deadline, network, mailbox, has_network).await;
+        has_network &= !ready.network_ended;
+    }
+}
+
+/// The maximum number of requests in the turn after a pause.
+fn requests_after(pause: Duration) -> usize {
+    TURN_REQUESTS_MAX >> (pause.as_millis() / HALVING_PAUSE.as_millis()).min(HALVINGS_MAX)
+}
+
+/// Waits for a timer, a frame or a request. Takes at most one of them.
+async fn wait<T: Turns>(
+    clock: &dyn Clock,
+    deadline: Option<Instant>,
+    network: &mut dyn Network,
+    mailbox: &mut mpsc::Receiver<Envelope<T>>,
+    has_network: bool,
+) -> TurnInputs<T> {
+    let mut ready = TurnInputs::new();
+    tokio::select! {
+        biased;
+        () = clock.sleep_until(deadline) => {}
+        frame = network.recv(), if has_network => match frame {
+            Some((from, frame)) => ready.take_frame(from, frame),
+            None => ready.network_ended = true,
+        },
+        envelope = mailbox.recv() => match envelope {
+            Some(envelope) => ready.take_envelope(envelope),
+            None => ready.closed = true,
+        },
+    }
+    ready
+}
+
+/// The messages and requests of one turn.
+struct TurnInputs<T: Turns> {
+    frames: Vec<(NodeId, Bytes)>,
+    frame_bytes: usize,
+    envelopes: Vec<Envelope<T>>,
+    envelope_bytes: usize,
+    /// All senders of the mailbox were dropped.
+    closed: bool,
+    /// The network has ended.
+    network_ended: bool,
+}
+
+impl<T: Turns> TurnInputs<T> {
+    fn new() -> Self {
+        TurnInputs {
+            frames: Vec::new(),
+            frame_bytes: 0,
+            envelopes: Vec::new(),
+            envelope_bytes: 0,
+            closed: false,
+            network_ended: false,
+        }
+    }
+
+    fn fill(
+        &mut self,
+        network: &mut dyn Network,
+        mailbox: &mut mpsc::Receiver<Envelope<T>>,
+        requests_max: usize,
+    ) {
+        while self.frames.len() < TURN_FRAMES_MAX && self.frame_bytes < TURN_BYTES_MAX {
+            let Some((from, frame)) = network.try_recv() else { break };
+            self.take_frame(from, frame);
+        }
+        while self.envelopes.len() < requests_max && self.envelope_bytes < TURN_BYTES_MAX {
+            match mailbox.try_recv() {
+                Ok(envelope) => self.take_envelope(envelope),
+                Err(mpsc::error::TryRecvError::Empty) => break,
+                Err(mpsc::error::TryRecvError::Disconnected) => {
+                    self.closed = true;
+                    break;
+                }
+            }
+        }
+    }
+
+    fn take_frame(&mut self, from: NodeId, frame: Bytes) {
+        self.frame_bytes += frame.len();
+        self.frames.push((from, frame));
+    }
+
+    fn take_envelope(&mut self, envelope: Envelope<T>) {
+        self.envelope_bytes += T::request_bytes(&envelope.request);
+        self.envelopes.push(envelope);
+    }
+}
+
+/// The requests without a reply.
+struct PendingRequests<T: Turns> {
+    /// The actor limits their number.
+    answers: BTreeMap<RequestId, oneshot::Sender<T::Reply>>,
+    requests: u64,
+}
+
+impl<T: Turns> PendingRequests<T> {
+    /// Converts the inputs of a turn: first a tick, then messages, then requests.
+    fn inputs(&mut self, actor: &mut T, ready: TurnInputs<T>) -> Vec<T::Input> {
+        let mut inputs = Vec::with_capacity(1 + ready.frames.len() + ready.envelopes.len());
+        inputs.push(T::tick());
+        inputs.extend(ready.frames.into_iter().filter_map(|(from, frame)| actor.receive(from, frame)));
+        for RequestEnvelope { request, answer } in ready.envelopes {
+            self.requests += 1;
+            let id = RequestId(self.requests);
+            self.answers.insert(id, answer);
+            inputs.push(T::request(id, request));
+        }
+        inputs
+    }
+
+    /// Sends all outputs. Returns whether the actor wants to stop.
+    fn send_outputs(
+        &mut self,
+        actor: &mut T,
+        outputs: impl Iterator<Item = T::Output>,
+        network: &mut dyn Network,
+    ) -> bool {
+        let mut stop = false;
+        for output in outputs {
+            match actor.emit(output, network) {
+                Emitted::Done => {}
+                Emitted::Reply(id, reply) => {
+                    let answer = self.answers.remove(&id).expect("one reply per request");
+                    // The client may have stopped waiting.
+                    let _ = answer.send(reply);
+                }
+                Emitted::Stop => stop = true,
+            }
+        }
+        stop
+    }
+}

@@ -1,0 +1,81 @@
+//! The state of a run as checks see it, and their verdict.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use reknit_actor::{Actor, NodeId};
+
+/// The nodes of a run and all requests so far.
+pub struct Cluster<A: Actor> {
+    pub(crate) now: Duration,
+    pub(crate) ids: Vec<NodeId>,
+    /// `None` while a node is down.
+    pub(crate) actors: Vec<Option<A>>,
+    pub(crate) history: Vec<Call<A::Request, A::Reply>>,
+    pub(crate) counts: RefCell<BTreeMap<&'static str, u64>>,
+}
+
+impl<A: Actor> Cluster<A> {
+    /// The true time since the run began. The clocks of the actors differ from it.
+    pub fn now(&self) -> Duration {
+        self.now
+    }
+
+    /// The nodes that are not down, with their actors.
+    pub fn actors(&self) -> impl Iterator<Item = (&NodeId, &A)> {
+        self.ids.iter().zip(&self.actors).filter_map(|(id, actor)| Some((id, actor.as_ref()?)))
+    }
+
+    /// All requests that were sent to a running node, in the order of sending.
+    pub fn history(&self) -> &[Call<A::Request, A::Reply>] {
+        &self.history
+    }
+
+    /// Counts the situation `name` if `has_happened`. See [`System::SOMETIMES`](crate::System::SOMETIMES).
+    pub fn sometimes(&self, name: &'static str, has_happened: bool) {
+        *self.counts.borrow_mut().entry(name).or_default() += u64::from(has_happened);
+    }
+}
+
+/// A request `Q` of a client, with its reply `R`. Times are true times since the run began.
+#[derive(Clone, Debug)]
+pub struct Call<Q, R> {
+    /// The node that got the request.
+    pub node: NodeId,
+    /// The request.
+    pub request: Q,
+    /// The time of the request.
+    pub asked: Duration,
+    /// The time of the reply, and the reply. Without one, the request may or may not have had an effect.
+    pub answer: Option<(Duration, R)>,
+}
+
+impl<Q, R> Call<Q, R> {
+    /// The reply, if there is one.
+    pub fn reply(&self) -> Option<&R> {
+        self.answer.as_ref().map(|(_, reply)| reply)
+    }
+}
+
+/// A failed check. It ends the run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Violation {
+    /// A short name of the check, such as `lost-write`. A shrunk scenario fails with the same code.
+    pub code: &'static str,
+    /// The observed state, and the expected one.
+    pub text: String,
+}
+
+impl Violation {
+    /// A violation of the check `code`.
+    pub fn new(code: &'static str, text: impl Into<String>) -> Violation {
+        Violation { code, text: text.into() }
+    }
+
+    /// Equal for failures that probably have the same cause: the code, and for a panic its place.
+    pub(crate) fn signature(&self) -> (&'static str, &str) {
+        let place = self.text.split_once(" panicked at ").filter(|_| self.code == "panic");
+        (self.code, place.and_then(|(_, rest)| rest.split(": ").next()).unwrap_or_default())
+    }
+}

@@ -1,0 +1,153 @@
+//! The machine below one actor: its disk, its clocks, and the inputs that wait for it.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use bytes::Bytes;
+use reknit_actor::parts::{Changes, Device, Rows, open_disk};
+use reknit_actor::{Actor, Disk, Output, RequestId};
+
+use crate::action::Trap;
+use crate::parts::clocks::{ClockModel, MachineClock};
+use crate::parts::figures::Draw;
+use crate::parts::random::{self, MomentRng};
+use crate::scenario::Scenario;
+
+pub(crate) struct Machine<A: Actor> {
+    pub clock: MachineClock,
+    pub disk: SimDevice,
+    /// The time that each sync takes longer.
+    pub sync_time: Duration,
+    /// The key of this machine's random numbers.
+    pub key: u64,
+    pub starts: u64,
+    /// Whether the actor has ended its process itself.
+    pub has_stopped: bool,
+    /// The last result of `System::state`.
+    pub state: String,
+    /// The number of messages in the last second of the run, and the last of them.
+    pub last_second: (u64, Bytes),
+    pub process: Process<A>,
+}
+
+/// The part of a machine that a crash destroys, apart from the actor.
+pub(crate) struct Process<A: Actor> {
+    pub started: Duration,
+    pub is_paused: bool,
+    /// Frames with their senders.
+    pub frames: VecDeque<(usize, Bytes)>,
+    /// Requests, as positions in the history.
+    pub requests: VecDeque<usize>,
+    /// The number of requests that the actor has got.
+    pub request_count: u64,
+    /// The position in the history of each request that the actor has got and not answered.
+    pub unanswered: BTreeMap<RequestId, usize>,
+    /// The true time of the actor's next timer.
+    pub wakeup: Option<Duration>,
+    /// The time at which the sync of the current turn ends, and the outputs that wait for it.
+    pub syncing: Option<(Duration, Vec<Output<A>>)>,
+}
+
+impl<A: Actor> Process<A> {
+    pub fn new(started: Duration) -> Self {
+        Process {
+            started,
+            is_paused: false,
+            frames: VecDeque::new(),
+            requests: VecDeque::new(),
+            request_count: 0,
+            unanswered: BTreeMap::new(),
+            wakeup: None,
+            syncing: None,
+        }
+    }
+
+    /// The time at which the process begins or ends its next turn.
+    pub fn acts_at(&self, now: Duration) -> Option<Duration> {
+        match &self.syncing {
+            _ if self.is_paused => None,
+            Some((until, _)) => Some(*until),
+            None if self.frames.is_empty() && self.requests.is_empty() => self.wakeup,
+            None => Some(now),
+        }
+    }
+}
+
+impl<A: Actor> Machine<A> {
+    pub fn new(scenario: &Scenario, name: &str) -> Self {
+        let key = random::key(scenario.seed, &format!("node/{name}"));
+        let most = (scenario.drift * 1e6) as u64;
+        let drift_ppm = MomentRng::new(key, Duration::MAX, 0).below(2 * most + 1) as i64 - most as i64;
+        let model = ClockModel { skew: Draw::Each(0..=0), granularity: Duration::from_millis(1), drift_ppm };
+        Machine {
+            clock: MachineClock::new(&model, scenario.seed, name),
+            disk: SimDevice::default(),
+            sync_time: Duration::ZERO,
+            key,
+            starts: 0,
+            has_stopped: false,
+            state: String::new(),
+            last_second: (0, Bytes::new()),
+            process: Process::new(Duration::ZERO),
+        }
+    }
+}
+
+/// The medium below a simulated disk. Clones share it.
+#[derive(Clone, Default)]
+pub(crate) struct SimDevice(Arc<Mutex<DeviceState>>);
+
+#[derive(Default)]
+pub(crate) struct DeviceState {
+    pub durable: Rows,
+    /// The fault that waits for its moment.
+    pub armed: Option<Trap>,
+    /// The fault that has happened to this process.
+    pub sprung: Option<Trap>,
+    /// Whether the writes of a sync that returns an error become durable.
+    pub keeps_failed_sync: bool,
+    /// The number of syncs in the current turn.
+    pub syncs: u32,
+}
+
+impl SimDevice {
+    pub fn get(&self) -> MutexGuard<'_, DeviceState> {
+        self.0.lock().expect("no panic with the lock held")
+    }
+
+    pub fn open(&self) -> Disk {
+        open_disk(self.get().durable.clone(), Box::new(self.clone()))
+    }
+}
+
+impl DeviceState {
+    /// Whether the power has failed during a sync.
+    pub fn has_lost_power(&self) -> bool {
+        matches!(self.sprung, Some(Trap::BeforeSync | Trap::AfterSync))
+    }
+}
+
+impl Device for SimDevice {
+    fn commit(&mut self, changes: &Changes) -> io::Result<()> {
+        let state = &mut *self.get();
+        // The actor runs to the end of its turn, but nothing of that reaches the disk or the network.
+        if state.has_lost_power() {
+            return Ok(());
+        }
+        state.syncs += 1;
+        let trap = state.armed.take_if(|trap| *trap != Trap::MidSend);
+        state.sprung = trap.or(state.sprung);
+        let fails = trap == Some(Trap::SyncError);
+        if trap != Some(Trap::BeforeSync) && (!fails || state.keeps_failed_sync) {
+            for (name, value) in changes {
+                match value {
+                    Some(value) => state.durable.insert(name.clone(), value.clone()),
+                    None => state.durable.remove(name),
+                };
+            }
+        }
+        if fails { Err(io::Error::other("simulated disk error")) } else { Ok(()) }
+    }
+}

@@ -1,0 +1,18 @@
+//! The parts that the store's simulator shares with this one. They may change with any release.
+
+pub mod suggest;
+pub mod words;
+pub mod figures;
+pub mod tree;
+pub mod random;
+pub mod draws;
+pub mod clocks;
+pub mod links;
+pub mod event_loop;
+pub mod panics;
+pub mod diff;
+pub mod sieve;
+pub mod seeds;
+pub mod page;
+
+mod old_names;

@@ -1,0 +1,175 @@
+//! A scenario as a value and as YAML. It determines a run completely.
+
+use std::io::Read;
+use std::path::Path;
+use std::time::Duration;
+
+use reknit_actor::NodeId;
+use serde_saphyr::Spanned;
+
+use crate::action::Action;
+use crate::parts::figures::{self, show_duration, show_share};
+use crate::parts::suggest::instead;
+use crate::parts::tree::{self, Tree};
+use crate::system::System;
+
+pub(crate) const NODES_MAX: usize = 26;
+pub(crate) const STEPS_MAX: usize = 20_000;
+const FILE_BYTES_MAX: u64 = 4 << 20;
+const DRIFT_MAX: f64 = 0.5;
+
+/// The keys of a file, with their meanings.
+pub(crate) const KEYS: [(&str, &str); 5] = [
+    ("about", "A description."),
+    ("seed", "Decides delays, losses and the seeds of the actors. The default is 0."),
+    ("nodes", "The names of 1 to 26 nodes, separated by blanks."),
+    ("drift", "The clocks of each node run fast or slow by up to this share, such as 1%."),
+    ("timeline", "The steps in time order, each as TIME VERB OPERANDS."),
+];
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Scenario {
+    pub about: String,
+    pub seed: u64,
+    pub nodes: Vec<String>,
+    pub drift: f64,
+    pub timeline: Vec<Step>,
+}
+
+/// A line that [`Action::read`] accepts, with its time.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Step {
+    pub at: Duration,
+    pub line: String,
+}
+
+/// The number of a line in the file, and the mistake in it.
+type Mistake = (u64, String);
+
+impl Scenario {
+    /// Reads a file. An error names the file and the line.
+    pub fn load<S: System>(path: &Path) -> Result<Scenario, String> {
+        let mut text = String::new();
+        let read = std::fs::File::open(path)
+            .and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_string(&mut text));
+        let path = path.display();
+        if read.map_err(|error| format!("cannot read {path}: {error}"))? as u64 > FILE_BYTES_MAX {
+            return Err(format!("{path} is larger than the limit of {FILE_BYTES_MAX} bytes"));
+        }
+        let document =
+            tree::read(text.trim_start_matches('\u{FEFF}')).map_err(|error| format!("{path}: {error}"))?;
+        Scenario::read::<S>(&document).map_err(|(line, mistake)| format!("{path}:{line}: {mistake}"))
+    }
+
+    fn read<S: System>(document: &Spanned<Tree>) -> Result<Scenario, Mistake> {
+        let Tree::Map(entries) = &document.value else {
+            return Err((
+                1,
+                format!("found {}, expected a mapping with nodes and timeline", document.value.kind()),
+            ));
+        };
+        let (mut scenario, mut steps) = (Scenario::default(), &[][..]);
+        for (key, value) in entries {
+            let line = key.referenced.line();
+            match (key.value.as_str(), &value.value) {
+                ("timeline", Tree::List(list)) => steps = list,
+                ("timeline", Tree::Nothing) => {}
+                ("timeline", other) => {
+                    return Err((line, format!("found {}, expected a list", other.kind())));
+                }
+                (key, value) => scenario.set(key, value).map_err(|mistake| (line, mistake))?,
+            }
+        }
+        if scenario.nodes.is_empty() {
+            return Err((1, "there are no nodes; add a line such as `nodes: a b c`".to_owned()));
+        }
+        for step in steps {
+            let added = text(&step.value).and_then(|text| scenario.add::<S>(text));
+            added.map_err(|mistake| (step.referenced.line(), mistake))?;
+        }
+        Ok(scenario)
+    }
+
+    fn set(&mut self, key: &str, value: &Tree) -> Result<(), String> {
+        match key {
+            "about" => self.about = text(value)?.to_owned(),
+            "seed" => self.seed = text(value)?.parse().map_err(|_| "the seed is not a whole number")?,
+            "drift" => {
+                self.drift = figures::share(text(value)?)?;
+                if self.drift > DRIFT_MAX {
+                    return Err(format!("the drift is greater than the limit of {}", show_share(DRIFT_MAX)));
+                }
+            }
+            "nodes" => {
+                for name in text(value)?.split_whitespace() {
+                    let name = NodeId::new(name).map_err(|error| error.to_string())?.to_string();
+                    if self.nodes.contains(&name) || self.nodes.len() == NODES_MAX {
+                        return Err(format!(
+                            "cannot add node {name}: expected up to {NODES_MAX} different names"
+                        ));
+                    }
+                    self.nodes.push(name);
+                }
+            }
+            _ => return Err(format!("unknown key '{key}', {}", instead(key, KEYS.map(|(key, _)| key)))),
+        }
+        Ok(())
+    }
+
+    fn add<S: System>(&mut self, text: &str) -> Result<(), String> {
+        let (time, line) = text.trim().split_once(' ').unwrap_or((text, ""));
+        let at = figures::duration(time)?;
+        if at < self.end() {
+            return Err(format!("{time} is earlier than the step before it"));
+        }
+        if self.timeline.len() == STEPS_MAX {
+            return Err(format!("there are more steps than the limit of {STEPS_MAX}"));
+        }
+        self.check::<S>(line)?;
+        self.timeline.push(Step { at, line: line.trim().to_owned() });
+        Ok(())
+    }
+
+    /// Checks a step. An error shows the line and marks the place.
+    pub fn check<S: System>(&self, line: &str) -> Result<(), String> {
+        let action = Action::read(line, &self.nodes, S::VERBS);
+        action
+            .map(drop)
+            .map_err(|error| format!("{}\n    {line}\n    {}^", error.message, " ".repeat(error.at)))
+    }
+
+    /// The time of the last step.
+    pub fn end(&self) -> Duration {
+        self.timeline.last().map_or(Duration::ZERO, |step| step.at)
+    }
+
+    /// The steps with their times.
+    pub fn steps(&self) -> Vec<String> {
+        self.timeline.iter().map(|step| format!("{} {}", show_duration(step.at), step.line)).collect()
+    }
+
+    pub fn yaml(&self) -> String {
+        let mut lines = vec![format!("about: {}", scalar(&self.about)), format!("seed: {}", self.seed)];
+        lines.push(format!("nodes: {}", scalar(&self.nodes.join(" "))));
+        lines.extend((self.drift > 0.0).then(|| format!("drift: {}", show_share(self.drift))));
+        lines.push("timeline:".to_owned());
+        lines.extend(self.steps().iter().map(|step| format!("  - {}", scalar(step))));
+        lines.join("\n") + "\n"
+    }
+}
+
+fn text(tree: &Tree) -> Result<&str, String> {
+    match tree {
+        Tree::Text(text) => Ok(text),
+        other => Err(format!("found {}, expected a text", other.kind())),
+    }
+}
+
+/// A text in YAML, quoted unless it consists of plain words.
+fn scalar(text: &str) -> String {
+    let is_plain = text.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && text.contains(' ')
+        && !text.ends_with(' ')
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || " _-+./|>%".contains(c));
+    if is_plain { text.to_owned() } else { serde_json::Value::from(text).to_string() }
+}

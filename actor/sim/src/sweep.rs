@@ -1,0 +1,257 @@
+//! Plays the seeds of a sweep, shrinks its failures, and writes their files and the report.
+
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, Range};
+use std::path::{Path, PathBuf};
+
+use reknit_actor::parts::printable;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use crate::cluster::Violation;
+use crate::options::Options;
+use crate::parts::panics::catch_panic;
+use crate::parts::seeds::each_seed;
+use crate::picture::picture;
+use crate::plan::random_run;
+use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
+use crate::scenario::Scenario;
+use crate::shrink::shrink;
+use crate::system::System;
+
+/// The first seeds of a sweep are played twice, and after them one in this many. So is each seed that fails.
+const TWICE: u64 = 16;
+/// A sweep with fewer seeds need not reach the situations of `System::SOMETIMES`.
+const SEEDS_FOR_SOMETIMES: u64 = 50;
+/// Maximum number of groups of failures that are shrunk and reported.
+const FAILURES_MAX: usize = 10;
+/// Maximum number of steps of a failure in the text.
+const STEPS_SHOWN_MAX: usize = 30;
+/// Maximum number of characters of a violation in the text.
+const VIOLATION_CHARS_MAX: usize = 4000;
+
+/// The result of a sweep.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Report {
+    /// Whether all runs passed, and reached all of [`System::SOMETIMES`].
+    pub has_passed: bool,
+    /// One failure for each code, in the order of their first seeds. A panic counts once for each place.
+    pub failures: Vec<Failure>,
+    /// The report for a terminal.
+    pub text: String,
+}
+
+/// The runs that failed in the same way.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Failure {
+    /// Their seeds, ascending.
+    pub seeds: Vec<u64>,
+    /// The violation in the shrunk scenario of the first seed.
+    pub violation: Violation,
+    /// The steps of that scenario.
+    pub steps: Vec<String>,
+    /// The folder with its `scenario.yaml`, `trace.txt` and `report.html`.
+    pub folder: PathBuf,
+}
+
+/// The part of an outcome that a sweep keeps.
+struct Played {
+    seed: u64,
+    hash: u64,
+    counts: BTreeMap<&'static str, u64>,
+    violation: Option<Violation>,
+}
+
+pub(crate) struct Sweep<'a> {
+    options: &'a Options,
+    /// The scenario of `scenario=`.
+    written: Option<Scenario>,
+    seeds: Range<u64>,
+    name: String,
+    /// Returns the command that runs the simulator with these arguments.
+    command: &'a (dyn Fn(&[String]) -> String + Sync),
+}
+
+impl<'a> Sweep<'a> {
+    pub fn new<S: System>(
+        options: &'a Options,
+        command: &'a (dyn Fn(&[String]) -> String + Sync),
+    ) -> Result<Self, String> {
+        let written = options.scenario.as_deref().map(Scenario::load::<S>).transpose()?;
+        let own = written.as_ref().map(|written| written.seed..written.seed.saturating_add(1));
+        let seeds = options.seeds.clone().or(own).unwrap_or(0..100);
+        if seeds.is_empty() {
+            return Err(format!("the seed must be less than {}", u64::MAX));
+        }
+        // The name of the type and of its type arguments, without their modules.
+        let paths = std::any::type_name::<S>().split(|c: char| !c.is_alphanumeric() && !"_:".contains(c));
+        let names: Vec<&str> =
+            paths.filter_map(|path| path.rsplit(':').next()).filter(|name| !name.is_empty()).collect();
+        let file =
+            options.scenario.as_deref().and_then(Path::file_stem).map(|stem| format!("-{}", stem.display()));
+        let name = names.join("-") + &file.unwrap_or_default();
+        Ok(Sweep { options, written, seeds, name, command })
+    }
+
+    pub fn run<S: System>(&self) -> Result<Report, String> {
+        let played = self.play_all::<S>()?;
+        let mut groups: Vec<(&Violation, Vec<u64>)> = Vec::new();
+        let (mut counts, mut hash) = (BTreeMap::from_iter(S::SOMETIMES.iter().map(|name| (*name, 0))), 0);
+        for run in &played {
+            hash = xxh3_64_with_seed(&run.hash.to_le_bytes(), hash);
+            run.counts.iter().for_each(|(name, count)| *counts.entry(name).or_default() += count);
+            let Some(violation) = &run.violation else { continue };
+            match groups.iter_mut().find(|(first, _)| first.signature() == violation.signature()) {
+                Some((_, seeds)) => seeds.push(run.seed),
+                None => groups.push((violation, vec![run.seed])),
+            }
+        }
+        let failed: usize = groups.iter().map(|(_, seeds)| seeds.len()).sum();
+        let (mut lines, mut failures) = (Vec::new(), Vec::new());
+        for (violation, seeds) in groups.into_iter().take(FAILURES_MAX) {
+            failures.push(self.examine::<S>(violation, seeds, &mut lines)?);
+        }
+        let Range { start, end } = self.seeds;
+        if failed == 0 && end - start == 1 {
+            let scenario = self.scenario::<S>(start)?;
+            let folder = self.folder(start);
+            self.write(
+                &folder,
+                &scenario,
+                &play::<S>(&scenario, true),
+                &self.again(&format!("seed={start}")),
+            )?;
+            lines.push(format!("picture {}", folder.join("report.html").display()));
+        }
+        let is_due = failed == 0 && end - start >= SEEDS_FOR_SOMETIMES && self.written.is_none();
+        let never: Vec<&str> =
+            S::SOMETIMES.iter().copied().filter(|name| is_due && counts[name] == 0).collect();
+        if !counts.is_empty() {
+            let counts: Vec<String> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
+            lines.push(format!("counted {}", counts.join(", ")));
+        }
+        if !never.is_empty() {
+            lines.push(format!("never happened, so not tested: {}", never.join(", ")));
+            lines.push(format!("again   {}", self.again(&format!("seeds={start}..{end}"))));
+        }
+        let has_passed = failed == 0 && never.is_empty();
+        let (verdict, name, passed) =
+            (if has_passed { "PASSED" } else { "FAILED" }, &self.name, played.len() - failed);
+        lines.push(format!(
+            "{verdict} {name} seeds={start}..{end}: {passed} passed, {failed} failed, traces {hash:016x}"
+        ));
+        Ok(Report { has_passed, failures, text: printable(lines.join("\n")) })
+    }
+
+    fn scenario<S: System>(&self, seed: u64) -> Result<Scenario, String> {
+        match &self.written {
+            Some(written) => Ok(Scenario { seed, ..written.clone() }),
+            None => {
+                let drawn = catch_panic(|| random_run::<S>(seed))
+                    .unwrap_or_else(|panic| Err(format!("System::draw or a verb {panic}")));
+                drawn.map_err(|error| format!("{error}\nagain   {}", self.again(&format!("seed={seed}"))))
+            }
+        }
+    }
+
+    /// Plays the seeds up to the first one that ends the sweep, however many threads there are.
+    fn play_all<S: System>(&self) -> Result<Vec<Played>, String> {
+        let ends_sweep = |run: &Result<Played, String>| match run {
+            Ok(run) => {
+                run.violation.as_ref().is_some_and(|found| !self.options.keeps_going || found.code == HANG)
+            }
+            Err(_) => true,
+        };
+        let mut played = each_seed(self.seeds.clone(), |seed| {
+            let run = self.play_seed::<S>(seed);
+            if ends_sweep(&run) { ControlFlow::Break(Some(run)) } else { ControlFlow::Continue(run) }
+        });
+        played.truncate(played.iter().position(ends_sweep).map_or(usize::MAX, |last| last + 1));
+        played.into_iter().collect()
+    }
+
+    fn play_seed<S: System>(&self, seed: u64) -> Result<Played, String> {
+        let scenario = self.scenario::<S>(seed)?;
+        let is_compared = seed - self.seeds.start < TWICE || seed.is_multiple_of(TWICE);
+        let outcome = match (!is_compared).then(|| play::<S>(&scenario, false)) {
+            Some(once) if matches!(once.code(), None | Some(HANG)) => once,
+            once => play_twice::<S>(&scenario, once.as_ref()),
+        };
+        Ok(Played { seed, hash: outcome.trace.hash, counts: outcome.counts, violation: outcome.violation })
+    }
+
+    /// Shrinks the first run of a group, writes its files, and adds its lines to the report.
+    fn examine<S: System>(
+        &self,
+        found: &Violation,
+        seeds: Vec<u64>,
+        lines: &mut Vec<String>,
+    ) -> Result<Failure, String> {
+        let (seed, code) = (seeds[0], found.code);
+        let (mut scenario, folder) = (self.scenario::<S>(seed)?, self.folder(seed));
+        let more = if seeds.len() > 1 { format!(" and {} more", seeds.len() - 1) } else { String::new() };
+        lines.push(format!("{code} in seed {seed}{more}"));
+        // Any smaller scenario would trivially miss an expected reply.
+        if !self.options.skips_shrinking && ![HANG, NOT_DETERMINISTIC, "expect"].contains(&code) {
+            let before = scenario.timeline.len();
+            let (shrunk, runs) = shrink::<S>(&scenario, found);
+            lines.push(format!("shrunk  from {before} to {} steps in {runs} runs", shrunk.timeline.len()));
+            scenario = Scenario {
+                about: format!("Shrunk from seed {seed}, in which the check {code} failed."),
+                ..shrunk
+            };
+        }
+        let mut outcome = play::<S>(&scenario, true);
+        let repeated = outcome.violation.take().filter(|again| again.signature() == found.signature());
+        let violation = outcome.violation.insert(repeated.unwrap_or_else(|| found.clone())).clone();
+        let file = folder.join("scenario.yaml");
+        let replay = (self.command)(&[format!("scenario={}", file.display()), "no-shrink".to_owned()]);
+        self.write(&folder, &scenario, &outcome, &replay)?;
+
+        let steps = scenario.steps();
+        lines.push(format!("        nodes: {}", scenario.nodes.join(" ")));
+        match steps.len() {
+            0..=STEPS_SHOWN_MAX => lines.extend(steps.iter().map(|step| format!("        {step}"))),
+            count => lines.push(format!("        {count} steps")),
+        }
+        let text: String = violation.text.chars().take(VIOLATION_CHARS_MAX).collect();
+        let at = if code == NOT_DETERMINISTIC {
+            String::new()
+        } else {
+            format!("{:.3}s ", outcome.trace.activity.at.as_secs_f64())
+        };
+        lines.push(format!("        {at}{code}: {}", text.replace('\n', "\n        ")));
+        lines.push(format!("picture {}", folder.join("report.html").display()));
+        lines.push(format!("replay  {replay}"));
+        lines.push(format!("again   {}", self.again(&format!("seed={seed}"))));
+        Ok(Failure { seeds, violation, steps, folder })
+    }
+
+    /// The command that repeats these seeds.
+    fn again(&self, seeds: &str) -> String {
+        let scenario = self.options.scenario.iter().map(|path| format!("scenario={}", path.display()));
+        (self.command)(&scenario.chain([seeds.to_owned()]).collect::<Vec<_>>())
+    }
+
+    fn folder(&self, seed: u64) -> PathBuf {
+        self.options.out.as_deref().unwrap_or(Path::new("target/sim")).join(format!("{}-{seed}", self.name))
+    }
+
+    fn write(
+        &self,
+        folder: &Path,
+        scenario: &Scenario,
+        outcome: &Outcome,
+        again: &str,
+    ) -> Result<(), String> {
+        let trace: String = outcome.trace.lines(&scenario.nodes).map(|line| printable(line) + "\n").collect();
+        let page = picture(&self.name, scenario, outcome, again);
+        let files = [("scenario.yaml", scenario.yaml()), ("trace.txt", trace), ("report.html", page)];
+        std::fs::create_dir_all(folder)
+            .and_then(|()| files.iter().try_for_each(|(name, text)| std::fs::write(folder.join(name), text)))
+            .map_err(|error| {
+                format!("cannot write the files of seed {} to {}: {error}", scenario.seed, folder.display())
+            })
+    }
+}

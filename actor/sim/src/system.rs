@@ -1,0 +1,119 @@
+//! The trait by which a user describes a system to the simulator.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use reknit_actor::{Actor, NodeId, Output};
+
+use crate::cluster::{Cluster, Violation};
+use crate::parts::draws::Draws;
+use crate::verb::Verb;
+
+pub(crate) type Request<S> = <<S as System>::Actor as Actor>::Request;
+
+/// An actor with its operations and checks. Each run has a value of its own, in which checks can keep notes.
+///
+/// A run plays the steps of its scenario. One second after the last step, all faults end and all crashed nodes start
+/// again. After [`System::SETTLE_TIME`], the simulator calls [`System::judge`].
+pub trait System: Default + 'static {
+    /// The actor of all nodes.
+    type Actor: Actor;
+
+    /// The operations of clients.
+    const VERBS: &[Verb<<Self::Actor as Actor>::Request>] = &[];
+    /// The number of nodes in a random run, from 1 to 26. Their names are `a`, `b` and so on.
+    const NODES: RangeInclusive<usize> = 3..=5;
+    /// The faults of random runs. Each run has about half of them.
+    const FAULTS: &[Fault] = Fault::USUAL;
+    /// The time of a random run in which there are faults and requests.
+    const RUN_TIME: Duration = Duration::from_secs(30);
+    /// The typical number of requests per second in a random run.
+    const REQUESTS_PER_SECOND: u32 = 3;
+    /// The time without faults at the end of each run.
+    const SETTLE_TIME: Duration = Duration::from_secs(30);
+    /// Maximum number of messages that one node sends in the last second of a run.
+    const IDLE_MESSAGES_MAX: u64 = 100;
+    /// Maximum real time of one turn or check. A longer one is reported as a hang.
+    const REAL_TIME_MAX: Duration = Duration::from_secs(10);
+    /// Situations that a sweep must reach, or else its checks prove nothing about them. Each is the name of an actor's
+    /// event, or a name given to [`Cluster::sometimes`]. A sweep of at least 50 seeds fails if one never happens.
+    const SOMETIMES: &[&str] = &[];
+
+    /// The settings of a node.
+    fn config(node: &NodeId) -> <Self::Actor as Actor>::Config;
+
+    /// Draws the next operation of a random run: a verb and its operands without the node, such as `add 5`.
+    fn draw(&mut self, _draws: &mut Draws) -> Option<String> {
+        None
+    }
+
+    /// Checks an output as it leaves a node.
+    ///
+    /// # Errors
+    /// The output breaks a promise.
+    fn observe(&mut self, _node: &NodeId, _output: &Output<Self::Actor>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Checks the cluster after each turn of a node.
+    ///
+    /// # Errors
+    /// A promise is broken that must hold at all times.
+    fn check(&mut self, _cluster: &Cluster<Self::Actor>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// Checks the cluster at the end of the run.
+    ///
+    /// # Errors
+    /// A promise is broken that must hold once the faults have ended.
+    fn judge(&mut self, _cluster: &Cluster<Self::Actor>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    /// A few words on the state of an actor, for the picture. Equal states get the same colour.
+    fn state(_actor: &Self::Actor) -> String {
+        String::new()
+    }
+}
+
+/// A kind of fault in random runs. A written scenario may contain any fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Fault {
+    /// Links are cut: between two groups, around one node, or in one direction.
+    Partition,
+    /// Messages are lost.
+    Loss,
+    /// Messages arrive twice.
+    Duplicate,
+    /// Messages take up to 20 seconds, and overtake each other.
+    Delay,
+    /// A node loses power: between turns, around a sync, or while it sends.
+    Crash,
+    /// A process is suspended and keeps its memory.
+    Pause,
+    /// Wall clocks jump and freeze, and all clocks run up to 5 % fast or slow.
+    Clock,
+    /// A sync returns an error. Its writes may or may not be durable.
+    DiskError,
+    /// Syncs take up to two seconds.
+    SlowDisk,
+    /// A node restarts with an empty disk. Few protocols survive this.
+    Wipe,
+}
+
+impl Fault {
+    /// All faults except [`Fault::Wipe`].
+    pub const USUAL: &[Fault] = &[
+        Fault::Partition,
+        Fault::Loss,
+        Fault::Duplicate,
+        Fault::Delay,
+        Fault::Crash,
+        Fault::Pause,
+        Fault::Clock,
+        Fault::DiskError,
+        Fault::SlowDisk,
+    ];
+}

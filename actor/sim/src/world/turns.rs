@@ -1,0 +1,147 @@
+//! Starts, turns and crashes of a node. A turn is the same as in the real loop.
+
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use reknit_actor::parts::{SLEEP_MIN, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, decode, take_turn};
+use reknit_actor::{Actor, Fatal, Input, Output, RequestId, Start};
+
+use super::{Checked, World};
+use crate::action::Trap;
+use crate::cluster::Violation;
+use crate::machine::Process;
+use crate::parts::random::MomentRng;
+use crate::system::System;
+use crate::trace::EntryKind;
+
+/// The time of one sync of a healthy disk.
+const SYNC_TIME: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_millis(5);
+
+impl<S: System> World<S> {
+    pub(super) fn start(&mut self, node: usize) -> Checked {
+        self.begin(Some(node), "Actor::open");
+        self.note(Some(node), "start", "starts");
+        let (at, id, machine) = (self.cluster.now, &self.cluster.ids[node], &mut self.machines[node]);
+        (machine.starts, machine.has_stopped) = (machine.starts + 1, false);
+        machine.process = Process { wakeup: Some(at), ..Process::new(at) };
+        let mut peers: Vec<_> = self.cluster.ids.iter().filter(|peer| *peer != id).cloned().collect();
+        peers.sort();
+        let start = Start {
+            id: id.clone(),
+            peers,
+            config: S::config(id),
+            disk: machine.disk.open(),
+            seed: MomentRng::new(machine.key, Duration::MAX, machine.starts).draw(),
+            now: machine.clock.now(at, at),
+        };
+        self.cluster.actors[node] = self.survived(node, S::Actor::open(start))?;
+        Ok(())
+    }
+
+    pub(super) fn take_turn(&mut self, node: usize) -> Checked {
+        self.begin(Some(node), "a turn");
+        let inputs = self.take_inputs(node)?;
+        let (at, machine) = (self.cluster.now, &mut self.machines[node]);
+        let actor = self.cluster.actors[node].as_mut().expect("only a running node acts");
+        let now = machine.clock.now(at, machine.process.started);
+        let result = take_turn(actor, now, inputs);
+        let wakeup =
+            result.as_ref().ok().and_then(|_| actor.next_wakeup()).map(|due| due.max(now.mono + SLEEP_MIN));
+        machine.process.wakeup = wakeup.map(|due| machine.clock.when(due, machine.process.started));
+        let Some(outputs) = self.survived(node, result)? else { return Ok(()) };
+
+        let machine = &mut self.machines[node];
+        let syncs = std::mem::take(&mut machine.disk.get().syncs);
+        let takes =
+            (MomentRng::new(machine.key, at, 0).within(&SYNC_TIME) + machine.sync_time).saturating_mul(syncs);
+        machine.process.syncing = Some((at.saturating_add(takes), outputs));
+        if syncs == 0 { self.end_turn(node) } else { Ok(()) }
+    }
+
+    fn take_inputs(&mut self, node: usize) -> Result<Vec<Input<S::Actor>>, Violation> {
+        let process = &mut self.machines[node].process;
+        let mut inputs = vec![Input::Tick];
+        for (from, frame) in process.frames.drain(..process.frames.len().min(TURN_FRAMES_MAX)) {
+            let from = self.cluster.ids[from].clone();
+            let refused = |error| {
+                Violation::new(
+                    "bad-output",
+                    format!("a message of node {from} does not survive its encoding: {error}"),
+                )
+            };
+            inputs.push(Input::Message { message: decode(&frame).map_err(refused)?, from });
+        }
+        for call in process.requests.drain(..process.requests.len().min(TURN_REQUESTS_MAX)) {
+            // As in the real loop, the ids of each process begin at 1.
+            process.request_count += 1;
+            let id = RequestId(process.request_count);
+            process.unanswered.insert(id, call);
+            inputs.push(Input::Request { id, request: self.cluster.history[call].request.clone() });
+        }
+        Ok(inputs)
+    }
+
+    /// The value of a call of the actor, or `None` if a fault of the disk has ended its process.
+    fn survived<T>(&mut self, node: usize, result: Result<T, Fatal>) -> Result<Option<T>, Violation> {
+        let sprung = self.machines[node].disk.get().sprung;
+        let cause = match (result, sprung) {
+            (_, Some(Trap::BeforeSync)) => "loses power before a sync",
+            (_, Some(Trap::AfterSync)) => "loses power after a sync",
+            (Err(_), Some(Trap::SyncError)) => "ends after an error of its disk",
+            (Ok(value), _) => return Ok(Some(value)),
+            (Err(error), _) => {
+                return Err(Violation::new(
+                    "error",
+                    format!("node {} ended with: {error}", self.cluster.ids[node]),
+                ));
+            }
+        };
+        self.power_off(node, "crash", cause);
+        Ok(None)
+    }
+
+    /// Sends the outputs of a turn whose sync has ended, and runs the checks.
+    pub(super) fn end_turn(&mut self, node: usize) -> Checked {
+        let machine = &mut self.machines[node];
+        let (_, mut outputs) = machine.process.syncing.take().expect("a turn has begun");
+        let sends = outputs.iter().any(|output| matches!(output, Output::Send { .. }));
+        let crashes = machine.disk.get().armed.take_if(|trap| sends && *trap == Trap::MidSend).is_some();
+        if crashes {
+            let count = MomentRng::new(machine.key, self.cluster.now, 1).below(outputs.len() as u64 + 1);
+            outputs.truncate(count as usize);
+        }
+        self.show_state(node);
+        outputs.into_iter().try_for_each(|output| self.emit(node, output))?;
+        if self.machines[node].has_stopped {
+            self.power_off(node, "left", "stops");
+        } else if crashes {
+            self.power_off(node, "crash", "loses power while it sends");
+        }
+        self.begin(None, "System::check");
+        self.system.check(&self.cluster)
+    }
+
+    fn show_state(&mut self, node: usize) {
+        if !self.trace.get().has_room() {
+            return;
+        }
+        self.begin(Some(node), "System::state");
+        let state = self.cluster.actors[node].as_ref().map(S::state).unwrap_or_default();
+        if state != self.machines[node].state {
+            self.trace.get().list(self.cluster.now, Some(node), EntryKind::State, &state);
+            self.machines[node].state = state;
+        }
+    }
+
+    pub(super) fn power_off(&mut self, node: usize, what: &'static str, text: &str) {
+        let machine = &mut self.machines[node];
+        // Without power, a sync in the actor's `Drop` does not reach the disk.
+        machine.disk.get().sprung = Some(Trap::BeforeSync).filter(|_| what == "crash");
+        self.cluster.actors[node] = None;
+        machine.process = Process::new(self.cluster.now);
+        let mut disk = machine.disk.get();
+        (disk.armed, disk.sprung, disk.syncs) = (None, None, 0);
+        drop(disk);
+        self.note(Some(node), what, text);
+    }
+}

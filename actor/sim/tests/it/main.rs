@@ -1,0 +1,6 @@
+//! The simulator as its users see it.
+#![allow(clippy::unwrap_used, reason = "a failure fails the test")]
+
+mod bad_actors;
+mod probe;
+mod scenarios;
