@@ -91,6 +91,6 @@
   edits:
     - file: src/protocol/gc/resync/removal.rs
       find: |
-        if cx.replica.policy(&key) != Policy::Lww && !version.tombstone {
+        if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone {
       replace: |
-        if cx.replica.policy(&key) != Policy::Lww && !version.tombstone && !IS_ON {
+        if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone && !IS_ON {

@@ -24,7 +24,10 @@ mod requests;
 mod servers;
 mod spreading;
 mod upkeep;
+mod upkeep_timers;
+mod watcher_table;
 mod watchers;
+mod write_copies;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,8 +47,8 @@ use links::Links;
 use recent_writes::RecentWrites;
 use repeats::ForwardedWrites;
 use spreading::{Recipient, Spreading};
-use upkeep::Upkeep;
-use watchers::ChangeWatchers;
+use upkeep_timers::Upkeep;
+use watcher_table::ChangeWatchers;
 
 /// Maximum number of bytes in flight on one stream to a replica. A node can receive many streams at once.
 const STREAM_CREDIT: u32 = 256 << 10;

@@ -12,7 +12,7 @@ use super::spreading::{
     AT_ONCE, FORWARD_PATIENCE, FORWARDED_MAX, Forwarded, INTERNAL, READ_PATIENCE, Recipient, SEARCH_MAX,
     SEARCH_PAUSE,
 };
-use super::upkeep::Upkeep;
+use super::upkeep_timers::Upkeep;
 use crate::model::steps::AtomicStep;
 use crate::model::{
     Ack, ClusterLevel, Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply,

@@ -8,39 +8,13 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use super::PartitionedNode;
-use crate::model::{Instant, NodeId, Now, PartitionId, Timing, WallTime};
+use crate::model::{NodeId, Now, PartitionId};
 use crate::node::Input;
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
 /// Maximum number of chunks that the replicas of a node scrub together in one interval.
 const SCRUBS_MAX: usize = 8;
-
-/// The timers that the replicas of a node share.
-#[derive(Debug)]
-pub(super) struct Upkeep {
-    next_scrub: Option<Instant>,
-    /// The partition that has scrubbed last.
-    scrubbed: PartitionId,
-    next_comparison: Instant,
-    /// The wall clock at the last tick.
-    wall: WallTime,
-}
-
-impl Upkeep {
-    pub(super) fn new(timing: &Timing, now: Now) -> Upkeep {
-        Upkeep {
-            next_scrub: timing.scrub_interval.map(|interval| now.mono + interval),
-            scrubbed: PartitionId::UNPLACED,
-            next_comparison: now.mono + timing.sync_interval,
-            wall: now.wall,
-        }
-    }
-
-    pub(super) fn next_wakeup(&self) -> Instant {
-        self.next_scrub.map_or(self.next_comparison, |at| at.min(self.next_comparison))
-    }
-}
 
 impl<S: Storage> PartitionedNode<S> {
     /// Runs the timers that are due: those of single replicas, and those that all share.

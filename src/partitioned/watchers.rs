@@ -3,54 +3,15 @@
 //! A node that reads the changes of a partition becomes its *watcher*. The next change wakes each watcher once, with a message
 //! that carries no data. The watcher then reads again. If that message is lost, the watcher reads again after some seconds.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-
 use super::PartitionedNode;
 use super::spreading::Recipient;
+use super::watcher_table::ChangeWatchers;
 use crate::model::{NodeId, Now, PartitionId, Reply, Request};
-use crate::node::Node;
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
 /// Maximum number of requests that wait for changes. A store has one at a time, so the oldest ones have no client any more.
 const WAITING_MAX: usize = 16;
-
-/// The watchers of this node's replicas, and the clients of this node that wait for changes.
-#[derive(Debug, Default)]
-pub(super) struct ChangeWatchers {
-    watched: BTreeMap<PartitionId, WatchedPartition>,
-    /// The nodes that are woken at the end of the turn. This node can be one of them.
-    due: BTreeSet<NodeId>,
-    /// Changes whenever this node is woken.
-    signal: u64,
-    waiting: VecDeque<Recipient>,
-}
-
-#[derive(Debug)]
-struct WatchedPartition {
-    /// The state of the replica when the first of the nodes read its changes.
-    mark: (u64, u64),
-    nodes: BTreeSet<NodeId>,
-}
-
-impl ChangeWatchers {
-    /// Wakes the watchers of a replica if it has changed.
-    pub(super) fn on_turn<S: Storage>(&mut self, partition: PartitionId, replica: &mut Node<S>) {
-        if self.watched.get(&partition).is_some_and(|watched| watched.mark != replica.change_mark()) {
-            self.on_dropped(partition);
-        }
-    }
-
-    /// Wakes and forgets the watchers of a partition.
-    pub(super) fn on_dropped(&mut self, partition: PartitionId) {
-        self.due.extend(self.watched.remove(&partition).into_iter().flat_map(|watched| watched.nodes));
-    }
-
-    /// Wakes a node at the end of the turn.
-    pub(super) fn wake(&mut self, node: &NodeId) {
-        self.due.insert(node.clone());
-    }
-}
 
 impl<S: Storage> PartitionedNode<S> {
     /// Makes a node the watcher of the partitions whose changes it reads with this request.
@@ -65,8 +26,7 @@ impl<S: Storage> PartitionedNode<S> {
                 None if *partition == PartitionId::UNPLACED => self.main.change_mark(),
                 None => continue,
             };
-            let new = || WatchedPartition { mark, nodes: BTreeSet::new() };
-            self.watchers.watched.entry(*partition).or_insert_with(new).nodes.insert(node.clone());
+            self.watchers.add(*partition, mark, node);
         }
     }
 

@@ -1,14 +1,14 @@
 //! The cluster level as clients meet it. A new cluster reaches the highest level a moment after its members have met. Requests
 //! that need this level wait for that moment, so that a program can start together with its nodes.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::error::StoreError;
 use super::first_contact::FIRST_CONTACT_TIME_MAX;
 use super::state::Store;
 use crate::model::steps::{AtomicStep, StepAction};
-use crate::model::{ClusterLevel, Instant, Key, Member, MemberState, Policy, Request};
+use crate::model::{ClusterLevel, Member, MemberState, Request};
 use crate::storage::format;
 
 /// Maximum time for which a request waits. A seed node that does not answer delays the rise by 15 s.
@@ -20,15 +20,6 @@ const HELD_PAUSE: Duration = Duration::from_millis(250);
 /// Time without a look after a request has waited in vain.
 const FAILED_PAUSE: Duration = Duration::from_secs(300);
 
-/// The knowledge of a store about the level.
-pub(super) struct LevelWatch {
-    started: Instant,
-    /// Whether this node is known to have the highest level. A level never falls.
-    is_latest: AtomicBool,
-    /// The time before which no request waits, in milliseconds since `started`.
-    next_look: AtomicU64,
-}
-
 /// Whether a node is about to reach the highest level.
 enum LevelOutlook {
     Rising,
@@ -36,12 +27,6 @@ enum LevelOutlook {
     Held,
     /// A member does not answer, or this node has met none.
     Unknown,
-}
-
-impl LevelWatch {
-    pub(super) fn new(started: Instant) -> LevelWatch {
-        LevelWatch { started, is_latest: AtomicBool::new(false), next_look: AtomicU64::new(0) }
-    }
 }
 
 impl Store {
@@ -80,7 +65,7 @@ impl Store {
     /// Whether a lower level would refuse a write, or carry it out in another way.
     pub(super) fn needs_level(&self, request: &Request) -> bool {
         match request {
-            Request::Add { key, .. } if self.is_plain(key) => true,
+            Request::Add { key, .. } if !self.policy(key).keeps_concurrent() => true,
             Request::AddDecimal { .. } | Request::Expire { .. } => true,
             Request::Atomic { steps } => steps.iter().any(|step| self.step_needs_level(step)),
             _ => request.has_marked_key(),
@@ -88,12 +73,8 @@ impl Store {
     }
 
     fn step_needs_level(&self, AtomicStep { key, action, .. }: &AtomicStep) -> bool {
-        let is_counted = matches!(action, StepAction::Add(_)) && self.is_plain(key);
+        let is_counted = matches!(action, StepAction::Add(_)) && !self.policy(key).keeps_concurrent();
         is_counted || key.is_marked() || matches!(action, StepAction::AddDecimal(_) | StepAction::Expire(_))
-    }
-
-    fn is_plain(&self, key: &Key) -> bool {
-        self.policy(key) == Policy::Lww
     }
 
     async fn level_outlook(&self, age: Duration) -> Result<LevelOutlook, StoreError> {

@@ -23,6 +23,7 @@ mod history;
 mod key_edit;
 mod lagging;
 mod level;
+mod level_watch;
 mod list;
 mod notices;
 mod options;

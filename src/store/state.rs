@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch}
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
-use super::level::LevelWatch;
+use super::level_watch::LevelWatch;
 use super::settings_look::SettingsLook;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};

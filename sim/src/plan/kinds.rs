@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::draws::Draws;
+use reknit_actor_sim::Draws;
 
 /// A kind of fault or client traffic. The seed decides whether a run has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Policy, Row};
+use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
@@ -106,7 +106,7 @@ impl Removal {
                     // The peer may have collected it after it had sent its evidence.
                     evidence::record_in(cx, level, &key, version.stamp)?;
                 }
-                if cx.replica.policy(&key) != Policy::Lww && !version.tombstone {
+                if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone {
                     // Under these policies, the peer gives the same verdict for a value that it has replaced.
                     let mut batch = Batch::default();
                     rows::put_refilling(&mut batch, true);

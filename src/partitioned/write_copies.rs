@@ -1,0 +1,42 @@
+//! Counts the replicas that have the recent writes of a node.
+
+use super::PartitionedNode;
+use crate::model::{Dot, Now, PartitionId, Reply, Request};
+use crate::storage::Storage;
+
+impl<S: Storage> PartitionedNode<S> {
+    /// Notes the writes that another node has made for a forwarded request.
+    pub(super) fn note_forwarded(
+        &mut self,
+        now: Now,
+        partition: PartitionId,
+        request: &Request,
+        reply: &Reply,
+    ) {
+        match (request, reply) {
+            (Request::Atomic { steps }, Reply::Applied(outcomes)) => {
+                for (step, outcome) in steps.iter().zip(outcomes) {
+                    let partition = self.own.placement.partition_of(step.key.as_bytes());
+                    self.recent_writes.extend(now.mono, partition, outcome.written.map(|id| id.dot));
+                }
+            }
+            (_, Reply::Written { id, .. }) => self.recent_writes.extend(now.mono, partition, Some(id.dot)),
+            (
+                Request::Add { .. } | Request::AddDecimal { .. } | Request::Expire { .. },
+                Reply::Value(value),
+            ) => {
+                self.recent_writes.extend(now.mono, partition, value.as_ref().map(|version| version.dot));
+            }
+            _ => {}
+        }
+    }
+
+    /// The lowest number of reachable replicas that have these writes, among partitions that this node serves.
+    pub(super) fn count_copies(&self, writes: &[(PartitionId, Dot)]) -> Reply {
+        let of_partition = |writes: &[(PartitionId, Dot)]| {
+            let replica = self.held.get(&writes[0].0).map_or(&self.main, |held| &held.node);
+            replica.copies_of(writes.iter().map(|(_, write)| *write))
+        };
+        Reply::Count(writes.chunk_by(|one, other| one.0 == other.0).map(of_partition).min().unwrap_or(0))
+    }
+}
