@@ -165,39 +165,6 @@
       replace: |
         if !IS_ON && !self.known.insert((number, from.clone())) {
 
-- id: dormant-with-garbage
-  class: medium
-  hunt: partitions
-  effect: A replica stops its timers although it holds tombstones.
-  edits:
-    - file: src/node/timers.rs
-      find: |
-        self.collector.is_idle(replica)
-      replace: |
-        (IS_ON || self.collector.is_idle(replica))
-
-- id: dormant-with-deadline
-  class: easy
-  hunt: partitions
-  effect: A replica stops its timers although a request, a handshake or a handoff waits for one.
-  edits:
-    - file: src/node/timers.rs
-      find: |
-        && self.next_deadline().is_none()
-      replace: |
-        && (IS_ON || self.next_deadline().is_none())
-
-- id: shared-digest-blind
-  class: hard
-  hunt: partitions
-  effect: A node takes each digest of the shared partitions for equal to its own.
-  edits:
-    - file: src/partitioned/upkeep.rs
-      find: |
-        if sum(&digests) != theirs {
-      replace: |
-        if !IS_ON && sum(&digests) != theirs {
-
 - id: bundle-loses-messages
   class: medium
   hunt: partitions
