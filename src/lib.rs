@@ -43,6 +43,10 @@
 //! error of the kind `Unconfirmed`, repeat a put or a delete; an increment may count twice. After `Conflict`,
 //! read with `get_all`, and write one value with their tag. The other modules are internal, and the feature
 //! `internals` shows their documentation.
+#![cfg_attr(
+    not(feature = "server"),
+    allow(dead_code, unused_imports, reason = "some items have callers only in the server")
+)]
 
 // The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
 // Before `driver`, time, randomness and disk are arguments. Only the storage engine and `text` open files.

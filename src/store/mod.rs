@@ -3,10 +3,6 @@
 //!
 //! Writes go through the node's mailbox, and reads come from durable snapshots where that gives a true answer. Time,
 //! tasks and threads come from the driver, so a simulated cluster runs this code, too.
-#![cfg_attr(
-    not(feature = "server"),
-    allow(dead_code, unused_imports, reason = "some operations have callers only in the protocols")
-)]
 
 mod agreement;
 mod calls;
