@@ -1,4 +1,4 @@
-//! What clients exchange with other nodes apart from keys: notices.
+//! The notices that clients exchange with other nodes, such as published messages.
 
 use std::time::Duration;
 
