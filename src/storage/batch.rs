@@ -79,12 +79,12 @@ impl Batch {
         self.0.shrink_to(bytes_max);
     }
 
-    /// The table and the bytes of each change.
-    pub(super) fn encoded(&self) -> impl Iterator<Item = (Table, &[u8])> {
+    /// Each change with its bytes.
+    pub(super) fn encoded(&self) -> impl Iterator<Item = (RowChange<'_>, &[u8])> {
         let mut rest = self.as_bytes();
         std::iter::from_fn(move || {
             let start = rest;
-            Some((take_change(&mut rest)?.table, &start[..start.len() - rest.len()]))
+            Some((take_change(&mut rest)?, &start[..start.len() - rest.len()]))
         })
     }
 

@@ -22,6 +22,7 @@ mod held_writes;
 #[cfg(feature = "server")]
 mod inspection;
 mod key_filter;
+mod lane;
 mod layer;
 mod log;
 mod open;
@@ -213,7 +214,8 @@ impl Read for Engine {
             }
             let durable = Snapshot::new(&engine.store);
             let durable = durable.range(table, range, reverse)?;
-            overlay(engine.turn.range(table, range, reverse), durable, reverse).take(limit).collect()
+            let add_lane = |rows, lane| overlay(engine.turn.range(lane, range, reverse), rows, reverse);
+            lane::of_range(table, range).fold(durable, add_lane).take(limit).collect()
         })
     }
 }

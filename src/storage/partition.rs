@@ -3,6 +3,8 @@
 use std::ops::Bound;
 use std::time::Duration;
 
+use smallvec::SmallVec;
+
 use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
 use crate::model::PartitionId;
 
@@ -30,7 +32,7 @@ impl<R: Read + ?Sized> Read for PartitionReader<'_, R> {
         if self.partition == PartitionId::UNPLACED {
             return self.store.get(table, key);
         }
-        self.store.get(Table::Partitions, &place(self.partition, table, key))
+        self.store.get(Table::Partitions, &short_place(self.partition, table, key))
     }
 
     fn scan(
@@ -249,14 +251,20 @@ pub(super) fn placed(partition: PartitionId, batch: Batch) -> Batch {
     }
     let mut placed = Batch::default();
     for RowChange { table, key, value } in batch.iter() {
-        placed.push(RowChange { table: Table::Partitions, key: &place(partition, table, key), value });
+        placed.push(RowChange { table: Table::Partitions, key: &short_place(partition, table, key), value });
     }
     placed
 }
 
 /// The key of a row of a partition in [`Table::Partitions`].
 pub fn place(partition: PartitionId, table: Table, key: &[u8]) -> Vec<u8> {
-    let mut place = Vec::with_capacity(HEAD_BYTES + key.len());
+    short_place(partition, table, key).into_vec()
+}
+
+/// Like [`place`], but allocates no memory for a short key.
+#[inline]
+pub(crate) fn short_place(partition: PartitionId, table: Table, key: &[u8]) -> SmallVec<[u8; 96]> {
+    let mut place = SmallVec::with_capacity(HEAD_BYTES + key.len());
     place.extend_from_slice(&partition.0.to_be_bytes());
     place.push(table as u8);
     place.extend_from_slice(key);

@@ -1,6 +1,6 @@
 //! Recent turns in memory. They override the rows that redb holds.
 //!
-//! A layer keeps one buffer for each turn and table. One thread adds turns while others read.
+//! A layer keeps one buffer for each turn and [lane](super::lane). One thread adds turns while others read.
 //!
 //! Some tables are hardly ever read, so turns enter the indexes only when a reader needs them. Each changed row then gets a
 //! number. A hash index finds the number of a key, and sorted runs list the numbers in key order. Each change links to the
@@ -14,6 +14,7 @@ use arc_swap::ArcSwap;
 use hashbrown::DefaultHashBuilder;
 
 use super::hash_index::HashIndex;
+use super::lane::{self, LANES};
 use super::sorted_changes::SortedChanges;
 use super::sorted_runs::SortedRuns;
 use crate::storage::prefetch::prefetch;
@@ -23,9 +24,16 @@ use crate::storage::{Batch, Range, RawRow, RowChange, StorageError, Table};
 pub type Rows<'a> = Box<dyn Iterator<Item = Result<RawRow, StorageError>> + 'a>;
 
 /// The changes of consecutive turns.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Layer {
-    tables: [Arc<LayerTable>; Table::ALL.len()],
+    /// By lane.
+    tables: [Arc<LayerTable>; LANES],
+}
+
+impl Default for Layer {
+    fn default() -> Layer {
+        Layer { tables: std::array::from_fn(|_| Arc::default()) }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -59,10 +67,12 @@ struct ChangePlace {
 }
 
 impl Layer {
-    /// Adds a turn, with one batch for each table that it changed. Only one thread may add turns.
+    /// Adds a turn, with one batch for each lane that it changed. Only one thread may add turns. A layer that is only flushed
+    /// may have one batch for each table instead.
     pub fn add(&self, number: u64, batches: Vec<Batch>) {
         for changes in batches {
-            let table = &self.tables[changes.at(0).table as usize];
+            let first = changes.at(0);
+            let table = &self.tables[lane::of_row(first.table, first.key)];
             // Further reads are likely. They should not have to index many turns at once.
             if table.was_read() {
                 table.index_up_to(number);
@@ -73,7 +83,7 @@ impl Layer {
 
     /// The last change of a row up to `turn`.
     pub fn get(&self, table: Table, key: &[u8], turn: u64) -> Option<RowChange<'_>> {
-        let table = &self.tables[table as usize];
+        let table = &self.tables[lane::of_row(table, key)];
         if table.turns.is_empty() {
             return None;
         }
@@ -86,7 +96,8 @@ impl Layer {
     /// Loads the latest changes of rows into the processor's cache, and removes their keys from `keys`. Each step is done
     /// for all rows before the next one, so the processor waits for memory once per step.
     pub fn prefetch(&self, table: Table, keys: &mut Vec<&[u8]>) {
-        let table = &self.tables[table as usize];
+        let Some(first) = keys.first() else { return };
+        let table = &self.tables[lane::of_row(table, first)];
         table.index_up_to(u64::MAX);
         let index = table.by_hash.load();
         let hashes: Vec<u32> = keys.iter().map(|key| table.hash(key)).collect();
@@ -102,15 +113,15 @@ impl Layer {
         prefetch(changes.into_iter());
     }
 
-    /// The last change of each row in `range` up to `turn`, in key order or in reverse order.
+    /// The last change of each row of a lane in `range` up to `turn`, in key order or in reverse order.
     pub fn range<'a>(
         &'a self,
-        table: Table,
+        lane: usize,
         range: Range<'_>,
         turn: u64,
         reverse: bool,
     ) -> impl Iterator<Item = RowChange<'a>> + use<'a> {
-        let table = &self.tables[table as usize];
+        let table = &self.tables[lane];
         table.index_up_to(turn);
         let rows = table.by_key.load().range(table.rows(), range, reverse, move |row| table.key_of(row));
         rows.filter_map(move |row| table.change_of(row, turn))
@@ -121,9 +132,11 @@ impl Layer {
         SortedChanges::new(self.batches(table).collect())
     }
 
-    /// The changes of a table, turn by turn.
+    /// The changes of a table: lane by lane, and in each lane turn by turn.
     pub fn batches(&self, table: Table) -> impl Iterator<Item = &Batch> {
-        self.tables[table as usize].turns.iter().map(|(_, turn)| &turn.changes)
+        self.tables[lane::of_table(table)]
+            .iter()
+            .flat_map(|lane| lane.turns.iter().map(|(_, turn)| &turn.changes))
     }
 
     /// A layer with only those tables of this one that were read.

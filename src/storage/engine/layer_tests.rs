@@ -45,8 +45,8 @@ fn a_layer_shows_each_row_as_it_was_after_a_turn() {
             [all, (Bound::Included(from), Bound::Excluded(to)), (Bound::Excluded(from), Bound::Included(to))]
         {
             let expected = || model.range::<[u8], _>(range).map(|(_, change)| *change);
-            assert!(layer.range(Table::Meta, range, turn, false).eq(expected()));
-            assert!(layer.range(Table::Meta, range, turn, true).eq(expected().rev()));
+            assert!(layer.range(Table::Meta as usize, range, turn, false).eq(expected()));
+            assert!(layer.range(Table::Meta as usize, range, turn, true).eq(expected().rev()));
         }
     }
 }
@@ -70,7 +70,7 @@ fn readers_see_whole_turns_while_the_indexes_grow() {
             for change in changes(rows(turn as u32), turn as u32).iter() {
                 assert_eq!(layer.get(Table::Meta, change.key, turn), Some(change));
             }
-            let found = layer.range(Table::Meta, (Bound::Unbounded, Bound::Unbounded), turn, false);
+            let found = layer.range(Table::Meta as usize, (Bound::Unbounded, Bound::Unbounded), turn, false);
             assert_eq!(found.count(), rows(turn as u32).end as usize);
             if turn == u64::from(TURNS) {
                 break;

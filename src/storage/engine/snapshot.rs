@@ -10,6 +10,7 @@ use arc_swap::{ArcSwap, Guard};
 
 use super::database::{DurableView, OpenDatabase};
 use super::key_filter::KeyFilter;
+use super::lane;
 use super::layer::{Layer, Rows, overlay};
 use super::row_cache::RowCache;
 use crate::storage::memory::is_empty;
@@ -213,7 +214,7 @@ impl Snapshot {
         Snapshot { has_row_cache: true, ..self }
     }
 
-    /// Loads rows of recent turns into the processor's cache.
+    /// Loads rows of recent turns into the processor's cache. All must be in one lane.
     pub fn prefetch(&self, table: Table, keys: &[&[u8]]) {
         let mut keys = keys.to_vec();
         self.latest_layers().for_each(|layer| layer.prefetch(table, &mut keys));
@@ -233,7 +234,9 @@ impl Snapshot {
     ) -> Result<Rows<'a>, StorageError> {
         let mut rows = self.contents.durable.range(table, range, reverse)?;
         for layer in &self.contents.layers {
-            rows = overlay(layer.range(table, range, self.turn, reverse), rows, reverse);
+            for lane in lane::of_range(table, range) {
+                rows = overlay(layer.range(lane, range, self.turn, reverse), rows, reverse);
+            }
         }
         Ok(rows)
     }

@@ -12,6 +12,7 @@ use std::ops::Bound;
 use hashbrown::hash_table::Entry;
 use hashbrown::{DefaultHashBuilder, HashTable};
 
+use super::lane::{self, LANES};
 use crate::storage::memory::is_empty;
 use crate::storage::{Batch, Range, RowChange, Table};
 
@@ -21,10 +22,17 @@ const KEPT_BYTES_MAX: usize = 1 << 20;
 const KEPT_ROWS_MAX: usize = 2048;
 
 /// The changes of one turn. The driver limits the size of a turn.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Turn {
-    tables: [TurnTable; Table::ALL.len()],
+    /// By lane.
+    tables: [TurnTable; LANES],
     bytes: usize,
+}
+
+impl Default for Turn {
+    fn default() -> Turn {
+        Turn { tables: std::array::from_fn(|_| TurnTable::default()), bytes: 0 }
+    }
 }
 
 #[derive(Debug, Default)]
@@ -61,12 +69,12 @@ impl Turn {
     /// Adds changes. A later change of a row replaces an earlier one.
     pub fn apply(&mut self, batch: &Batch) {
         self.bytes += batch.as_bytes().len();
-        for (table, bytes) in batch.encoded() {
-            self.tables[table as usize].changes.push_encoded(bytes);
+        for (change, bytes) in batch.encoded() {
+            self.tables[lane::of_row(change.table, change.key)].changes.push_encoded(bytes);
         }
     }
 
-    /// Ends the turn. Returns one batch for each changed table. If the turn has read a table after changing it, the
+    /// Ends the turn. Returns one batch for each changed lane. If the turn has read a lane after changing it, the
     /// batch contains only the latest change of each row.
     pub fn take(&mut self) -> Vec<Batch> {
         self.bytes = 0;
@@ -75,20 +83,20 @@ impl Turn {
 
     /// The latest change of a row.
     pub fn get(&self, table: Table, key: &[u8]) -> Option<RowChange<'_>> {
-        let table = Some(&self.tables[table as usize]).filter(|table| !table.changes.is_empty())?;
+        let table = Some(&self.tables[lane::of_row(table, key)]).filter(|table| !table.changes.is_empty())?;
         let is_same = |offset: &u32| table.changes.at(*offset).key == key;
         let offset = *table.hashed().by_hash.find(table.hasher.hash_one(key), is_same)?;
         Some(table.changes.at(offset))
     }
 
-    /// The changed rows in `range`, in key order or in reverse order.
+    /// The changed rows of a lane in `range`, in key order or in reverse order.
     pub fn range<'a>(
         &'a self,
-        table: Table,
+        lane: usize,
         mut range: Range<'a>,
         reverse: bool,
     ) -> impl Iterator<Item = RowChange<'a>> {
-        let table = &self.tables[table as usize];
+        let table = &self.tables[lane];
         std::iter::from_fn(move || {
             if is_empty(range) {
                 return None;
