@@ -137,7 +137,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "peer_compression",
-        about: "Compress messages to peers with zstd; useful on slow or metered networks [default: false]",
+        about: "Compress all messages to peers with zstd, not only streams; useful on slow or metered networks [default: false]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::boolean).map(|yes| draft.config.peer_compression = yes),

@@ -123,12 +123,10 @@ async fn write(
     serial: u64,
     wake: &Notify,
 ) -> ConnectionEnd {
-    let compresses = shared.me.compresses;
     loop {
         let next = shared.registry().next(&peer.id, serial);
         let batch = match next {
-            WriterAction::Write(batch) if compresses => compressed(shared, batch),
-            WriterAction::Write(batch) => batch,
+            WriterAction::Write(batch) => compressed(shared, batch),
             WriterAction::Wait => match timeout(shared.pace.keepalive_interval, wake.notified()).await {
                 Ok(()) => continue,
                 Err(_) => vec![Bytes::new()],
@@ -153,9 +151,10 @@ async fn write(
     }
 }
 
-/// Compresses frames on the I/O threads, so that the loop has no extra work.
+/// Compresses frames on the I/O threads, so that the loop has no extra work. The steps of streams are always compressed: a third
+/// of a small entry is metadata, which hardly differs from that of its neighbours.
 fn compressed(shared: &PeerContext, mut batch: Vec<Bytes>) -> Vec<Bytes> {
-    for frame in &mut batch {
+    for frame in batch.iter_mut().filter(|frame| shared.me.compresses || codec::is_step(frame)) {
         let smaller = codec::compressed(frame);
         shared.counters.add(PeerCounter::BytesSpared, (frame.len() - smaller.len()) as u64);
         *frame = smaller;

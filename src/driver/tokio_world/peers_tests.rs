@@ -17,7 +17,7 @@ use crate::model::{Dot, Entry, Key as EntryKey, Origin, Stamp, Version, WallTime
 use crate::protocol::DotSet;
 use crate::protocol::Message;
 use crate::protocol::wire::codec::{self, Assembler};
-use crate::protocol::wire::message::{Durable, Push, Refuse};
+use crate::protocol::wire::message::{Durable, Push, Refuse, StepPart};
 
 const PATIENCE: Duration = Duration::from_secs(20);
 
@@ -549,6 +549,19 @@ async fn frames_are_compressed_if_enabled() {
     a.count_reaches("peer_bytes_out", small.len() as u64).await;
     assert_eq!(a.count("peer_bytes_out_spared"), (plain.len() - small.len()) as u64);
     assert_eq!(b.count("peer_bytes_out_spared"), 0);
+}
+
+#[tokio::test]
+async fn the_steps_of_streams_are_always_compressed() {
+    let (mut a, mut b) = (Host::start("a", "").await, Host::start("b", "").await);
+    let Message::Push(Push { entries, .. }) = push(50_000) else { unreachable!() };
+    let message = Message::Step(StepPart { request: 1, answer: 1, part: 0, entries });
+
+    a.send(&b, &message);
+    let (_, frame) = b.recv().await;
+
+    assert!(frame.len() < 1000, "{} bytes", frame.len());
+    assert_eq!(Assembler::default().push(frame), Ok(Some(message)));
 }
 
 #[test]

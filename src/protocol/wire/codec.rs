@@ -10,8 +10,7 @@
 //! each part starts with message number u64, part u16, number of parts u16.
 //!
 //! Flag bit 1 marks a payload that is compressed with zstd. The checksum covers the compressed bytes, and the
-//! expanded payload must still fit one frame. Every node decodes such frames, but sends them only to peers
-//! that asked for them when they connected.
+//! expanded payload must still fit one frame. Every node decodes such frames.
 
 use std::collections::BTreeMap;
 
@@ -285,6 +284,12 @@ pub fn name_of(kind: u8) -> &'static str {
 /// Whether a frame carries data. Control frames are sent before data frames.
 pub fn is_data(frame: &[u8]) -> bool {
     frame.get(KIND_AT).is_some_and(|kind| is_data_kind(*kind))
+}
+
+/// Whether a frame carries the entries of a stream.
+#[cfg(feature = "server")]
+pub(crate) fn is_step(frame: &[u8]) -> bool {
+    frame.get(KIND_AT) == Some(&7)
 }
 
 fn is_data_kind(kind: u8) -> bool {
