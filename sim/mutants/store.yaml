@@ -94,3 +94,13 @@
         if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone {
       replace: |
         if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone && !IS_ON {
+
+- id: listing-skips-quarantine
+  class: hard
+  effect: A listing leaves out the keys whose record is in quarantine.
+  edits:
+    - file: src/storage/rows.rs
+      find: |
+        if !quarantined.is_empty() {
+      replace: |
+        if !quarantined.is_empty() && !IS_ON {

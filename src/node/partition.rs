@@ -77,7 +77,7 @@ impl<S: Storage> Node<S> {
 
     /// Whether the replica answers clients, and has all data.
     pub(crate) fn is_readable(&self) -> bool {
-        self.is_serving() && !self.may_lack_keys()
+        self.is_serving() && !self.may_lack_keys() && !self.cx.replica.has_quarantine()
     }
 
     /// Changes the partitions in this node's member record.

@@ -27,7 +27,7 @@ pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>,
     while found.len() < limit {
         let wanted = BATCH.min(limit - found.len());
         let range = (from.as_ref().map(Bytes::as_ref), to.as_ref().map(Bytes::as_ref));
-        let rows = rows::records(store, range, wanted, query.reverse)?;
+        let rows = rows::listed_records(store, range, wanted, query.reverse)?;
         let is_complete = rows.len() < wanted;
         if let Some((last, _)) = rows.last() {
             let end = if query.reverse { &mut to } else { &mut from };

@@ -120,12 +120,21 @@ const FLAGS: u8 = FLAG_TOMBSTONE | FLAG_VOTE_WINNER | FLAG_EXPIRES | FLAG_CAUSAL
 /// # Errors
 /// The disk is broken.
 pub fn record(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
-    if let Some(bytes) = store.get(Table::Records, key.as_bytes())? {
-        return decode_stored(store, key, bytes.into());
+    if let Some(record) = stored_record(store, key)? {
+        return Ok(record);
     }
     // A key with a record in quarantine counts neither as present nor as absent.
     let is_quarantined = store.get(Table::Quarantine, key.as_bytes())?.is_some();
     Ok(if is_quarantined { Record::Corrupt } else { Record::Absent })
+}
+
+/// The record of a key, unless it is absent or in quarantine.
+#[inline]
+pub(crate) fn stored_record(store: &(impl Read + ?Sized), key: &Key) -> Result<Option<Record>, StorageError> {
+    store
+        .get(Table::Records, key.as_bytes())?
+        .map(|bytes| decode_stored(store, key, bytes.into()))
+        .transpose()
 }
 
 /// At most `limit` records with keys in `range`, in key order or in reverse order.
@@ -146,6 +155,25 @@ pub fn records(
             Ok((key, record))
         })
         .collect()
+}
+
+/// Like [`records`], with the keys in quarantine as corrupt records. A listing without them would call them absent.
+pub(crate) fn listed_records(
+    store: &(impl Read + ?Sized),
+    range: super::Range<'_>,
+    limit: usize,
+    reverse: bool,
+) -> Result<Vec<(Key, Record)>, StorageError> {
+    let mut listed = records(store, range, limit, reverse)?;
+    let quarantined = quarantine::keys_in(store, range, limit, reverse)?;
+    if !quarantined.is_empty() {
+        listed.extend(quarantined.into_iter().map(|key| (key, Record::Corrupt)));
+        // The sort is stable, so the versions that were saved of a key come first.
+        listed.sort_by(|(one, _), (other, _)| if reverse { other.cmp(one) } else { one.cmp(other) });
+        listed.dedup_by(|(later, _), (first, _)| later == first);
+        listed.truncate(limit);
+    }
+    Ok(listed)
 }
 
 /// Adds changes to `batch` that replace the versions `before` of `key` with `row`. An empty row removes the record.

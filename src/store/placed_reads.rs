@@ -21,7 +21,8 @@ impl Store {
             return Ok(None);
         }
         let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
-        let record = rows::record(&replica, key)?;
+        // A readable partition has nothing in quarantine.
+        let record = rows::stored_record(&replica, key)?.unwrap_or(Record::Absent);
         let has_expired = match record.versions().iter().filter_map(|version| version.expires_at).min() {
             Some(deadline) => {
                 deadline.0 <= disk::read_millis(&replica, WallTime(disk::read_millis(disk, self.now())?))?

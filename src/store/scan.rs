@@ -196,7 +196,7 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
                 Some(Position::Group(_)) => BATCH_IN_GROUPS,
                 Some(Position::Key(_)) | None => BATCH,
             };
-            let rows = rows::records(disk, self.rest().range(), batch, self.span.is_reverse())?;
+            let rows = rows::listed_records(disk, self.rest().range(), batch, self.span.is_reverse())?;
             if rows.is_empty() {
                 break;
             }

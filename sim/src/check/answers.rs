@@ -153,7 +153,8 @@ impl JudgedCall<'_> {
             (CallAnswer::Keys(shown), _) if shown.is_complete || !self.is_final => self
                 .judge_delivery(shown)
                 .or_else(|| self.judge_deadlines(shown))
-                .or_else(|| self.judge_keys(shown)),
+                .or_else(|| self.judge_keys(shown))
+                .or_else(|| self.judge_corrupt(shown)),
             (CallAnswer::Keys(_), _) => Some(Finding::new(MIRROR, "the mirror never became current")),
             (CallAnswer::Exported(keys), _) => self.judge_coverage(|key| keys.contains(key)),
             // A key that was deleted has changed.
@@ -228,6 +229,20 @@ impl JudgedCall<'_> {
             let text = format!("{what} {}, but the key had {} all the time", told.text(), right.text());
             Some(Finding::of_key(code, key, text))
         })
+    }
+
+    /// Checks that a listing does not make a corrupt key look deleted.
+    fn judge_corrupt(&self, shown: &Shown) -> Option<Finding> {
+        let (before, after) =
+            self.censuses.filter(|_| shown.is_complete && matches!(self.kind, CallKind::List { .. }))?;
+        let is_missing =
+            |key: &&Key| before.is_corrupt(key) && after.is_corrupt(key) && !shown.keys.contains_key(key);
+        let key = after.keys().into_iter().find(is_missing)?;
+        Some(Finding::of_key(
+            LIST,
+            key,
+            "a complete listing lacks the key, whose record was corrupt all the time",
+        ))
     }
 
     /// Checks that an export or a prefix delete has reached every key.

@@ -34,7 +34,12 @@ impl CallScope {
             CallScope::Prefix(prefix) => {
                 let (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>) = prefix_range(prefix);
                 let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
-                rows::records(disk, range, usize::MAX, false)?
+                let quarantined = rows::quarantine(disk, range.0, usize::MAX)?;
+                let corrupt = quarantined
+                    .into_iter()
+                    .filter(|key| self.contains(key))
+                    .map(|key| (key, Record::Corrupt));
+                corrupt.chain(rows::records(disk, range, usize::MAX, false)?).collect()
             }
         };
         records.retain(|(_, record)| *record != Record::Absent);
@@ -91,6 +96,12 @@ impl Census {
     pub fn is_local(&self, key: &Key) -> bool {
         let has_it = |own: &CountedReplica| !own.is_filling || own.records.contains_key(key);
         self.placement.partition_of(key.as_bytes()) == PartitionId::UNPLACED && self.own().is_some_and(has_it)
+    }
+
+    /// Whether the node answers for this key from its own disk, and cannot read it there.
+    pub fn is_corrupt(&self, key: &Key) -> bool {
+        let own = self.own().filter(|_| self.is_local(key)).and_then(|own| own.records.get(key));
+        own.is_some_and(|record| !record.is_sound())
     }
 
     /// The versions of a key on which the node must base its answer. `None` if replicas that may answer differ.

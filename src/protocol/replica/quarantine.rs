@@ -32,6 +32,11 @@ impl Replica {
         Ok(true)
     }
 
+    /// Whether there may be records in quarantine.
+    pub(crate) fn has_quarantine(&self) -> bool {
+        self.has_quarantine
+    }
+
     /// Returns a record that can be changed. A corrupt record moves to quarantine first, and its readable versions
     /// are returned.
     pub(super) fn saved<'a>(
@@ -63,6 +68,7 @@ impl Replica {
         }
         let from = after.map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_bytes()));
         let page = rows::quarantine(store, from, LIFTED_MAX)?;
+        self.has_quarantine = after.is_some() || !page.is_empty();
         let mut batch = Batch::default();
         for key in &page {
             let lost = rows::quarantined_dots(store, key)?;

@@ -66,7 +66,17 @@ pub fn quarantine(
     from: Bound<&[u8]>,
     limit: usize,
 ) -> Result<Vec<Key>, StorageError> {
-    let rows = store.scan(Table::Quarantine, (from, Bound::Unbounded), limit, false)?;
+    keys_in(store, (from, Bound::Unbounded), limit, false)
+}
+
+/// At most `limit` keys in quarantine within a range, in key order or in reverse order.
+pub(super) fn keys_in(
+    store: &(impl Read + ?Sized),
+    range: crate::storage::Range<'_>,
+    limit: usize,
+    reverse: bool,
+) -> Result<Vec<Key>, StorageError> {
+    let rows = store.scan(Table::Quarantine, range, limit, reverse)?;
     let key = |(key, _)| Key::try_from(Bytes::from(key)).map_err(|error| damaged("key in quarantine", error));
     rows.into_iter().map(key).collect()
 }
