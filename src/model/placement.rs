@@ -18,6 +18,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
 use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 
 use super::key::{self, Key};
@@ -357,12 +358,12 @@ fn id(rule: &PlacementRule, number: u16, inner: &[&[u8]]) -> PartitionId {
 }
 
 fn hash_of(parts: &[&[u8]]) -> u64 {
-    let mut hasher = Xxh3Default::new();
+    let mut bytes = SmallVec::<[u8; 128]>::new();
     for part in parts {
-        hasher.update(&(part.len() as u64).to_be_bytes());
-        hasher.update(part);
+        bytes.extend_from_slice(&(part.len() as u64).to_be_bytes());
+        bytes.extend_from_slice(part);
     }
-    hasher.digest()
+    xxh3_64(&bytes)
 }
 
 #[cfg(test)]

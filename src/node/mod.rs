@@ -105,15 +105,8 @@ impl<S: Storage> StateMachine for Node<S> {
     }
 
     fn prefetch(&self, inputs: &[Input]) {
-        let writes = inputs.iter().filter_map(|input| match input {
-            Input::Request { request: Request::Put { key, value, content_type, .. }, .. } => {
-                Some([key.as_bytes(), value, content_type.as_bytes()])
-            }
-            _ => None,
-        });
-        let keys: Vec<&[u8]> = writes.clone().map(|[key, ..]| key).collect();
-        if keys.len() > 1 {
-            prefetch(writes.flatten());
+        let keys = prefetch_puts(inputs);
+        if !keys.is_empty() {
             self.cx.store.prefetch(Table::Records, &keys);
         }
     }
@@ -464,6 +457,21 @@ impl<S: Storage> Node<S> {
             Action::Stop => Output::Stop,
         })
     }
+}
+
+/// Loads the puts among some inputs into the processor's cache, and returns their keys. A single put is not worth it.
+pub(crate) fn prefetch_puts(inputs: &[Input]) -> Vec<&[u8]> {
+    let writes = inputs.iter().filter_map(|input| match input {
+        Input::Request { request: Request::Put { key, value, content_type, .. }, .. } => {
+            Some([key.as_bytes(), value, content_type.as_bytes()])
+        }
+        _ => None,
+    });
+    if writes.clone().nth(1).is_none() {
+        return Vec::new();
+    }
+    prefetch(writes.clone().flatten());
+    writes.map(|[key, ..]| key).collect()
 }
 
 fn is_due(wakeup: Option<Instant>, now: Now) -> bool {

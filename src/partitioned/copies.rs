@@ -14,8 +14,7 @@ use crate::node::BootstrapStreams;
 /// Maximum number of partitions that receive their data at a time. Together, their streams have as many bytes in flight as the
 /// stream to a node without placement rules.
 const COPIES_MAX: usize = 4;
-/// Time from the creation of a replica to its turn. Nodes that join together learn of each other in this time, and own fewer
-/// partitions then.
+/// Time from the creation of a replica to its turn. It meets the other replicas in this time, and can choose one with all data.
 const PAUSE: Duration = Duration::from_millis(500);
 /// A partition that receives nothing for this time waits until others had their turn.
 const SILENCE_MAX: Duration = Duration::from_secs(5);

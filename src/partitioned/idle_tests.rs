@@ -133,3 +133,23 @@ fn the_time_for_which_a_partition_was_dormant_is_no_downtime() {
     assert!(member.state == MemberState::Down && member.down_ms < 5000, "{member:?}");
     assert!(replica.counters().iter().all(|(name, _)| *name != "stalls"));
 }
+
+#[test]
+fn nodes_that_start_together_create_only_the_replicas_that_they_keep() {
+    let mut cluster = PartitionedCluster::new(1);
+    let placement = crate::model::Placement::new([rule("", 16, 2, None)]).unwrap();
+    let own = PlacementSettings { placement, capacity: 1, ..PlacementSettings::default() };
+    cluster.add('a', own.clone());
+    let first = cluster.events.len();
+    for name in "bcdef".chars() {
+        cluster.add(name, own.clone());
+        cluster.run(Duration::from_millis(100));
+    }
+    cluster.run(secs(20));
+
+    // The first node has no seeds, so it begins with all partitions.
+    let created =
+        cluster.events[first..].iter().filter(|(.., event)| event.name == "partition-gaining").count();
+    assert_eq!(created, "bcdef".chars().map(|name| cluster.node(name).held.len()).sum::<usize>());
+    assert_eq!("abcdef".chars().map(|name| cluster.node(name).held.len()).sum::<usize>(), 32);
+}

@@ -7,6 +7,7 @@
 //! compares the owners of each partition with the replicas that exist. `requests` sends the requests of clients to the
 //! replicas, on this node or on others. `upkeep` does the periodic work of all replicas.
 
+mod arrivals;
 mod boundary;
 mod bundles;
 mod combine;
@@ -35,12 +36,13 @@ use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply, Stamp,
 };
-use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
+use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine, prefetch_puts};
 use crate::protocol::Message;
 use crate::protocol::wire::message::PartitionMessage;
 use crate::storage::partition::{self, PartitionStore};
 use crate::storage::split::apply_rules;
-use crate::storage::{Batch, Storage, StorageError};
+use crate::storage::{Batch, Storage, StorageError, Table};
+use arrivals::MemberArrivals;
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
 use links::Links;
@@ -86,10 +88,13 @@ pub struct PartitionedNode<S> {
     wakeups: BTreeSet<(Instant, PartitionId)>,
     /// The members from which `owners` was computed.
     candidates: Vec<Candidate>,
+    arrivals: MemberArrivals,
     /// The time at which the replicas were last compared with the member records.
     updated_at: Option<Instant>,
     /// The owners of each partition, in the order of the rules.
     owners: Vec<Vec<NodeId>>,
+    /// The numbers of the partitions that this node owns.
+    owned: Vec<usize>,
     /// Digest of the member records at that comparison.
     computed_from: u64,
     /// Whether a replica was created or dropped since then, or a member of a partition stopped or began to answer.
@@ -176,8 +181,10 @@ impl<S: Storage> PartitionedNode<S> {
             touched: BTreeSet::new(),
             wakeups: BTreeSet::new(),
             candidates: Vec::new(),
+            arrivals: MemberArrivals::default(),
             updated_at: None,
             owners: Vec::new(),
+            owned: Vec::new(),
             computed_from: 0,
             has_changed: false,
             is_counted: false,
@@ -208,6 +215,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         // The owners depend on the record of this node, too.
         node.announce(now);
+        node.arrivals = MemberArrivals::after(node.candidates_without(None));
         node.look(now)?;
         Ok(node)
     }
@@ -413,6 +421,15 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
 
     fn draw(&mut self) -> u64 {
         self.main.draw()
+    }
+
+    fn prefetch(&self, inputs: &[Input]) {
+        let place = |key| partition::short_place(self.own.placement.partition_of(key), Table::Records, key);
+        let places: Vec<_> = prefetch_puts(inputs).into_iter().map(place).collect();
+        if !places.is_empty() {
+            self.store()
+                .prefetch(Table::Partitions, &places.iter().map(|place| &place[..]).collect::<Vec<_>>());
+        }
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {

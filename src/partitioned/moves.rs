@@ -7,7 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
+use itertools::Itertools;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::spreading::Recipient;
 use super::{HeldPartition, PartitionedNode, STREAM_CREDIT};
@@ -64,11 +65,17 @@ impl<S: Storage> PartitionedNode<S> {
     pub(super) fn look(&mut self, now: Now) -> Result<(), StorageError> {
         if self.has_new_members(now) {
             let candidates = self.candidates_without(None);
-            if candidates != self.candidates {
+            let is_calm = self.arrivals.are_over(now.mono, &candidates, self.settings.timing.probe_interval);
+            // Requests need some owners at once.
+            if candidates != self.candidates && (is_calm || self.owners.is_empty()) {
                 self.owners = self.owners_among(&candidates);
+                self.owned =
+                    self.owners.iter().positions(|owners| owners.contains(&self.settings.id)).collect();
                 self.candidates = candidates;
             }
-            self.open_missing(now)?;
+            if is_calm {
+                self.open_missing(now)?;
+            }
             self.update_replicas(now)?;
             self.stay_if_needed(now)?;
             self.links.keep(|node| self.main.membership().member(node).is_some());
@@ -92,6 +99,7 @@ impl<S: Storage> PartitionedNode<S> {
             is_alone.then(|| self.alone_from.max(last + DELETE_PAUSE)),
             self.leaving.as_ref().map(|leaving| leaving.next_wakeup().max(last + DELETE_PAUSE)),
             self.has_changed.then(|| last + DELETE_PAUSE),
+            self.arrivals.end().map(|at| at.max(last + DELETE_PAUSE)),
             self.copies.next_turn().map(|at| at.max(last + DELETE_PAUSE)),
         ];
         steps.into_iter().flatten().min()
@@ -100,6 +108,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// Whether the member records have changed since the owners were computed.
     fn has_new_members(&mut self, now: Now) -> bool {
         self.last_look = now.mono;
+        self.has_changed |= self.arrivals.end().is_some_and(|at| at <= now.mono);
         let membership = self.main.membership();
         if !membership.knows_members() && now.mono < self.alone_from {
             // A node that knows only some of the members could take a partition as new although others have its data.
@@ -108,21 +117,12 @@ impl<S: Storage> PartitionedNode<S> {
         if !membership.has_changed() && !self.owners.is_empty() && !self.has_changed {
             return false;
         }
-        let mut hasher = Xxh3Default::new();
-        for member in membership.others().chain([membership.me()]) {
-            hasher.update(member.id.as_str().as_bytes());
-            hasher.update(member.address.as_str().as_bytes());
-            hasher.update(&[0, member.state.max(MemberState::Suspect) as u8]);
-            if let Some(MemberPlacement { partitions, labels, capacity, replicas }) =
-                member.placement.as_deref()
-            {
-                hasher.update(&partitions.to_be_bytes());
-                hasher.update(format!("{labels:?}").as_bytes());
-                hasher.update(&[*capacity]);
-                hasher.update(replicas);
-            }
-        }
-        let digest = hasher.digest();
+        let mut bytes = Vec::new();
+        let digest = membership.others().chain([membership.me()]).fold(0, |digest, member| {
+            bytes.clear();
+            describe(member, &mut bytes);
+            xxh3_64_with_seed(&bytes, digest)
+        });
         if digest != self.computed_from {
             self.moved_at = now.mono;
         }
@@ -135,12 +135,14 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The members whose rules define the same partitions, with this node.
     pub(super) fn alike(&self) -> impl Iterator<Item = (&Member, &MemberPlacement)> {
-        let partitions = self.rules_digest;
         let membership = self.main.membership();
-        let members = membership.others().chain([membership.me()]);
-        let members = members.filter(|member| member.state <= MemberState::Down);
-        let placed = members.filter_map(|member| Some((member, member.placement.as_deref()?)));
-        placed.filter(move |(_, placement)| placement.partitions == partitions)
+        membership.others().chain([membership.me()]).filter_map(|member| self.if_alike(member))
+    }
+
+    fn if_alike<'a>(&self, member: &'a Member) -> Option<(&'a Member, &'a MemberPlacement)> {
+        let placement = member.placement.as_deref()?;
+        (member.state <= MemberState::Down && placement.partitions == self.rules_digest)
+            .then_some((member, placement))
     }
 
     /// The members whose rules define other partitions. They may hold any key.
@@ -153,7 +155,7 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// The members that can become owners, as if `without` had left.
-    fn candidates_without(&self, without: Option<&NodeId>) -> Vec<Candidate> {
+    pub(super) fn candidates_without(&self, without: Option<&NodeId>) -> Vec<Candidate> {
         let candidate = |(member, placement): (&Member, &MemberPlacement)| Candidate {
             id: member.id.clone(),
             labels: placement.labels.clone(),
@@ -171,21 +173,23 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The other members that have a replica of a partition, or own it, with their addresses.
     fn others_with(&self, number: usize) -> Vec<(NodeId, Address, ReplicaState)> {
-        let owners = &self.owners[number];
-        let others = self.alike().filter(|(member, _)| member.id != self.settings.id);
-        let with = others.filter(|(member, placement)| {
-            placement.replica(number) != ReplicaState::Absent || owners.contains(&member.id)
-        });
-        with.map(|(member, placement)| (member.id.clone(), member.address.clone(), placement.replica(number)))
-            .collect()
+        let holders = self.alike().filter(|(_, placement)| placement.replica(number) != ReplicaState::Absent);
+        let members = self.owners[number].iter().filter_map(|id| self.main.membership().member(id));
+        let with = holders.chain(members.filter_map(|member| self.if_alike(member)));
+        let mut others: Vec<_> = with
+            .filter(|(member, _)| member.id != self.settings.id)
+            .map(|(member, placement)| (member.id.clone(), member.address.clone(), placement.replica(number)))
+            .collect();
+        others.sort();
+        others.dedup();
+        others
     }
 
     /// Creates the replicas that this node should have.
     fn open_missing(&mut self, now: Now) -> Result<(), StorageError> {
-        for number in 0..self.owners.len() {
+        for number in self.owned.clone() {
             let partition = self.own.placement.partitions()[number];
-            let is_owner = self.owners[number].contains(&self.settings.id);
-            if !is_owner || self.held.contains_key(&partition) || self.dropped.contains(&partition) {
+            if self.held.contains_key(&partition) || self.dropped.contains(&partition) {
                 continue;
             }
             let others = self.others_with(number);
@@ -249,14 +253,13 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Tells each replica who owns its partition, and where the other replicas are.
     fn update_replicas(&mut self, now: Now) -> Result<(), StorageError> {
-        for number in 0..self.owners.len() {
+        let apart: Vec<NodeId> = self.with_other_rules().cloned().collect();
+        for number in self.held.keys().filter_map(|id| self.own.placement.number(*id)).sorted() {
             let partition = self.own.placement.partitions()[number];
-            if !self.held.contains_key(&partition) {
-                continue;
-            }
             let others = self.others_with(number);
             let is_losing = !self.owners[number].contains(&self.settings.id);
-            let (around, gone) = (self.surroundings(number, &others), self.gone_members(partition, &others));
+            let (around, gone) =
+                (self.surroundings(number, &others, &apart), self.gone_members(partition, &others));
             if around.founds || self.held[&partition].told.as_ref() != Some(&around) {
                 self.held.get_mut(&partition).expect("just looked").told = Some(around.clone());
                 self.run(partition, |node| {
@@ -275,9 +278,15 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(())
     }
 
-    fn surroundings(&self, number: usize, others: &[(NodeId, Address, ReplicaState)]) -> ReplicaSurroundings {
+    /// `apart` are the members with other rules.
+    fn surroundings(
+        &self,
+        number: usize,
+        others: &[(NodeId, Address, ReplicaState)],
+        apart: &[NodeId],
+    ) -> ReplicaSurroundings {
         let partition = self.own.placement.partitions()[number];
-        let may_found = self.may_found(partition, others);
+        let may_found = self.may_found(partition, others, apart.is_empty());
         let is_reachable =
             |id| self.main.membership().member(id).is_some_and(|it| it.state <= MemberState::Suspect);
         let holders = others.iter().filter(|(.., state)| *state != ReplicaState::Absent);
@@ -285,7 +294,7 @@ impl<S: Storage> PartitionedNode<S> {
             owners: self.owners[number].clone(),
             seeds: others.iter().map(|(_, address, _)| address.clone()).collect(),
             is_reachable: holders.map(|(id, ..)| (id.clone(), is_reachable(id))).collect(),
-            holders: others.iter().map(|(id, ..)| id).chain(self.with_other_rules()).cloned().collect(),
+            holders: others.iter().map(|(id, ..)| id).chain(apart).cloned().collect(),
             may_found,
             founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
         }
@@ -293,9 +302,13 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Whether the replica on this node may serve although no other one does. An empty one may not if another node may still have
     /// the data: a node with other rules, or one that this node does not know yet.
-    fn may_found(&self, partition: PartitionId, others: &[(NodeId, Address, ReplicaState)]) -> bool {
+    fn may_found(
+        &self,
+        partition: PartitionId,
+        others: &[(NodeId, Address, ReplicaState)],
+        all_alike: bool,
+    ) -> bool {
         let is_served = others.iter().any(|(.., state)| *state == ReplicaState::Serving);
-        let all_alike = self.alike().count() == self.main.membership().count();
         !is_served && (all_alike && self.is_counted || self.held[&partition].node.has_data())
     }
 
@@ -475,6 +488,23 @@ impl<S: Storage> PartitionedNode<S> {
         let reasons: BTreeSet<String> = unserved.map(|id| self.why_unserved(*id)).collect();
         status.unserved = reasons.into_iter().take(UNSERVED_REASONS_MAX).collect();
         Ok(Reply::Status(status))
+    }
+}
+
+/// Writes the parts of a member record on which owners and replicas depend.
+fn describe(member: &Member, bytes: &mut Vec<u8>) {
+    let mut add = |part: &[u8]| {
+        bytes.extend_from_slice(part);
+        bytes.push(0);
+    };
+    add(member.id.as_str().as_bytes());
+    add(member.address.as_str().as_bytes());
+    add(&[member.state.max(MemberState::Suspect) as u8]);
+    if let Some(MemberPlacement { partitions, labels, capacity, replicas }) = member.placement.as_deref() {
+        add(&partitions.to_be_bytes());
+        labels.iter().flat_map(<[&String; 2]>::from).for_each(|text| add(text.as_bytes()));
+        add(&[*capacity]);
+        add(replicas);
     }
 }
 

@@ -101,7 +101,8 @@ impl Membership {
         }
         self.gossip.next_round = None;
         let mut has_sent = false;
-        for target in some_of(self.reachable(), GOSSIP_FANOUT, rng) {
+        let fanout = if self.is_small_partition() { usize::MAX } else { GOSSIP_FANOUT };
+        for target in some_of(self.reachable(), fanout, rng) {
             let is_news = |(id, peer): (&NodeId, &Peer)| peer.repeats > 0 && *id != target;
             if self.gossip.own_repeats == 0 && !self.peers.iter().any(is_news) {
                 continue;

@@ -9,6 +9,9 @@
 
 use super::*;
 
+/// Maximum number of members of a partition that needs no rounds of gossip. During moves, it has more members than owners.
+const SMALL_PARTITION_MAX: usize = 12;
+
 /// The state of a table that follows the one of its node.
 #[derive(Debug, Default)]
 pub(super) struct Hosted {
@@ -88,9 +91,9 @@ impl Membership {
         }
     }
 
-    /// Whether one round of gossip reaches all members, and pings repair what it misses. Nothing is repeated then.
+    /// Whether each member sends its changes to all others, and pings repair what is lost. Nothing is repeated then.
     pub(super) fn is_small_partition(&self) -> bool {
-        self.hosted.is_some() && self.count() <= GOSSIP_FANOUT + 1
+        self.hosted.is_some() && self.count() <= SMALL_PARTITION_MAX
     }
 
     /// Notes a message that a member sent to a partition of this node. The member is alive, even if its pongs wait behind such

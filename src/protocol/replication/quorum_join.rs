@@ -22,6 +22,10 @@ use crate::storage::Storage;
 /// Time from the announcement that this node joins until it asks the others.
 const ANNOUNCEMENT: Duration = Duration::from_millis(10);
 
+/// About this many of the waiting members announce themselves in one probe interval. If all did, all but one would withdraw
+/// again, and each join would cost gossip about every waiting member.
+const CONTENDERS: u32 = 4;
+
 /// Brings this node into the quorum.
 #[derive(Debug)]
 pub struct QuorumJoin {
@@ -88,7 +92,7 @@ impl QuorumJoin {
                             "this node is the first one whose copies count for majorities",
                         );
                     }
-                } else if joining(cx).next().is_none() && has_caught_up(cx, handshakes) {
+                } else if joining(cx).next().is_none() && has_caught_up(cx, handshakes) && draws_turn(cx) {
                     // The others first have to hear that this node joins.
                     (self.next_try, self.attempts) = (now + ANNOUNCEMENT, 0);
                     let number = cx.rng.next_u64();
@@ -106,8 +110,7 @@ fn enter(cx: &mut Context<impl Storage>, name: &'static str, text: &str) {
 }
 
 fn reachable<S>(cx: &Context<S>) -> impl Iterator<Item = &Member> {
-    let reachable = cx.membership.reachable();
-    cx.membership.others().filter(move |member| reachable.contains(&member.id))
+    cx.membership.others().filter(|member| member.state <= MemberState::Suspect)
 }
 
 /// Whether this is an empty replica of a partition, and another one may have data. After a change of the rules, a replica has
@@ -118,6 +121,15 @@ fn may_miss_data(cx: &Context<impl Storage>, handshakes: &Handshakes) -> bool {
     let is_apart =
         |peer: &NodeId| cx.membership.member(peer).is_some() && !cx.membership.takes_data_from(peer);
     seen.is_empty() && cx.membership.other_replicas().any(|peer| !is_empty(peer) && !is_apart(peer))
+}
+
+/// Whether this node is one of the [`CONTENDERS`] this time.
+fn draws_turn<S>(cx: &mut Context<S>) -> bool {
+    let waits = |member: &&Member| {
+        (member.state, member.mode, member.quorum) == (MemberState::Alive, Mode::Normal, QuorumState::Outside)
+    };
+    let waiting = cx.membership.others().filter(waits).count() as u32 + 1;
+    waiting <= CONTENDERS || cx.rng.random_ratio(CONTENDERS, waiting)
 }
 
 /// Reachable members that are joining the quorum.
@@ -145,7 +157,7 @@ fn is_covered_by_majority(cx: &Context<impl Storage>, handshakes: &Handshakes) -
 fn ask_all(cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
     let reachable = cx.membership.reachable();
     let quorum = cx.membership.quorum();
-    for (peer, _) in quorum.others().filter(|(peer, _)| reachable.contains(peer)) {
+    for (peer, _) in quorum.others().filter(|(peer, _)| reachable.binary_search(peer).is_ok()) {
         handshakes.refresh(cx, peer);
     }
 }
