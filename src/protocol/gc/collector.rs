@@ -111,6 +111,8 @@ struct Round {
     after: Option<Dot>,
     dropped: u64,
     truncated: u64,
+    /// Number of keys whose concurrent versions were joined.
+    joined: u64,
 }
 
 impl Collector {
@@ -280,6 +282,7 @@ impl Collector {
                 after: None,
                 dropped: 0,
                 truncated: 0,
+                joined: 0,
             });
         }
         Ok(())
@@ -305,6 +308,10 @@ impl Round {
             let text = format!("removed {} transactions below checkpoints", self.truncated);
             cx.out.event(Level::Info, "history-truncated", text);
         }
+        if is_last && self.joined > 0 {
+            let text = format!("joined the concurrent versions of {} keys", self.joined);
+            cx.out.event(Level::Info, "versions-joined", text);
+        }
         Ok(is_last)
     }
 
@@ -324,6 +331,7 @@ impl Round {
             let record = rows::record(&cx.store, &key)?;
             if join_counter(cx, &key, &record)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
+                self.joined += u64::from(cx.membership.me().mode == Mode::Normal);
             } else if self.may_go(cx, dot, &key, &record) {
                 let row = record.row().unwrap_or_default();
                 dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key, &row)?);
@@ -388,10 +396,12 @@ fn join_counter(cx: &mut Context<impl Storage>, key: &Key, record: &Record) -> R
     cx.replica.join_counter(cx.now, &mut cx.store, &mut cx.rng, key, joined)
 }
 
-/// The timestamp of a record that is only a tombstone, unless it is far ahead of the clocks.
+/// The timestamp of a record that is only a tombstone. One far ahead of the clocks counts only in a cluster: peers remove it
+/// once it is in this node's cut, and a new member may then never receive it.
 fn waiting_tombstone(cx: &Context<impl Storage>, record: &Record) -> Option<Stamp> {
     let [only] = record.versions() else { return None };
-    (only.tombstone && !cx.replica.clock().is_far(only.stamp, cx.now)).then_some(only.stamp)
+    let may_go = cx.membership.count() > 1 || !cx.replica.clock().is_far(only.stamp, cx.now);
+    (only.tombstone && may_go).then_some(only.stamp)
 }
 
 /// Removes a version from its row and keeps evidence of it. Returns whether the version was there.
