@@ -84,6 +84,11 @@ impl CollectionMonitor {
         unknown.iter().for_each(|(origin, first, last)| new.insert_run(origin, first, last));
         new
     }
+
+    /// Whether nodes have collected all these dots.
+    pub fn includes(&self, collected: &DotSet) -> bool {
+        collected.retired() <= self.retired && collected.minus(&self.collected).iter().next().is_none()
+    }
 }
 
 /// Facts about all partitions.
@@ -93,9 +98,18 @@ pub struct PartitionMonitors {
     /// Whether the last turn dropped a replica.
     pub has_dropped: bool,
     /// The dots that the last turn showed as collected for the first time.
-    pub collected: Vec<(PartitionId, DotSet)>,
+    pub collected: Vec<PartitionCollection>,
     /// The earliest time at which the operator removes members again.
     pub next_removal: Duration,
+}
+
+/// A garbage collection in a partition.
+#[derive(Debug)]
+pub struct PartitionCollection {
+    pub partition: PartitionId,
+    pub dots: DotSet,
+    /// The time of the collection. A replica without peers shows its dots only when it meets one.
+    pub at: Duration,
 }
 
 /// Facts about one partition.
@@ -107,6 +121,12 @@ pub struct PartitionMonitor {
     pub founders: usize,
     /// Nodes whose replica was ever removed from the members by another one.
     pub forgotten: BTreeSet<usize>,
+    /// By node, the time at which it last created an empty replica.
+    pub created: BTreeMap<usize, Duration>,
+    /// By node, the time of its first garbage collection since its last handshake.
+    pub unshown: BTreeMap<usize, Duration>,
+    /// Nodes whose replica has sent a handshake.
+    pub shown: BTreeSet<usize>,
 }
 
 impl PartitionMonitors {

@@ -200,7 +200,7 @@ impl Harness {
 
     fn event_logged(&mut self, at: Duration, node: usize, event: &Event) {
         self.follow_member(at, node, event);
-        self.follow_move(node, event);
+        self.follow_move(at, node, event);
         self.follow_level(at, node, event, self.member_in(event));
         self.record_event(at, node, PartitionId::UNPLACED, event);
         let calm_after = membership::calm_after(&self.nodes[node].settings.timing);
@@ -211,7 +211,7 @@ impl Harness {
 
     /// Passes the event of a replica to the trace and the oracle.
     pub(super) fn record_event(&mut self, at: Duration, node: usize, replica: PartitionId, event: &Event) {
-        if ["garbage-collected", "history-truncated"].contains(&event.name) {
+        if ["garbage-collected", "history-truncated", "versions-joined"].contains(&event.name) {
             self.collections.last = at;
         }
         self.note_for_calls(node, replica, event.name);

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use reknit::model::PartitionId;
+use reknit::model::{DotSet, PartitionId};
 use reknit::node::{Event, Level};
 use reknit::protocol::Message;
 
 use super::Harness;
+use super::monitors::PartitionCollection;
 use crate::check::{Dump, Site};
 use crate::oracle::forwarding::FromTo;
 use crate::oracle::groups::Collection;
@@ -31,13 +32,28 @@ impl Harness {
         partition: PartitionId,
         message: &Message,
     ) {
-        let monitor = self.partitions.each.entry(partition).or_default();
         if let Message::Handshake(handshake) = message {
-            let dots = monitor.collections.add(handshake.collected.told());
-            self.partitions.collected.extend((!dots.is_empty()).then_some((partition, dots)));
+            self.note_collected(at, node, partition, handshake.collected.told());
         }
+        let monitor = self.partitions.each.entry(partition).or_default();
         if let Some(finding) = monitor.claims.judge(node, &self.nodes[node].name, message) {
             self.report(at, Site::Message, Some(node), finding.in_partition(partition));
+        }
+    }
+
+    /// Notes the dots that no replica of a partition had collected before. After new rules, a replica begins with those
+    /// of the partition that it was split from. They were judged there.
+    fn note_collected(&mut self, at: Duration, node: usize, partition: PartitionId, collected: &DotSet) {
+        let is_first = self.partitions.each.entry(partition).or_default().shown.insert(node);
+        let rules = &self.nodes[node].placement.placement;
+        let former = self.partitions.each.iter().filter(|(id, _)| rules.number(**id).is_none());
+        let parents = former.map(|(_, monitor)| &monitor.collections);
+        let is_inherited =
+            is_first && parents.chain([&self.collections]).any(|parent| parent.includes(collected));
+        let monitor = self.partitions.each.entry(partition).or_default();
+        let (dots, at) = (monitor.collections.add(collected), monitor.unshown.remove(&node).unwrap_or(at));
+        if !dots.is_empty() && !is_inherited {
+            self.partitions.collected.push(PartitionCollection { partition, dots, at });
         }
     }
 
@@ -53,6 +69,9 @@ impl Harness {
         let monitor = self.partitions.each.entry(partition).or_default();
         monitor.forgotten.extend(forgotten);
         monitor.founders += usize::from(event.name == "quorum-founded");
+        if event.name == "garbage-collected" {
+            monitor.unshown.entry(node).or_insert(at);
+        }
         // Each replica repeats the news of the whole cluster.
         let is_repeated = event.name.starts_with("member-") || event.name == "level-raised";
         if !is_repeated || forgotten.is_some() || event.level == Level::Error {
@@ -61,11 +80,14 @@ impl Harness {
     }
 
     /// Follows the events with which a node reports its moves.
-    pub(super) fn follow_move(&mut self, node: usize, event: &Event) {
+    pub(super) fn follow_move(&mut self, at: Duration, node: usize, event: &Event) {
         self.nodes[node].is_leaving &= event.name != "leave-cancelled";
         let Some((partition, _)) = split_partition(&event.text) else { return };
         match event.name {
-            "partition-gaining" => self.oracle.gaining(&self.nodes[node].name, partition),
+            "partition-gaining" => {
+                self.partitions.each.entry(partition).or_default().created.insert(node, at);
+                self.oracle.gaining(&self.nodes[node].name, partition);
+            }
             "partition-losing" => self.oracle.losing(&self.nodes[node].name, partition),
             "partition-lost" => self.partitions.has_dropped = true,
             _ => {}
@@ -92,7 +114,9 @@ impl Harness {
 
     /// Judges the drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
     pub fn judge_turn(&mut self, at: Duration, node: usize, disks: &[Dump]) {
-        for (partition, dots) in std::mem::take(&mut self.partitions.collected) {
+        for PartitionCollection { partition, dots, at: collected_at } in
+            std::mem::take(&mut self.partitions.collected)
+        {
             let collection = Collection { node: &self.nodes[node].name, replica: partition, dots: &dots };
             let monitor = &self.partitions.each[&partition];
             // A replica serves once it has all data of another one. After a second founding, that may not be the collector's.
@@ -102,7 +126,8 @@ impl Harness {
             for (number, (member, disk)) in self.nodes.iter().zip(disks).enumerate() {
                 let is_member =
                     collector.members.contains(&member.name) && !monitor.forgotten.contains(&number);
-                let is_due = is_member && !member.is_removed && !member.was_disk_replaced;
+                let is_later = monitor.created.get(&number).is_some_and(|created| *created > collected_at);
+                let is_due = is_member && !is_later && !member.is_removed && !member.was_disk_replaced;
                 if let Some(replica) = disk.replica(partition).filter(|replica| is_due && replica.is_serving)
                 {
                     self.oracle.judge_collection(at, &collection, &member.name, &replica.accounted_for());

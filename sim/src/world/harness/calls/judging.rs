@@ -55,6 +55,8 @@ pub(super) struct CallStart {
     epoch: u64,
     scope: CallScope,
     census: Census,
+    /// The rows that were owed to the node by then. A row that reaches all replicas later may be missing in the answer.
+    owed: BTreeMap<Key, Vec<Version>>,
     guards: Vec<GuardedKey>,
     slowest_clock: u64,
     /// Number of atomic groups whose calls had ended.
@@ -111,7 +113,23 @@ impl Harness {
             false => self.now(open.node, at).wall.0,
         };
         let (epoch, groups) = (self.calls.facts.epoch, self.calls.facts.groups.len());
-        CallStart { at, epoch, scope, census, guards: self.guards(&open.call.kind), slowest_clock, groups }
+        // Only a census of all disks can tell whether the others still have them.
+        let owed =
+            self.calls.facts.owed.get(&open.node).filter(|_| census.has_others()).into_iter().flatten();
+        let owed = owed
+            .filter(|(key, _)| scope.contains(key))
+            .map(|(key, row)| (key.clone(), row.clone()))
+            .collect();
+        CallStart {
+            at,
+            epoch,
+            scope,
+            census,
+            owed,
+            guards: self.guards(&open.call.kind),
+            slowest_clock,
+            groups,
+        }
     }
 
     fn take_census(&self, node: usize, scope: &CallScope, disks: &dyn WorldDisks) -> Census {
@@ -216,7 +234,7 @@ impl Harness {
         answer: &CallAnswer,
         disks: &dyn WorldDisks,
     ) -> Option<Finding> {
-        let (facts, nothing) = (&self.calls.facts, BTreeMap::new());
+        let facts = &self.calls.facts;
         let is_calm = start.epoch == facts.epoch && (open.is_final || facts.resyncing.is_empty());
         let after = is_calm.then(|| self.take_census(open.node, &start.scope, disks));
         let during = self.scenario.timeline.iter().filter(|timed| (start.at..=at).contains(&timed.at));
@@ -228,8 +246,7 @@ impl Harness {
             guards: &start.guards,
             policies: &self.scenario.config.policies,
             censuses: after.as_ref().map(|after| (&start.census, after)),
-            // Only a census of all disks can tell whether the others still have them.
-            owed: facts.owed.get(&open.node).filter(|_| start.census.has_others()).unwrap_or(&nothing),
+            owed: &start.owed,
             slowest_clock: Some(start.slowest_clock).filter(|_| !is_clock_set),
             is_final: open.is_final,
         };
