@@ -1,3 +1,7 @@
+use std::time::Duration;
+
+use reknit::storage::{Batch, Storage, Table};
+
 use super::*;
 use crate::crash_points::{batch_of, rows};
 
@@ -90,4 +94,23 @@ fn only_a_persist_after_a_write_takes_time() {
     engine.apply(batch_of(0, "a")).unwrap();
     assert_eq!(engine.persist().unwrap(), takes);
     assert_eq!(engine.persist().unwrap(), Duration::ZERO);
+}
+
+#[test]
+fn the_next_process_reads_what_a_failed_sync_left_in_the_cache_until_the_power_fails() {
+    let disk = SimDisk::new(1, "a", OnCrash::LoseUnpersisted);
+    let file = disk.power_on().log(0).unwrap();
+    file.write(0, b"old").and_then(|()| file.sync_data()).unwrap();
+    disk.fail(DiskFault::SyncsFail);
+    file.write(0, b"new").and_then(|()| file.sync_data()).unwrap_err();
+    let read_after_restart = || {
+        let (file, mut bytes) = (disk.power_on().log(0).unwrap(), [0; 3]);
+        file.read(0, &mut bytes).and_then(|()| file.sync_data()).unwrap();
+        bytes
+    };
+
+    disk.end_process();
+    assert_eq!(&read_after_restart(), b"new");
+    disk.power_off();
+    assert_eq!(&read_after_restart(), b"old");
 }

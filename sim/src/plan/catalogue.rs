@@ -257,7 +257,7 @@ pub const CATALOGUE: &[Fault] = &[
         "failed sync",
         FaultKind::BadDisk,
         10,
-        "of power losses: a sync fails without effect, and the process ends",
+        "of power losses: a sync fails, and the process ends; the next one finds its writes only in the cache",
     ),
     fault(DISK, "slow disk", FaultKind::SlowDisk, 100, "of runs: a persist takes 1 ms to 0.3 s"),
     fault(

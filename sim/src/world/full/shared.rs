@@ -108,6 +108,9 @@ impl SharedWorld {
         let at = self.at();
         let state = &mut *self.state();
         let machine = &mut state.machines[node];
+        if boundary == Boundary::IoError {
+            machine.disk.end_process();
+        }
         machine.disk.power_off();
         machine.stop();
         let remaining = machine.dump();
