@@ -94,6 +94,11 @@ pub fn table(size: &BenchSize, folder: &Path, benchmark: &Path, redis: u16) -> R
     Ok(table)
 }
 
+/// Sends each kind of exchange for this time, and discards the rates.
+pub fn exchange_all(port: u16, time: Duration) -> Result<()> {
+    EXCHANGES.iter().try_for_each(|exchange| exchange.rate(port, time).map(drop))
+}
+
 /// Commands per second. `count` is their number without pipelining.
 pub fn rate(benchmark: &Path, port: u16, command: &str, pipeline: usize, count: usize) -> Result<f64> {
     let (port, pipeline, count) =

@@ -9,7 +9,7 @@ use anyhow::{Result, ensure};
 use crate::load::{self, Load, LoadOperation, Protocol, Until};
 use crate::process::{self, HttpConnection, Server, free_port};
 use crate::size::BenchSize;
-use crate::{bulk, partitions, rejoin};
+use crate::{bulk, partitions, redis, rejoin};
 
 const KEYS: u64 = 150_000;
 /// Duration of each load with random keys.
@@ -25,6 +25,7 @@ pub fn run() -> Result<()> {
     bulk::load(node.port, 0..2 * KEYS)?;
     write_and_read(Protocol::Rest, node.port)?;
     write_and_read(Protocol::Redis, redis_port)?;
+    redis::exchange_all(redis_port, TIME)?;
     other_requests(node.port)?;
     drop(node);
 
@@ -34,7 +35,7 @@ pub fn run() -> Result<()> {
     drop(nodes);
 
     rejoin::table(&[KEYS as usize / 3])?;
-    partitions::run(&BenchSize::quick(), &["moves", "throughput", "forwarding"]).map(drop)
+    partitions::run(&BenchSize::quick(), &["moves", "throughput", "forwarding", "single"]).map(drop)
 }
 
 fn write_and_read(protocol: Protocol, port: u16) -> Result<()> {
