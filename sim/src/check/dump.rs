@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
+use std::sync::Arc;
 
 use reknit::model::{DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Stamp, Version};
 use reknit::storage::partition::{self, PartitionReader};
@@ -147,12 +148,25 @@ pub fn member_names(store: &(impl Read + ?Sized)) -> Result<BTreeSet<String>, St
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PlacedDisk {
     /// The rules whose partitions the disk has.
-    pub rules: Placement,
+    pub rules: Arc<DiskRules>,
     /// Whether the power failed while the rows moved to the partitions of new rules.
     pub is_splitting: bool,
     pub replicas: BTreeMap<PartitionId, StoredReplica>,
     /// The members of the whole cluster that count as down. They still own partitions.
     pub down: Vec<NodeId>,
+}
+
+/// Placement rules with their digest.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct DiskRules {
+    pub placement: Placement,
+    pub digest: u64,
+}
+
+impl From<Placement> for DiskRules {
+    fn from(placement: Placement) -> DiskRules {
+        DiskRules { digest: placement.digest(), placement }
+    }
 }
 
 /// The rows of one partition.
@@ -173,24 +187,49 @@ impl PlacedDisk {
         if rules.is_empty() && !is_splitting {
             return Ok(None);
         }
-        let (dropped, mut replicas) = (partition::dropped(store)?, BTreeMap::new());
-        for id in partition::stored_partitions(store)?.into_iter().filter(|id| rules.number(*id).is_some()) {
-            let rows = PartitionReader::new(store, id);
-            let is_counted =
-                rows::identity(&rows)?.is_some_and(|own| matches!(own.quorum, QuorumState::Counted(_)));
-            let stored = StoredReplica {
-                records: replica(&rows)?,
-                is_dropped: dropped.contains(&id),
-                is_serving: is_counted && !rows::is_filling(&rows)?,
-                members: member_names(&rows)?,
-            };
-            replicas.insert(id, stored);
-        }
+        let stored =
+            partition::stored_partitions(store)?.into_iter().filter(|id| rules.number(*id).is_some());
+        let replicas = stored_replicas(store, stored)?;
         let members = rows::members(store)?.into_iter().map(|row| row.member);
         let down =
             members.filter(|member| member.state == MemberState::Down).map(|member| member.id).collect();
-        Ok(Some(PlacedDisk { rules, is_splitting, replicas, down }))
+        Ok(Some(PlacedDisk { rules: Arc::new(rules.into()), is_splitting, replicas, down }))
     }
+}
+
+fn stored_replicas(
+    store: &(impl Read + ?Sized),
+    partitions: impl Iterator<Item = PartitionId>,
+) -> Result<BTreeMap<PartitionId, StoredReplica>, StorageError> {
+    let (dropped, mut replicas) = (partition::dropped(store)?, BTreeMap::new());
+    for id in partitions {
+        let rows = PartitionReader::new(store, id);
+        let is_counted =
+            rows::identity(&rows)?.is_some_and(|own| matches!(own.quorum, QuorumState::Counted(_)));
+        let stored = StoredReplica {
+            records: replica(&rows)?,
+            is_dropped: dropped.contains(&id),
+            is_serving: is_counted && !rows::is_filling(&rows)?,
+            members: member_names(&rows)?,
+        };
+        replicas.insert(id, stored);
+    }
+    Ok(replicas)
+}
+
+/// Like [`dump`] for a disk that is known to have these rules, but without the other partitions and the members that are down.
+pub(crate) fn dump_partitions(
+    store: &(impl Read + ?Sized),
+    rules: &Arc<DiskRules>,
+    wanted: &BTreeSet<PartitionId>,
+) -> Result<Dump, StorageError> {
+    let stored = partition::stored_partitions(store)?.into_iter().filter(|id| wanted.contains(id));
+    let placed = PlacedDisk {
+        rules: rules.clone(),
+        replicas: stored_replicas(store, stored)?,
+        ..PlacedDisk::default()
+    };
+    Ok(Dump { placed: Some(Box::new(placed)), ..replica(store)? })
 }
 
 impl Dump {

@@ -50,7 +50,7 @@ pub(crate) fn judge_keys(disk: &Dump) -> Option<Finding> {
     let placed = disk.placed.as_ref()?;
     let replicas = placed.replicas.iter().map(|(id, replica)| (*id, &replica.records));
     replicas.chain([(PartitionId::UNPLACED, disk)]).find_map(|(id, records)| {
-        let key = records.keys().find(|key| placed.rules.partition_of(key.as_bytes()) != id)?;
+        let key = records.keys().find(|key| placed.rules.placement.partition_of(key.as_bytes()) != id)?;
         Some(Finding::of_key(HELD, key, "holds a key of another partition").in_partition(id))
     })
 }

@@ -30,7 +30,11 @@ fn disk(rule: &str, is_serving: bool) -> (PartitionId, Dump) {
     (
         id,
         Dump {
-            placed: Some(Box::new(PlacedDisk { rules, replicas, ..PlacedDisk::default() })),
+            placed: Some(Box::new(PlacedDisk {
+                rules: std::sync::Arc::new(rules.into()),
+                replicas,
+                ..PlacedDisk::default()
+            })),
             ..Dump::new()
         },
     )

@@ -166,7 +166,7 @@ impl Groups {
         }
         let of_group = |records: &Dump| Cow::Owned(records.only(|key| self.group_of(key) == group));
         let Some(placed) = &disk.placed else { return GroupRecords::Held(of_group(disk)) };
-        let home = self.homes[&placed.rules.digest()][group];
+        let home = self.homes[&placed.rules.digest][group];
         match placed.replicas.get(&home) {
             _ if home == PartitionId::UNPLACED => GroupRecords::Held(of_group(disk)),
             Some(replica) if replica.is_dropped => GroupRecords::Dropped(of_group(&replica.records)),
@@ -375,7 +375,7 @@ impl Groups {
     /// The records that a node shows its clients: its own, and for other partitions those of a node that serves them.
     pub fn shown_by(&self, own: &Dump, running: &[&Dump]) -> Dump {
         let mut shown = own.only(|_| true);
-        for partition in own.placed.iter().flat_map(|placed| placed.rules.partitions()) {
+        for partition in own.placed.iter().flat_map(|placed| placed.rules.placement.partitions()) {
             let replicas =
                 [own].into_iter().chain(running.iter().copied()).filter_map(|disk| disk.replica(*partition));
             if let Some(replica) = replicas.into_iter().find(|replica| replica.is_serving) {

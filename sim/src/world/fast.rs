@@ -18,6 +18,7 @@ use reknit::storage::{Storage, Table};
 
 use super::node::AnyNode;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
+use crate::check::dump::dump_partitions;
 use crate::check::{self, Dump};
 use crate::event_loop::{EventLoop, NextEvent};
 use crate::links::FrameCopy;
@@ -243,7 +244,7 @@ impl FastWorld {
             }
         }
         if harness.wants_disks() {
-            harness.judge_turn(self.at, node, &self.dumps());
+            harness.judge_turn(self.at, node, &self.dumps_for_turn(harness, node));
         }
         if let Some(collection) = harness.take_new_collection() {
             let seen = self.machines.iter().map(FastMachine::accounted_for);
@@ -314,7 +315,7 @@ impl FastWorld {
         let remaining = machine.dump();
         harness.crashed(self.at, node, boundary, &remaining);
         if harness.wants_disks() {
-            harness.judge_turn(self.at, node, &self.dumps());
+            harness.judge_turn(self.at, node, &self.dumps_for_turn(harness, node));
         }
     }
 
@@ -336,6 +337,22 @@ impl FastWorld {
 
     fn dumps(&self) -> Vec<Dump> {
         self.machines.iter().map(FastMachine::dump).collect()
+    }
+
+    /// The disks as far as [`Harness::judge_turn`] needs them. Reading all partitions of all nodes for each drop would take most
+    /// of the time of a large run.
+    fn dumps_for_turn(&self, harness: &Harness, node: usize) -> Vec<Dump> {
+        let own = self.machines[node].dump();
+        let Some((placed, wanted)) = harness.partitions_of_turn(node, &own) else { return self.dumps() };
+        let dump = |(other, machine): (usize, &FastMachine)| match &machine.node {
+            _ if other == node => own.clone(),
+            Some(_) if harness.has_same_rules(node, other) => {
+                dump_partitions(machine.durable(), &placed.rules, &wanted)
+                    .expect("a disk in memory does not fail")
+            }
+            _ => machine.dump(),
+        };
+        self.machines.iter().enumerate().map(dump).collect()
     }
 
     fn dumps_without(&self, node: usize) -> Vec<(usize, Dump)> {

@@ -15,6 +15,8 @@ use crate::trace::TraceDetail;
 const PAUSE_PER_RECORD: Duration = Duration::from_micros(20);
 /// Maximum pause after showing a node's records.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// With more nodes, the member table makes each reading of a disk slow.
+const MANY_NODES: usize = 32;
 
 impl Harness {
     /// A turn of a node has ended. Returns whether the world must call [`Harness::show_records`] if the records have
@@ -33,7 +35,12 @@ impl Harness {
     pub fn show_records(&mut self, at: Duration, node: usize, records: &Dump) {
         if let Some(details) = &mut self.details {
             let records = &*records.with_partitions();
-            details.next_dump[node] = at + (PAUSE_PER_RECORD * records.len() as u32).min(PAUSE_MAX);
+            let pause = if self.nodes.len() > MANY_NODES {
+                PAUSE_MAX
+            } else {
+                PAUSE_PER_RECORD * records.len() as u32
+            };
+            details.next_dump[node] = at + pause.min(PAUSE_MAX);
             self.trace.record_detail(at, Some(node), &TraceDetail::Records(records));
         }
     }

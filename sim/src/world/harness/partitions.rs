@@ -1,5 +1,6 @@
 //! Observes the replicas of partitions. Each partition is a small cluster, with its own members and garbage collection.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use reknit::model::{DotSet, PartitionId};
@@ -8,6 +9,7 @@ use reknit::protocol::Message;
 
 use super::Harness;
 use super::monitors::PartitionCollection;
+use crate::check::dump::PlacedDisk;
 use crate::check::{Dump, Site};
 use crate::oracle::forwarding::FromTo;
 use crate::oracle::groups::Collection;
@@ -110,6 +112,24 @@ impl Harness {
     /// Whether the world must call [`Harness::judge_turn`]. It asks after the outputs of each turn, and after each crash.
     pub fn wants_disks(&self) -> bool {
         self.partitions.has_dropped || !self.partitions.collected.is_empty()
+    }
+
+    /// The partitions of other disks that [`Harness::judge_turn`] reads, if the disk of the node has the rules with which it started.
+    pub(crate) fn partitions_of_turn<'a>(
+        &self,
+        node: usize,
+        disk: &'a Dump,
+    ) -> Option<(&'a PlacedDisk, BTreeSet<PartitionId>)> {
+        let placed = disk.placed.as_deref().filter(|placed| {
+            placed.rules.placement.partitions() == self.nodes[node].placement.placement.partitions()
+        })?;
+        let dropped = placed.replicas.iter().filter(|(_, replica)| replica.is_dropped).map(|(id, _)| *id);
+        Some((placed, dropped.chain(self.partitions.collected.iter().map(|one| one.partition)).collect()))
+    }
+
+    /// Whether two nodes last started with the same partitions.
+    pub(crate) fn has_same_rules(&self, one: usize, other: usize) -> bool {
+        self.nodes[one].placement.placement.partitions() == self.nodes[other].placement.placement.partitions()
     }
 
     /// Judges the drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
