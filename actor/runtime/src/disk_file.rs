@@ -20,6 +20,9 @@ pub(crate) fn open(folder: &Path, id: &NodeId) -> Result<Disk, Fatal> {
 }
 
 fn load(folder: &Path, path: &Path, id: &NodeId) -> Result<Disk, Fatal> {
+    #[cfg(unix)]
+    let created =
+        folder.ancestors().take_while(|above| !above.as_os_str().is_empty() && !above.exists()).count();
     std::fs::create_dir_all(folder)?;
     let database = Database::create(path)?;
     let transaction = database.begin_write()?;
@@ -35,7 +38,7 @@ fn load(folder: &Path, path: &Path, id: &NodeId) -> Result<Disk, Fatal> {
     transaction.commit()?;
     // A new file or folder survives a power failure only if the folder above it is synced.
     #[cfg(unix)]
-    for folder in folder.canonicalize()?.ancestors().take(2) {
+    for folder in folder.canonicalize()?.ancestors().take(1 + created.max(1)) {
         std::fs::File::open(folder)?.sync_all()?;
     }
     Ok(open_disk(rows, Box::new(DiskFile(database))))

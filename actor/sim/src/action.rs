@@ -134,6 +134,9 @@ impl<R> Action<R> {
                 && keyword.is("expect")
             {
                 (line.words, line.end, expected) = (operands, keyword.at, Some(reply.text.clone()));
+            } else if let Some(keyword) = line.words.iter().rev().skip(2).find(|word| word.is("expect")) {
+                return Err(keyword
+                    .error("expected one reply after 'expect'; put a reply with blanks in double quotes"));
             }
             Action::Request { node, request: (verb.read)(&mut line)?, expected }
         } else {

@@ -73,9 +73,14 @@ impl Violation {
         Violation { code, text: text.into() }
     }
 
-    /// Equal for failures that probably have the same cause: the code, and for a panic its place.
+    /// Equal for failures that probably have the same cause: the code, with the place of a panic or the name of an error.
     pub(crate) fn signature(&self) -> (&'static str, &str) {
-        let place = self.text.split_once(" panicked at ").filter(|_| self.code == "panic");
-        (self.code, place.and_then(|(_, rest)| rest.split(": ").next()).unwrap_or_default())
+        let after = |marker: &str| self.text.split_once(marker).and_then(|(_, rest)| rest.split(": ").next());
+        let detail = match self.code {
+            "panic" => after(" panicked at "),
+            "error" => after(" logs the error "),
+            _ => None,
+        };
+        (self.code, detail.unwrap_or_default())
     }
 }

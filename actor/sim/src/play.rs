@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::io::Write;
 use std::sync::mpsc::{self, RecvTimeoutError};
 
 use crate::cluster::Violation;
@@ -51,7 +52,9 @@ pub(crate) fn play<S: System>(scenario: &Scenario, is_listed: bool) -> Outcome {
         // The guard may have stopped waiting.
         let _ = sender.send(result);
     };
-    std::thread::Builder::new().stack_size(STACK_BYTES).spawn(run).expect("a thread can be started");
+    // A stack overflow ends the process, and names the thread.
+    let thread = std::thread::Builder::new().name(format!("seed {}", scenario.seed));
+    thread.stack_size(STACK_BYTES).spawn(run).expect("a thread can be started");
 
     let blame = |code, deed: &str| {
         let activity = trace.get().activity;
@@ -67,6 +70,12 @@ pub(crate) fn play<S: System>(scenario: &Scenario, is_listed: bool) -> Outcome {
             Err(RecvTimeoutError::Timeout) => {
                 let number = trace.get().activity.number;
                 looks = if std::mem::replace(&mut last, number) == number { looks + 1 } else { 0 };
+                if looks == 1
+                    && let (Some(slow), _) = blame(HANG, "is slow to return")
+                {
+                    // The turn may use up the memory before there is a report.
+                    let _ = writeln!(std::io::stderr(), "seed {}: {}", scenario.seed, slow.text);
+                }
                 if looks == LOOKS {
                     let time = show_duration(S::REAL_TIME_MAX);
                     break blame(

@@ -9,6 +9,7 @@ use serde_saphyr::Spanned;
 
 use crate::action::Action;
 use crate::parts::figures::{self, show_duration, show_share};
+use crate::parts::panics::catch_panic;
 use crate::parts::suggest::instead;
 use crate::parts::tree::{self, Tree};
 use crate::system::System;
@@ -132,8 +133,8 @@ impl Scenario {
 
     /// Checks a step. An error shows the line and marks the place.
     pub fn check<S: System>(&self, line: &str) -> Result<(), String> {
-        let action = Action::read(line, &self.nodes, S::VERBS);
-        action
+        catch_panic(|| Action::read(line, &self.nodes, S::VERBS))
+            .map_err(|panic| format!("the verb of `{line}` {panic}"))?
             .map(drop)
             .map_err(|error| format!("{}\n    {line}\n    {}^", error.message, " ".repeat(error.at)))
     }
@@ -171,5 +172,5 @@ fn scalar(text: &str) -> String {
         && text.contains(' ')
         && !text.ends_with(' ')
         && text.chars().all(|c| c.is_ascii_alphanumeric() || " _-+./|>%".contains(c));
-    if is_plain { text.to_owned() } else { serde_json::Value::from(text).to_string() }
+    if is_plain { text.to_owned() } else { crate::parts::tree::quoted(text) }
 }

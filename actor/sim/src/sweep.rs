@@ -35,7 +35,8 @@ const VIOLATION_CHARS_MAX: usize = 4000;
 pub struct Report {
     /// Whether all runs passed, and reached all of [`System::SOMETIMES`].
     pub has_passed: bool,
-    /// One failure for each code, in the order of their first seeds. A panic counts once for each place.
+    /// One failure for each code, in the order of their first seeds. A panic counts once for each place, and a logged
+    /// error for each name.
     pub failures: Vec<Failure>,
     /// The report for a terminal.
     pub text: String,
@@ -174,6 +175,11 @@ impl<'a> Sweep<'a> {
     fn play_seed<S: System>(&self, seed: u64) -> Result<Played, String> {
         let scenario = self.scenario::<S>(seed)?;
         let is_compared = seed - self.seeds.start < TWICE || seed.is_multiple_of(TWICE);
+        if is_compared && self.scenario::<S>(seed)? != scenario {
+            return Err(format!(
+                "System::draw gives different operations for seed {seed}; take all random choices from Draws"
+            ));
+        }
         let outcome = match (!is_compared).then(|| play::<S>(&scenario, false)) {
             Some(once) if matches!(once.code(), None | Some(HANG)) => once,
             once => play_twice::<S>(&scenario, once.as_ref()),
@@ -204,6 +210,11 @@ impl<'a> Sweep<'a> {
         }
         let mut outcome = play::<S>(&scenario, true);
         let repeated = outcome.violation.take().filter(|again| again.signature() == found.signature());
+        if repeated.is_none() && code != NOT_DETERMINISTIC {
+            lines.push(
+                "warning this scenario did not fail in the same way when it was played again".to_owned(),
+            );
+        }
         let violation = outcome.violation.insert(repeated.unwrap_or_else(|| found.clone())).clone();
         let file = folder.join("scenario.yaml");
         let replay = (self.command)(&[format!("scenario={}", file.display()), "no-shrink".to_owned()]);

@@ -18,6 +18,7 @@ use crate::parts::event_loop::{EventLoop, NextEvent};
 use crate::parts::figures::show_duration;
 use crate::parts::links::{NetworkModel, SimLinks};
 use crate::parts::page::Delivery;
+use crate::parts::panics::catch_panic;
 use crate::scenario::{Scenario, Step};
 use crate::system::{Request, System};
 use crate::trace::{Activity, EntryKind, SharedTrace, described};
@@ -53,6 +54,13 @@ struct Frame {
     bytes: Bytes,
     /// The entry of the trace that notes whether it arrives.
     entry: Option<usize>,
+}
+
+impl<S: System> Drop for World<S> {
+    fn drop(&mut self) {
+        // The run has its verdict. A second panic would abort the process.
+        self.cluster.actors.drain(..).for_each(|actor| drop(catch_panic(|| drop(actor))));
+    }
 }
 
 impl<S: System> World<S> {

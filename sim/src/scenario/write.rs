@@ -6,6 +6,7 @@ use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use reknit::model::{Ack, Lifetime};
+use reknit_actor_sim::parts::tree::quoted;
 
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
 use super::lexer::{range_of, show_word};
@@ -145,18 +146,6 @@ fn show_about(about: &str) -> String {
         }
     }
     format!(">\n  {}", lines.join("\n  "))
-}
-
-fn quoted(text: &str) -> String {
-    let mut yaml = String::from('"');
-    for c in text.chars() {
-        match c {
-            '"' | '\\' => yaml.extend(['\\', c]),
-            ' '..='~' => yaml.push(c),
-            _ => yaml += &format!("\\U{:08X}", u32::from(c)),
-        }
-    }
-    yaml + "\""
 }
 
 /// Percent-encodes a key, so that it does not parse as a range.

@@ -24,9 +24,9 @@ pub fn catch_panic<T>(action: impl FnOnce() -> T) -> Result<T, String> {
             }
         }));
     });
-    MESSAGE.with_borrow_mut(|message| *message = Some(String::new()));
+    let outer = MESSAGE.replace(Some(String::new()));
     let result = catch_unwind(AssertUnwindSafe(action));
-    let message = MESSAGE.take().unwrap_or_default();
+    let message = MESSAGE.replace(outer).unwrap_or_default();
     result.map_err(|_| message)
 }
 

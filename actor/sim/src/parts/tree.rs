@@ -94,3 +94,16 @@ impl<'de> Visitor<'de> for TreeVisitor {
         Ok(Tree::Map(entries))
     }
 }
+
+/// A text as a YAML string of ASCII characters.
+pub fn quoted(text: &str) -> String {
+    let mut yaml = String::from('"');
+    for c in text.chars() {
+        match c {
+            '"' | '\\' => yaml.extend(['\\', c]),
+            ' '..='~' => yaml.push(c),
+            _ => yaml += &format!("\\U{:08X}", u32::from(c)),
+        }
+    }
+    yaml + "\""
+}

@@ -8,6 +8,9 @@ use crate::parts::random::MomentRng;
 use crate::system::System;
 use crate::trace::EntryKind;
 
+/// Maximum time that a running sync still takes when the faults end.
+const LAST_SYNC_MAX: Duration = Duration::from_secs(2);
+
 impl<S: System> World<S> {
     pub(super) fn inject(&mut self, fault: FaultStep, line: &str) -> Checked {
         match fault {
@@ -31,6 +34,9 @@ impl<S: System> World<S> {
         self.change_links(LinkStep::Heal);
         for node in 0..self.machines.len() {
             self.machines[node].sync_time = Duration::ZERO;
+            if let Some((until, _)) = &mut self.machines[node].process.syncing {
+                *until = (*until).min(self.cluster.now + LAST_SYNC_MAX);
+            }
             self.change_clock(node, &ClockStep::Thaw);
             self.change_clock(node, &ClockStep::Skew(0));
             self.change_node(node, NodeStep::Resume, "")?;

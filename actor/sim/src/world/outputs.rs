@@ -91,7 +91,7 @@ impl<S: System> World<S> {
         self.trace.get().record(self.cluster.now, Some(node), EntryKind::Reply(call), &text);
         self.cluster.history[call].answer = Some((self.cluster.now, reply));
         match self.expected.remove(&call) {
-            Some(expected) if expected != text => {
+            Some(expected) if expected != text && format!("{expected:?}") != text => {
                 let request = &self.cluster.history[call].request;
                 Err(self.blame(
                     node,

@@ -88,7 +88,11 @@ impl<S: System> World<S> {
             (_, Some(Trap::BeforeSync)) => "loses power before a sync",
             (_, Some(Trap::AfterSync)) => "loses power after a sync",
             (Err(_), Some(Trap::SyncError)) => "ends after an error of its disk",
-            (Ok(value), _) => return Ok(Some(value)),
+            (Ok(value), _) => {
+                // An error that the actor has handled does not excuse a later one.
+                self.machines[node].disk.get().sprung = None;
+                return Ok(Some(value));
+            }
             (Err(error), _) => {
                 return Err(Violation::new(
                     "error",

@@ -95,3 +95,19 @@ fn an_invalid_drawn_operation_is_an_error() {
 
     assert!(error.starts_with("System::draw returned 'do explode now': found 'now'"), "{error}");
 }
+
+#[test]
+fn a_handled_error_of_the_disk_does_not_excuse_a_later_error() {
+    assert_fails("1s fail-disk a, 2s do a swallow, 3s do a fail", "error", &["no way"]);
+}
+
+#[test]
+fn actors_that_panic_when_they_are_dropped_do_not_hide_the_failure() {
+    assert_fails("1s do a panic-on-drop, 1s do b panic-on-drop, 2s do b fail", "error", &["no way"]);
+}
+
+#[test]
+fn a_slow_sync_ends_with_the_other_faults() {
+    let report = play("1s slow-disk a 1h, 2s do a sync expect 0");
+    assert!(report.failures.is_empty(), "{}", report.text);
+}

@@ -9,6 +9,13 @@ pub struct Probe {
     start: Start<()>,
     outputs: Vec<Output<Self>>,
     received: u64,
+    panics_on_drop: bool,
+}
+
+impl Drop for Probe {
+    fn drop(&mut self) {
+        assert!(!self.panics_on_drop);
+    }
 }
 
 impl Probe {
@@ -36,6 +43,11 @@ impl Probe {
             "hang" => loop {
                 std::thread::park();
             },
+            "swallow" => {
+                self.start.disk.put("stored", &9_u64)?;
+                self.start.disk.sync().unwrap_err();
+            }
+            "panic-on-drop" => self.panics_on_drop = true,
             "stop" => self.outputs.push(Output::Stop),
             _ => {}
         }
@@ -53,7 +65,7 @@ impl Actor for Probe {
     type Reply = u64;
 
     fn open(start: Start<()>) -> Result<Self, Fatal> {
-        Ok(Probe { start, outputs: Vec::new(), received: 0 })
+        Ok(Probe { start, outputs: Vec::new(), received: 0, panics_on_drop: false })
     }
 
     fn handle(&mut self, now: Now, input: Input<Self>) -> Result<(), Fatal> {

@@ -96,6 +96,7 @@ fn a_mistake_in_a_scenario_is_reported_with_its_line() {
         ("nodes: a\ntimeline:\n- 1s do a", ":3: the line ends where an order was expected"),
         ("nodes: a\ntimeline:\n- 1s partition a", ":3: the line ends where '|' was expected"),
         ("nodes: a\ntimeline:\n- 2s heal\n- 1s heal", ":4: 1s is earlier than the step before it"),
+        ("nodes: a\ntimeline:\n- 1s do a read expect 1 2", ":3: expected one reply"),
         ("nodes: a\ntimeline:\n- heal", ":3: 'heal' is not a duration"),
         ("nodes: a a", ":1: cannot add node a"),
         ("nodes: a\ndrift: 90%", ":2: the drift is greater than the limit of 50%"),
