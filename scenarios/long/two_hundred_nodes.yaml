@@ -41,7 +41,8 @@ timeline:
   - 220s put a0 k/501..1000
   - repeat 50 every 0s:
       - 230s remove d{n}
+  - 231s put a0 k/1001..1500
 
 check:
-  - count a0 k/ is 1000
-  - count c49 k/ is 1000
+  - count a0 k/ is 1500
+  - count c49 k/ is 1500

@@ -8,6 +8,7 @@
 //! These limits would come first at 1,000 nodes and 100 TB. They follow from the design, and were not
 //! measured.
 //! - Every node probes and forwards to every other one, over at most 256 peer connections.
+//! - New members join the quorum one at a time, so a cluster that starts at once would need ten minutes.
 //! - With 1,024 partitions of three replicas, some nodes would hold none, and others three times their share.
 //! - A partition would have 100 GB, so one move would take 17 minutes at 100 MB/s.
 //! - The member table travels in one message of 1.25 MiB. A record takes up to 1 KiB with labels and replica

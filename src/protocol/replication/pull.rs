@@ -445,7 +445,10 @@ impl Pulls {
         }
         if self.next_catchup.is_some_and(|at| at <= now.mono) {
             self.next_catchup = Some(now.mono + self.timing.catchup_interval);
-            for pull in self.by_peer.values_mut().filter(|pull| !pull.in_step && !pull.is_running()) {
+            // A peer without a digest was read when its handshake opened. In a large cluster, its first ping takes minutes.
+            let differs =
+                |pull: &&mut PullStream| pull.digest.is_some() && !pull.in_step && !pull.is_running();
+            for pull in self.by_peer.values_mut().filter(differs) {
                 pull.look_at.get_or_insert(now.mono);
             }
         }
