@@ -55,7 +55,7 @@ soak minutes="30":
 upgrade-test *args:
     @.ci/upgrade/main.py "$@"
 
-# Measure Reknit beside other stores, about twenty minutes: just bench | just bench quick | just bench speed | just bench counts | just bench against PROGRAM
+# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench speed | just bench counts | just bench against PROGRAM
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
