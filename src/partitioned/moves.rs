@@ -254,7 +254,9 @@ impl<S: Storage> PartitionedNode<S> {
     /// Tells each replica who owns its partition, and where the other replicas are.
     fn update_replicas(&mut self, now: Now) -> Result<(), StorageError> {
         let apart: Vec<NodeId> = self.with_other_rules().cloned().collect();
-        for number in self.held.keys().filter_map(|id| self.own.placement.number(*id)).sorted() {
+        // A node that has left is no candidate, and may then know no owners.
+        let numbers = self.held.keys().filter_map(|id| self.own.placement.number(*id));
+        for number in numbers.filter(|number| *number < self.owners.len()).sorted() {
             let partition = self.own.placement.partitions()[number];
             let others = self.others_with(number);
             let is_losing = !self.owners[number].contains(&self.settings.id);
