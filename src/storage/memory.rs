@@ -1,25 +1,47 @@
 //! Storage in memory. The fast world of the simulator uses it, and tests compare the real engine with it.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
 
-type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
-
-/// The rows of all tables. A clone is an image of the disk.
+/// The rows of all tables. A clone is an image of the disk. It shares each table until one side changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Tables([Rows; Table::ALL.len()]);
+pub struct Tables([Arc<TableRows>; Table::ALL.len()]);
+
+#[derive(Clone, Debug, Default)]
+struct TableRows {
+    rows: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// The size of the rows, if it was counted since their last change.
+    bytes: OnceLock<usize>,
+}
+
+impl PartialEq for TableRows {
+    fn eq(&self, other: &TableRows) -> bool {
+        self.rows == other.rows
+    }
+}
+
+impl Eq for TableRows {}
 
 impl Tables {
     /// The rows of one table.
     pub fn rows(&self, table: Table) -> &BTreeMap<Vec<u8>, Vec<u8>> {
-        &self.0[table as usize]
+        &self.0[table as usize].rows
+    }
+
+    /// The size of all keys and values of one table.
+    pub fn bytes(&self, table: Table) -> usize {
+        let count = || self.rows(table).iter().map(|(key, value)| key.len() + value.len()).sum();
+        *self.0[table as usize].bytes.get_or_init(count)
     }
 
     /// The rows of one table, for tests and simulated faults.
     pub fn rows_mut(&mut self, table: Table) -> &mut BTreeMap<Vec<u8>, Vec<u8>> {
-        &mut self.0[table as usize]
+        let own = Arc::make_mut(&mut self.0[table as usize]);
+        own.bytes.take();
+        &mut own.rows
     }
 
     /// Sets or removes a row. Returns the old value.
@@ -34,7 +56,7 @@ impl Tables {
 
 impl Read for Tables {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        Ok(self.0[table as usize].get(key).cloned())
+        Ok(self.rows(table).get(key).cloned())
     }
 
     fn scan(
@@ -47,7 +69,7 @@ impl Read for Tables {
         if is_empty(range) {
             return Ok(Vec::new());
         }
-        let rows = self.0[table as usize].range::<[u8], _>(range);
+        let rows = self.rows(table).range::<[u8], _>(range);
         let own = |(key, value): (&Vec<u8>, &Vec<u8>)| (key.clone(), value.clone());
         Ok(if reverse {
             rows.rev().take(limit).map(own).collect()
@@ -163,5 +185,25 @@ impl Storage for Memory {
         }
         self.undo.clear();
         Ok(self.persist_takes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_image_keeps_its_rows_and_its_size_when_the_disk_changes() {
+        let mut disk = Tables::default();
+        disk.set(Table::Records, b"k".to_vec(), Some(b"red".to_vec()));
+        let (image, mut uncounted) = (disk.clone(), Tables::default());
+        uncounted.set(Table::Records, b"k".to_vec(), Some(b"red".to_vec()));
+        assert_eq!(disk.bytes(Table::Records), 4);
+        assert_eq!(disk, uncounted);
+
+        disk.set(Table::Records, b"k".to_vec(), Some(b"green".to_vec()));
+
+        assert_eq!((image.bytes(Table::Records), disk.bytes(Table::Records)), (4, 6));
+        assert_eq!(image.get(Table::Records, b"k").unwrap().unwrap(), b"red");
     }
 }
