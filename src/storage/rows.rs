@@ -46,6 +46,7 @@ pub use quarantine::{
 };
 pub(crate) use quarantine::{is_orphan, remove_orphan, restorable};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
+pub(crate) use sets::gc_watermarks_after;
 pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,
     put_gc_watermark, put_retired, put_runs, retired, retired_ranges, runs,

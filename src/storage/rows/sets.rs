@@ -135,10 +135,19 @@ pub fn gc_watermark(store: &(impl Read + ?Sized), chunk: u16) -> Result<Stamp, S
 /// # Errors
 /// Fails if the disk is broken or a row is invalid.
 pub fn gc_watermarks(store: &(impl Read + ?Sized)) -> Result<Vec<(u16, Stamp)>, StorageError> {
+    gc_watermarks_after(store, None, usize::MAX)
+}
+
+/// At most `limit` of the GC watermarks, from the group behind `after` on.
+pub(crate) fn gc_watermarks_after(
+    store: &(impl Read + ?Sized),
+    after: Option<u16>,
+    limit: usize,
+) -> Result<Vec<(u16, Stamp)>, StorageError> {
     // The rows of the GC evidence follow.
-    let end = CHUNKS.to_be_bytes();
-    let rows =
-        store.scan(Table::GcWatermarks, (Bound::Unbounded, Bound::Excluded(&end)), usize::MAX, false)?;
+    let (after, end) = (after.map(u16::to_be_bytes), CHUNKS.to_be_bytes());
+    let from = after.as_ref().map_or(Bound::Unbounded, |after| Bound::Excluded(after.as_slice()));
+    let rows = store.scan(Table::GcWatermarks, (from, Bound::Excluded(&end)), limit, false)?;
     let decode = |(chunk, stamp): &(Vec<u8>, Vec<u8>)| {
         Some((u16::from_be_bytes(chunk.as_slice().try_into().ok()?), decode_stamp(stamp)?))
     };

@@ -17,8 +17,7 @@ impl Resync {
         if !self.accept(cx, handshakes, handshake_id) {
             return Ok(());
         }
-        let mut chunks = rows::gc_watermarks(&cx.store)?;
-        chunks.retain(|(chunk, _)| after.is_none_or(|after| after < *chunk));
+        let mut chunks = rows::gc_watermarks_after(&cx.store, after, GC_WATERMARKS_MAX + 1)?;
         let is_last = chunks.len() <= GC_WATERMARKS_MAX;
         chunks.truncate(GC_WATERMARKS_MAX);
         cx.out.send(from, Message::GcWatermarks(GcWatermarks { nonce, chunks, is_last }));
