@@ -1,7 +1,7 @@
 //! Shrinks a failing run: searches for the smallest scenario that still fails in the same way.
 //!
 //! The search starts from the explicit scenario of the run. First it removes the steps at the end of the timeline,
-//! then network and disk problems, whole kinds of faults and nodes. Then a [`Sieve`] removes faults and requests. A fault is
+//! then network and disk problems, whole kinds of faults and nodes. Then it sifts out faults and requests. A fault is
 //! removed together with its end. Finally it simplifies values and times.
 //!
 //! A candidate must fail first for the same [`cause`]. Any other failure is a different bug.
@@ -12,21 +12,19 @@ mod cause;
 mod pieces;
 mod simpler;
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
-use reknit_actor_sim::parts::sieve::Sieve;
-use xxhash_rust::xxh3::xxh3_64;
+use reknit_actor_sim::parts::search::{self, Attempts, Shrinker};
 
 use crate::check::Violation;
 use crate::check::promises::EXPECT;
 use crate::outcome::just;
 use crate::run::{self, RunError, RunOptions, WorldKind};
 use crate::scenario::write::to_yaml;
-use crate::scenario::{Scenario, Step};
+use crate::scenario::{Scenario, Step, Timed};
 use cause::{FailureCause, RequestLog};
 use pieces::Kind;
 
@@ -35,9 +33,9 @@ pub use pieces::Size;
 /// The name of the shrunk scenario in the folder of the failed run.
 const FILE: &str = "shrunk.yaml";
 /// Maximum time for one search.
-pub const TIME_MAX: Duration = Duration::from_secs(60);
+pub const TIME_MAX: Duration = search::TIME_MAX;
 /// Maximum number of runs of one search.
-const RUNS_MAX: u64 = 20_000;
+const RUNS_MAX: usize = 20_000;
 /// Candidates with at most this many steps are played with several seeds. Their failures depend mostly on timing, and
 /// their runs are short.
 const FEW_STEPS: usize = 60;
@@ -93,9 +91,7 @@ pub fn shrink(
             world,
             best: start.clone(),
             violation,
-            tried: BTreeSet::new(),
-            runs,
-            until: began + time_max,
+            attempts: Attempts::new(RUNS_MAX, began + time_max),
             stop: stop.clone(),
             failure: None,
         };
@@ -108,7 +104,7 @@ pub fn shrink(
                     stop.store(true, Ordering::Relaxed);
                 }
             });
-            hunt.exhaust();
+            hunt.exhaust(&PASSES);
             drop(done);
         });
         if let Some(error) = hunt.failure {
@@ -120,7 +116,7 @@ pub fn shrink(
             world,
             violation: hunt.violation,
             sizes: (Size::of(scenario), after),
-            runs: hunt.runs,
+            runs: runs + hunt.attempts.runs() as u64,
             wall: began.elapsed(),
         }));
     }
@@ -207,67 +203,73 @@ struct Hunt {
     best: Scenario,
     /// The failure of `best`.
     violation: Violation,
-    /// The hash and the seed of each candidate that was played.
-    tried: BTreeSet<(u64, u64)>,
-    runs: u64,
-    until: std::time::Instant,
+    attempts: Attempts,
     /// Set when the time is over. It stops the current run.
     stop: Arc<AtomicBool>,
     failure: Option<RunError>,
 }
 
-impl Hunt {
-    /// Repeats all passes until they change nothing or the time is over.
-    fn exhaust(&mut self) {
-        loop {
-            let before = self.best.clone();
-            self.truncate();
-            self.calm_surroundings();
-            self.drop_kinds();
-            self.drop_nodes();
-            self.sift();
-            self.drop_steps();
-            self.drop_checks();
-            self.simplify();
-            if self.best == before || self.is_over() {
-                return;
-            }
-        }
+/// The passes of the search, in their order.
+const PASSES: [fn(&mut Hunt); 8] = [
+    Hunt::truncate,
+    Hunt::calm_surroundings,
+    Hunt::drop_kinds,
+    Hunt::drop_nodes,
+    Hunt::sift_pieces,
+    Hunt::drop_single_steps,
+    Hunt::drop_checks,
+    Hunt::simplify,
+];
+
+impl Shrinker for Hunt {
+    type Scenario = Scenario;
+
+    fn length(scenario: &Scenario) -> usize {
+        scenario.timeline.len()
+    }
+
+    fn without(scenario: &Scenario, is_dropped: impl Fn(usize) -> bool) -> Scenario {
+        pieces::keeping(scenario, |step, _| !is_dropped(step))
+    }
+
+    fn best(&self) -> &Scenario {
+        &self.best
     }
 
     fn is_over(&self) -> bool {
-        self.failure.is_some() || self.runs >= RUNS_MAX || run::wall_clock() >= self.until
+        self.failure.is_some() || self.attempts.is_over()
     }
 
-    /// Plays the candidate. Makes it the best scenario if it fails for the same cause.
     fn accepts(&mut self, candidate: Scenario) -> bool {
-        // With another seed, an expectation may fail for another reason.
-        let may_reseed = candidate.timeline.len() <= FEW_STEPS && self.violation.code != EXPECT;
-        let seeds = if may_reseed { SEEDS_MAX } else { 1 };
-        self.tries(candidate, seeds as usize, seeds)
+        let seeds = if candidate.timeline.len() <= FEW_STEPS { SEEDS_MAX } else { 1 };
+        self.tries(candidate, seeds, seeds)
     }
 
+    /// One run, with a new seed each time.
+    fn accepts_sifted(&mut self, candidate: Scenario) -> bool {
+        self.tries(Scenario { seed: self.best.seed, ..candidate }, 1, u64::MAX)
+    }
+}
+
+impl Hunt {
     /// Like [`Hunt::accepts`], with at most `count` of the first `among` seeds that the candidate has not had yet.
-    fn tries(&mut self, candidate: Scenario, count: usize, among: u64) -> bool {
+    fn tries(&mut self, candidate: Scenario, count: u64, among: u64) -> bool {
         let mut candidate = pieces::sensible(candidate);
         let is_other = cause::changes_expectation(&self.violation, &self.best, &candidate);
         if candidate == self.best || candidate.nodes.is_empty() || is_other {
             return false;
         }
+        // With another seed, an expectation may fail for another reason.
+        let among = if self.violation.code == EXPECT { 1 } else { among };
         let own = candidate.seed.take().expect("the search began with one");
-        let hash = xxh3_64(to_yaml(&candidate).as_bytes());
-        // After the current seed, small seeds are tried, because they are easier to read in a regression scenario.
-        let seeds = std::iter::once(own).chain((1..among).filter(|seed| *seed != own));
-        let seeds: Vec<u64> = seeds.filter(|seed| !self.tried.contains(&(hash, *seed))).take(count).collect();
-        seeds.into_iter().any(|seed| {
-            self.tried.insert((hash, seed));
-            candidate.seed = Some(seed);
-            !self.is_over() && self.fails(&candidate)
+        let text = to_yaml(&candidate);
+        (0..count).any(|_| {
+            candidate.seed = self.attempts.next_seed(&text, own, among);
+            candidate.seed.is_some() && self.failure.is_none() && self.fails(&candidate)
         })
     }
 
     fn fails(&mut self, candidate: &Scenario) -> bool {
-        self.runs += 1;
         let delay = self.violation.at.saturating_sub(self.best.end());
         let until = Some(candidate.end() + delay * 2 + DELAY_MAX);
         match play(
@@ -289,14 +291,7 @@ impl Hunt {
     fn truncate(&mut self) {
         let at = self.violation.at;
         self.accepts(pieces::keeping(&self.best, |_, timed| timed.at <= at));
-        let (mut enough, mut few) = (self.best.timeline.len(), 0);
-        while few < enough {
-            let half = few + (enough - few) / 2;
-            match self.accepts(pieces::keeping(&self.best, |step, _| step < half)) {
-                true => enough = half.min(self.best.timeline.len()),
-                false => few = half + 1,
-            }
-        }
+        self.drop_tail();
     }
 
     /// Removes all problems of network, clocks and disks and all special settings at once. If the failure disappears,
@@ -330,7 +325,7 @@ impl Hunt {
     }
 
     /// Removes faults and requests, first those that the failure is least likely to need.
-    fn sift(&mut self) {
+    fn sift_pieces(&mut self) {
         let base = self.best.clone();
         let key = self.violation.key.as_ref().map(|key| key.as_bytes().to_vec());
         let (requests, faults) = (pieces::operations(&base), pieces::faults(&base));
@@ -343,34 +338,14 @@ impl Hunt {
             piece.iter().any(|step| is_it(&base.timeline[*step].step))
         };
         let (drastic, faults): (Vec<_>, Vec<_>) = faults.into_iter().partition(is_drastic);
-        // Each group has about this many pieces that are needed.
-        let groups = [(others, 1.0), (faults, 3.0), (own, 2.0), (drastic, 2.0)];
-        let weighted = groups.into_iter().flat_map(|(pieces, needed): (Vec<_>, f64)| {
-            let share = (needed / pieces.len() as f64).min(0.5);
-            pieces.into_iter().map(move |piece| (piece, share))
-        });
-        let (mut sieve, mut gone) = (Sieve::new(weighted.collect()), BTreeSet::new());
-        let seeds = if self.violation.code == EXPECT { 1 } else { u64::MAX };
-        while let Some(steps) = sieve.choose().filter(|_| !self.is_over()) {
-            let mut candidate =
-                pieces::keeping(&base, |step, _| !gone.contains(&step) && !steps.contains(&step));
-            candidate.seed = self.best.seed;
-            let has_failed = self.tries(candidate, 1, seeds);
-            sieve.learn(has_failed);
-            gone.extend(steps.into_iter().filter(|_| has_failed));
-        }
+        self.sift([(others, 1.0), (faults, 3.0), (own, 2.0), (drastic, 2.0)]);
     }
 
-    /// Removes single steps. A part of a fault may be enough, such as a crash without its restart.
-    fn drop_steps(&mut self) {
+    fn drop_single_steps(&mut self) {
         // An expectation in the timeline may fail merely because a fault before it no longer ends.
-        let is_expectation = |step: &Step| matches!(step, Step::Expect(_) | Step::Call { .. });
-        if self.violation.code == EXPECT && self.best.timeline.iter().any(|timed| is_expectation(&timed.step))
-        {
-            return;
-        }
-        for step in (0..self.best.timeline.len()).rev() {
-            self.accepts(pieces::keeping(&self.best, |other, _| other != step));
+        let is_expectation = |timed: &Timed| matches!(timed.step, Step::Expect(_) | Step::Call { .. });
+        if self.violation.code != EXPECT || !self.best.timeline.iter().any(is_expectation) {
+            self.drop_steps();
         }
     }
 
@@ -385,18 +360,10 @@ impl Hunt {
     /// Simplifies values, times and names.
     fn simplify(&mut self) {
         for step in 0..self.best.timeline.len() {
-            for plainer in simpler::steps(&self.best, step) {
-                if self.accepts(plainer) {
-                    break;
-                }
-            }
+            self.accepts_any(simpler::steps(&self.best, step));
         }
         for step in 0..self.best.timeline.len() {
-            for sooner in simpler::times(&self.best, step) {
-                if self.accepts(sooner) {
-                    break;
-                }
-            }
+            self.accepts_any(simpler::times(&self.best, step));
         }
         self.accepts(simpler::plain_keys(&self.best));
         self.accepts(simpler::plain_values(&self.best));

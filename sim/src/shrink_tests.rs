@@ -61,22 +61,6 @@ timeline: [ 500ms isolate b, 1s put a k old, 1200ms put a other x, 2s put b k ne
 }
 
 #[test]
-fn the_sieve_finds_the_needed_pieces_although_most_runs_pass_by_chance() {
-    let (needed, mut runs) = ([17, 140, 141, 299], 0);
-    let mut sieve = super::Sieve::new((0..300).map(|step| (vec![step], 0.01)).collect());
-    let mut left: Vec<usize> = (0..300).collect();
-
-    while let Some(steps) = sieve.choose() {
-        runs += 1;
-        let has_failed = runs % 3 == 0 && !steps.iter().any(|step| needed.contains(step));
-        left.retain(|step| !(has_failed && steps.contains(step)));
-        sieve.learn(has_failed);
-    }
-
-    assert!(left.len() <= 8 && runs < 400, "{left:?} after {runs} runs");
-}
-
-#[test]
 fn a_failure_with_another_signature_is_not_shrunk() {
     let scenario = parsed(LONG);
 

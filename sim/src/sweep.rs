@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use indicatif::{ProgressBar, ProgressStyle};
-use reknit_actor_sim::parts::seeds::each_seed;
+use reknit_actor_sim::parts::progress::ProgressLines;
+use reknit_actor_sim::parts::seeds::{SEEDS_FOR_COVERAGE, each_seed, never_happened};
 use serde::Serialize;
 
 use crate::check::promises;
@@ -21,10 +21,6 @@ use crate::scenario::Scenario;
 
 /// Maximum number of seeds that a report lists per group of failures.
 const SEEDS_SHOWN_MAX: usize = 10;
-/// Number of seeds in one line of the progress display.
-const SEEDS_PER_LINE: usize = 100;
-/// A sweep with fewer seeds does not report events that never happened.
-const SEEDS_FOR_COVERAGE: u64 = 50;
 
 /// The runs of a sweep.
 #[derive(Clone, Copy)]
@@ -147,12 +143,9 @@ pub fn sweep(
     stop: Option<Arc<AtomicBool>>,
 ) -> Result<Sweep, RunError> {
     let began = run::wall_clock();
-    let seeds = plan.end_seed.saturating_sub(plan.first_seed);
-    let bar = if shows_progress { progress_bar(seeds) } else { ProgressBar::hidden() };
-    let progress = ProgressLines::new(plan.first_seed, &bar);
+    let progress = ProgressLines::new(plan.seeds(), shows_progress);
     let outcomes = run_all(plan, &progress, stop.as_ref())?;
     progress.end();
-    bar.finish_and_clear();
     let mut sweep = Sweep {
         scenario: (plan.scenario)(plan.first_seed).name,
         world: plan.world.word(),
@@ -183,7 +176,7 @@ pub fn sweep(
 /// Runs all seeds and returns their outcomes in the order of the seeds.
 fn run_all(
     plan: SweepPlan<'_>,
-    progress: &ProgressLines<'_>,
+    progress: &ProgressLines,
     stop: Option<&Arc<AtomicBool>>,
 ) -> Result<Vec<RunOutcome>, RunError> {
     let is_stopped = || stop.is_some_and(|stop| stop.load(Ordering::Relaxed));
@@ -209,83 +202,6 @@ fn run_all(
         }
     });
     outcomes.into_iter().collect()
-}
-
-/// Prints one character per seed: a dot for a passed run, a letter for each group of failures.
-pub(crate) struct ProgressLines<'a> {
-    bar: &'a ProgressBar,
-    state: Mutex<ProgressState>,
-}
-
-#[derive(Default)]
-struct ProgressState {
-    /// The next seed to be added to the line.
-    next: u64,
-    line: String,
-    /// Characters of finished seeds that wait until all earlier seeds have finished.
-    waiting: BTreeMap<u64, char>,
-    /// The signatures of the failures; the first one has the letter A.
-    signatures: Vec<String>,
-}
-
-impl ProgressState {
-    fn character(&mut self, failure: Option<String>) -> char {
-        let Some(signature) = failure else { return '.' };
-        let known = self.signatures.iter().position(|known| *known == signature);
-        letter(known.unwrap_or_else(|| {
-            self.signatures.push(signature);
-            self.signatures.len() - 1
-        }))
-    }
-}
-
-/// The letter of a group of failures. The 26th group and all later ones share the letter Z.
-fn letter(group: usize) -> char {
-    char::from(b'A' + group.min(25) as u8)
-}
-
-impl ProgressLines<'_> {
-    pub(crate) fn new(first_seed: u64, bar: &ProgressBar) -> ProgressLines<'_> {
-        let state = ProgressState { next: first_seed, ..ProgressState::default() };
-        ProgressLines { bar, state: Mutex::new(state) }
-    }
-
-    /// Adds a finished run, with the signature of its failure.
-    pub(crate) fn add(&self, seed: u64, failure: Option<String>) {
-        self.bar.inc(1);
-        let state = &mut *self.state.lock().expect("no panic with the lock held");
-        let character = state.character(failure);
-        state.waiting.insert(seed, character);
-        while let Some(character) = state.waiting.remove(&state.next) {
-            state.line.push(character);
-            state.next += 1;
-            if state.line.len() == SEEDS_PER_LINE {
-                self.print(state);
-            }
-        }
-    }
-
-    fn print(&self, state: &mut ProgressState) {
-        let line = std::mem::take(&mut state.line);
-        self.bar.println(format!("{:>8} {line}", state.next - line.len() as u64));
-    }
-
-    /// Prints the last line, and the signature of each letter.
-    pub(crate) fn end(&self) {
-        let state = &mut *self.state.lock().expect("no panic with the lock held");
-        if !state.line.is_empty() {
-            self.print(state);
-        }
-        for (group, signature) in state.signatures.iter().enumerate() {
-            self.bar.println(format!("{:>8} {signature}", letter(group)));
-        }
-    }
-}
-
-pub(crate) fn progress_bar(seeds: u64) -> ProgressBar {
-    let template = "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} to go";
-    let style = ProgressStyle::with_template(template).expect("the template is valid");
-    ProgressBar::new(seeds).with_style(style)
 }
 
 impl Sweep {
@@ -321,11 +237,7 @@ impl Sweep {
         if end.saturating_sub(first) >= SEEDS_FOR_COVERAGE {
             lines.push(table("events", &self.counts));
             lines.push(table("largest messages and database tables, in bytes", &self.largest));
-            let never: Vec<&str> =
-                self.counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.as_str()).collect();
-            if !never.is_empty() {
-                lines.push(format!("never happened, so not tested: {}", never.join(", ")));
-            }
+            lines.extend(never_happened(self.counts.iter().map(|(name, count)| (name.as_str(), *count))));
         }
         if let Some((millis, seed)) = self.slowest_ms {
             lines.push(format!("slowest convergence: {millis} ms after the last fault, seed {seed}"));

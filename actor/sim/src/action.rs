@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use crate::parts::figures::{self, Draw};
+use crate::parts::operands::Operands;
 use crate::parts::words::{SyntaxError, words};
-use crate::verb::{Operands, Verb};
+use crate::verb::Verb;
 
 /// A step. Nodes are numbered in the order of the scenario.
 pub(crate) enum Action<R> {
@@ -77,7 +78,7 @@ pub(crate) const FAULT_VERBS: &[Verb<FaultStep>] = &[
     verb(
         "partition NODE... | NODE...",
         "Cuts the links between the groups. Replaces the last partition.",
-        partition,
+        |line| Ok(FaultStep::Links(LinkStep::Partition(line.sides()?))),
     ),
     verb("isolate NODE", "Cuts all links of the node.", |line| {
         Ok(FaultStep::Links(LinkStep::Isolate(line.node()?)))
@@ -123,7 +124,7 @@ impl<R> Action<R> {
     /// Reads a step without its time.
     pub fn read(line: &str, nodes: &[String], verbs: &[Verb<R>]) -> Result<Action<R>, SyntaxError> {
         let words = words(line)?;
-        let mut line = Operands { words: &words, nodes, end: line.chars().count() };
+        let mut line = Operands::new(&words, nodes, line.chars().count());
         let name = line.word("a verb")?;
         let action = if let Some(verb) = FAULT_VERBS.iter().find(|verb| name.is(verb.name())) {
             Action::Fault((verb.read)(&mut line)?)
@@ -144,27 +145,12 @@ impl<R> Action<R> {
                 name.unknown("verb", verbs.iter().map(Verb::name).chain(FAULT_VERBS.iter().map(Verb::name)))
             );
         };
-        match line.words.first() {
-            Some(word) => Err(word.error(format!("found '{}', expected the end of the line", word.text))),
-            None => Ok(action),
-        }
+        line.finish().map(|()| action)
     }
 }
 
 fn node(line: &mut Operands<'_>, step: NodeStep) -> Read {
     Ok(FaultStep::Node(line.node()?, step))
-}
-
-fn partition(line: &mut Operands<'_>) -> Read {
-    let mut sides = vec![vec![line.node()?]];
-    while !line.is_empty() || sides.len() < 2 {
-        if line.words.first().is_none_or(|word| word.is("|")) {
-            line.word("'|'")?;
-            sides.push(Vec::new());
-        }
-        sides.last_mut().expect("there is one").push(line.node()?);
-    }
-    Ok(FaultStep::Links(LinkStep::Partition(sides)))
 }
 
 fn cut(line: &mut Operands<'_>) -> Read {

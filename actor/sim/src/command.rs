@@ -52,7 +52,7 @@ pub fn run<S: System>(arguments: &str) -> Result<Report, String> {
             test.as_deref().unwrap_or_default()
         )
     };
-    execute::<S>(&words.into_iter().map(|word| word.text).collect::<Vec<_>>(), &command)
+    execute::<S>(&words.into_iter().map(|word| word.text).collect::<Vec<_>>(), &command, false)
 }
 
 /// Simulates a system as a program. The argument `help` lists the arguments and the verbs of scenarios.
@@ -66,7 +66,7 @@ pub fn main<S: System>() -> ExitCode {
         arguments.iter().fold(program.clone(), |line, next| line + " " + &for_shell(next))
     };
     // The reader may have closed the pipe, as in `sim help | head`.
-    match execute::<S>(arguments.get(1..).unwrap_or_default(), &command) {
+    match execute::<S>(arguments.get(1..).unwrap_or_default(), &command, true) {
         Ok(report) => {
             let _ = writeln!(std::io::stdout(), "{}", report.text);
             ExitCode::from(u8::from(!report.has_passed))
@@ -81,12 +81,13 @@ pub fn main<S: System>() -> ExitCode {
 fn execute<S: System>(
     arguments: &[String],
     command: &(dyn Fn(&[String]) -> String + Sync),
+    shows_progress: bool,
 ) -> Result<Report, String> {
     let report = check_constants::<S>().and_then(|()| Options::read(arguments)).and_then(|options| {
         let text = match options {
             Options { wants_help: true, .. } => manual::help::<S>(),
             Options { wants_schema: true, .. } => manual::schema::<S>(),
-            _ => return Sweep::new::<S>(&options, command)?.run::<S>(),
+            _ => return Sweep::new::<S>(&Options { shows_progress, ..options }, command)?.run::<S>(),
         };
         Ok(Report { has_passed: true, failures: Vec::new(), text })
     });

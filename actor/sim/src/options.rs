@@ -31,6 +31,8 @@ pub(crate) struct Options {
     pub skips_shrinking: bool,
     pub wants_help: bool,
     pub wants_schema: bool,
+    /// Not in tests, which share a terminal.
+    pub shows_progress: bool,
 }
 
 impl Options {

@@ -4,77 +4,78 @@ use std::collections::BTreeSet;
 use std::marker::PhantomData;
 use std::time::{Duration, Instant};
 
-use xxhash_rust::xxh3::xxh3_64;
-
 use crate::cluster::Violation;
-use crate::parts::sieve::Sieve;
+use crate::parts::search::{Attempts, Shrinker, TIME_MAX};
 use crate::play::{HANG, play};
 use crate::scenario::Scenario;
 use crate::system::System;
 
 /// Maximum number of runs of one search.
 const RUNS_MAX: usize = 5_000;
-/// Maximum real time of one search. Only a search that reaches it can give different results for the same seed.
-const TIME_MAX: Duration = Duration::from_secs(60);
 /// Candidates with at most this many steps are played with several seeds, and lose pairs of steps.
 const FEW_STEPS: usize = 20;
-/// The seeds that such a candidate gets besides the current one.
-const OTHER_SEEDS: [u64; 3] = [1, 2, 3];
+/// Such a candidate gets its own seed, and those from 1 to below this one.
+const SEEDS_END: u64 = 4;
 
 /// The smallest scenario that was found, and the number of runs.
 #[expect(clippy::disallowed_methods, reason = "the time limit of the search is real time")]
 pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (Scenario, usize) {
-    let began = Instant::now();
-    let mut search = Search::<S> {
-        best: scenario.clone(),
-        violation,
-        tried: BTreeSet::new(),
-        began,
-        has_hung: false,
-        system: PhantomData,
-    };
-    loop {
-        let before = search.best.clone();
-        search.accepts(Scenario { drift: 0.0, ..before.clone() });
-        search.drop_verbs();
-        search.sift();
-        search.drop_nodes();
-        search.drop_steps();
-        search.shorten_gaps();
-        search.simplify_operands();
-        if search.best == before || search.is_over() {
-            return (search.best, search.tried.len());
-        }
-    }
+    let attempts = Attempts::new(RUNS_MAX, Instant::now() + TIME_MAX);
+    let mut search =
+        Search::<S> { best: scenario.clone(), violation, attempts, has_hung: false, system: PhantomData };
+    search.exhaust(&[
+        Search::drop_drift,
+        Search::drop_verbs,
+        Search::sift_steps,
+        Search::drop_nodes,
+        Search::drop_steps,
+        Search::drop_pairs,
+        Search::shorten_gaps,
+        Search::simplify_operands,
+    ]);
+    (search.best, search.attempts.runs())
 }
 
 struct Search<'a, S> {
     best: Scenario,
     violation: &'a Violation,
-    /// The hashes of the candidates that were played.
-    tried: BTreeSet<u64>,
-    began: Instant,
+    attempts: Attempts,
     has_hung: bool,
     system: PhantomData<S>,
 }
 
-impl<S: System> Search<'_, S> {
-    fn is_over(&self) -> bool {
-        self.has_hung || self.tried.len() >= RUNS_MAX || self.began.elapsed() > TIME_MAX
+impl<S: System> Shrinker for Search<'_, S> {
+    type Scenario = Scenario;
+
+    fn length(scenario: &Scenario) -> usize {
+        scenario.timeline.len()
     }
 
-    /// Makes the candidate the best scenario if it is valid and fails in the same way.
+    fn without(scenario: &Scenario, is_dropped: impl Fn(usize) -> bool) -> Scenario {
+        let kept = scenario.timeline.iter().enumerate().filter(|(index, _)| !is_dropped(*index));
+        Scenario { timeline: kept.map(|(_, step)| step.clone()).collect(), ..scenario.clone() }
+    }
+
+    fn best(&self) -> &Scenario {
+        &self.best
+    }
+
+    fn is_over(&self) -> bool {
+        self.has_hung || self.attempts.is_over()
+    }
+
     fn accepts(&mut self, mut candidate: Scenario) -> bool {
         let is_valid = || candidate.timeline.iter().all(|step| candidate.check::<S>(&step.line).is_ok());
         if self.is_over() || candidate == self.best || !is_valid() {
             return false;
         }
-        let others = if candidate.timeline.len() <= FEW_STEPS { &OTHER_SEEDS[..] } else { &[] };
-        for seed in [&[self.best.seed], others].concat() {
+        let among = if candidate.timeline.len() <= FEW_STEPS { SEEDS_END } else { 1 };
+        candidate.seed = 0;
+        let text = candidate.yaml();
+        while !self.has_hung
+            && let Some(seed) = self.attempts.next_seed(&text, self.best.seed, among)
+        {
             candidate.seed = seed;
-            if !self.tried.insert(xxh3_64(candidate.yaml().as_bytes())) || self.is_over() {
-                continue;
-            }
             let outcome = play::<S>(&candidate, false);
             self.has_hung = outcome.code() == Some(HANG);
             if outcome.violation.is_some_and(|found| found.signature() == self.violation.signature()) {
@@ -84,27 +85,24 @@ impl<S: System> Search<'_, S> {
         }
         false
     }
+}
+
+impl<S: System> Search<'_, S> {
+    fn drop_drift(&mut self) {
+        self.accepts(Scenario { drift: 0.0, ..self.best.clone() });
+    }
 
     /// Removes all steps with the same verb at once.
     fn drop_verbs(&mut self) {
         let verb = |line: &str| line.split(' ').next().unwrap_or_default().to_owned();
         let verbs: BTreeSet<String> = self.best.timeline.iter().map(|step| verb(&step.line)).collect();
         for dropped in verbs {
-            self.accepts(without(&self.best, |step| verb(&self.best.timeline[step].line) == dropped));
+            self.accepts(Self::without(&self.best, |step| verb(&self.best.timeline[step].line) == dropped));
         }
     }
 
-    fn sift(&mut self) {
-        let base = self.best.clone();
-        let needed = (4.0 / base.timeline.len() as f64).min(0.5);
-        let mut sieve = Sieve::new((0..base.timeline.len()).rev().map(|step| (vec![step], needed)).collect());
-        let mut gone = BTreeSet::new();
-        while let Some(steps) = sieve.choose().filter(|_| !self.is_over()) {
-            let has_failed =
-                self.accepts(without(&base, |step| gone.contains(&step) || steps.contains(&step)));
-            sieve.learn(has_failed);
-            gone.extend(steps.into_iter().filter(|_| has_failed));
-        }
+    fn sift_steps(&mut self) {
+        self.sift([((0..self.best.timeline.len()).rev().map(|step| vec![step]).collect(), 4.0)]);
     }
 
     /// Removes nodes, down to the smallest cluster of random runs. Their steps go to another node, or are removed.
@@ -121,7 +119,9 @@ impl<S: System> Search<'_, S> {
                     let words = step.line.split(' ').map(|word| if word == node { heir } else { word });
                     step.line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
                 }
-                without(&candidate, |step| candidate.check::<S>(&candidate.timeline[step].line).is_err())
+                Self::without(&candidate, |step| {
+                    candidate.check::<S>(&candidate.timeline[step].line).is_err()
+                })
             };
             let _ = [""]
                 .into_iter()
@@ -130,14 +130,11 @@ impl<S: System> Search<'_, S> {
         }
     }
 
-    /// Removes single steps, and then pairs, such as a fault with its end.
-    fn drop_steps(&mut self) {
-        for last in (0..self.best.timeline.len()).rev() {
-            self.accepts(without(&self.best, |step| step == last));
-        }
+    /// Removes pairs of steps, such as a fault with its end.
+    fn drop_pairs(&mut self) {
         let count = Some(self.best.timeline.len()).filter(|count| *count <= FEW_STEPS).unwrap_or(0);
         for pair in (0..count).rev().flat_map(|last| (0..last).map(move |first| [first, last])) {
-            self.accepts(without(&self.best, |step| pair.contains(&step)));
+            self.accepts(Self::without(&self.best, |step| pair.contains(&step)));
         }
     }
 
@@ -187,10 +184,4 @@ impl<S: System> Search<'_, S> {
             });
         }
     }
-}
-
-/// The scenario without the steps at these positions.
-fn without(scenario: &Scenario, is_dropped: impl Fn(usize) -> bool) -> Scenario {
-    let kept = scenario.timeline.iter().enumerate().filter(|(index, _)| !is_dropped(*index));
-    Scenario { timeline: kept.map(|(_, step)| step.clone()).collect(), ..scenario.clone() }
 }

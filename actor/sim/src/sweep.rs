@@ -10,7 +10,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::cluster::Violation;
 use crate::options::Options;
 use crate::parts::panics::catch_panic;
-use crate::parts::seeds::each_seed;
+use crate::parts::progress::ProgressLines;
+use crate::parts::seeds::{SEEDS_FOR_COVERAGE, each_seed, never_happened};
 use crate::picture::picture;
 use crate::plan::random_run;
 use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
@@ -20,8 +21,6 @@ use crate::system::System;
 
 /// The first seeds of a sweep are played twice, and after them one in this many. So is each seed that fails.
 const TWICE: u64 = 16;
-/// A sweep with fewer seeds need not reach the situations of `System::SOMETIMES`.
-const SEEDS_FOR_SOMETIMES: u64 = 50;
 /// Maximum number of groups of failures that are shrunk and reported.
 const FAILURES_MAX: usize = 10;
 /// Maximum number of steps of a failure in the text.
@@ -125,18 +124,16 @@ impl<'a> Sweep<'a> {
             )?;
             lines.push(format!("picture {}", folder.join("report.html").display()));
         }
-        let is_due = failed == 0 && end - start >= SEEDS_FOR_SOMETIMES && self.written.is_none();
-        let never: Vec<&str> =
-            S::SOMETIMES.iter().copied().filter(|name| is_due && counts[name] == 0).collect();
+        let is_due = failed == 0 && end - start >= SEEDS_FOR_COVERAGE && self.written.is_none();
+        let never = never_happened(S::SOMETIMES.iter().map(|name| (*name, counts[name]))).filter(|_| is_due);
         if !counts.is_empty() {
             let counts: Vec<String> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
             lines.push(format!("counted {}", counts.join(", ")));
         }
-        if !never.is_empty() {
-            lines.push(format!("never happened, so not tested: {}", never.join(", ")));
-            lines.push(format!("again   {}", self.again(&format!("seeds={start}..{end}"))));
+        let has_passed = failed == 0 && never.is_none();
+        if let Some(never) = never {
+            lines.extend([never, format!("again   {}", self.again(&format!("seeds={start}..{end}")))]);
         }
-        let has_passed = failed == 0 && never.is_empty();
         let (verdict, name, passed) =
             (if has_passed { "PASSED" } else { "FAILED" }, &self.name, played.len() - failed);
         lines.push(format!(
@@ -164,10 +161,14 @@ impl<'a> Sweep<'a> {
             }
             Err(_) => true,
         };
+        let progress = ProgressLines::new(self.seeds.clone(), self.options.shows_progress);
         let mut played = each_seed(self.seeds.clone(), |seed| {
             let run = self.play_seed::<S>(seed);
+            let violation = run.as_ref().ok().and_then(|run| run.violation.as_ref());
+            progress.add(seed, violation.map(|found| printable(found.code)));
             if ends_sweep(&run) { ControlFlow::Break(Some(run)) } else { ControlFlow::Continue(run) }
         });
+        progress.end();
         played.truncate(played.iter().position(ends_sweep).map_or(usize::MAX, |last| last + 1));
         played.into_iter().collect()
     }

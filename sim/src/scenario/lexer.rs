@@ -6,6 +6,7 @@ use std::ops::RangeInclusive;
 
 use reknit::model::Key;
 use reknit::model::key::decode;
+use reknit_actor_sim::Operands;
 
 pub use reknit_actor_sim::parts::words::{SyntaxError, Word, words};
 
@@ -30,9 +31,7 @@ pub fn show_word(text: &str) -> String {
 
 /// Reads the tokens of one line from left to right; knows the names of the nodes.
 pub struct LineReader<'a> {
-    words: &'a [Word],
-    next: usize,
-    nodes: &'a [String],
+    pub(super) operands: Operands<'a>,
 }
 
 /// One key, or a numbered range of keys.
@@ -50,12 +49,13 @@ impl<'a> LineReader<'a> {
 
     /// Starts at the first token.
     pub fn new(words: &'a [Word], nodes: &'a [String]) -> LineReader<'a> {
-        LineReader { words, next: 0, nodes }
+        let end = |word: &Word| word.at + word.text.chars().count() + 2 * usize::from(word.quoted);
+        LineReader { operands: Operands::new(words, nodes, words.last().map_or(0, end)) }
     }
 
     /// The next token, without taking it.
     pub fn peek(&self) -> Option<&'a Word> {
-        self.words.get(self.next)
+        self.operands.peek()
     }
 
     /// Takes the next token.
@@ -63,16 +63,12 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// The line ends where `what` was expected.
     pub fn take(&mut self, what: &str) -> Result<&'a Word, SyntaxError> {
-        let word = self.peek().ok_or_else(|| self.ends(what))?;
-        self.next += 1;
-        Ok(word)
+        self.operands.word(what)
     }
 
     /// An error that the line ends where `what` was expected.
     pub fn ends(&self, what: &str) -> SyntaxError {
-        let last = self.words.last();
-        let at = last.map_or(0, |word| word.at + word.text.chars().count() + 2 * usize::from(word.quoted));
-        SyntaxError { at, message: format!("the line ends where {what} was expected") }
+        self.operands.ends(what)
     }
 
     /// Takes the keyword `expected`.
@@ -93,10 +89,7 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// There is another token.
     pub fn end(&self) -> Result<(), SyntaxError> {
-        match self.peek() {
-            None => Ok(()),
-            Some(word) => Err(word.error(format!("found '{}', expected the end of the line", word.text))),
-        }
+        self.operands.finish()
     }
 
     /// Takes the name of a node.
@@ -104,26 +97,17 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// The scenario has no such node.
     pub fn node(&mut self) -> Result<String, SyntaxError> {
-        let word = self.take("a node")?;
-        self.known(word)?;
-        Ok(word.text.clone())
-    }
-
-    fn known(&self, word: &Word) -> Result<(), SyntaxError> {
-        match self.nodes.contains(&word.text) {
-            true => Ok(()),
-            false => Err(word.unknown("node", self.nodes.iter().map(String::as_str))),
-        }
+        Ok(self.operands.nodes()[self.operands.node()?].clone())
     }
 
     /// Whether the scenario has a node of this name.
     pub fn names(&self, name: &str) -> bool {
-        self.nodes.iter().any(|node| node == name)
+        self.operands.nodes().iter().any(|node| node == name)
     }
 
     /// All places that a check can name: the nodes and `everywhere`.
     pub fn places(&self) -> impl Iterator<Item = &'a str> {
-        self.nodes.iter().map(String::as_str).chain(["everywhere"])
+        self.operands.nodes().iter().map(String::as_str).chain(["everywhere"])
     }
 
     /// Takes one key.
@@ -170,8 +154,7 @@ impl<'a> LineReader<'a> {
         what: &str,
         read: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<T, SyntaxError> {
-        let word = self.take(what)?;
-        read(&word.text).map_err(|message| word.error(message))
+        self.operands.figure(what, read)
     }
 
     /// Takes a number.
@@ -179,14 +162,12 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// The next token is not a number, or out of range.
     pub fn number<T: std::str::FromStr>(&mut self, what: &str) -> Result<T, SyntaxError> {
-        self.figure(what, |text| text.parse().map_err(|_| format!("found '{text}', expected {what}")))
+        self.operands.take(what)
     }
 
     /// Takes all remaining tokens as one text, separated by single blanks.
     pub fn rest(&mut self) -> String {
-        let rest: Vec<&str> = self.words[self.next..].iter().map(|word| word.text.as_str()).collect();
-        self.next = self.words.len();
-        rest.join(" ")
+        self.operands.rest().iter().map(|word| word.text.as_str()).collect::<Vec<_>>().join(" ")
     }
 }
 

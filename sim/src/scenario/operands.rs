@@ -228,10 +228,7 @@ pub(super) fn read_boundary(line: &mut LineReader<'_>) -> Result<Boundary, Synta
         let point = read_point(line)?;
         return Ok(point.map_or(Boundary::BetweenTurns, Boundary::On));
     }
-    let word = line.take("a boundary")?;
-    let known = BOUNDARIES.iter().find(|(name, _)| word.is(name));
-    let known = known.ok_or_else(|| word.unknown("boundary", BOUNDARIES.iter().map(|(name, _)| *name)))?;
-    Ok(known.1)
+    line.operands.choice("boundary", BOUNDARIES)
 }
 
 /// Reads `on POINT`, unless the line ends here.
@@ -253,19 +250,9 @@ pub(super) fn factor(text: &str) -> Result<u32, String> {
 }
 
 pub(super) fn read_partition(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let mut sides = vec![vec![line.node()?]];
-    while let Some(word) = line.peek() {
-        if word.is("|") {
-            line.take_word("|")?;
-            sides.push(vec![line.node()?]);
-        } else {
-            sides.last_mut().expect("there is a first side").push(line.node()?);
-        }
-    }
-    if sides.len() < 2 {
-        return Err(line.ends("'|' and another side"));
-    }
-    Ok(vec![Step::Partition(sides)])
+    let nodes = line.operands.nodes();
+    let names = |side: Vec<usize>| side.into_iter().map(|node| nodes[node].clone()).collect();
+    Ok(vec![Step::Partition(line.operands.sides()?.into_iter().map(names).collect())])
 }
 
 pub(super) fn read_set(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {

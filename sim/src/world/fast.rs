@@ -15,6 +15,7 @@ use reknit::node::{Input, Output, StateMachine};
 use reknit::protocol::wire::codec;
 use reknit::storage::memory::{Memory, Tables};
 use reknit::storage::{Storage, Table};
+use reknit_actor::parts::{TURN_FRAMES_MAX, TURN_REQUESTS_MAX};
 
 use super::node::AnyNode;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
@@ -27,10 +28,6 @@ use crate::random::{self, MomentRng};
 use crate::scenario::Boundary;
 use machine::{BusyTurn, FastMachine, ReceivedFrame, TurnOutcome};
 
-/// Maximum number of frames that one turn takes, as in the driver.
-const TURN_FRAMES_MAX: usize = 256;
-/// Maximum number of requests that one turn takes, as in the driver.
-const TURN_REQUESTS_MAX: usize = 1024;
 /// Maximum number of frames that wait for one node. Further frames are dropped, as in a real network.
 const FRAMES_WAITING_MAX: usize = 4096;
 
@@ -124,9 +121,7 @@ impl FastWorld {
         }
         for machine in &self.machines {
             for table in Table::ALL {
-                let rows = machine.durable().rows(table).iter();
-                let bytes: usize = rows.map(|(key, value)| key.len() + value.len()).sum();
-                harness.sizes.measured(format!("{table:?}"), bytes as u64);
+                harness.sizes.measured(format!("{table:?}"), machine.durable().bytes(table) as u64);
             }
         }
     }

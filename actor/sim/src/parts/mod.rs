@@ -2,6 +2,7 @@
 
 pub mod suggest;
 pub mod words;
+pub mod operands;
 pub mod figures;
 pub mod tree;
 pub mod random;
@@ -11,8 +12,10 @@ pub mod links;
 pub mod event_loop;
 pub mod panics;
 pub mod diff;
-pub mod sieve;
+mod sieve;
+pub mod search;
 pub mod seeds;
+pub mod progress;
 pub mod page;
 
 mod old_names;

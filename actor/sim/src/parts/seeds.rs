@@ -1,8 +1,17 @@
-//! Plays many seeds on all cores.
+//! Plays many seeds on all cores, and tells what none of them reached.
 
 use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Mutex, mpsc};
+
+/// A sweep with fewer seeds need not reach every situation.
+pub const SEEDS_FOR_COVERAGE: u64 = 50;
+
+/// The line of a report that names the situations with a count of zero, if there are any.
+pub fn never_happened<'a>(counts: impl Iterator<Item = (&'a str, u64)>) -> Option<String> {
+    let never: Vec<&str> = counts.filter(|(_, count)| *count == 0).map(|(name, _)| name).collect();
+    (!never.is_empty()).then(|| format!("never happened, so not tested: {}", never.join(", ")))
+}
 
 /// Calls `run` for each seed, in ascending order of their starts. No further seed starts after a call has returned
 /// `Break` or has panicked. Returns the results in the order of the seeds.

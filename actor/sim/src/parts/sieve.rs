@@ -49,3 +49,24 @@ impl Sieve {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Sieve;
+
+    #[test]
+    fn the_sieve_finds_the_needed_pieces_although_most_runs_pass_by_chance() {
+        let (needed, mut runs) = ([17, 140, 141, 299], 0);
+        let mut sieve = Sieve::new((0..300).map(|step| (vec![step], 0.01)).collect());
+        let mut left: Vec<usize> = (0..300).collect();
+
+        while let Some(steps) = sieve.choose() {
+            runs += 1;
+            let has_failed = runs % 3 == 0 && !steps.iter().any(|step| needed.contains(step));
+            left.retain(|step| !(has_failed && steps.contains(step)));
+            sieve.learn(has_failed);
+        }
+
+        assert!(left.len() <= 8 && runs < 400, "{left:?} after {runs} runs");
+    }
+}

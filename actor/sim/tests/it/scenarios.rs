@@ -94,7 +94,10 @@ fn a_mistake_in_a_scenario_is_reported_with_its_line() {
             ":3: unknown node 'b', expected one of a\n    crash b\n          ^",
         ),
         ("nodes: a\ntimeline:\n- 1s do a", ":3: the line ends where an order was expected"),
-        ("nodes: a\ntimeline:\n- 1s partition a", ":3: the line ends where '|' was expected"),
+        (
+            "nodes: a\ntimeline:\n- 1s partition a",
+            ":3: the line ends where '|' and another side was expected",
+        ),
         ("nodes: a\ntimeline:\n- 2s heal\n- 1s heal", ":4: 1s is earlier than the step before it"),
         ("nodes: a\ntimeline:\n- 1s do a read expect 1 2", ":3: expected one reply"),
         ("nodes: a\ntimeline:\n- heal", ":3: 'heal' is not a duration"),
