@@ -104,6 +104,15 @@ pub(crate) fn state_of_increment(
     part_state(versions.iter().filter_map(state_in))
 }
 
+/// Whether one of these versions is a cell that stays, and continues the increment with this dot.
+///
+/// A stale member then keeps the version of that increment until the cell arrives. Without it, the member would have seen
+/// the increments before it and hold none, which is how a resync recognizes deleted ones.
+pub(crate) fn is_continued(policy: Policy, versions: &[Version], collected: &DotSet, dot: Dot) -> bool {
+    super::applies(policy, versions)
+        && state_of_increment(policy, versions, collected, dot) == PartState::Held
+}
+
 /// `are_leaving` has an item for each version that has the part.
 fn part_state(are_leaving: impl Iterator<Item = bool>) -> PartState {
     are_leaving.min().map_or(PartState::Missing, |is_leaving| {

@@ -1,6 +1,7 @@
 //! The peer's side of a resync: it answers the requests of a stale member.
 
 use super::*;
+use crate::protocol::conflict::cell;
 
 impl Resync {
     /// Answers a peer's request for the GC watermarks after a chunk.
@@ -104,6 +105,7 @@ pub fn judge(
             }
             outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces);
             merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp)
+                || cell::stale::is_continued(policy, versions, collected, held.dot)
         }
     };
     Ok(if is_held && (has_seen || !is_retired) {
