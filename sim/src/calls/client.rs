@@ -67,17 +67,26 @@ impl StoreClient {
         let mut answer = CallAnswer::Silence;
         let attempts = async {
             loop {
+                let cursor = self.cursor_of(&call);
                 answer = self.call(&call).await.unwrap_or_else(|error| failure(&error));
                 match &answer {
                     _ if !self.is_patient => return,
                     CallAnswer::Keys(shown) if shown.is_complete => return,
-                    CallAnswer::Keys(shown) if !shown.delivered.is_empty() => {}
+                    // A page is empty if all its changes lie outside the prefix.
+                    CallAnswer::Keys(shown)
+                        if !shown.delivered.is_empty() || self.cursor_of(&call) != cursor => {}
                     _ => self.runtime.sleep(RETRY_PAUSE).await,
                 }
             }
         };
         self.runtime.within(CALL_TIME_MAX, attempts).await;
         self.memory.lock().answers.push((id, answer));
+    }
+
+    /// How far the mirror of a watch has come.
+    fn cursor_of(&self, call: &CallKind) -> Option<Bytes> {
+        let CallKind::Watch { prefix, limit } = call else { return None };
+        Some(self.memory.lock().mirrors.get(&(prefix.clone(), *limit))?.cursor.clone())
     }
 
     async fn call(&self, call: &CallKind) -> Result<CallAnswer, StoreError> {
