@@ -250,9 +250,9 @@
   edits:
     - file: src/protocol/gc/handshake/queries.rs
       find: |
-        self.holders.iter().filter(|holder| !members.contains(holder))
+        self.holders.iter().flatten().filter(|holder| !members.contains(holder))
       replace: |
-        self.holders.iter().filter(|holder| !IS_ON && !members.contains(holder))
+        self.holders.iter().flatten().filter(|holder| !IS_ON && !members.contains(holder))
 
 - id: import-ignores-evidence
   class: hard
@@ -263,3 +263,13 @@
         if evidence::is_deleted(store, key, version.stamp)? {
       replace: |
         if !IS_ON && evidence::is_deleted(store, key, version.stamp)? {
+
+- id: continued-counter-removed
+  class: hard
+  effect: A resync removes a counter that the peer has continued, so that its increments look deleted to the next resync.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        || cell::stale::is_continued(policy, versions, collected, held.dot)
+      replace: |
+        || !IS_ON && cell::stale::is_continued(policy, versions, collected, held.dot)

@@ -186,3 +186,14 @@
         if !partition::is_readable(disk, number)? {
       replace: |
         if !IS_ON && !partition::is_readable(disk, number)? {
+
+- id: collects-before-meeting
+  class: hard
+  hunt: partitions
+  effect: A partition collects garbage although its node has not met the cluster yet.
+  edits:
+    - file: src/protocol/gc/handshake/queries.rs
+      find: |
+        cx.membership.knows_members() && self.holders.is_some()
+      replace: |
+        cx.membership.knows_members() && (IS_ON || self.holders.is_some())

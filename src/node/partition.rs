@@ -121,8 +121,9 @@ impl<S: Storage> Node<S> {
         self.handoff.set_owners(others);
     }
 
-    /// Sets the other nodes that may hold keys of the partition. Garbage collection waits until all of them are its members.
-    pub(crate) fn set_holders(&mut self, holders: Vec<NodeId>) {
+    /// Sets the other nodes that may hold keys of the partition. Garbage collection waits until they are known, and all of
+    /// them are its members.
+    pub(crate) fn set_holders(&mut self, holders: Option<Vec<NodeId>>) {
         self.handshakes.set_holders(holders);
     }
 

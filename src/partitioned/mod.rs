@@ -97,6 +97,8 @@ pub struct PartitionedNode<S> {
     owned: Vec<usize>,
     /// Digest of the member records at that comparison.
     computed_from: u64,
+    /// Whether the node knew its cluster at the last look.
+    knows_members: bool,
     /// Whether a replica was created or dropped since then, or a member of a partition stopped or began to answer.
     has_changed: bool,
     /// Whether this node's copies count for majorities in the whole cluster. It then knows the members: two nodes that join at
@@ -186,6 +188,7 @@ impl<S: Storage> PartitionedNode<S> {
             owners: Vec::new(),
             owned: Vec::new(),
             computed_from: 0,
+            knows_members: false,
             has_changed: false,
             is_counted: false,
             last_look: now.mono,

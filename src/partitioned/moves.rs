@@ -38,8 +38,8 @@ pub(super) struct ReplicaSurroundings {
     seeds: Vec<Address>,
     /// The other members that have a replica, and whether each is reachable.
     is_reachable: BTreeMap<NodeId, bool>,
-    /// The other nodes that may hold keys of the partition.
-    holders: Vec<NodeId>,
+    /// The other nodes that may hold keys of the partition, once this node knows its cluster.
+    holders: Option<Vec<NodeId>>,
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
@@ -110,7 +110,9 @@ impl<S: Storage> PartitionedNode<S> {
         self.last_look = now.mono;
         self.has_changed |= self.arrivals.end().is_some_and(|at| at <= now.mono);
         let membership = self.main.membership();
-        if !membership.knows_members() && now.mono < self.alone_from {
+        self.has_changed |=
+            std::mem::replace(&mut self.knows_members, membership.knows_members()) != self.knows_members;
+        if !self.knows_members && now.mono < self.alone_from {
             // A node that knows only some of the members could take a partition as new although others have its data.
             return false;
         }
@@ -235,7 +237,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);
-        node.set_holders(self.main.membership().counted());
+        node.set_holders(None);
         node.limit_bootstrap(BootstrapStreams::Nothing);
         let held = HeldPartition {
             node,
@@ -296,7 +298,9 @@ impl<S: Storage> PartitionedNode<S> {
             owners: self.owners[number].clone(),
             seeds: others.iter().map(|(_, address, _)| address.clone()).collect(),
             is_reachable: holders.map(|(id, ..)| (id.clone(), is_reachable(id))).collect(),
-            holders: others.iter().map(|(id, ..)| id).chain(apart).cloned().collect(),
+            holders: self
+                .knows_members
+                .then(|| others.iter().map(|(id, ..)| id).chain(apart).cloned().collect()),
             may_found,
             founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
         }

@@ -247,8 +247,7 @@ impl Collector {
         if !self.has_candidates(cx)? {
             return Ok(());
         }
-        if !cx.membership.knows_members() {
-            // A node with an empty disk knows no other members until a peer replies.
+        if !handshakes.knows_holders(cx) {
             return Ok(());
         }
         let (cut, unknown) = handshakes.stable_cut(cx);

@@ -54,7 +54,8 @@ pub struct Handshakes {
     /// Digest of the owners of the partition as this node knows them.
     owners: u64,
     /// Nodes that may hold keys of the partition. They block garbage collection while they are not its members.
-    holders: Vec<NodeId>,
+    /// `None` while the node does not know its cluster.
+    holders: Option<Vec<NodeId>>,
     /// Peers whose handshake opened or closed since the last call of [`Handshakes::take_changed`].
     changed: Vec<NodeId>,
 }
@@ -124,7 +125,7 @@ impl Handshakes {
             by_peer: BTreeMap::new(),
             is_suspended: false,
             owners: 0,
-            holders: Vec::new(),
+            holders: Some(Vec::new()),
             changed: Vec::new(),
         }
     }
@@ -374,7 +375,7 @@ impl Handshakes {
     }
 
     /// Sets the other nodes that may hold keys of the partition.
-    pub(crate) fn set_holders(&mut self, holders: Vec<NodeId>) {
+    pub(crate) fn set_holders(&mut self, holders: Option<Vec<NodeId>>) {
         self.holders = holders;
     }
 

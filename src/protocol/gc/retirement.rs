@@ -85,7 +85,7 @@ fn propose(
     handshakes: &mut Handshakes,
 ) -> Result<Option<Retired>, StorageError> {
     let (count, kept) = (cx.replica.seen().origin_count(), cx.replica.bounds().origins);
-    if count <= kept || cx.replica.has_unconfirmed() || !cx.membership.knows_members() {
+    if count <= kept || cx.replica.has_unconfirmed() || !handshakes.knows_holders(cx) {
         return Ok(None);
     }
     let first_kept = cx.replica.seen().origins().nth(count - kept / 2).map_or(0, Origin::generation);

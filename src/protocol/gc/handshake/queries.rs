@@ -73,10 +73,15 @@ impl Handshakes {
         members.chain(self.outside_holders(cx)).collect()
     }
 
+    /// Whether this node knows who else may hold its keys. A node with an empty disk does not, until a peer replies.
+    pub(crate) fn knows_holders(&self, cx: &Context<impl Storage>) -> bool {
+        cx.membership.knows_members() && self.holders.is_some()
+    }
+
     /// The nodes that may hold keys of the partition, but are not among its members.
     fn outside_holders(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
         let members = cx.membership.counted();
-        self.holders.iter().filter(|holder| !members.contains(holder)).cloned().collect()
+        self.holders.iter().flatten().filter(|holder| !members.contains(holder)).cloned().collect()
     }
 
     /// The origins that a peer has retired in its `seen`.
