@@ -197,3 +197,14 @@
         cx.membership.knows_members() && self.holders.is_some()
       replace: |
         cx.membership.knows_members() && (IS_ON || self.holders.is_some())
+
+- id: part-read-by-one-replica
+  class: hard
+  hunt: partitions
+  effect: A part of a listing or of the changes is answered by the replica of its first partition alone.
+  edits:
+    - file: src/partitioned/requests.rs
+      find: |
+        request if is_read_part(&request) => {
+      replace: |
+        request if is_read_part(&request) && (!IS_ON || matches!(request, Request::CountCopies { .. })) => {

@@ -232,7 +232,8 @@ impl<S: Storage> PartitionedNode<S> {
             Request::Cursor { id, .. } => {
                 return self.answer(now, recipient, Reply::Cursor(self.cursors.get(id)));
             }
-            Request::CountCopies { .. } => {
+            // This node may have begun to serve the first partition of a part while the part waited for another node.
+            request if is_read_part(&request) => {
                 let reply = self.read_here(&recipient, &request)?;
                 return self.answer(now, recipient, reply);
             }
