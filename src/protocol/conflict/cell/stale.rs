@@ -91,11 +91,7 @@ pub(crate) fn state_of_increment(
     collected: &DotSet,
     dot: Dot,
 ) -> PartState {
-    let has_it = |share: &Share| {
-        share.id.origin == dot.origin
-            && share.id.start <= ShareStart::Seq(dot.seq)
-            && dot.seq <= share.added.seq
-    };
+    let has_it = |share: &Share| has_begun(share, dot) && dot.seq <= share.added.seq;
     let state_in = |version: &Version| {
         let cell = state::cell_of(policy, version);
         let is_there = dot.origin.generation() < cell.below || cell.shares.iter().any(has_it);
@@ -104,13 +100,21 @@ pub(crate) fn state_of_increment(
     part_state(versions.iter().filter_map(state_in))
 }
 
-/// Whether one of these versions is a cell that stays, and continues the increment with this dot.
+/// Whether these versions have a cell that stays, and continues the increment or the change of the deadline with this dot.
 ///
-/// A stale member then keeps the version of that increment until the cell arrives. Without it, the member would have seen
-/// the increments before it and hold none, which is how a resync recognizes deleted ones.
+/// A stale member then keeps its version until the cell arrives. Without it, the member would have seen the earlier increments
+/// and hold none, which is how a resync recognizes deleted ones. It would also call the key absent.
 pub(crate) fn is_continued(policy: Policy, versions: &[Version], collected: &DotSet, dot: Dot) -> bool {
+    let has_touch = |share: &Share| has_begun(share, dot) && dot.seq <= share.touched;
+    let staying = versions.iter().filter(|version| !version.tombstone || !collected.contains(version.dot));
     super::applies(policy, versions)
-        && state_of_increment(policy, versions, collected, dot) == PartState::Held
+        && (state_of_increment(policy, versions, collected, dot) == PartState::Held
+            || staying.filter_map(super::of).any(|cell| cell.shares.iter().any(has_touch)))
+}
+
+/// Whether a share belongs to the origin of this dot, and began no later.
+fn has_begun(share: &Share, dot: Dot) -> bool {
+    share.id.origin == dot.origin && share.id.start <= ShareStart::Seq(dot.seq)
 }
 
 /// `are_leaving` has an item for each version that has the part.

@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
-use crate::protocol::conflict::cell;
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
@@ -107,10 +106,8 @@ impl Removal {
                     // The peer may have collected it after it had sent its evidence.
                     evidence::record_in(cx, level, &key, version.stamp)?;
                 }
-                // For these, the peer gives the same verdict if it has replaced the value.
-                let may_be_replaced =
-                    cx.replica.policy(&key).keeps_concurrent() || cell::of(version).is_some();
-                if may_be_replaced && !version.tombstone {
+                if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone {
+                    // Under these policies, the peer gives the same verdict for a value that it has replaced.
                     let mut batch = Batch::default();
                     rows::put_refilling(&mut batch, true);
                     cx.store.apply(batch)?;
