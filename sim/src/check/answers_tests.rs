@@ -35,6 +35,7 @@ fn census(disks: &str) -> Census {
         node,
         partition: PartitionId::UNPLACED,
         is_filling: disk.contains("filling"),
+        is_in_quorum: disk.contains("quorum"),
         records: pairs(disk).map(|(key, value)| (key, record(value))).collect(),
     };
     Census { replicas: disks.split('|').enumerate().map(replica).collect(), ..Census::default() }
@@ -151,4 +152,13 @@ fn atomic_steps_leave_all_their_keys_or_none() {
     assert_eq!(verdicts(None), [false, true, false]);
     assert_eq!(verdicts(Some(true)), [true, true, false]);
     assert_eq!(verdicts(Some(false)), [false, true, true]);
+}
+
+#[test]
+fn a_new_node_may_lack_a_key_only_if_a_replica_that_it_can_copy_from_lacks_it() {
+    let is_certain = |disks: &str| census(disks).row(&key("k"), None).is_some();
+
+    assert!(is_certain("filling | k=red | filling"));
+    assert!(is_certain("filling quorum | k=red | filling quorum k=red"));
+    assert!(!is_certain("filling | k=red | filling quorum"));
 }

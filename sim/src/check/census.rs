@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use reknit::model::{Key, PartitionId, Placement, Version};
+use reknit::model::{Key, PartitionId, Placement, QuorumState, Version};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::rows::{self, Record};
 use reknit::storage::{Read, StorageError};
@@ -54,6 +54,8 @@ pub(crate) struct CountedReplica {
     pub partition: PartitionId,
     /// Whether it is still copying its data.
     pub is_filling: bool,
+    /// Whether it belongs to the quorum. A new replica may copy from it, even if it was empty when it joined.
+    pub is_in_quorum: bool,
     pub records: BTreeMap<Key, Record>,
 }
 
@@ -72,7 +74,8 @@ impl Census {
         for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
             let reader = PartitionReader::new(disk, partition);
             let (is_filling, records) = (rows::may_lack_keys(&reader)?, scope.records(&reader)?);
-            self.replicas.push(CountedReplica { node, partition, is_filling, records });
+            let is_in_quorum = rows::identity(&reader)?.is_some_and(|it| it.quorum != QuorumState::Outside);
+            self.replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
         }
         Ok(())
     }
@@ -107,7 +110,7 @@ impl Census {
     /// The versions of a key on which the node must base its answer. `None` if replicas that may answer differ.
     ///
     /// A replica that has finished copying may lack the key only if it is stale. It cannot be stale if the key is `owed`:
-    /// all complete replicas had these versions when it began.
+    /// all replicas from which it may have copied had these versions when it began.
     pub fn row(&self, key: &Key, owed: Option<&[Version]>) -> Option<&[Version]> {
         let own = self.own().filter(|_| self.is_local(key)).map(|own| own.records.get(key));
         match own {
@@ -125,7 +128,10 @@ impl Census {
         let partition = self.placement.partition_of(key.as_bytes());
         let complete = || self.replicas.iter().filter(|one| one.partition == partition && !one.is_filling);
         let has_key = |replica: &CountedReplica| replica.records.contains_key(key);
-        let is_everywhere = complete().all(has_key) || owed == Some(first.versions());
+        let is_source =
+            |one: &&CountedReplica| one.partition == partition && one.is_in_quorum && one.node != self.node;
+        let mut sources = complete().chain(self.replicas.iter().filter(is_source));
+        let is_everywhere = sources.all(has_key) || owed == Some(first.versions());
         let is_agreed = first.is_sound() && records.all(|record| record == first);
         (is_agreed && is_everywhere && complete().any(has_key)).then(|| first.versions())
     }
