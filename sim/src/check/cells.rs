@@ -348,9 +348,12 @@ impl KeyEnding<'_> {
     fn has_no_deadline(&self, increment: &CellOperation, until: WallTime) -> bool {
         let Some(done) = increment.done() else { return false };
         let made = WallTime(done.stamp.millis).min(increment.wall.unwrap_or(WallTime(u64::MAX)));
-        let mut deadlines =
-            self.possible().filter(|other| other.is_short()).map(|other| other.done()?.deadline);
-        deadlines.all(|deadline| deadline.is_some_and(|deadline| deadline <= made || deadline > until))
+        let lies_outside = |short: &Acknowledged| {
+            // A deadline that was set for the increment follows it, even if a clock was set back in between.
+            let is_for_it = increment.bit().is_some_and(|bit| short.shown & bit != 0);
+            short.deadline.is_some_and(|deadline| deadline <= made && !is_for_it || deadline > until)
+        };
+        self.possible().filter(|other| other.is_short()).all(|other| other.done().is_some_and(lies_outside))
     }
 
     /// If all deadlines are short, nothing is left that one of them was set for.
