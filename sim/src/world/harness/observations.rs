@@ -214,6 +214,9 @@ impl Harness {
         if ["garbage-collected", "history-truncated", "versions-joined"].contains(&event.name) {
             self.collections.last = at;
         }
+        if event.name == "versions-joined" {
+            self.await_joined_versions(at);
+        }
         self.note_for_calls(node, replica, event.name);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),

@@ -201,6 +201,17 @@ impl Harness {
         }
     }
 
+    /// A garbage collection has joined concurrent versions. That is a write, so the replicas get the time to fetch it. Joins that never
+    /// end get no time.
+    pub(super) fn await_joined_versions(&mut self, at: Duration) {
+        let timing = self.slowest_timing();
+        let may_collect = self.membership.calm_since.is_some_and(|since| at < since + COLLECTION_MAX);
+        if may_collect && let RunState::InSync { until, .. } = &mut self.progress {
+            *until =
+                (at + (timing.catchup_interval + timing.probe_interval * 5).min(OBSERVATION_MAX)).max(*until);
+        }
+    }
+
     /// Time to copy all writes of the run over one stream. With a stream credit of one entry, each entry takes a round
     /// trip and a persist.
     fn copy_time(&self) -> Duration {
