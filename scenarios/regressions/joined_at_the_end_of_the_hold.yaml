@@ -7,6 +7,7 @@ cluster:
   config: { probe_interval: 200ms, suspect_timeout: 1s, gossip_interval_min: 1s, gossip_interval_max: 2s, sync_interval: 2s, catchup_interval: 1s, tombstone_grace: 8s }
 
 timeline:
-  - 2s add a cell/k 1 ttl=1h
-  - 2s add b cell/k 2 ttl=1h
+  - 2s add a cell/k 1 ttl=24h
+  - 2s add b cell/k 2 ttl=24h
+  - 2s add a cell/hour 1 ttl=1h
   - 2104ms heal

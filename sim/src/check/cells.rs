@@ -41,7 +41,7 @@ pub struct CellChecker {
 #[derive(Debug, Default)]
 struct KeyOperations {
     operations: Vec<CellOperation>,
-    /// Whether its numbers are ambiguous, or it was changed below cluster level 3.
+    /// Whether its numbers or deadlines are ambiguous, or it was changed below cluster level 3.
     is_unjudged: bool,
 }
 
@@ -122,6 +122,8 @@ impl CellChecker {
             CellEffect::Replace(Some(value)) => !is_new || value <= 0 || value.trailing_zeros() < BITS,
             CellEffect::Replace(None) | CellEffect::Expire => false,
         };
+        // The value is read at three times `LONG`, on clocks that differ by less than that.
+        history.is_unjudged |= ttl.is_some_and(|ttl| (LONG..LONG * 4).contains(&ttl));
         self.moment += 1;
         self.open.insert(op, (key.clone(), history.operations.len()));
         let (node, invoked) = (node.to_owned(), self.moment);
