@@ -41,8 +41,10 @@ pub struct CellChecker {
 #[derive(Debug, Default)]
 struct KeyOperations {
     operations: Vec<CellOperation>,
-    /// Whether its numbers or deadlines are ambiguous, or it was changed below cluster level 3.
+    /// Whether its numbers are ambiguous, or it was changed below cluster level 3.
     is_unjudged: bool,
+    /// Whether a deadline may lie before or after the time at which its value is read.
+    has_unclear_deadline: bool,
 }
 
 #[derive(Debug)]
@@ -123,7 +125,7 @@ impl CellChecker {
             CellEffect::Replace(None) | CellEffect::Expire => false,
         };
         // The value is read at three times `LONG`, on clocks that differ by less than that.
-        history.is_unjudged |= ttl.is_some_and(|ttl| (LONG..LONG * 4).contains(&ttl));
+        history.has_unclear_deadline |= ttl.is_some_and(|ttl| (LONG..LONG * 4).contains(&ttl));
         self.moment += 1;
         self.open.insert(op, (key.clone(), history.operations.len()));
         let (node, invoked) = (node.to_owned(), self.moment);
@@ -249,7 +251,8 @@ impl CellChecker {
                         .or_else(|| ending.outdated())
                 };
                 let found = ending.invented().or_else(|| ending.resurrected());
-                let found = found.or_else(|| are_clocks_usable.then(by_time).flatten());
+                let is_timed = are_clocks_usable && !history.has_unclear_deadline;
+                let found = found.or_else(|| is_timed.then(by_time).flatten());
                 findings.extend(found.map(|(code, text)| {
                     Finding::of_key(code, key, format!("{node} has {value:#x}: {text}"))
                 }));
