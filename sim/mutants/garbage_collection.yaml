@@ -273,3 +273,14 @@
         || cell::stale::is_continued(policy, versions, collected, held.dot)
       replace: |
         || !IS_ON && cell::stale::is_continued(policy, versions, collected, held.dot)
+
+- id: collects-before-deadline
+  class: medium
+  effect: A node removes a value up to a minute before its deadline, once its dot is in the GC cut of a peer.
+  edits:
+    - file: src/protocol/gc/collector.rs
+      find: |
+        cx.replica.is_over(cx.now, version) && !is_far
+      replace: |
+        let is_soon_over = !version.is_live_at(cx.now.wall.0.saturating_add(60_000));
+        cx.replica.is_over(cx.now, version) && !is_far || IS_ON && is_soon_over && self.elsewhere.contains(dot)

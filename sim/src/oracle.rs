@@ -456,6 +456,12 @@ impl Oracle {
         }
     }
 
+    /// From now on, the deadlines up to this time may have passed.
+    fn reach(&mut self, at: Duration) {
+        let fastest = self.clock_bounds.map(|bounds| bounds.fastest(at));
+        self.facts.fastest_clock = self.facts.fastest_clock.max(fastest);
+    }
+
     fn clock_quality(&self) -> ClockQuality {
         let are_close = self.clock_bounds.as_ref().is_none_or(ClockBounds::are_within_drift);
         if are_close { ClockQuality::Close } else { ClockQuality::FarApart }

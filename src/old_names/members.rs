@@ -4,7 +4,7 @@
 use bytes::Bytes;
 
 use crate::driver::{DurableNotifier, EventPage};
-use crate::model::{Entry, Instant, Key, NodeId, Now, RangeDigest, RequestId, Row};
+use crate::model::{Entry, Instant, Key, NodeId, Now, RangeDigest, RequestId, Row, Version};
 use crate::node::buggify::RareBehavior;
 use crate::node::{Node, Output};
 use crate::protocol::Message;
@@ -17,6 +17,7 @@ use crate::protocol::conflict::vote::{VoteResult, Votes};
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::Outbox;
+use crate::protocol::replica::Replica;
 use crate::protocol::replication::acks::Acks;
 use crate::protocol::replication::read_repair::Reads;
 use crate::protocol::wire::message::ResyncVerdict;
@@ -27,6 +28,14 @@ use crate::storage::{Read, Storage, StorageError, Table};
 impl Acks {
     pub fn has_room(&self) -> bool {
         self.has_space()
+    }
+}
+
+#[doc(hidden)]
+impl Replica {
+    pub fn is_over_somewhere(&self, now: Now, version: &Version) -> bool {
+        let drift = u64::try_from(self.clock().drift_max().as_millis()).unwrap_or(u64::MAX);
+        !version.is_live_at(self.clock().read_millis(now).saturating_add(drift))
     }
 }
 

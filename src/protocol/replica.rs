@@ -463,12 +463,6 @@ impl Replica {
         !version.is_live_at(self.clock.read_millis(now))
     }
 
-    /// Whether a version may be past its deadline on another node, whose clock may be ahead by the permitted error.
-    pub fn is_over_somewhere(&self, now: Now, version: &Version) -> bool {
-        let drift = u64::try_from(self.clock.drift_max().as_millis()).unwrap_or(u64::MAX);
-        !version.is_live_at(self.clock.read_millis(now).saturating_add(drift))
-    }
-
     /// Adds a GC cut to `collected`.
     pub fn collect_at(&mut self, cut: &DotSet) {
         let news = cut.minus(&self.collected);

@@ -30,6 +30,11 @@ impl ClockBounds {
         version.expires_at.is_some_and(|deadline| deadline.0 <= slowest)
     }
 
+    /// The latest time that a hybrid clock can show at virtual time `at`.
+    pub(crate) fn fastest(&self, at: Duration) -> WallTime {
+        self.epoch.after(at + self.ahead_max + CARRY_MAX)
+    }
+
     /// Whether all clocks are so close to each other that no node ignores a received timestamp as too far ahead.
     pub fn are_within_drift(&self) -> bool {
         self.behind_max + self.ahead_max + CARRY_MAX <= self.drift_max

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Dot, DotSet, Key, Stamp, Version, VersionId};
+use reknit::model::{Dot, DotSet, Key, Stamp, Version, VersionId, WallTime};
 
 use super::no_invention::{KeyOperation, SubmittedWrites};
 use super::rank::VersionRank;
@@ -104,6 +104,8 @@ pub struct Facts {
     pub ever_corrupt: BTreeSet<KeyNo>,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     pub orphaned: DotSet,
+    /// The latest time that any clock may have shown so far, if that is known.
+    pub(crate) fastest_clock: Option<WallTime>,
     node_names: Vec<String>,
     nodes: Vec<NodeFacts>,
     key_numbers: BTreeMap<Key, KeyNo>,
@@ -337,12 +339,15 @@ impl Facts {
         found.is_none_or(|found| self.rank(found).loses_to(self.rank(version)))
     }
 
-    /// Whether a read of this version may find no value: it is a tombstone, or it expires.
+    /// Whether a read of this version may find no value: it is a tombstone, or may have expired.
     pub fn hides(&self, version: VersionNo) -> bool {
         let known = self.version(version);
+        let may_have_passed = |deadline| self.fastest_clock.is_none_or(|fastest| deadline <= fastest);
         known.rank.tombstone
-            || known.content.as_ref().is_some_and(|content| content.expires_at.is_some())
-            || known.acked.as_ref().is_some_and(|acked| acked.operation.can_hide())
+            || match &known.content {
+                Some(content) => content.expires_at.is_some_and(may_have_passed),
+                None => known.acked.as_ref().is_some_and(|acked| acked.operation.can_hide()),
+            }
     }
 
     /// A version for a report.

@@ -117,6 +117,7 @@ impl Oracle {
     /// Judges the whole cluster at the end of a phase. `running` contains the records of all nodes that must have
     /// converged by now.
     pub fn judge_phase(&mut self, at: Duration, phase: Phase, running: &BTreeMap<String, Dump>) {
+        self.reach(at);
         let site = Site::Phase(phase);
         let orphaned_before = self.facts.orphaned.count();
         running.values().for_each(|dump| self.facts.orphaned.union(&dump.orphaned));
@@ -201,6 +202,7 @@ impl Oracle {
 
     /// Checks that no record of a node is older than the node's floor for that key, then raises the floors.
     fn judge_records(&mut self, sighting: Sighting, records: &Dump) {
+        self.reach(sighting.at);
         self.facts.orphaned.union(&records.orphaned);
         self.judge_multi_version_records(sighting, records);
         self.facts.claim_pulled(sighting.node);

@@ -185,6 +185,7 @@ impl Oracle {
     }
 
     fn judge_read(&mut self, sighting: Sighting, op: &ClientOp, version: Option<&Version>) {
+        self.reach(sighting.at);
         let is_same_epoch = op.durability_epoch == self.durability_epoch;
         let floor = if is_same_epoch { op.floor } else { Floor::default() };
         let Some(version) = version else {

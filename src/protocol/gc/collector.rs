@@ -355,9 +355,9 @@ impl Round {
         Ok(())
     }
 
-    /// Whether a version can be removed: it is a tombstone or has expired. If a peer has already removed the version,
-    /// its deadline is compared with the latest time that the peer's clock may show. Otherwise, a version whose
-    /// timestamp is too far in the future stays, so that the GC watermark does not run ahead of the clocks.
+    /// Whether a version can be removed: it is a tombstone or has expired. The GC cut of a peer has living
+    /// versions too, so only this node's clock decides that. A version whose timestamp is too far in the future stays
+    /// until it is in such a cut, so that the GC watermark does not run ahead of the clocks.
     fn may_go(&self, cx: &Context<impl Storage>, dot: Dot, key: &Key, record: &Record) -> bool {
         if !record.is_sound() {
             // The record may contain the version. It stays until the record is repaired.
@@ -373,10 +373,7 @@ impl Round {
         if may_meet_cell && (cell::of(version).is_some() || !self.elsewhere.contains(dot)) {
             return false;
         }
-        if self.elsewhere.contains(dot) && cx.replica.is_over_somewhere(cx.now, version) {
-            return true;
-        }
-        let is_far = cx.replica.clock().is_far(version.stamp, cx.now);
+        let is_far = cx.replica.clock().is_far(version.stamp, cx.now) && !self.elsewhere.contains(dot);
         cx.replica.is_over(cx.now, version) && !is_far
     }
 }
@@ -418,6 +415,10 @@ fn drop_one(
         return Ok(false);
     };
     evidence::record_in(cx, level, key, version.stamp)?;
+    if !version.tombstone && cx.now.wall.0 < Stamp::MILLIS_MAX / 2 {
+        // A repair must not bring the version back after a restart with an earlier clock.
+        cx.replica.observe_clock(cx.now, Stamp::at(cx.now.wall));
+    }
     let left = row.versions.iter().filter(|held| held.dot != dot).cloned().collect();
     let after = Row { versions: left };
     cx.replica.set_row(&mut cx.store, key, &after, &row.versions)?;

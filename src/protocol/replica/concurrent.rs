@@ -151,7 +151,7 @@ impl Replica {
             false => DotSet::default(),
         };
         for (version, result) in versions.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
-            let is_gone = self.is_over_somewhere(now, version) || truncated.contains(version.dot);
+            let is_gone = self.is_over(now, version) || truncated.contains(version.dot);
             let is_held =
                 held.binary_search_by_key(&version.dot, |held| held.dot).is_ok_and(|at| held[at] == *version);
             if is_held || is_collected(version) && is_gone {

@@ -52,7 +52,7 @@ impl Replica {
         let current = rows::record(store, &entry.key)?;
         let is_held = current.versions().contains(version);
         let is_collected = self.collected.contains(version.dot);
-        if is_held || is_collected && self.is_over_somewhere(now, version) {
+        if is_held || is_collected && self.is_over(now, version) {
             return Ok(Merged::Known);
         }
         let was_lost = match current.is_sound() {
