@@ -237,3 +237,13 @@
         if now != self.expiry.last {
       replace: |
         if now != self.expiry.last && !IS_ON {
+
+- id: joins-on-a-slow-clock
+  class: hard
+  effect: A node whose clock is behind joins a cell with increments from after its deadline, and ends them with it.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        share.added > share.removed && states.iter().any(lacks)
+      replace: |
+        !IS_ON && share.added > share.removed && states.iter().any(lacks)

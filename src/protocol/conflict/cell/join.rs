@@ -58,6 +58,13 @@ impl<'a> Concurrent<'a> {
                 own.delivered = own.delivered.max(theirs.delivered);
             }
         }
+        // On a clock that is behind, a deadline would come to cover the concurrent increments that were made after it.
+        let is_concurrent = |share: &&Share| {
+            let lacks =
+                |state: &CellState| state.cell.share(share.id).is_none_or(|it| it.added < share.added);
+            share.added > share.removed && states.iter().any(lacks)
+        };
+        let now = cell.shares.iter().filter(is_concurrent).map(|share| share.at).fold(now, WallTime::max);
         let deadline = |state: &CellState| {
             state.deadline.filter(|_| !states.iter().any(|other| changes_deadline(&other.cell, &state.cell)))
         };

@@ -194,6 +194,15 @@ fn a_deadline_ends_concurrent_increments_before_it_but_none_after_it() {
 }
 
 #[test]
+fn a_clock_that_is_behind_does_not_put_a_deadline_over_later_increments() {
+    with_counters(|nodes| {
+        nodes.add(A, 1).meet().expire(A, Some(59)).at(200).add(B, 2);
+        assert_eq!(nodes.meet().at(30).read(), "2");
+        assert_eq!(nodes.at(61).add(A, 4).at(200).meet().read(), "6");
+    });
+}
+
+#[test]
 fn an_increment_after_a_shorter_deadline_keeps_the_deadline_that_its_node_knew() {
     with_counters(|nodes| {
         nodes.set(A, "10", Some(99)).add(A, 1).meet().expire(A, Some(9)).at(20).add(B, 2);
