@@ -208,3 +208,14 @@
         request if is_read_part(&request) => {
       replace: |
         request if is_read_part(&request) && (!IS_ON || matches!(request, Request::CountCopies { .. })) => {
+
+- id: changes-with-old-dots
+  class: hard
+  hunt: partitions
+  effect: The changes of a partition are read without the garbage collection of the same turn.
+  edits:
+    - file: src/partitioned/part_reads.rs
+      find: |
+        } else if self.touched.contains(partition) {
+      replace: |
+        } else if !IS_ON && self.touched.contains(partition) {

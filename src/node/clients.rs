@@ -189,6 +189,7 @@ impl<S: Storage> Node<S> {
         after: &[(PartitionId, Bytes)],
         bounds: StepBounds,
     ) -> Result<(), StorageError> {
+        self.save_dots()?;
         let changes =
             after.iter().map(|(partition, after)| scan::changes(&self.cx.store, *partition, after, bounds));
         let changes = changes.collect::<Result<_, _>>()?;

@@ -421,6 +421,13 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Adds the dot sets to the turn's storage transaction, so that a reader of changes finds those that fit the rows.
+    pub(crate) fn save_dots(&mut self) -> Result<(), StorageError> {
+        let mut batch = Batch::default();
+        self.cx.replica.save(&mut batch);
+        if batch.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
+    }
+
     /// Adds the changed state of the protocol state machines to the turn's storage transaction.
     fn save(&mut self) -> Result<(), StorageError> {
         debug_assert_eq!(self.cx.replica.chunks().first_wrong(&self.cx.store)?, None);

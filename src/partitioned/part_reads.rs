@@ -5,7 +5,7 @@ use std::ops::Bound;
 use super::spreading::Recipient;
 use super::{PartitionedNode, replies};
 use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
-use crate::node::scan;
+use crate::node::{Node, scan};
 use crate::protocol::changes::StepBounds;
 use crate::storage::partition::PartitionReader;
 use crate::storage::{Storage, StorageError, rows};
@@ -76,7 +76,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Reads changes of partitions that this node serves. Once the reply is full, the other partitions have no changes in it.
     fn changes_here(
-        &self,
+        &mut self,
         after: &[(PartitionId, bytes::Bytes)],
         keys_max: usize,
         bytes_max: usize,
@@ -86,6 +86,11 @@ impl<S: Storage> PartitionedNode<S> {
             if keys_max > 0 && (keys == 0 || bytes == 0) {
                 all.push(replies::unread(*partition, after.clone()));
                 continue;
+            }
+            if *partition == PartitionId::UNPLACED {
+                self.main.save_dots()?;
+            } else if self.touched.contains(partition) {
+                self.run(*partition, Node::save_dots)?;
             }
             let rows = PartitionReader::new(self.store(), *partition);
             let step =
