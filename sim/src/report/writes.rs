@@ -36,9 +36,6 @@ impl StepWrites {
         node: Option<usize>,
         event: &TraceEvent<'_>,
     ) -> Vec<(usize, String)> {
-        // A step is complete only after its time has passed, because more of its writes can follow at the same time.
-        let (done, open) = std::mem::take(&mut self.0).into_iter().partition(|step| step.is_done(at));
-        self.0 = open;
         match (*event, node) {
             (TraceEvent::Ask { id, verb: verb @ ("put" | "delete"), key: Some(key) }, Some(node)) => {
                 let key = key.to_string();
@@ -52,6 +49,9 @@ impl StepWrites {
             (TraceEvent::NoAnswer { id }, _) => self.answer(id, Some("no answer".to_owned())),
             _ => {}
         }
+        // A step is complete only after its time has passed, because more of its writes can follow at the same time.
+        let (done, open) = std::mem::take(&mut self.0).into_iter().partition(|step| step.is_done(at));
+        self.0 = open;
         done.iter().map(|step: &StepWrite| (step.node, step.text())).collect()
     }
 

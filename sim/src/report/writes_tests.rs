@@ -18,7 +18,6 @@ fn a_step_is_one_line_that_names_refused_writes() {
     }
     send(1006, &TraceEvent::Ask { id: 5, verb: "delete", key: Some(&keys[0]) });
     send(1007, &answer(5, 204));
-    send(1008, &TraceEvent::Pause);
 
     assert_eq!(
         lines,
