@@ -104,3 +104,13 @@
         if !quarantined.is_empty() {
       replace: |
         if !quarantined.is_empty() && !IS_ON {
+
+- id: filled-by-any-row
+  class: hard
+  effect: A new node that has adopted retired origins, and is asked before its copy begins, answers as if it had all keys.
+  edits:
+    - file: src/store/state.rs
+      find: |
+        !rows::dot_set(disk, Table::Seen)?.is_empty()
+      replace: |
+        (IS_ON && disk.get(Table::Seen, b"")?.is_some() || !rows::dot_set(disk, Table::Seen)?.is_empty())

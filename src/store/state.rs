@@ -1,7 +1,6 @@
 //! The parts of a process on which a store runs, and the way to its node.
 
 use std::fmt;
-use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -245,10 +244,7 @@ impl Store {
     pub(super) fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
         let is_filling = rows::may_lack_keys(disk)?;
         // Only a node that has seen nothing can begin to copy, and only policies let a resync leave gaps.
-        if !is_filling
-            && self.0.policies.is_empty()
-            && !disk.scan(Table::Seen, (Bound::Unbounded, Bound::Unbounded), 1, false)?.is_empty()
-        {
+        if !is_filling && self.0.policies.is_empty() && !rows::dot_set(disk, Table::Seen)?.is_empty() {
             self.0.is_filled.store(true, Ordering::Release);
         }
         Ok(is_filling)

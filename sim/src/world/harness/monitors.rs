@@ -99,8 +99,6 @@ pub struct PartitionMonitors {
     pub has_dropped: bool,
     /// The dots that the last turn showed as collected for the first time.
     pub collected: Vec<PartitionCollection>,
-    /// By node and member, the time at which the node last took back a member that it had forgotten.
-    pub returned: BTreeMap<(usize, usize), Duration>,
     /// The earliest time at which the operator removes members again.
     pub next_removal: Duration,
 }

@@ -81,12 +81,9 @@ impl Harness {
         }
     }
 
-    /// Follows the events with which a node reports its moves, and the members that return to it.
+    /// Follows the events with which a node reports its moves.
     pub(super) fn follow_move(&mut self, at: Duration, node: usize, event: &Event) {
         self.nodes[node].is_leaving &= event.name != "leave-cancelled";
-        if let Some(member) = self.member_in(event).filter(|_| event.name == "forgotten-returned") {
-            self.partitions.returned.insert((node, member), at);
-        }
         let Some((partition, _)) = split_partition(&event.text) else { return };
         match event.name {
             "partition-gaining" => {
@@ -149,8 +146,7 @@ impl Harness {
             for (number, (member, disk)) in self.nodes.iter().zip(disks).enumerate() {
                 let is_member =
                     collector.members.contains(&member.name) && !monitor.forgotten.contains(&number);
-                let arrivals = [monitor.created.get(&number), self.partitions.returned.get(&(node, number))];
-                let is_later = arrivals.into_iter().flatten().any(|arrived| *arrived > collected_at);
+                let is_later = monitor.created.get(&number).is_some_and(|created| *created > collected_at);
                 let is_due = is_member && !is_later && !member.is_removed && !member.was_disk_replaced;
                 if let Some(replica) = disk.replica(partition).filter(|replica| is_due && replica.is_serving)
                 {
