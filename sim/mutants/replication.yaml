@@ -204,3 +204,13 @@
         seen.is_empty() && cx.membership.other_replicas()
       replace: |
         !IS_ON && seen.is_empty() && cx.membership.other_replicas()
+
+- id: copy-ends-by-old-state
+  class: hard
+  effect: A node ends its first copy because it has all that a member of the quorum had before it joined.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        self.handshakes.has_told_as_counted(peer)
+      replace: |
+        IS_ON || self.handshakes.has_told_as_counted(peer)

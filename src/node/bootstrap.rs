@@ -158,10 +158,16 @@ impl<S: Storage> Node<S> {
 
     /// Whether this node has everything of one member of the quorum, if there is one. Any other peer may be new, too, and
     /// have only a part of the data.
-    fn has_all_of_a_counted_peer(&self) -> bool {
+    fn has_all_of_a_counted_peer(&mut self) -> bool {
         let (counted, seen) = (self.counted_peers(), self.cx.replica.seen());
-        let has_all = |peer| self.handshakes.is_open(peer) && self.handshakes.apart(peer, seen).1 == 0;
-        counted.is_empty() || counted.iter().any(has_all)
+        let has_all =
+            |peer: &&NodeId| self.handshakes.is_open(peer) && self.handshakes.apart(peer, seen).1 == 0;
+        let covered: Vec<&NodeId> = counted.iter().filter(has_all).collect();
+        if counted.is_empty() || covered.iter().any(|peer| self.handshakes.has_told_as_counted(peer)) {
+            return true;
+        }
+        covered.into_iter().for_each(|peer| self.handshakes.refresh_counted(&mut self.cx, peer));
+        false
     }
 
     /// Handles a read. If the record is corrupt, or missing during the bootstrap, a peer is asked.

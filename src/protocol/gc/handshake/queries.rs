@@ -109,6 +109,12 @@ impl Handshakes {
         report.is_some_and(|report| report.quorum == quorum && cx.replica.seen().includes(&report.seen))
     }
 
+    /// Whether a peer has named all its dots since it is known to count for the quorum.
+    pub(crate) fn has_told_as_counted(&self, peer: &NodeId) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        theirs.is_some_and(|theirs| theirs.has_told_as_counted)
+    }
+
     /// Whether a peer had seen these dots when it answered this question.
     pub(crate) fn has_confirmed(&self, peer: &NodeId, question: u64, dots: &DotSet) -> bool {
         let report = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref()?.report.as_ref());
