@@ -70,7 +70,7 @@ impl Harness {
         let forgotten = self.member_in(event).filter(|_| event.name == "member-forgotten");
         let monitor = self.partitions.each.entry(partition).or_default();
         monitor.forgotten.extend(forgotten);
-        monitor.founders += usize::from(event.name == "quorum-founded");
+        monitor.founders += usize::from(matches!(event.name, "quorum-founded" | "quorum-founded-alone"));
         if event.name == "garbage-collected" {
             monitor.unshown.entry(node).or_insert(at);
         }
