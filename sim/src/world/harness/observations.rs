@@ -263,6 +263,12 @@ impl Harness {
                 self.report(at, Site::Log, Some(node), finding);
             }
         }
+        // If one write to the disk can outlast a probe, each may lead to a true suspicion.
+        let is_slow =
+            |member: usize| self.nodes[member].disk.persist_max() >= self.fastest_timing().probe_interval;
+        if matches!(event.name, "member-suspect" | "member-refuted") && member.is_some_and(is_slow) {
+            return;
+        }
         if let Some(finding) = self.membership.views.changed(node, event.name, &event.text) {
             self.report(at, Site::Log, Some(node), finding);
         }
