@@ -42,6 +42,12 @@ pub fn draw(seed: u64, scenario: &Scenario) -> Vec<Timed> {
             _ => {}
         }
     }
+    // Deletes at the first level leave no evidence. Once small bounds have retired its origin, an import may restore a deleted value.
+    let is_held = scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Downgrade(_)));
+    if is_held && scenario.config.stream_credit.is_some() {
+        draw.steps
+            .retain(|timed| !matches!(&timed.step, Step::Call { call, .. } if call.kind == CallKind::Import));
+    }
     draw.steps
 }
 
