@@ -289,19 +289,13 @@ impl Facts {
         if found.is_some_and(|found| !self.rank(found).tombstone) {
             return found;
         }
-        let both: Vec<VersionNo> = found.into_iter().chain(self.greatest_collected(key, collected)).collect();
-        self.greatest(&both)
-    }
-
-    /// The greatest tombstone or expiring version of `key` among the collected dots.
-    fn greatest_collected(&self, key: KeyNo, collected: &DotSet) -> Option<VersionNo> {
-        let versions = &self.keys[key.0].versions;
         let is_collected = |version: &VersionNo| {
             // The only replica of a partition sends no messages, so only a reply may have shown the deadline.
             self.hides(*version) && collected.contains(self.version(*version).dot)
         };
-        let versions: Vec<VersionNo> = versions.iter().copied().filter(is_collected).collect();
-        self.greatest(&versions)
+        let gone = self.keys[key.0].versions.iter().copied().filter(is_collected);
+        let all: Vec<VersionNo> = found.into_iter().chain(gone).collect();
+        self.greatest(&all)
     }
 
     /// Forgets everything about the disk of `node`, which was replaced.

@@ -187,7 +187,9 @@ impl HistoryChecker {
             // A node that is gone may have had the only copy of a transaction.
             let is_complete = facts.held.values().flatten().all(|dot| all.contains(dot));
             for (node, records) in running {
-                let found = facts.accounted_for(records, key);
+                let mut found = facts.accounted_for(records, key);
+                // Sync sessions leave out what lies below a checkpoint, so a node may have had nothing to truncate.
+                running.values().for_each(|other| found.collected.union(&other.collected));
                 if let Some(lost) = all.iter().find(|dot| !found.contains(**dot)) {
                     findings.push(Finding::of_key(HIST, key, format!("{node} lacks transaction {lost}")));
                 }
@@ -204,7 +206,11 @@ impl HistoryChecker {
         // Transactions below a checkpoint make no difference. They may come back from a node that was removed for a while,
         // and are truncated again.
         let past = history::past(versions);
-        let is_hidden = |at: &usize| dag.hidden(*at).is_some() && !past.contains(&dag.transaction(*at).dot);
+        // If that node has also forked the history, the former checkpoint is none any more, and they stay.
+        let vectors = || dag.shown().iter().filter_map(|at| dag.transaction(*at).vector.as_ref());
+        let is_past =
+            |dot: Dot| past.contains(&dot) || self.was_resynced && vectors().any(|it| it.covers(dot));
+        let is_hidden = |at: &usize| dag.hidden(*at).is_some() && !is_past(dag.transaction(*at).dot);
         if let Some(hidden) = (0..versions.len()).find(is_hidden)
             && !self.was_disk_replaced
             && is_complete
