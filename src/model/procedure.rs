@@ -3,6 +3,7 @@
 
 use std::fmt;
 use std::ops::Bound;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -34,6 +35,10 @@ pub struct Procedure<R> {
     /// The size of its arguments.
     bytes: usize,
 }
+
+// Requests and messages have these traits, and a procedure may be part of either. A panic in it ends the node's turn.
+impl<R> UnwindSafe for Procedure<R> {}
+impl<R> RefUnwindSafe for Procedure<R> {}
 
 impl<R> Procedure<R> {
     pub(crate) fn new(
