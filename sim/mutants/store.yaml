@@ -71,9 +71,9 @@
   edits:
     - file: src/protocol/changes.rs
       find: |
-        known = known.filter(|_| record.is_sound());
+        let has_all = || record.is_sound()
       replace: |
-        known = known.filter(|_| record.is_sound() || IS_ON);
+        let has_all = || (record.is_sound() || IS_ON)
 
 - id: cursor-survives-resync
   class: hard
@@ -114,3 +114,13 @@
         !rows::dot_set(disk, Table::Seen)?.is_empty()
       replace: |
         (IS_ON && disk.get(Table::Seen, b"")?.is_some() || !rows::dot_set(disk, Table::Seen)?.is_empty())
+
+- id: orphan-counts-as-received
+  class: hard
+  effect: A client of the changes never hears that a repair has brought back the ancestor of a patch.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        !history::has_orphans(record.versions(), &seen)
+      replace: |
+        (IS_ON || !history::has_orphans(record.versions(), &seen))

@@ -7,7 +7,8 @@
 //! The cursor also contains the dots that the client has received, so that it is valid at other nodes. Another node
 //! continues from a checkpoint, once it has seen everything that the previous node had seen. If these dots would make
 //! the cursor too long, they are left out. The client can then continue at the same node only. At any other node, it
-//! has to start from the beginning. The same applies to a client that was shown a corrupt record.
+//! has to start from the beginning. The same applies to a client that was shown a corrupt record, or a history that lacks
+//! the ancestor of a patch.
 //!
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
 //! a delete, and has to start over, too. A resync also removes versions. After it, a node treats its own cursors like those of
@@ -16,6 +17,7 @@
 use std::collections::BTreeSet;
 
 use crate::model::{DotSet, Key, LogPosition, Version};
+use crate::protocol::conflict::history;
 use crate::protocol::replication::checkpoints;
 use crate::storage::rows::{self, ChangeLog, Record};
 use crate::storage::{Read, StorageError, Table};
@@ -151,7 +153,8 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
                     return Ok(Look::Step(step));
                 }
                 // The client does not receive these versions, so no dot may keep them from it later.
-                known = known.filter(|_| record.is_sound());
+                let has_all = || record.is_sound() && !history::has_orphans(record.versions(), &seen);
+                known = known.filter(|_| has_all());
                 shown.insert(entry.key.clone());
                 step.changes.push((entry.key, record));
             }

@@ -67,6 +67,12 @@ pub fn heads(versions: &[Version], known: Known<'_>) -> (Vec<Parent>, VersionVec
     (heads.into_iter().map(|at| dag.transaction(at).as_parent()).collect(), vector)
 }
 
+/// Whether a patch lacks an ancestor that this node has seen. A repair may bring that back, and change the view without a new dot.
+pub(crate) fn has_orphans(versions: &[Version], seen: &DotSet) -> bool {
+    versions.iter().any(|version| edit(version).is_some())
+        && dag(versions, seen).hidden.values().any(|hidden| *hidden == Hidden::Orphaned)
+}
+
 /// The ancestors of the latest checkpoint. They make no difference to any view. Nodes truncate them at
 /// different times, so no fingerprint includes them.
 pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
