@@ -37,6 +37,7 @@ impl Harness {
     /// requested.
     pub fn inspected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         match self.inspections.pop_front().expect("an inspection was ordered") {
+            Inspection::Judge(_) if self.awaits_turn(at, records) => self.membership.tables.clear(),
             Inspection::Judge(phase) => self.judge_phase(at, phase, records),
             Inspection::Detected { node, phase } => {
                 self.judge_member_tables(at, phase);
@@ -54,6 +55,21 @@ impl Harness {
                 }
             }
         }
+    }
+
+    /// Puts the end of a phase off if the replicas differ while a turn is under way. That turn may have joined concurrent versions,
+    /// and only says so when it ends.
+    fn awaits_turn(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) -> bool {
+        let ends = self.nodes.iter().map(|node| node.busy_until).max().unwrap_or_default();
+        if ends <= at || !self.may_collect(at) || self.oracle.agree(&self.by_name(records)) {
+            return false;
+        }
+        let (RunState::InSync { until, .. } | RunState::Idle(IdlePeriod { until, .. })) = &mut self.progress
+        else {
+            return false;
+        };
+        *until = ends + Duration::from_millis(1);
+        true
     }
 
     fn judge_phase(&mut self, at: Duration, phase: Phase, records: &BTreeMap<usize, Dump>) {

@@ -205,11 +205,17 @@ impl Harness {
     /// end get no time.
     pub(super) fn await_joined_versions(&mut self, at: Duration) {
         let timing = self.slowest_timing();
-        let may_collect = self.membership.calm_since.is_some_and(|since| at < since + COLLECTION_MAX);
-        if may_collect && let RunState::InSync { until, .. } = &mut self.progress {
+        if self.may_collect(at)
+            && let RunState::InSync { until, .. } = &mut self.progress
+        {
             *until =
                 (at + (timing.catchup_interval + timing.probe_interval * 5).min(OBSERVATION_MAX)).max(*until);
         }
+    }
+
+    /// Whether something that the faults have left may still wait for its garbage collection.
+    pub(super) fn may_collect(&self, at: Duration) -> bool {
+        self.membership.calm_since.is_some_and(|since| at < since + COLLECTION_MAX)
     }
 
     /// Time to copy all writes of the run over one stream. With a stream credit of one entry, each entry takes a round
