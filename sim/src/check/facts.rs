@@ -80,6 +80,8 @@ pub struct Floor {
 /// Facts about one node.
 #[derive(Debug, Default)]
 pub struct NodeFacts {
+    /// The GC cuts on its disk when that was last read.
+    pub(crate) collected: DotSet,
     /// The latest timestamp among the versions that the node provably held.
     pub stamp: Stamp,
     /// The dots that the node's last pull request listed as seen.
@@ -106,6 +108,8 @@ pub struct Facts {
     pub orphaned: DotSet,
     /// The latest time that any clock may have shown so far, if that is known.
     pub(crate) fastest_clock: Option<WallTime>,
+    /// The GC cuts of disks that were replaced. A resync may have copied the evidence of their deletes, and not the cut.
+    pub(crate) lost_cuts: DotSet,
     node_names: Vec<String>,
     nodes: Vec<NodeFacts>,
     key_numbers: BTreeMap<Key, KeyNo>,
@@ -291,7 +295,8 @@ impl Facts {
         }
         let is_collected = |version: &VersionNo| {
             // The only replica of a partition sends no messages, so only a reply may have shown the deadline.
-            self.hides(*version) && collected.contains(self.version(*version).dot)
+            let dot = self.version(*version).dot;
+            self.hides(*version) && (collected.contains(dot) || self.lost_cuts.contains(dot))
         };
         let gone = self.keys[key.0].versions.iter().copied().filter(is_collected);
         let all: Vec<VersionNo> = found.into_iter().chain(gone).collect();

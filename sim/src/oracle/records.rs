@@ -43,6 +43,10 @@ impl Oracle {
         let node = self.facts.node_number(node);
         let mut corrupt = std::mem::take(&mut self.facts.node_mut(node).corrupt);
         let is_resyncing = self.facts.node_mut(node).is_resyncing;
+        if self.corrupted_record.is_none() {
+            let collected = std::mem::take(&mut self.facts.node_mut(node).collected);
+            self.facts.lost_cuts.union(&collected);
+        }
         self.facts.forget_cluster_floors();
         self.facts.forget(node);
         // If only another record was corrupted, earlier corrupt records are still on the disk, and a resync goes on. If
@@ -203,6 +207,7 @@ impl Oracle {
     /// Checks that no record of a node is older than the node's floor for that key, then raises the floors.
     fn judge_records(&mut self, sighting: Sighting, records: &Dump) {
         self.reach(sighting.at);
+        self.facts.node_mut(sighting.node).collected.clone_from(&records.collected);
         self.facts.orphaned.union(&records.orphaned);
         self.judge_multi_version_records(sighting, records);
         self.facts.claim_pulled(sighting.node);
