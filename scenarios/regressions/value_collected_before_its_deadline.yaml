@@ -1,5 +1,6 @@
 about: >
   The nodes collect a delete, so their GC cuts have the dot of a value with a deadline, too. That value must stay until then.
+  Hazards: D22.
 seed: 1
 
 cluster:
