@@ -1,16 +1,18 @@
 about: >
   A node began to copy the data of its only peer, whose disk was then lost. Nothing was left to copy, and the node waited
   for it for ever.
-seed: 5
+seed: 1
 
 cluster:
-  nodes: [a, b]
-
-network: { delay: 1ms..5ms, loss: 18.5% }
-disks: { persist: 1ms..5ms }
+  nodes: a
+  later: b
 
 timeline:
-  - 0s place =4 c/=1@site=x
-  - 0s put a k1 v1
-  - 1s crash a
-  - 1s wipe a
+  - 1s put a k red
+  - 2s isolate a on step
+  - 2s join b
+  - 4s crash a
+  - 4s wipe a
+  - 4s heal
+  - 5s restart a
+  - 20s list b "" is 0

@@ -49,6 +49,7 @@ pub mod scenarios {
         "import_repeated_after_deletes",
         "removed_site_keeps_its_writes",
         "rules_differ_for_long",
+        "new_owners_wait_for_the_old_one",
     ];
 
     /// One of these scenarios. It is the same for all kinds of disks.
