@@ -8,7 +8,8 @@ use std::sync::Mutex;
 use anyhow::{Context, Result};
 
 use super::hunt::{Kill, Small};
-use super::{ALL, Class, Mutant, source};
+use super::{ALL, Class, HuntingGround, Mutant, source};
+use crate::plan::RANDOM_PLACEMENT;
 
 const INTRODUCTION: &str = "\
 # Known bugs, and how soon the simulator finds them
@@ -20,7 +21,7 @@ A *mutant* is a known bug that is built into the node on purpose. It shows that 
 [hazards](hazards.md) lists those.
 
 Each mutant is switched on alone. The simulator then plays random runs in the fast world, from seed 0, until one
-fails. It shrinks this run to the few steps that are needed.
+fails. It shrinks this run to the few steps that are needed. The run counts only if it passes without the mutant.
 
 | class | limit |
 |---|---|
@@ -62,22 +63,29 @@ pub fn table(ids: &[&str], report: impl Fn(&str) + Sync) -> Result<(String, bool
         loop {
             let next = queue.lock().expect("no thread panics with it").pop_front();
             let Some(mutant) = next else { return Ok(()) };
-            let kill = hunt_in_a_process(&program, Some(mutant))?;
+            let mut kill = hunt_in_a_process(&program, Some(mutant))?;
+            if let Some(words) = kill.as_ref().and_then(|kill| replay_words(mutant, kill))
+                && !passes_unmodified(&program, &words)?
+            {
+                report(&format!("this run also fails without {}: just sim {}", mutant.id, words.join(" ")));
+                kill = None;
+            }
             report(&format!("{:<26} {}", mutant.id, kill.as_ref().map_or("survives".to_owned(), found_by)));
             hunted.lock().expect("no thread panics with it").push(Hunted { mutant, kill });
         }
     };
     let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    std::thread::scope(|scope| {
+    let unmodified = std::thread::scope(|scope| {
+        let unmodified = ids.is_empty().then(|| scope.spawn(|| hunt_in_a_process(&program, None)));
         let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
-        threads.into_iter().try_for_each(|thread| thread.join().expect("a hunt does not panic"))
+        threads.into_iter().try_for_each(|thread| thread.join().expect("a hunt does not panic"))?;
+        unmodified.map(|thread| thread.join().expect("a hunt does not panic")).transpose()
     })?;
     let mut hunted = hunted.into_inner().expect("no thread panicked with it");
     hunted.sort_by_key(|row| ALL.iter().position(|mutant| mutant.id == row.mutant.id));
     let mut text = markdown(&hunted);
     let mut is_good = hunted.iter().all(|row| row.kill.is_some());
-    if ids.is_empty() {
-        let failure = hunt_in_a_process(&program, None)?;
+    if let Some(failure) = unmodified {
         is_good &= failure.is_none();
         text.push_str(&match failure {
             None => format!(
@@ -97,6 +105,22 @@ fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<K
     let output = command.arg("hunt").stderr(Stdio::inherit()).output().context("cannot start the hunt")?;
     let text = String::from_utf8_lossy(&output.stdout);
     serde_json::from_str(&text).with_context(|| format!("the hunt ended with {}: {text}", output.status))
+}
+
+/// The arguments of `sim` that play the run of a kill again. `None` if a test found the mutant, and not a run.
+fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
+    let scenario = match mutant.hunt {
+        HuntingGround::Membership | HuntingGround::Storage => return None,
+        HuntingGround::Runs => kill.scenario.as_deref(),
+        HuntingGround::Partitions => kill.scenario.as_deref().or(Some(RANDOM_PLACEMENT)),
+    };
+    let words = [format!("seed={}", kill.seed), "world=fast".to_owned()];
+    Some(words.into_iter().chain(scenario.map(|name| format!("scenario={name}"))).collect())
+}
+
+fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
+    let output = source::command(program, None).args(words).args(["quiet", "no-shrink"]).output();
+    Ok(output.context("cannot play the run without a mutant")?.status.success())
 }
 
 fn found_by(kill: &Kill) -> String {

@@ -26,3 +26,22 @@ fn the_table_shows_how_a_mutant_was_found_and_which_one_survived() {
     );
     assert!(text.contains("1 of 2 mutants were found."), "{text}");
 }
+
+#[test]
+fn the_run_of_a_kill_is_played_again_in_the_same_kind_of_cluster() {
+    let words = |hunt, scenario: Option<&str>| {
+        let mutant = ALL.iter().find(|mutant| mutant.hunt == hunt).unwrap();
+        let (scenario, text) = (scenario.map(str::to_owned), String::new());
+        let kill =
+            Kill { scenario, seed: 7, signature: text.clone(), violation: text, seconds: 0.0, small: None };
+        replay_words(mutant, &kill).map(|words| words.join(" "))
+    };
+
+    assert_eq!(words(HuntingGround::Runs, None).unwrap(), "seed=7 world=fast");
+    assert_eq!(
+        words(HuntingGround::Partitions, None).unwrap(),
+        "seed=7 world=fast scenario=random-placement"
+    );
+    assert_eq!(words(HuntingGround::Partitions, Some("x")).unwrap(), "seed=7 world=fast scenario=x");
+    assert_eq!(words(HuntingGround::Storage, None), None);
+}
