@@ -41,6 +41,8 @@ pub struct SimNode {
     pub isolate_on: Option<Point>,
     /// Whether the disk was ever replaced. Other nodes may then have data about this node that its disk has lost.
     pub was_disk_replaced: bool,
+    /// Whether the node has begun its bootstrap and not ended it.
+    pub(super) is_bootstrapping: bool,
     /// Number of starts so far.
     pub starts: u64,
     pub started_at: Duration,
@@ -111,6 +113,7 @@ impl SimNode {
             is_removed: false,
             isolate_on: None,
             was_disk_replaced: false,
+            is_bootstrapping: false,
             starts: 0,
             started_at: Duration::ZERO,
             busy_until: Duration::ZERO,

@@ -9,11 +9,13 @@
 
 use std::time::Duration;
 
+use reknit::model::Request;
 use reknit::node::settings::Timing;
 
 use super::Harness;
+use super::clients::ClientRequest;
 use super::moves::{MOVES_INTERVAL, MOVES_MAX};
-use super::nodes::NodePower;
+use super::nodes::{NodePower, SimNode};
 use super::progress::{IdlePeriod, Inspection, RunState};
 use super::script::Cue;
 use crate::check::{Phase, membership};
@@ -188,6 +190,9 @@ impl Harness {
         if in_sync {
             let after_millis = (at - since).as_millis() as u64;
             self.trace.record(at, None, &TraceEvent::Agree { after_millis });
+            if phase == Phase::Quiet && !self.oracle.has_rules() {
+                self.remove_awaited_members(at);
+            }
             // Frames that are still in transit may start another pull stream. The replicas must stay in sync in spite
             // of it.
             let until = self.links.last_arrival().max(at) + self.observation_time();
@@ -198,6 +203,22 @@ impl Harness {
             let order = self.inspect(Inspection::Judge(phase));
             self.orders.push_back(order);
             self.progress = RunState::Over;
+        }
+    }
+
+    /// A bootstrap ends only with the data of a member of the quorum. After lost disks, the last such member may be one whose
+    /// departure was lost, too. An operator then has to remove it.
+    fn remove_awaited_members(&mut self, at: Duration) {
+        let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
+        let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
+        for node in waiting.collect::<Vec<_>>() {
+            for member in 0..self.nodes.len() {
+                let is_known = self.collections.gone.get(&(node, member)).is_some_and(Option::is_some);
+                if is_known && is_absent(&self.nodes[member]) {
+                    let request = Request::Remove { id: self.nodes[member].settings.id.clone(), force: true };
+                    self.send_request(at, node, ClientRequest::operator("remove", request));
+                }
+            }
         }
     }
 
