@@ -158,6 +158,9 @@ impl TurnObserver for OutputReporter {
                 state.harness.answered(at, id, reply);
             }
         }
+        if std::mem::take(&mut machine.has_failed_sync) {
+            state.harness.recovered(at, self.node, &machine.dump());
+        }
         state.judge_turn(at, self.node);
         if let Some(collection) = state.harness.take_new_collection() {
             let machines = &state.machines;

@@ -52,6 +52,8 @@ pub(super) struct FullMachine {
     pub(super) replies: BTreeMap<u64, Reply>,
     /// Number of syncs of the disk when its records were last shown to trace observers.
     pub(super) shown_at_sync: u64,
+    /// Whether a sync has failed since the last complete turn. Its writes may become durable with the next one.
+    pub(super) has_failed_sync: bool,
 }
 
 impl SharedWorld {
@@ -64,6 +66,7 @@ impl SharedWorld {
             reader: None,
             replies: BTreeMap::new(),
             shown_at_sync: 0,
+            has_failed_sync: false,
         };
         let machines = harness.names().map(machine).collect();
         let state = Mutex::new(FullState { harness, machines });
@@ -110,6 +113,7 @@ impl SharedWorld {
         let machine = &mut state.machines[node];
         if boundary == Boundary::IoError {
             machine.disk.end_process();
+            machine.has_failed_sync = true;
         }
         machine.disk.power_off();
         machine.stop();

@@ -199,6 +199,9 @@ impl Harness {
     }
 
     fn event_logged(&mut self, at: Duration, node: usize, event: &Event) {
+        if matches!(event.name, "bootstrap-started" | "bootstrap-finished") {
+            self.nodes[node].is_bootstrapping = event.name == "bootstrap-started";
+        }
         self.follow_member(at, node, event);
         self.follow_move(at, node, event);
         self.follow_level(at, node, event, self.member_in(event));
@@ -319,6 +322,11 @@ impl Harness {
         self.lose_requests(at, node);
         self.show_records(at, node, remaining);
         self.partitions.has_dropped = self.oracle.dumped(at, &self.nodes[node].name, remaining);
+    }
+
+    /// A node has ended its first turn after a failed sync. Its disk may now have writes that it lacked at the crash.
+    pub(crate) fn recovered(&mut self, at: Duration, node: usize, disk: &Dump) {
+        self.partitions.has_dropped |= self.oracle.dumped(at, &self.nodes[node].name, disk);
     }
 
     /// A node left its cluster, and its process ended.
