@@ -57,6 +57,8 @@ pub(crate) struct StoreClient {
     pub redis: RedisService,
     pub runtime: Arc<RoundRuntime>,
     pub memory: ClientMemory,
+    /// The tags of its memory when the call began. The checks use the same ones.
+    pub tags: BTreeMap<Vec<u8>, Tag>,
     /// Whether it asks again until it has a complete answer.
     pub is_patient: bool,
 }
@@ -191,7 +193,7 @@ impl StoreClient {
             PartAction::Add(amount) => Mutation::increment(key, *amount),
             PartAction::Check => Mutation::check(key),
         };
-        match (guard, self.memory.lock().tags.get(key)) {
+        match (guard, self.tags.get(key)) {
             (None, _) => mutation,
             (Some(Guard::AsRead), Some(tag)) => mutation.if_tag(*tag),
             (Some(_), _) => mutation.if_absent(),

@@ -162,8 +162,8 @@ impl Harness {
             open.start = Some(self.note_start(at, &open, disks));
             let StoreProcess { store, redis, runtime, .. } = &self.calls.processes[&node];
             let (store, memory, is_patient) = (store.clone(), self.calls.memory.clone(), open.is_final);
-            let client =
-                StoreClient { store, redis: redis.clone(), runtime: runtime.clone(), memory, is_patient };
+            let (redis, tags) = (redis.clone(), memory.lock().tags.clone());
+            let client = StoreClient { store, redis, runtime: runtime.clone(), memory, tags, is_patient };
             runtime.spawn(Box::pin(client.run(id, open.call.kind.clone())));
             self.calls.open.insert(id, open);
         }
