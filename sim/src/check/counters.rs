@@ -22,6 +22,7 @@ pub struct CounterChecker {
     keys: BTreeMap<Key, CounterFacts>,
     /// Whether a node left or was removed, or others believed so. Increments that only this node had may be lost.
     had_departure: bool,
+    had_disk_loss: bool,
     /// Increments without an answer, by operation.
     open: BTreeMap<u64, Increment>,
 }
@@ -84,17 +85,25 @@ impl CounterChecker {
 
     /// A disk was replaced and now has `records`. Increments that neither it nor any other disk has are lost.
     pub fn disk_replaced(&mut self, records: &Dump, others: &[(&str, Dump)]) {
+        self.had_disk_loss = true;
+        self.count_lost(&others.iter().map(|(_, disk)| disk).chain([records]));
+    }
+
+    fn count_lost<'a>(&mut self, disks: &(impl Iterator<Item = &'a Dump> + Clone)) {
         for (key, facts) in &mut self.keys {
-            let disks = others.iter().map(|(_, disk)| disk).chain([records]);
-            let found = value(key, disks);
+            let found = value(key, disks.clone());
             let acked: i64 = facts.acked.values().sum();
             let unanswered = facts.submitted - acked;
             facts.lost = facts.lost.max(acked - (found - unanswered));
         }
     }
 
-    /// A node has dropped its replica. The others must have the increments that it acknowledged.
-    pub(crate) fn handed_off(&mut self, node: &str) {
+    /// A node has dropped its replica. The `others` must have the increments that it acknowledged, unless a disk was lost:
+    /// its confirmation may still have been on the way.
+    pub(crate) fn handed_off(&mut self, node: &str, others: &[(&str, Dump)]) {
+        if self.had_disk_loss {
+            self.count_lost(&others.iter().map(|(_, disk)| disk));
+        }
         for facts in self.keys.values_mut() {
             let sum = facts.acked.remove(node).unwrap_or_default();
             *facts.acked.entry(HANDED_OFF.to_owned()).or_default() += sum;

@@ -69,7 +69,7 @@ impl Oracle {
         }
         self.histories.handed_off(node);
         self.siblings.forget(node);
-        self.counters.handed_off(node);
+        self.counters.handed_off(node, others);
         self.cells.may_lose_versions();
         let node = self.facts.node_number(node);
         self.facts.forget(node);
@@ -97,7 +97,9 @@ impl Oracle {
     ) {
         let AccountedFor { seen, seen_alone, orphaned } = accounted;
         let retired = collected.retired();
-        if !seen.includes_retired(retired) && !seen_alone.includes_retired(retired) {
+        // A write may have reached the member after its last report, and its writer may have lost it since. A resync follows.
+        let may_differ = self.tally.has(CountedEvent::DiskReplaced);
+        if !may_differ && !seen.includes_retired(retired) && !seen_alone.includes_retired(retired) {
             let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
             self.report(SAFE_GC, sighting, None, |_| {
                 format!("retired origins of which {member} has not seen the same dots")

@@ -98,6 +98,11 @@ impl Tally {
         self.0[event as usize] += times as u64;
     }
 
+    /// Whether an event has happened.
+    pub(super) fn has(&self, event: CountedEvent) -> bool {
+        self.0[event as usize] > 0
+    }
+
     /// The counts by name. Lists events that never happened with 0.
     pub fn counts(&self) -> BTreeMap<&'static str, u64> {
         NAMES.into_iter().zip(self.0).collect()

@@ -147,7 +147,10 @@ impl Harness {
                 let is_member =
                     collector.members.contains(&member.name) && !monitor.forgotten.contains(&number);
                 let is_later = monitor.created.get(&number).is_some_and(|created| *created > collected_at);
-                let is_due = is_member && !is_later && !member.is_removed && !member.was_disk_replaced;
+                let entered = self.collections.gone.get(&(node, number));
+                let was_gone = entered.is_some_and(|at| at.is_none_or(|at| at > collected_at));
+                let is_due =
+                    is_member && !is_later && !was_gone && !member.is_removed && !member.was_disk_replaced;
                 if let Some(replica) = disk.replica(partition).filter(|replica| is_due && replica.is_serving)
                 {
                     self.oracle.judge_collection(at, &collection, &member.name, &replica.accounted_for());
