@@ -170,6 +170,21 @@ impl<S: Storage> Node<S> {
         false
     }
 
+    /// The reachable peers whose word counts if they lack a key. A member outside the quorum may still be copying data itself.
+    /// If no other member is in the quorum, those count that have most of what this node lacks.
+    fn informed_peers(&self) -> Vec<NodeId> {
+        let (counted, seen) = (self.counted_peers(), self.cx.replica.seen());
+        let mut peers = self.cx.membership.reachable();
+        if counted.is_empty() {
+            let lead = |peer: &NodeId| self.handshakes.apart(peer, seen).1;
+            let most = peers.iter().map(lead).max().unwrap_or(0);
+            peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty()));
+        } else {
+            peers.retain(|peer| counted.contains(peer));
+        }
+        peers
+    }
+
     /// Handles a read. If the record is corrupt, or missing during the bootstrap, a peer is asked.
     pub(super) fn on_get(&mut self, id: RequestId, key: Key) -> Result<(), StorageError> {
         let instead = match rows::record(&self.cx.store, &key)? {
@@ -184,11 +199,8 @@ impl<S: Storage> Node<S> {
         if instead == Refusal::Corrupt {
             self.quarantine(&key)?;
         }
-        // A member outside the quorum may still be copying data itself, and would answer that the key is absent.
-        let counted = self.counted_peers();
-        let may_answer =
-            |peer: &NodeId| self.handshakes.is_open(peer) && (counted.is_empty() || counted.contains(peer));
-        let peers: Vec<NodeId> = self.cx.membership.reachable().into_iter().filter(may_answer).collect();
+        let mut peers = self.informed_peers();
+        peers.retain(|peer| self.handshakes.is_open(peer));
         if peers.is_empty() || !self.reads.has_space() {
             self.cx.out.reply(id, Reply::Refused(instead));
             return Ok(());
