@@ -284,3 +284,15 @@
       replace: |
         let is_soon_over = !version.is_live_at(cx.now.wall.0.saturating_add(60_000));
         cx.replica.is_over(cx.now, version) && !is_far || IS_ON && is_soon_over && self.elsewhere.contains(dot)
+
+- id: quarantine-without-resync
+  class: hard
+  effect: A node that has lost a version counts it as seen again, although a peer has collected it in the meantime.
+  edits:
+    - file: src/node/peers.rs
+      find: |
+        self.handshakes.settle_all(cx);
+      replace: |
+        if !IS_ON {
+            self.handshakes.settle_all(cx);
+        }

@@ -219,3 +219,16 @@
         } else if self.touched.contains(partition) {
       replace: |
         } else if !IS_ON && self.touched.contains(partition) {
+
+- id: drop-beside-quarantine
+  class: hard
+  hunt: partitions
+  effect: A node drops its replica although the only other copy of a record is in quarantine.
+  edits:
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        covered.clone_from(whole);
+      replace: |
+        if !IS_ON {
+            covered.clone_from(whole);
+        }

@@ -214,3 +214,13 @@
         self.handshakes.has_told_as_counted(peer)
       replace: |
         IS_ON || self.handshakes.has_told_as_counted(peer)
+
+- id: asks-an-empty-peer
+  class: hard
+  effect: A node that copies its data calls a key absent, because another node that copies lacks it too.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty()));
+      replace: |
+        peers.retain(|peer| IS_ON || lead(peer) == most && (most > 0 || !seen.is_empty()));

@@ -124,3 +124,15 @@
         !history::has_orphans(record.versions(), &seen)
       replace: |
         (IS_ON || !history::has_orphans(record.versions(), &seen))
+
+- id: cursor-survives-quarantine
+  class: hard
+  effect: A client of the changes keeps a corrupt key after the node has learned that it was deleted.
+  edits:
+    - file: src/protocol/replica/quarantine.rs
+      find: |
+        self.invalidate_positions(&mut batch);
+      replace: |
+        if !IS_ON {
+            self.invalidate_positions(&mut batch);
+        }

@@ -233,6 +233,8 @@ impl<S: Storage> Node<S> {
             cx.out.event(Level::Warn, "record-corrupt", text);
             // The chunk's digest was computed again, so a sync session finds everything else that is missing there.
             self.sessions.hurry();
+            // A peer may have collected the lost version. Only a resync then tells this node what has become of it.
+            self.handshakes.settle_all(cx);
         }
         Ok(())
     }

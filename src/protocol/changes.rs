@@ -11,8 +11,8 @@
 //! the ancestor of a patch.
 //!
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
-//! a delete, and has to start over, too. A resync also removes versions. After it, a node treats its own cursors like those of
-//! another node.
+//! a delete, and has to start over, too. A resync also removes versions, and so does the end of a quarantine without a repair. After
+//! either, a node treats its own cursors like those of another node.
 
 use std::collections::BTreeSet;
 

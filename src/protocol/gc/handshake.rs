@@ -69,6 +69,8 @@ struct PeerHandshake {
     /// Whether this node must resync from the peer first.
     is_behind: bool,
     asking: Option<(DotSetKind, DotAssembly)>,
+    /// The question of a handoff that the peer has not answered yet.
+    question: Option<u64>,
     /// Time at which this node last sent its state to the peer.
     told: Option<Instant>,
     /// Time of the next attempt to open the handshake.
@@ -198,6 +200,12 @@ impl Handshakes {
         let open = told.origin;
         let Handshake { has_unconfirmed, quorum, owners, .. } = told;
         let question = if told.answer { 0 } else { told.question };
+        // Only a corrupt record takes dots out of `seen`. A handoff must not count on those.
+        if let Some(whole) = &whole
+            && handshake.question.take_if(|asked| *asked == question).is_some()
+        {
+            covered.clone_from(whole);
+        }
         let report =
             whole.clone().map(|seen| StateReport { seen, has_unconfirmed, quorum, open, question, owners });
         let at_once = whole;
@@ -340,6 +348,11 @@ impl Handshakes {
     /// Stops the exchange of data with all peers, or resumes it.
     pub fn suspend(&mut self, cx: &mut Context<impl Storage>, is_suspended: bool) {
         self.is_suspended = is_suspended;
+        self.settle_all(cx);
+    }
+
+    /// Opens or closes the handshakes with all peers according to the current states.
+    pub(crate) fn settle_all(&mut self, cx: &mut Context<impl Storage>) {
         let peers: Vec<NodeId> = self.by_peer.keys().cloned().collect();
         for peer in peers {
             self.settle(cx, &peer);
@@ -373,6 +386,7 @@ impl Handshakes {
 
     /// Sends this node's state to a peer and asks for the peer's state. `question` is a random number.
     pub fn question_state(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
+        self.by_peer.entry(peer.clone()).or_default().question = Some(question);
         self.tell_with(cx, peer, true, question);
     }
 

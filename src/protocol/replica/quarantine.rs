@@ -76,6 +76,10 @@ impl Replica {
                 batch.remove(Table::Quarantine, key.as_bytes());
             }
         }
+        if !batch.is_empty() {
+            // A client that follows the changes may have been shown these keys as corrupt, and no entry would correct that.
+            self.invalidate_positions(&mut batch);
+        }
         store.apply(batch)?;
         let has_more = page.len() == LIFTED_MAX;
         Ok(page.into_iter().last().filter(|_| has_more))
