@@ -296,3 +296,15 @@
         if !IS_ON {
             self.handshakes.settle_all(cx);
         }
+
+- id: retirement-ends-quarantine
+  class: hard
+  effect: A key whose only copy is corrupt counts as absent once its origin is retired.
+  edits:
+    - file: src/protocol/gc/retirement.rs
+      find: |
+        cx.replica.pin_quarantine(&mut cx.store, retired)?;
+      replace: |
+        if !IS_ON {
+            cx.replica.pin_quarantine(&mut cx.store, retired)?;
+        }

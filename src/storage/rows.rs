@@ -44,7 +44,7 @@ pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
     quarantined_stamp,
 };
-pub(crate) use quarantine::{is_orphan, remove_orphan, restorable};
+pub(crate) use quarantine::{is_orphan, pin_quarantined, remove_orphan, restorable};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
 pub(crate) use sets::gc_watermarks_after;
 pub use sets::{

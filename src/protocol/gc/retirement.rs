@@ -70,6 +70,7 @@ impl Retirement {
         }
         let Some(retired) = retired else { return Ok(()) };
         if first_collectable(cx)?.is_none_or(|generation| generation >= retired.below) {
+            cx.replica.pin_quarantine(&mut cx.store, retired)?;
             cx.replica.retire(retired);
             cx.replica.prune_retired(&mut cx.store)?;
             cx.out.count("origins_retirements", 1);

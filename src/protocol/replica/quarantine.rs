@@ -3,6 +3,7 @@
 //! Reads, streams and the scrub test the checksum of each record. The dots of a corrupt one leave `seen`.
 
 use super::*;
+use crate::model::Retired;
 
 impl Replica {
     /// Moves a corrupt record to quarantine. Its readable versions form the new record. The dots of the unreadable
@@ -50,6 +51,23 @@ impl Replica {
         }
         self.quarantine(store, key)?;
         Ok(Cow::Owned(rows::record(store, key)?))
+    }
+
+    /// Keeps the records in quarantine whose lost dots are about to be retired. No member has these versions, but `seen` will
+    /// contain their dots, as if they had been deleted.
+    pub(crate) fn pin_quarantine(
+        &self,
+        store: &mut impl Storage,
+        retired: Retired,
+    ) -> Result<(), StorageError> {
+        let is_lost = |dot: &Dot| dot.origin.generation() < retired.below && !self.seen.contains(*dot);
+        let mut batch = Batch::default();
+        for key in rows::quarantine(store, Bound::Unbounded, usize::MAX)? {
+            if rows::quarantined_dots(store, &key)?.iter().any(is_lost) {
+                rows::pin_quarantined(store, &mut batch, &key)?;
+            }
+        }
+        if batch.is_empty() { Ok(()) } else { store.apply(batch) }
     }
 
     /// Removes records from quarantine that no peer can replace: this node has seen all their dots again, but got no

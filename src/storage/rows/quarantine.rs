@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::cursor::Cursor;
 use super::*;
+use crate::model::Origin;
 
 /// Replaces a corrupt record. `dots` are the dots of its versions.
 ///
@@ -55,6 +56,16 @@ pub(in crate::storage) fn put_quarantined(batch: &mut Batch, key: &Key, mut reco
     }
     record.extend_from_slice(&(lost.len() as u32).to_be_bytes());
     batch.put(Table::Quarantine, key.as_bytes(), record);
+}
+
+/// Adds a dot that no node issues to the lost dots of `key`. Only a new version then ends its quarantine.
+pub(crate) fn pin_quarantined(store: &impl Read, batch: &mut Batch, key: &Key) -> Result<(), StorageError> {
+    let mut lost = quarantined_dots(store, key)?;
+    let mut record = store.get(Table::Quarantine, key.as_bytes())?.unwrap_or_default().to_vec();
+    record.truncate(record.len().saturating_sub(lost.len() * 16 + 4));
+    lost.push(Dot { origin: Origin(u64::MAX), seq: Dot::SEQ_MAX });
+    put_quarantined(batch, key, record, &lost);
+    Ok(())
 }
 
 /// Returns at most `limit` keys in quarantine, starting at `from`.
