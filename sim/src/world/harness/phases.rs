@@ -190,8 +190,9 @@ impl Harness {
         if in_sync {
             let after_millis = (at - since).as_millis() as u64;
             self.trace.record(at, None, &TraceEvent::Agree { after_millis });
-            if phase == Phase::Quiet && !self.oracle.has_rules() {
-                self.remove_awaited_members(at);
+            if phase == Phase::Quiet {
+                // A bootstrap ends only with the data of a member of the quorum. After lost disks, none of them may be left.
+                self.remove_departed_members(at, |node| node.is_bootstrapping);
             }
             // Frames that are still in transit may start another pull stream. The replicas must stay in sync in spite
             // of it.
@@ -206,11 +207,14 @@ impl Harness {
         }
     }
 
-    /// A bootstrap ends only with the data of a member of the quorum. After lost disks, the last such member may be one whose
-    /// departure was lost, too. An operator then has to remove it.
-    fn remove_awaited_members(&mut self, at: Duration) {
+    /// Removes members whose departure a node has missed, as an operator would if that node waits for them. With placement
+    /// rules, the operator always does.
+    pub(super) fn remove_departed_members(&mut self, at: Duration, waits: impl Fn(&SimNode) -> bool) {
+        if self.oracle.has_rules() {
+            return;
+        }
         let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
-        let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
+        let waiting = self.judged_nodes().into_iter().filter(|node| waits(&self.nodes[*node]));
         for node in waiting.collect::<Vec<_>>() {
             for member in 0..self.nodes.len() {
                 let is_known = self.collections.gone.get(&(node, member)).is_some_and(Option::is_some);
