@@ -66,6 +66,10 @@ pub struct CollectionMonitor {
     pub gone: BTreeMap<(usize, usize), Option<Duration>>,
     /// A garbage collection that has not been judged yet, because the world must first read all disks.
     pub new: Option<NewCollection>,
+    /// The time of that collection. A node without reachable peers shows its dots only when it meets one.
+    pub(super) new_at: Duration,
+    /// By node, the time of its first garbage collection since its last handshake.
+    pub(super) unshown: BTreeMap<usize, Duration>,
 }
 
 impl CollectionMonitor {

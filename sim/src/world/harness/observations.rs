@@ -172,8 +172,10 @@ impl Harness {
         }
         if let Message::Handshake(Handshake { collected, .. }) = message {
             let dots = self.collections.add(collected.told());
+            let collected_at = self.collections.unshown.remove(&node).unwrap_or(at);
             if !dots.is_empty() {
                 self.collections.new = Some(NewCollection { node, dots });
+                self.collections.new_at = collected_at;
             }
         }
         let name = &self.nodes[node].name;
@@ -201,6 +203,9 @@ impl Harness {
     fn event_logged(&mut self, at: Duration, node: usize, event: &Event) {
         if matches!(event.name, "bootstrap-started" | "bootstrap-finished") {
             self.nodes[node].is_bootstrapping = event.name == "bootstrap-started";
+        }
+        if event.name == "garbage-collected" {
+            self.collections.unshown.entry(node).or_insert(at);
         }
         self.follow_member(at, node, event);
         self.follow_move(at, node, event);
@@ -301,10 +306,12 @@ impl Harness {
         for (number, (member, seen)) in
             self.nodes.iter().zip(seen).enumerate().take(self.scenario.nodes.len())
         {
-            let returned = self.collections.gone.get(&(collection.node, number));
-            let is_member = matches!(member.power, NodePower::On | NodePower::Off)
-                && !member.is_removed
-                && returned != Some(&Some(at));
+            let entered = self.collections.gone.get(&(collection.node, number)).copied().flatten();
+            let collected_at = self.collections.new_at;
+            // A member that is down enters the table without an event.
+            let is_later = entered.map_or(collected_at < at, |entered| entered >= collected_at);
+            let is_member =
+                matches!(member.power, NodePower::On | NodePower::Off) && !member.is_removed && !is_later;
             if is_member && !member.was_disk_replaced && known.contains(&member.name) {
                 self.oracle.judge_collection(at, &collected, &member.name, &seen);
             }
