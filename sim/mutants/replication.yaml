@@ -221,6 +221,6 @@
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty()));
+        peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
       replace: |
-        peers.retain(|peer| IS_ON || lead(peer) == most && (most > 0 || !seen.is_empty()));
+        peers.retain(|peer| IS_ON || lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));

@@ -178,7 +178,10 @@ impl<S: Storage> Node<S> {
         if counted.is_empty() {
             let lead = |peer: &NodeId| self.handshakes.apart(peer, seen).1;
             let most = peers.iter().map(lead).max().unwrap_or(0);
-            peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty()));
+            // A digest may be all that is known of a peer's data.
+            let differs =
+                |peer: &NodeId| self.pulls.digest(peer).is_some_and(|theirs| theirs != seen.digest());
+            peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
         } else {
             peers.retain(|peer| counted.contains(peer));
         }

@@ -159,7 +159,6 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
             status
               reply #0: a/1.1 clock 0.0, 0 dots
             get l
-              send b: read-ask
               send c: read-ask
         "#]],
     );
