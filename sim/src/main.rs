@@ -106,12 +106,11 @@ fn run_or_sweep(options: &Run, is_verbose: bool) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
         return run_with_mutant(id);
     }
-    let has_placement = options.scenario.as_deref() == Some(plan::RANDOM_PLACEMENT);
-    let scenario = options.scenario.as_deref().filter(|_| !has_placement).map(load).transpose()?;
+    let drawn = options.scenario.as_deref().and_then(plan::random_runs_named);
+    let scenario = options.scenario.as_deref().filter(|_| drawn.is_none()).map(load).transpose()?;
     let of_seed = |seed| match &scenario {
         Some(scenario) => plan::materialise(scenario, seed),
-        None if has_placement => plan::random_run_with_placement(seed),
-        None => plan::random_run(seed),
+        None => drawn.unwrap_or(plan::random_run)(seed),
     };
     if options.is_sweep() {
         return run_sweep(options, &of_seed);
@@ -167,8 +166,9 @@ fn run_one(
             print(&format!("{}\n", scenario.about))?;
         }
         let printer = EventPrinter::new(stdout(), scenario.all_nodes().cloned().collect());
-        let printer = printer
-            .with_writes(options.scenario.as_deref().is_some_and(|name| name != plan::RANDOM_PLACEMENT));
+        let printer = printer.with_writes(
+            options.scenario.as_deref().is_some_and(|name| plan::random_runs_named(name).is_none()),
+        );
         let width = console::Term::stdout().size_checked().map(|(_, columns)| columns);
         run_options.observer = Some(Box::new(printer.within(width)));
     } else if !options.json && !options.quiet {

@@ -8,6 +8,7 @@ mod calls;
 pub mod catalogue;
 mod cells;
 mod clients;
+mod dense;
 mod faults;
 pub mod kinds;
 mod materialise;
@@ -32,6 +33,17 @@ pub const RUN_TIME: Duration = Duration::from_secs(60);
 
 /// Stands for [`random_run_with_placement`] where the command line expects the name of a scenario.
 pub const RANDOM_PLACEMENT: &str = "random-placement";
+/// Stands for the runs of [`dense`] in the same way.
+const RANDOM_DENSE: &str = "random-dense";
+
+/// The function that draws the random runs of this name. Returns `None` for any other name, such as that of a scenario.
+pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
+    match name {
+        RANDOM_PLACEMENT => Some(random_run_with_placement),
+        RANDOM_DENSE => Some(dense::dense_run),
+        _ => None,
+    }
+}
 
 /// Groups of faults that change which data must survive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
