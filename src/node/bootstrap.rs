@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{Ack, Key, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Ack, DotSet, Key, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::pull::Filling;
 use crate::protocol::replication::read_repair::READ_PATIENCE;
@@ -84,6 +84,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn end_bootstrap_if_done(&mut self) -> Result<(), StorageError> {
         let has_enough = self.bootstrap.is_some() && self.has_all_of_a_counted_peer();
         let is_all_lost = self.bootstrap.is_some() && self.has_no_member_data();
+        let awaits_source = self.bootstrap.is_some() && !is_all_lost && self.awaits_complete_source();
         let Some(bootstrap) = &mut self.bootstrap else { return Ok(()) };
         let progress = self.pulls.progress();
         let is_equal = self.pulls.has_peer_with(self.cx.replica.seen_digest());
@@ -105,6 +106,9 @@ impl<S: Storage> Node<S> {
                     "no entry has arrived for 30 s; keys that are missing here are read from other members";
                 self.cx.out.event(Level::Warn, "bootstrap-stalled", text.into());
             }
+        }
+        if awaits_source {
+            return Ok(());
         }
         let serves = is_recent_in || is_through || is_cut_off || is_alone;
         if self.cx.membership.me().mode == Mode::Syncing && serves {
@@ -130,6 +134,24 @@ impl<S: Storage> Node<S> {
         let text = format!("received {} entries; accepting writes", progress.moved);
         self.cx.out.event(Level::Info, "bootstrap-finished", text);
         Ok(())
+    }
+
+    /// Whether this is a replica of a partition without a quorum, and another node may have keys that it lacks. After new
+    /// rules, no replica counts yet, and some may be unfinished copies. It needs all data of a finished one, or else of all.
+    fn awaits_complete_source(&self) -> bool {
+        if !self.settings.is_partition || !self.counted_peers().is_empty() {
+            return false;
+        }
+        let Some(holders) = self.handshakes.holders() else { return true };
+        let (membership, seen) = (&self.cx.membership, self.cx.replica.seen());
+        let has_all = |peer| self.handshakes.is_open(peer) && self.handshakes.apart(peer, seen).1 == 0;
+        let is_finished = |peer| {
+            membership.member(peer).is_some_and(|member| member.mode != Mode::Syncing)
+                && self.handshakes.apart(peer, &DotSet::default()).1 > 0
+        };
+        let is_apart = |peer| membership.member(peer).is_some() && !membership.takes_data_from(peer);
+        !holders.iter().any(|peer| has_all(peer) && is_finished(peer))
+            && !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
     }
 
     /// Whether every member is known to be empty: the only disk with data was lost before it had sent any.
@@ -172,7 +194,7 @@ impl<S: Storage> Node<S> {
 
     /// The reachable peers whose word counts if they lack a key. A member outside the quorum may still be copying data itself.
     /// If no other member is in the quorum, those count that have most of what this node lacks.
-    fn informed_peers(&self) -> Vec<NodeId> {
+    pub(super) fn informed_peers(&self) -> Vec<NodeId> {
         let (counted, seen) = (self.counted_peers(), self.cx.replica.seen());
         let mut peers = self.cx.membership.reachable();
         if counted.is_empty() {

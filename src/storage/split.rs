@@ -2,7 +2,7 @@
 //!
 //! This happens at the start of a node, before it serves. Each new partition is a part of an old one, or of the keys that no
 //! rule covered. It gets the rows of its keys, and what the node had seen and garbage-collected. Its replica can therefore
-//! go on as if nothing had changed.
+//! go on as if nothing had changed. The parts of an unfinished copy are unfinished, too.
 //!
 //! The rows are copied first and deleted afterwards, in bounded steps. After a crash, the copy of a partition begins again, or
 //! its deletion continues.
@@ -137,6 +137,9 @@ fn copy(
         if let Some(identity) = rows::identity(&from)? {
             let identity = rows::Identity { boot_count: 0, quorum: QuorumState::Outside, ..identity };
             rows::put_identity(&mut batch, &identity);
+        }
+        if rows::may_lack_keys(&from)? {
+            rows::put_filling(&mut batch, true);
         }
         rows::ChangeLog::load(&from)?.put_end(&mut batch);
         store.apply(placed(*target, batch))?;

@@ -78,6 +78,11 @@ impl Handshakes {
         cx.membership.knows_members() && self.holders.is_some()
     }
 
+    /// The other nodes that may hold keys of the partition, once they are known.
+    pub(crate) fn holders(&self) -> Option<&[NodeId]> {
+        self.holders.as_deref()
+    }
+
     /// The nodes that may hold keys of the partition, but are not among its members.
     fn outside_holders(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
         let members = cx.membership.counted();
