@@ -165,6 +165,19 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
 }
 
 #[test]
+fn a_quorum_read_during_a_bootstrap_needs_a_peer_with_data_to_call_a_key_absent() {
+    let is_answered = |lines: &str| {
+        let copying = "b: table\nb: meet\nc: table\nc: meet\nc: ping ahead";
+        transcript(&format!("{copying}\n{lines}")).contains("reply #0")
+    };
+
+    assert!(!is_answered("get l ack=1"));
+    assert!(is_answered("get l ack=1\nc: read-tell"));
+    assert!(!is_answered("get l ack=2\nb: read-tell"));
+    assert!(is_answered("get l ack=2\nb: read-tell\nc: read-tell"));
+}
+
+#[test]
 fn a_step_is_complete_once_all_parts_have_arrived() {
     check(
         "

@@ -100,14 +100,16 @@ impl<S: Storage> Node<S> {
         if asked > members && !needed.is_majority {
             self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
         } else if asked <= 1 {
-            let reply = self.read(&key)?;
-            self.cx.out.reply(id, reply);
+            self.on_get(id, key)?;
         } else if !self.reads.has_space() {
             let limit = crate::protocol::replication::read_repair::READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
         } else {
             let ends_at = self.cx.now.mono + timeout;
             self.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
+            if self.may_lack_keys() && !needed.is_majority {
+                self.reads.set_informed(id, self.informed_peers());
+            }
         }
         Ok(())
     }

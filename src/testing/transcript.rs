@@ -7,7 +7,7 @@
 //! ```text
 //! set probe 500ms | set read-only | set credit 1 | set oldest      before everything else
 //! meet b c                          connects peers without new data; not shown
-//! put k red [ack=2] [ttl=10s] [timeout=1s], delete k, get k, status, leave
+//! put k red [ack=2] [ttl=10s] [timeout=1s], delete k, get k [ack=2], status, leave
 //! after 500ms                       fires timers; each output shows its millisecond
 //! b: table [answer] [member…]       b's own record is included, as b/1.0 by default
 //! b: ping [ahead] [member…]         with the digest of a's `seen`, or with another one
@@ -18,6 +18,7 @@
 //! b: step 0 part 0 VERSION, VERSION
 //! b: step-end 0 parts 1 [seen b1..2]   the last step says what b has seen; `empty`: b has no data
 //! b: ask 1 k b1 a1                  also: b: answer [a1], to a's last question
+//! b: read-tell                      b lacks the key of a's last read
 //! b: refuse REASON
 //! b: again                          repeats b's last message
 //! restart | wipe                    power loss between two turns, on the same or an empty disk
@@ -112,7 +113,7 @@ struct PeerIds {
     handshake_id: u64,
     /// The nonce of the node's last ping to this peer.
     nonce: u64,
-    /// The number of the node's last vote request to this peer.
+    /// The number of the node's last vote request or read request to this peer.
     poll: u64,
     /// The number of this peer's last pull.
     taking: u64,
@@ -326,6 +327,9 @@ impl Play {
                 key: key(at),
                 pair: [a, b].map(|dot| self.origins.dot(dot)),
             }),
+            ("read-tell", []) => {
+                Message::ReadReply(ReadReply { poll: known.poll, entries: Vec::new(), ahead: Vec::new() })
+            }
             ("answer", []) => Message::VoteReply(VoteReply { poll: known.poll, first: None }),
             ("answer", [dot]) => {
                 Message::VoteReply(VoteReply { poll: known.poll, first: Some(self.origins.dot(dot)) })
@@ -384,6 +388,7 @@ impl Play {
             Message::Pull(Pull { request, .. }) => peer.giving = *request,
             Message::StepEnd(StepEnd { position, .. }) => peer.position = Some(*position),
             Message::VoteRequest(VoteRequest { poll, .. }) => peer.poll = *poll,
+            Message::ReadRequest(request) => peer.poll = request.poll,
             Message::Handshake(Handshake { handshake_id, .. }) => peer.handshake_id = *handshake_id,
             _ => {}
         }
