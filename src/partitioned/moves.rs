@@ -5,6 +5,7 @@
 //! dropped only with the agreement of all owners and all other replicas (see [`crate::protocol::replication::handoff`]).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::time::Duration;
 
 use itertools::Itertools;
@@ -27,6 +28,8 @@ pub(super) const ALONE_AFTER: Duration = Duration::from_secs(30);
 const DELETED_ROWS_MAX: usize = 1000;
 /// Pause between two such turns.
 const DELETE_PAUSE: Duration = Duration::from_millis(5);
+/// Maximum number of corrupt records of a dropped replica that the log names.
+const DROPPED_KEYS_NAMED_MAX: usize = 100;
 
 /// Maximum number of reasons in the status for which keys cannot be reached.
 const UNSERVED_REASONS_MAX: usize = 3;
@@ -380,6 +383,7 @@ impl<S: Storage> PartitionedNode<S> {
             self.wakeups.remove(&(at, partition));
         }
         self.answer_for_dropped(now, partition)?;
+        self.report_dropped_quarantine(partition)?;
         self.watchers.on_dropped(partition);
         self.touched.remove(&partition);
         self.dropped.insert(partition);
@@ -390,6 +394,18 @@ impl<S: Storage> PartitionedNode<S> {
         self.has_unsaved_readable |= held.is_readable;
         self.main.store_mut().whole_mut().apply(batch)?;
         self.report_handoff("partition-lost", partition, "this node has dropped it");
+        Ok(())
+    }
+
+    /// Names the corrupt records of a dropped replica. The owners know nothing of such a key unless they have a sound copy.
+    fn report_dropped_quarantine(&mut self, partition: PartitionId) -> Result<(), StorageError> {
+        let replica = PartitionReader::new(self.store(), partition);
+        for key in rows::quarantine(&replica, Bound::Unbounded, DROPPED_KEYS_NAMED_MAX)? {
+            let text = format!(
+                "{partition}: dropped the corrupt record of {key}; if the key is now absent, restore it from a backup"
+            );
+            self.report(Level::Warn, "corrupt-record-dropped", text);
+        }
         Ok(())
     }
 

@@ -309,6 +309,26 @@ fn the_events_of_a_move_name_sources_and_owners() {
     assert_eq!(lines, expected);
 }
 
+#[test]
+fn a_handoff_names_the_corrupt_record_that_it_drops() {
+    let mut cluster = before_a_move();
+    let partition = placement(&mut cluster).partitions()[0];
+    cluster.crash('a');
+    let mut disk =
+        PartitionStore::new(Box::new(crate::storage::memory::Memory::new(cluster.backup('a'))), partition);
+    let mut damage = crate::storage::Batch::default();
+    damage.put(crate::storage::Table::Records, b"k", [0; 64]);
+    disk.apply(damage).unwrap();
+    cluster.replace_disk('a', Some(disk.take().tables().clone()));
+    cluster.start('a');
+
+    cluster.run(secs(20));
+
+    let named = cluster.events.iter().filter(|(.., event)| event.name == "corrupt-record-dropped");
+    let texts: Vec<&str> = named.map(|(.., event)| event.text.as_str()).collect();
+    assert!(matches!(texts[..], [text] if text.contains("record of k;")), "{texts:?}");
+}
+
 /// The reason why the first partition waits, as a node shows it.
 fn waits_for(cluster: &mut PartitionedCluster, at: char) -> String {
     let Reply::Partitions(views) = cluster.ask(at, Request::Partitions { without: None }) else { panic!() };
