@@ -232,3 +232,26 @@
         if !IS_ON {
             covered.clone_from(whole);
         }
+
+- id: split-ends-the-copy
+  class: hard
+  hunt: partitions
+  effect: After new rules, a node that was still copying serves its partitions as complete.
+  edits:
+    - file: src/storage/split.rs
+      find: |
+        if rows::may_lack_keys(&from)? {
+      replace: |
+        if !IS_ON && rows::may_lack_keys(&from)? {
+
+- id: departs-without-comparison
+  class: hard
+  hunt: partitions
+  effect: A node drops the only copy of a truncated value on which a patch depends.
+  edits:
+    - file: src/node/last_comparison.rs
+      find: |
+        && !self.last_comparison.is_done
+      replace: |
+        && !IS_ON
+        && !self.last_comparison.is_done

@@ -55,11 +55,12 @@ impl<S: Storage> Node<S> {
     }
 
     pub(super) fn leave_if_done(&mut self) {
+        let is_compared = !self.awaits_last_comparison();
         let Some(mut leaving) = self.leaving.take() else { return };
         let objection = if self.cx.membership.count() == 1 {
             let keys = self.cx.replica.chunks().root().keys;
             (keys > 0).then(|| format!("this node is the only member, and no other node has its {keys} keys"))
-        } else if self.is_confirmed(&mut leaving) {
+        } else if self.is_confirmed(&mut leaving) && is_compared {
             None
         } else if self.cx.now.mono < leaving.at_latest {
             self.leaving = Some(leaving);

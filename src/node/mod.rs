@@ -9,6 +9,7 @@ pub mod buggify;
 mod clients;
 mod disk_full;
 mod expiry;
+mod last_comparison;
 mod leaving;
 mod level;
 mod partition;
@@ -75,6 +76,7 @@ pub struct Node<S> {
     reads: Reads,
     quorum_join: QuorumJoin,
     handoff: Handoff,
+    last_comparison: last_comparison::LastComparison,
     /// Start of the chunk that the scrub checks next.
     scrub_at: Vec<u8>,
     /// `None` in the replica of a partition. Its node decides when it scrubs.
@@ -186,6 +188,7 @@ impl<S: Storage> Node<S> {
             retirement: Retirement::new(collector::interval(timing.tombstone_grace), now),
             quorum_join: QuorumJoin::new(now, &timing),
             handoff: Handoff::default(),
+            last_comparison: last_comparison::LastComparison::default(),
             pulls: Pulls::new(timing, settings.stream_credit, now),
             votes,
             handshakes,
@@ -331,6 +334,7 @@ impl<S: Storage> Node<S> {
         self.confirm_votes()?;
         self.announce_origin();
         self.quorum_join.look(&mut self.cx, &mut self.handshakes);
+        self.compare_before_departure()?;
         self.hand_off_if_done();
         // A change of this node's own record is sent in the same turn, too.
         self.tick_membership();

@@ -187,6 +187,21 @@ impl Sessions {
         self.manual_syncs.push_back(ManualSync { asked_by: id, peer, scope: Scope { prefix, dry_run } });
     }
 
+    /// Whether a session with this peer can be opened now.
+    pub(crate) fn has_room_for(&self, peer: &NodeId) -> bool {
+        !self.by_peer.contains_key(peer) && self.by_peer.len() < SESSIONS_MAX
+    }
+
+    /// Opens a session over all keys. There must be room for it.
+    pub(crate) fn compare_all(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        handshakes: &Handshakes,
+        peer: &NodeId,
+    ) -> Result<(), StorageError> {
+        self.open(cx, handshakes, peer, Scope::default(), None)
+    }
+
     /// A peer opens a session.
     ///
     /// # Errors
@@ -322,7 +337,7 @@ impl Sessions {
             if !reachable.contains(&manual_sync.peer) {
                 let text = format!("{} is not connected for replication; try again later", manual_sync.peer);
                 cx.out.reply(manual_sync.asked_by, Reply::Refused(Refusal::Member(text)));
-            } else if self.by_peer.contains_key(&manual_sync.peer) || self.by_peer.len() >= SESSIONS_MAX {
+            } else if !self.has_room_for(&manual_sync.peer) {
                 self.manual_syncs.push_back(manual_sync);
             } else {
                 let (peer, asked_by) = (manual_sync.peer, Some(manual_sync.asked_by));

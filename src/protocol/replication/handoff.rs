@@ -38,6 +38,8 @@ pub struct Handoff {
     /// The end of the question, or the time of the next one.
     next: Instant,
     waits_for: String,
+    /// Whether the node has yet to compare its histories with an owner.
+    awaits_comparison: bool,
 }
 
 impl Handoff {
@@ -47,6 +49,17 @@ impl Handoff {
         if self.owners != owners {
             *self = Handoff { owners, next: self.next, ..Handoff::default() };
         }
+    }
+
+    /// The owners, while this node is not one of them.
+    pub(crate) fn owners(&self) -> Option<&BTreeSet<NodeId>> {
+        self.owners.as_ref()
+    }
+
+    /// Sets whether the node has yet to compare its histories with an owner. It keeps its replica until then.
+    pub(crate) fn await_comparison(&mut self, awaits_comparison: bool) {
+        self.awaits_comparison = awaits_comparison;
+        self.question = self.question.filter(|_| !awaits_comparison);
     }
 
     /// Whether the node is waiting for answers.
@@ -95,6 +108,7 @@ impl Handoff {
         self.next = now + cx.membership.timing().probe_interval;
         match missing(cx, handshakes, owners, None) {
             Some(reason) => self.waits_for = reason,
+            None if self.awaits_comparison => self.waits_for = "a sync session with an owner".into(),
             None => {
                 let question = cx.rng.next_u64().max(1);
                 (self.question, self.next) = (Some(question), now + ASKING_MAX);
