@@ -94,6 +94,10 @@ impl Membership {
             return;
         }
         if self.peers.len() >= self.members_max {
+            // Otherwise, nodes with full tables would keep replacing each other's oldest records.
+            if self.is_oldest_removed(&record) {
+                return;
+            }
             self.drop_oldest_removed();
         }
         if record.state == MemberState::Alive {

@@ -78,6 +78,13 @@ impl Membership {
         }
     }
 
+    /// Whether this is the record of a removed member, and older than all such records in the table.
+    pub(super) fn is_oldest_removed(&self, record: &Member) -> bool {
+        let mut removed = self.others().filter(|member| member.state >= MemberState::Left);
+        record.state >= MemberState::Left
+            && removed.all(|member| (record.joined, &record.id) < (member.joined, &member.id))
+    }
+
     /// Drops the oldest record of a removed member.
     pub(super) fn drop_oldest_removed(&mut self) {
         let removed = self.peers.iter().filter(|(_, peer)| peer.member.state >= MemberState::Left);

@@ -446,6 +446,19 @@ fn a_node_beyond_the_limit_is_refused_with_the_reason() {
 }
 
 #[test]
+fn a_full_table_keeps_the_latest_removed_members_in_any_order() {
+    for order in [["b", "c", "d"], ["d", "c", "b"], ["c", "d", "b"]] {
+        let mut table = load(Vec::new()).with_members_max(2);
+
+        for name in order {
+            table.merge(at(0), record(name, 1, 0, MemberState::Left), &mut Outbox::default());
+        }
+
+        assert_eq!(table.in_states(&[MemberState::Left]), [id("c"), id("d")], "{order:?}");
+    }
+}
+
+#[test]
 fn an_old_name_of_a_renamed_node_leaves_unless_somebody_answers() {
     let known = ["b", "c"].map(|name| record(name, 1, 0, MemberState::Alive)).to_vec();
     let mut table = load(known).with_old_names(vec![id("b"), id("c")]);
