@@ -12,7 +12,7 @@ network:  { delay: 1ms..10ms, loss: 2% }
 workload: { clients: 3, keys: 30, rate: 30/s, mix: put 7 get 2 delete 1 }
 
 timeline:
-  - 0.5s  put a k/1..300
+  - 3s    put a k/1..300           # a refuses writes while it copies the first ones of b
   - 5s    join c
   - 5s    join d
   - 5s    join e

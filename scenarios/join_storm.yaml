@@ -12,7 +12,7 @@ clocks:   { skew: any of 0ms..500ms }
 workload: { clients: 2, keys: 20, rate: 15/s, mix: put 6 get 3 delete 1 }
 
 timeline:
-  - 0.5s  put a k/1..200
+  - 2.8s  put a k/1..200           # a refuses writes while it copies the first ones of b
   - 3s    join c
   - 3s    join d
   - 3s    join e
