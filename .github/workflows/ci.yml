@@ -14,7 +14,7 @@ jobs:
   run:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
       - name: Install nightly Rust, for libFuzzer
@@ -33,6 +33,10 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [interfaces, random, placement, dense, scenarios, long, actors, processes, releases, fuzz, counts, mutants]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -40,12 +44,12 @@ jobs:
           fetch-depth: 0
       - name: Install nightly Rust, for libFuzzer
         run: rustup toolchain install nightly --profile minimal
-      - run: .ci/nightly
+      - run: .ci/nightly ${{ matrix.part }}
       - name: Keep the inputs and runs that failed
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: failures
+          name: failures-${{ matrix.part }}
           path: |
             fuzz/artifacts
             target/sim
