@@ -17,7 +17,7 @@ use super::promises::BOUNDED;
 /// Number of measurements in the timeline of a run.
 const SAMPLES: u32 = 64;
 /// Runs with a shorter timeline are too short to judge growth.
-const JUDGED_FROM: Duration = Duration::from_secs(24 * 3600);
+pub(crate) const JUDGED_FROM: Duration = Duration::from_secs(24 * 3600);
 /// Growth that is always allowed, in bytes.
 const SLACK_BYTES: u64 = 1024;
 

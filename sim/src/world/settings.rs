@@ -1,16 +1,20 @@
 //! Settings of simulated nodes: the scenario's configuration on top of shortened timers.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use reknit::model::{Address, Bounds, NodeId};
 use reknit::node::Settings;
 use reknit::node::settings::Timing;
 
-use crate::scenario::{NodeConfig, Scenario};
+use crate::check::bounded::JUDGED_FROM;
+use crate::scenario::{NodeConfig, Scenario, Step};
 
 /// Interval between two checks of a chunk's digest. Checks dominate the cost of an idle node, so they are
 /// rare.
 pub const SCRUB_INTERVAL: Duration = Duration::from_secs(2);
+/// Maximum number of such checks during a timeline. One of more than eleven days has a longer interval.
+const SCRUBS_MAX: u32 = 500_000;
 /// Limits so small that a short run reaches them. They apply if the scenario sets `stream_credit`.
 const SMALL_BOUNDS: Bounds = Bounds {
     ranges_per_origin: 4,
@@ -35,10 +39,10 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
         let seeds = addresses.iter().take(scenario.nodes.len()).enumerate();
         let seeds = seeds.filter(|(other, _)| *other != node).map(|(_, seed)| seed.clone()).collect();
         let mut settings = Settings::new(id, addresses[node].clone(), seeds);
-        settings.timing = timing(&scenario.config);
+        settings.timing = timing(&scenario.config, SCRUB_INTERVAL.max(scenario.end() / SCRUBS_MAX));
         if let Some(credit) = scenario.config.stream_credit {
             settings.stream_credit = credit;
-            settings.bounds = SMALL_BOUNDS;
+            settings.bounds = small_bounds(scenario);
         }
         if let Some(window) = scenario.config.bootstrap_window {
             settings.bootstrap_window = window;
@@ -54,13 +58,32 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
     scenario.all_nodes().enumerate().map(of).collect()
 }
 
+/// In a run that is judged for growth, the records of former members must reach a limit, too. Its member tables have room for
+/// four times the largest cluster.
+fn small_bounds(scenario: &Scenario) -> Bounds {
+    if scenario.end() < JUDGED_FROM {
+        return SMALL_BOUNDS;
+    }
+    let mut members: BTreeSet<&String> = scenario.nodes.iter().collect();
+    let mut largest = members.len();
+    for timed in &scenario.timeline {
+        match &timed.step {
+            Step::Join(node) | Step::Restart(node) => members.insert(node),
+            Step::Leave(node) | Step::Remove(node) => members.remove(node),
+            _ => continue,
+        };
+        largest = largest.max(members.len());
+    }
+    Bounds { members: SMALL_BOUNDS.members.min(largest * 4), ..SMALL_BOUNDS }
+}
+
 /// The address of the node called `name`.
 pub fn address(name: &str) -> Address {
     Address::new(&format!("{name}:{PORT}")).expect("a node's name is a host")
 }
 
 /// Timers are shorter than in production, so that most of them fire many times in a minute of virtual time.
-fn timing(config: &NodeConfig) -> Timing {
+fn timing(config: &NodeConfig, scrub_interval: Duration) -> Timing {
     let or = |chosen: Option<Duration>, millis| chosen.unwrap_or(Duration::from_millis(millis));
     let gossip_interval_min = or(config.gossip_interval_min, 1_000);
     Timing {
@@ -77,7 +100,7 @@ fn timing(config: &NodeConfig) -> Timing {
         forget_after: config.forget_after.unwrap_or(Duration::from_secs(30 * 24 * 3600)),
         throttle_delay: Duration::from_millis(5),
         fetch_delay: Duration::from_millis(2),
-        scrub_interval: Some(SCRUB_INTERVAL),
+        scrub_interval: Some(scrub_interval),
         tombstone_grace: or(config.tombstone_grace, 4_000),
     }
 }
