@@ -80,6 +80,7 @@ impl Process {
             store.persist()?;
         }
         world.state().machines[node].reader = Some(store.engine().reader());
+        world.disk_opened(node);
         let placement = world.state().harness.placement_of(node);
         let mut running = AnyNode::open(store, start, placement, clock.now())?;
         let mut observer = OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new() };
@@ -157,9 +158,6 @@ impl TurnObserver for OutputReporter {
                 machine.replies.insert(id, reply.clone());
                 state.harness.answered(at, id, reply);
             }
-        }
-        if std::mem::take(&mut machine.has_failed_sync) {
-            state.harness.recovered(at, self.node, &machine.dump());
         }
         state.judge_turn(at, self.node);
         if let Some(collection) = state.harness.take_new_collection() {

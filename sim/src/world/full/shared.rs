@@ -52,7 +52,7 @@ pub(super) struct FullMachine {
     pub(super) replies: BTreeMap<u64, Reply>,
     /// Number of syncs of the disk when its records were last shown to trace observers.
     pub(super) shown_at_sync: u64,
-    /// Whether a sync has failed since the last complete turn. Its writes may become durable with the next one.
+    /// Whether a sync has failed since the disk was last opened. Its writes may become durable with the next start.
     pub(super) has_failed_sync: bool,
 }
 
@@ -120,6 +120,17 @@ impl SharedWorld {
         let remaining = machine.dump();
         state.harness.crashed(at, node, boundary, &remaining);
         state.judge_turn(at, node);
+    }
+
+    /// A process has opened its disk. After a failed sync, the harness must see it before the node changes it: a start
+    /// deletes the rows of a replica that the failed turn has dropped.
+    pub(super) fn disk_opened(&self, node: usize) {
+        let at = self.at();
+        let state = &mut *self.state();
+        if std::mem::take(&mut state.machines[node].has_failed_sync) {
+            state.harness.recovered(at, node, &state.machines[node].dump());
+            state.judge_turn(at, node);
+        }
     }
 
     /// A node left its cluster, and its process ended.

@@ -331,7 +331,7 @@ impl Harness {
         self.partitions.has_dropped = self.oracle.dumped(at, &self.nodes[node].name, remaining);
     }
 
-    /// A node has ended its first turn after a failed sync. Its disk may now have writes that it lacked at the crash.
+    /// A node has opened its disk after a failed sync. The disk may now have writes that it lacked at the crash.
     pub(crate) fn recovered(&mut self, at: Duration, node: usize, disk: &Dump) {
         self.partitions.has_dropped |= self.oracle.dumped(at, &self.nodes[node].name, disk);
     }
