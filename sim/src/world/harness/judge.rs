@@ -143,13 +143,13 @@ impl Harness {
 
     /// Checks that no node has requested a pull stream since `since`, when the replicas were in sync.
     ///
-    /// A garbage collection ends handshakes, and the next handshake may begin with a pull stream. The check therefore
-    /// applies only if no garbage collection has happened for a while.
+    /// A garbage collection or a retirement ends handshakes. A node then pulls from a peer until a probe brings its digest.
+    /// The check therefore applies only if neither has happened for a while.
     pub(super) fn judge_pulls(&mut self, at: Duration, since: Duration) {
         let rounds = u32::try_from(self.judged_nodes().len()).unwrap_or(u32::MAX);
         let probes = NO_PULL_PROBES.max(rounds.saturating_mul(NO_PULL_ROUNDS));
         let allowance = self.slowest_timing().probe_interval * probes;
-        if self.traffic.pulls > 0 && self.collections.last + allowance < since {
+        if self.traffic.pulls > 0 && self.collections.last.max(self.traffic.retired_at) + allowance < since {
             let text =
                 format!("{} pull streams were requested although all replicas agree", self.traffic.pulls);
             self.report(at, Site::Phase(Phase::Idle), None, Finding::new(QUIET, text));

@@ -21,6 +21,19 @@ pub struct Traffic {
     pub pulls: u64,
     /// Time of the last handshake message between two nodes. The smaller number is first, the replica last.
     pub handshakes: BTreeMap<(usize, usize, PartitionId), Duration>,
+    /// By node and replica, the retired origins in its last handshake.
+    retired: BTreeMap<(usize, PartitionId), Retired>,
+    /// Time at which a replica last retired origins.
+    pub retired_at: Duration,
+}
+
+impl Traffic {
+    /// Notes the retired origins in a handshake. A retirement has no log event.
+    pub fn note_retired(&mut self, at: Duration, node: usize, replica: PartitionId, retired: Retired) {
+        if self.retired.insert((node, replica), retired).is_some_and(|before| before < retired) {
+            self.retired_at = at;
+        }
+    }
 }
 
 /// Facts about the nodes' views of each other.

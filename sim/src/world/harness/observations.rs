@@ -166,6 +166,9 @@ impl Harness {
             self.count_pull(at, (node.min(peer), node.max(peer), replica), message);
             self.follow_forwarding(at, node, peer, message);
         }
+        if let Message::Handshake(handshake) = message {
+            self.traffic.note_retired(at, node, replica, handshake.collected.told().retired());
+        }
         self.oracle.sent(at, &self.nodes[node].name, replica, message);
         if replica != PartitionId::UNPLACED {
             return self.replica_sent(at, node, replica, message);

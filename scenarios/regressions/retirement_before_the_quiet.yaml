@@ -1,0 +1,442 @@
+about: >
+  The nodes retire origins a second before no stream may start. That ends their handshakes, as a garbage collection
+  does, and two of them pull until their next probe. The check knew only of collections.
+seed: 12012855
+
+cluster:
+  nodes: [a, b]
+  later: [c, d]
+  config:
+    probe_interval: 200ms
+    suspect_timeout: 1s
+    gossip_interval_min: 1s
+    gossip_interval_max: 2s
+    sync_interval: 300ms
+    catchup_interval: 1s
+    tombstone_grace: 8s
+    policies: c/=counter cell/c/=counter
+    collision: oldest
+    stream_credit: 4000
+
+network: { delay: 25.6ms..66.7ms, loss: 0.036, duplicate: 0.074, corrupt: 0%, tail: 0%, burst: 1, bandwidth: 25000 }
+clocks:
+  skew: +0s
+  granularity: 1ms
+  drift: 0ppm
+  a: { skew: +0s, granularity: 1ms, drift: 226ppm }
+  b: { skew: +74ms, granularity: 1ms, drift: 331ppm }
+  c: { skew: +518ms, granularity: 1ms, drift: 473ppm }
+  d: { skew: +37ms, granularity: 1ms, drift: 337ppm }
+disks: { persist: 1ms..3.4ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 5000 }
+
+timeline:
+  - 0s downgrade a
+  - 0s downgrade b
+  - 0s downgrade c
+  - 0s downgrade d
+  - 408.5ms put a f/0 v0.1 ack=2
+  - 664.3ms get b h/1 read=2
+  - 897ms put b h/2 v2.1 ack=majority ttl=172.3ms
+  - 1.3067s put a f/3 v3.1
+  - 1.5188s put b h/1 v4.1 ack=majority
+  - 1.5453s put a h/2 v2.2
+  - 1.7951s delete b f/0
+  - 2.0476s put a h/2 v6.1 ack=2
+  - 2.236s put b c/1 +4
+  - 2.312s put a f/7 v7.1 ack=2
+  - 2.5777s put b f/8 v8.1
+  - 2.8491s put b h/2 v9.1 ack=2
+  - 3.1078s freeze c
+  - 3.1883s put a f/10 v10.1 ack=2
+  - 3.3527s delete b h/4
+  - 3.4996s get b f/3
+  - 3.6789s crash b
+  - 3.7582s delete a f/10 ack=2
+  - 4.0285s delete a f/10
+  - 4.1728s cut c -> a
+  - 4.1728s cut d -> a
+  - 4.1728s cut a -> c
+  - 4.1728s cut a -> d
+  - 4.1831s put a _ts%3A15%3Af/15 v15.1 ack=majority
+  - 4.1832s delete b _ts%3A15%3Af/15 ack=2
+  - 5.0089s put a f/16 v16.1 ack=majority ttl=4.2586s
+  - 5.2473s put a f/17 v17.1
+  - 5.2474s put b f/17 v17.2
+  - 5.6959s put a f/18 v18.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
+  - 6.0003s put b f/18 v18.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
+  - 6.0986s put b _ts%3A15%3Af/15 v15.1 ack=majority
+  - 6.1076s thaw c
+  - 6.1495s put a h/1 v19.1
+  - 6.2786s put b h/1 v19.1
+  - 6.6935s put a h/2 v20.1
+  - 6.6935s delete b h/2 ack=majority
+  - 7.1345s get a h/1
+  - 7.5306s delete a h/3 ack=2
+  - 7.7769s put a h/3 v23.1
+  - 7.9943s put a f/24 v24.1
+  - 8.1257s delete a h/1 ack=majority
+  - 8.2994s put a f/26%FF%FE v26.1 ack=majority
+  - 8.8396s put a f/27 v27.1
+  - 9.0827s put a h/2 v28.1
+  - 9.2197s heal
+  - 9.3309s delete a h/3
+  - 9.331s put b h/3 v29.1
+  - 9.9265s delete a f/18
+  - 9.9288s put b f/26%FF%FE v26.2
+  - 9.9638s delete b f/18 ack=2
+  - 10.2293s put a h/4 v31.1
+  - 10.3737s put b h/4 v31.1
+  - 10.7329s join d
+  - 11.105s get a h/4
+  - 11.3402s delete a f/24
+  - 11.6431s put d h/3 v34.1 ack=majority
+  - 11.6905s get a h/4 read=2
+  - 11.8457s restart b
+  - 11.9087s delete a h/4
+  - 12.187s put b h/3 v37.1 ack=majority
+  - 12.2088s upgrade d
+  - 12.3836s put b c/1 +2
+  - 12.4146s put a f/38 v38.1 ack=majority
+  - 12.6288s get d h/3
+  - 12.9813s put a f/40 v40.1
+  - 13.0253s put b c/1 +5
+  - 13.0382s put b f/40 v40.2
+  - 13.1691s freeze c
+  - 13.3689s cut d -> a
+  - 13.3689s cut d -> b
+  - 13.3689s cut d -> c
+  - 13.5794s put b f/41 v41.1 ack=majority
+  - 13.7725s delete b h/4
+  - 13.9219s put b h/3 v42.1 ack=majority
+  - 13.9223s crash d
+  - 14.0131s thaw c
+  - 14.113s put b c/2 +6
+  - 14.4867s put a h/1 v43.1 ack=2
+  - 14.7547s put b h/1 v43.1 ack=2
+  - 14.8029s put d h/3 v42.1 ack=majority
+  - 15.038s put b h/4 v44.1
+  - 15.2073s put a h/2 v45.1 ack=majority
+  - 15.6913s delete a h/4
+  - 15.7414s delete d f/41
+  - 15.7534s remove d
+  - 15.813s delete b h/4
+  - 16.2404s delete a h/1
+  - 16.2404s put b h/1 v47.1 ack=2 ttl=15.6909s
+  - 16.2774s put b h/2 v45.1 ack=majority
+  - 16.4676s crash a io-error
+  - 16.5917s delete b h/1
+  - 16.9006s delete b f/26%FF%FE
+  - 17.0269s delete a f/26%FF%FE
+  - 17.2834s put b f/49 v49.1
+  - 17.6809s delete b h/1
+  - 17.8956s delete a h/1
+  - 18.0472s put b f/51 v51.1 ack=2
+  - 18.0472s put a f/51 v51.2 ack=2 ttl=951.2ms
+  - 18.5126s get b f/51
+  - 18.5404s upgrade a
+  - 18.7644s delete b f/8
+  - 19.1091s put b f/54 v54.1 ack=2 ttl=4.8906s
+  - 19.182s delete b h/1 ack=2
+  - 19.3611s restart d
+  - 19.5898s put b f/56 v56.1
+  - 19.5898s put d f/56 v56.1
+  - 19.5898s put d f/56 v56.2 ack=majority ttl=3.6203s
+  - 19.7775s put a c/3 +8
+  - 20.2821s put d h/4 v57.1
+  - 20.2822s put b h/4 v57.2 ack=majority
+  - 20.8014s delete b h/1 ack=2
+  - 20.8015s put d h/1 v58.1
+  - 20.8747s put a c/2 +5
+  - 20.9894s upgrade b
+  - 21.1626s put d _ts%3A59%3Af/59 v59.1 ack=majority
+  - 21.4457s delete b h/4
+  - 21.703s put d h/2 v61.1
+  - 21.7632s put b h/2 v61.1
+  - 22.1186s get b f/16 read=2
+  - 22.3692s configure d sync_interval 545.4ms
+  - 22.4788s upgrade c
+  - 22.518s put d h/1 v63.1 ack=majority
+  - 22.5394s delete b h/1 ack=2
+  - 22.8207s put d h/4 v65.1
+  - 22.8207s put b h/4 v65.1
+  - 23.2422s put b h/4 v65.2
+  - 23.5167s get d f/24 read=majority
+  - 23.6423s put b c/2 +8
+  - 23.9088s put b f/67 v67.1 ack=2
+  - 24.0495s join c
+  - 24.1777s delete b f/17
+  - 24.381s delete b h/3
+  - 24.6493s get b f/67 read=majority
+  - 24.9485s put c f/71 v71.1
+  - 24.9636s restart a
+  - 25.0273s put a f/72/ v72.1
+  - 25.0955s put b f/72/ v72.1
+  - 25.5725s delete d h/3 ack=2
+  - 25.9067s put d h/4 v74.1
+  - 25.9637s put a h/4 v74.1
+  - 26.3969s put c h/3 v75.1 ack=2
+  - 26.3969s put d h/3 v75.2
+  - 26.752s get b h/2
+  - 26.9203s cut b -> a
+  - 26.9203s cut d -> a
+  - 26.9203s cut c -> a
+  - 27.0433s put c h/1 v77.1 ack=majority
+  - 27.2344s put d f/78 v78.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx ttl=115.2ms
+  - 27.2388s put c f/78 v78.2
+  - 27.7475s put c f/79 v79.1 ack=majority
+  - 27.7548s heal
+  - 27.9289s slow a x44
+  - 28.085s delete a f/72/
+  - 28.1149s get b f/51
+  - 28.3977s put a h/4 v82.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
+  - 28.4334s put b c/2 +4
+  - 28.6836s delete c h/2 ack=majority
+  - 28.9651s delete d h/4
+  - 28.9651s put a h/4 v84.1 ack=majority
+  - 29.3847s get c _ts%3A59%3Af/59
+  - 29.5945s put b f/86 v86.1
+  - 30.3156s put c h/1 v87.1 ack=majority
+  - 30.3187s put d h/1 v87.2
+  - 30.5711s put c f/86 v86.1
+  - 30.9447s cut c -> a
+  - 30.9447s cut c -> b
+  - 30.9447s cut a -> c
+  - 30.9447s cut b -> c
+  - 30.9455s heal
+  - 30.9463s cut c -> a
+  - 30.9463s cut c -> b
+  - 30.9463s cut a -> c
+  - 30.9463s cut b -> c
+  - 30.9471s heal
+  - 30.9479s cut c -> a
+  - 30.9479s cut c -> b
+  - 30.9479s cut a -> c
+  - 30.9479s cut b -> c
+  - 30.9487s heal
+  - 30.9495s cut c -> a
+  - 30.9495s cut c -> b
+  - 30.9495s cut a -> c
+  - 30.9495s cut b -> c
+  - 30.9503s heal
+  - 30.9511s cut c -> a
+  - 30.9511s cut c -> b
+  - 30.9511s cut a -> c
+  - 30.9511s cut b -> c
+  - 30.9518s put d h/1 v88.1
+  - 30.952s heal
+  - 30.9528s cut c -> a
+  - 30.9528s cut c -> b
+  - 30.9528s cut a -> c
+  - 30.9528s cut b -> c
+  - 30.9536s heal
+  - 30.9544s cut c -> a
+  - 30.9544s cut c -> b
+  - 30.9544s cut a -> c
+  - 30.9544s cut b -> c
+  - 30.9552s heal
+  - 30.956s cut c -> a
+  - 30.956s cut c -> b
+  - 30.956s cut a -> c
+  - 30.956s cut b -> c
+  - 30.9568s heal
+  - 30.9576s cut c -> a
+  - 30.9576s cut c -> b
+  - 30.9576s cut a -> c
+  - 30.9576s cut b -> c
+  - 30.9593s heal
+  - 31.148s put a h/3 v89.1 ack=2
+  - 31.4085s put a f/90 v90.1
+  - 31.4592s put b f/90 v90.2 ack=2 ttl=681.1ms
+  - 31.6539s put b c/1 +8
+  - 31.7018s downgrade a
+  - 31.7103s freeze c
+  - 31.8936s put c f/91 v91.1 ttl=2.1414s
+  - 32.0957s put d f/92 v92.1
+  - 32.2239s upgrade a
+  - 32.3185s put d f/93 v93.1 ttl=1.7251s
+  - 32.3186s delete a f/93
+  - 32.7108s delete d f/56
+  - 33.1463s get c f/54 read=2
+  - 33.2051s delete a f/86
+  - 33.4063s put a h/1 v96.1
+  - 33.4997s delete c h/1
+  - 33.7411s put c h/2 v98.1
+  - 33.8416s put d h/2 v98.1
+  - 34.2534s get b h/4
+  - 34.3047s downgrade b
+  - 34.466s upgrade b
+  - 34.6091s put a f/100 v100.1
+  - 34.6643s put b f/101 v101.1
+  - 34.968s delete a h/2
+  - 35.1827s put b h/1 v103.1
+  - 35.1827s put c h/1 v103.2-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx ack=majority
+  - 35.68s put d h/2 v104.1 ack=majority
+  - 36.0484s get d f/49
+  - 36.1207s put a h/1 v106.1
+  - 36.5535s put b f/107 v107.1
+  - 36.6655s thaw c
+  - 36.7076s get d f/49 read=majority
+  - 36.8106s delete a h/4 ack=majority
+  - 37.1478s delete d f/93
+  - 37.4318s put b h/1 v111.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx ack=majority
+  - 37.5789s put c h/4 v112.1 ack=2
+  - 37.618s put a h/4 v112.2 ack=majority
+  - 38.0779s put a f/113 v113.1
+  - 38.5956s put a c/3 +4
+  - 38.6571s put b h/1 v114.1 ack=2
+  - 38.729s put b c/1 +9
+  - 38.745s delete b f/79
+  - 38.8069s delete c f/79
+  - 38.8723s delete a f/79
+  - 39.4834s put d h/3 v116.1
+  - 39.8665s put a f/117 v117.1
+  - 39.9325s delete b f/113
+  - 40.1043s put c f/118 v118.1
+  - 40.3505s get c f/107
+  - 40.4896s delete b h/4
+  - 40.941s get a h/4
+  - 41.0836s delete c h/4
+  - 41.1517s crash b mid-send
+  - 41.2604s restart b
+  - 41.3194s put b c/1 +8
+  - 41.3759s put a h/4 v122.1
+  - 41.427s put c h/4 v122.2
+  - 41.4505s pause a
+  - 41.7061s get b f/118 read=majority
+  - 41.7851s crash b on vote-request
+  - 42.039s put c h/4 v124.1 ack=2
+  - 42.039s put d h/4 v124.2 ack=2
+  - 42.2728s restart b
+  - 42.3804s put d h/1 v125.1 ack=2
+  - 42.5321s crash b
+  - 42.5985s restart b
+  - 42.6193s crash b disk-full
+  - 42.6304s restart b
+  - 42.6407s crash b mid-send
+  - 42.68s restart b
+  - 42.8138s get c f/117
+  - 42.8857s put b h/2 v127.1 ack=2 ttl=30.1748s
+  - 42.9052s put c h/2 v127.2
+  - 43.5389s put a f/128 v128.1 ack=2
+  - 43.5487s delete b f/128 ack=majority
+  - 43.6219s crash b on step-end
+  - 43.8709s put c f/129/ v129.1
+  - 43.8709s put d f/129/ v129.1
+  - 44.4882s put b c/2 +6
+  - 44.5152s put d f/130 v130.1
+  - 44.6562s put d f/131 v131.1 ack=majority
+  - 44.6562s put c f/131 v131.2
+  - 44.7812s restart b
+  - 44.9181s slow a x1
+  - 45.1122s delete d h/2 ack=2
+  - 45.1122s delete b h/2 ack=2
+  - 45.322s leave c
+  - 45.6788s delete d f/129/
+  - 45.8205s get b h/3 read=majority
+  - 46s put b f/135 v135.1
+  - 46.0001s put d f/135 v135.2
+  - 46.2767s resume a
+  - 46.6011s put d h/1 v136.1 ack=majority ttl=57.3215s
+  - 46.9402s put b h/4 v137.1 ack=2
+  - 47.0819s put a h/4 v138.1 ack=2
+  - 47.3679s delete b h/2 ack=majority
+  - 47.3942s cut a -> b
+  - 47.3942s cut b -> a
+  - 47.3942s cut c -> d
+  - 47.3942s cut d -> c
+  - 47.4532s join c
+  - 47.4634s put d h/1 v140.1
+  - 47.5901s put c h/1 v140.1
+  - 47.6442s heal
+  - 47.8942s cut a -> b
+  - 47.8942s cut b -> a
+  - 47.8942s cut c -> d
+  - 47.8942s cut d -> c
+  - 48.1318s put d h/1 v141.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
+  - 48.1442s heal
+  - 48.3809s put d f/142 v142.1
+  - 48.3942s cut a -> b
+  - 48.3942s cut b -> a
+  - 48.3942s cut c -> d
+  - 48.3942s cut d -> c
+  - 48.4582s pause b
+  - 48.6442s heal
+  - 48.7887s delete d h/3
+  - 48.8942s cut a -> b
+  - 48.8942s cut b -> a
+  - 48.8942s cut c -> d
+  - 48.8942s cut d -> c
+  - 48.947s put c h/3 v144.1
+  - 48.947s put d h/3 v144.1
+  - 49.3942s heal
+  - 49.4027s put a c/2 +9
+  - 49.6914s put d h/3 v145.1 ack=majority
+  - 50.0201s put b f/142 v142.1
+  - 50.0446s put a h/3 v145.1 ack=majority
+  - 50.1124s put b c/3 +4
+  - 50.1572s resume b
+  - 50.2571s put d f/146 v146.1
+  - 50.2571s put c f/146 v146.1
+  - 50.7242s put a h/2 v147.1
+  - 50.8316s get d f/128 read=majority
+  - 51.1588s get d h/2
+  - 51.3619s put c h/2 v150.1 ttl=1.8527s
+  - 51.5661s delete d f/128
+  - 51.5661s put a f/128 v151.1 ack=majority
+  - 51.6049s put a c/3 +6
+  - 51.8184s delete a h/3
+  - 52.1797s put b c/3 +3
+  - 52.1861s delete d f/118 ack=2
+  - 52.3635s delete b f/118 ack=2
+  - 52.5506s put a c/1 +6
+  - 52.6161s put b h/2 v153.1
+  - 52.6602s delete d h/2
+  - 53.1046s isolate b
+  - 53.1595s put a h/2 v154.1 ack=2
+  - 53.1595s put c h/2 v154.1 ack=2
+  - 53.3176s heal
+  - 53.488s put d h/4 v155.1 ack=2
+  - 53.5307s isolate b
+  - 53.7438s heal
+  - 53.9332s delete b h/3
+  - 53.9332s delete c h/3
+  - 53.9569s isolate b
+  - 54.17s heal
+  - 54.353s put d f/157 v157.1 ttl=2.0538s
+  - 54.3831s isolate b
+  - 54.5232s put a h/1 v158.1 ack=2
+  - 54.5962s heal
+  - 54.8093s isolate b
+  - 54.9272s put c h/1 v158.1 ack=2
+  - 55.0223s heal
+  - 55.0378s get a h/1 read=majority
+  - 55.2354s isolate b
+  - 55.237s get d f/128 read=2
+  - 55.4485s heal
+  - 55.5963s get d h/2 read=majority
+  - 55.6616s isolate b
+  - 55.7154s delete d h/3
+  - 55.7216s put a h/3 v162.1
+  - 55.8309s delete c h/3
+  - 55.8747s heal
+  - 55.8771s put a c/2 +6
+  - 56.0878s isolate b
+  - 56.4816s put b h/3 v163.1
+  - 56.4817s put a h/3 v163.2
+  - 56.514s heal
+  - 57.0017s put b c/1 +6
+  - 57.0665s put b f/164 v164.1 ttl=3.8204s
+  - 57.1224s put a f/164 v164.2
+  - 57.4458s delete b h/3 ack=2
+  - 57.7719s get a f/91 read=2
+  - 57.9788s put a h/4 v167.1 ack=2
+  - 57.9788s delete b h/4 ack=majority
+  - 58.3158s put c h/2 v168.1
+  - 58.9557s get c f/118
+  - 59.0379s put d f/170 v170.1 ack=2
+  - 59.0721s put c f/170 v170.2 ack=majority ttl=2.1238s
+  - 59.0948s put c f/170 v170.1 ack=2
+  - 59.8435s put a c/2 +6
+  - 59.8439s put d h/1 v171.1
+  - 59.8439s put b h/1 v171.1
+  - 59.8551s put d h/2 v168.1
