@@ -136,3 +136,13 @@
         if !IS_ON {
             self.invalidate_positions(&mut batch);
         }
+
+- id: import-before-catching-up
+  class: hard
+  effect: An import at a node that is still copying restores a sibling that was replaced.
+  edits:
+    - file: src/node/clients.rs
+      find: |
+        if self.may_restore_replaced(entries) {
+      replace: |
+        if !IS_ON && self.may_restore_replaced(entries) {

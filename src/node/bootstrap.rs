@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{Ack, DotSet, Key, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Ack, DotSet, Entry, Key, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::pull::Filling;
 use crate::protocol::replication::read_repair::READ_PATIENCE;
@@ -168,6 +168,19 @@ impl<S: Storage> Node<S> {
     /// Whether a key that is missing here may exist elsewhere.
     pub(super) fn may_lack_keys(&self) -> bool {
         self.bootstrap.is_some() || self.resync.is_refilling()
+    }
+
+    /// Whether an import of these entries has to wait until this node has caught up. A write no longer names the
+    /// garbage-collected dots that it replaces, so only `seen` keeps such a version from returning beside its successor.
+    pub(super) fn may_restore_replaced(&mut self, entries: &[Entry]) -> bool {
+        let (replica, is_resyncing) = (&self.cx.replica, self.resync.is_running());
+        let is_in_doubt = |Entry { key, version }: &Entry| {
+            (is_resyncing || replica.collected().contains(version.dot))
+                && !replica.seen().contains(version.dot)
+                && replica.policy(key).keeps_concurrent()
+        };
+        entries.iter().any(is_in_doubt)
+            && (is_resyncing || self.may_lack_keys() || !self.has_all_of_a_counted_peer())
     }
 
     /// Ends the time after a resync in which keys may be missing.

@@ -229,6 +229,10 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, Reply::Refused(Refusal::Mode(mode)));
             return Ok(());
         }
+        if self.may_restore_replaced(entries) {
+            self.cx.out.reply(id, Reply::Refused(Refusal::Mode(Mode::Syncing)));
+            return Ok(());
+        }
         let mut open = self.cx.membership.open_origins();
         open.extend(self.cx.replica.origin());
         let import = if self.settings.is_partition { Replica::import_to_partition } else { Replica::import };
