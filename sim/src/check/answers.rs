@@ -248,8 +248,10 @@ impl JudgedCall<'_> {
     /// Checks that an export or a prefix delete has reached every key.
     fn judge_coverage(&self, is_covered: impl Fn(&Key) -> bool) -> Option<Finding> {
         self.censuses?.1.keys().into_iter().filter(|key| !is_covered(key)).find_map(|key| {
-            let right =
-                Some(self.state_of(key, self.steady_row(key)?, 0)).filter(|right| !right.is_nothing())?;
+            let row = self.steady_row(key)?;
+            // The deadline of a concurrent version can end an increment that has none.
+            let lasts = !self.state_of(key, row, Stamp::MILLIS_MAX).is_nothing();
+            let right = Some(self.state_of(key, row, 0)).filter(|right| lasts && !right.is_nothing())?;
             let text =
                 format!("{} missed the key, which had {} all the time", self.kind.verb(), right.text());
             Some(Finding::of_key(LIST, key, text))
