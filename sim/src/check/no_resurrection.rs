@@ -1,5 +1,7 @@
 //! NORES: a deleted value stays deleted.
 
+use reknit::model::Causality;
+
 use super::facts::{Facts, Floor, KeyNo, VersionNo};
 
 /// A timestamp this far ahead of a later write comes from a wrong clock, in milliseconds. Nodes ignore such clocks.
@@ -16,6 +18,16 @@ pub fn resurrected(facts: &Facts, found: Option<VersionNo>, floor: Floor) -> Opt
 /// wrote `other`. A node with a new disk may not know `other` when it writes `found`.
 pub fn follows_wrong_clock(facts: &Facts, found: VersionNo, other: VersionNo) -> bool {
     found > other && facts.rank(other).stamp.0 > facts.rank(found).stamp.0 + FAR_MILLIS
+}
+
+/// Whether `other` only keeps a write expired after a clock was set back, and `found` beats that write. Such a version is no
+/// delete: it ranks with the write that it names.
+pub(super) fn beats_expired_write(facts: &Facts, found: VersionNo, other: VersionNo) -> bool {
+    let content = facts.version(other).content.as_ref();
+    let expiry =
+        content.filter(|version| version.tombstone && matches!(version.causality, Causality::Cell(_)));
+    let write = expiry.and_then(|version| facts.by_dot(version.vote_winner?));
+    write.is_some_and(|write| facts.rank(write).loses_to(facts.rank(found)))
 }
 
 /// Whether a read of `key` may return no value although `top` was stored. Either the value expires, or something may

@@ -27,6 +27,9 @@ pub fn regression(
     if found.is_some_and(|found| no_resurrection::follows_wrong_clock(facts, found, top)) {
         return None;
     }
+    if found.is_some_and(|found| no_resurrection::beats_expired_write(facts, found, top)) {
+        return None;
+    }
     if let Some(tombstone) = no_resurrection::resurrected(facts, found, floor) {
         return Some(Regression { code: promises::NORES, missing: tombstone });
     }
