@@ -63,6 +63,7 @@ impl Retirement {
         let mut retired = handshakes.retired_by_peer(&cx.replica);
         if self.next_look <= cx.now.mono {
             self.next_look = cx.now.mono + self.interval;
+            cx.replica.retire_repaired();
             if retired.is_none() {
                 handshakes.check_retired(cx);
                 retired = propose(cx, handshakes)?;

@@ -39,6 +39,15 @@ impl Replica {
         }
     }
 
+    /// Retires origins again whose ranges a corrupt record has brought back, once a repair has closed the gap. No stream
+    /// follows such a repair, because the digests of `seen` are equal.
+    pub(crate) fn retire_repaired(&mut self) {
+        let retired = self.collected.retired();
+        if self.seen.retired() < retired && self.seen.includes_retired(retired) {
+            self.retire_seen(retired);
+        }
+    }
+
     fn retire_seen(&mut self, retired: Retired) {
         if self.seen.retired() < retired {
             // The disk keeps their ranges, so that `uncover` can restore them.
