@@ -308,3 +308,25 @@
         if !IS_ON {
             cx.replica.pin_quarantine(&mut cx.store, retired)?;
         }
+
+- id: repair-leaves-origins
+  class: hard
+  effect: After a repair, a node proposes for ever to retire origins that all others have retired.
+  edits:
+    - file: src/protocol/gc/retirement.rs
+      find: |
+        cx.replica.retire_repaired();
+      replace: |
+        if !IS_ON {
+            cx.replica.retire_repaired();
+        }
+
+- id: reissue-keeps-increments
+  class: hard
+  effect: Increments from before a node met its cluster are dropped with a retired generation.
+  edits:
+    - file: src/protocol/replica/retired.rs
+      find: |
+        if self.unshared_origins.as_ref()
+      replace: |
+        if !IS_ON && self.unshared_origins.as_ref()

@@ -60,6 +60,16 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Keeps an empty node from writing under a retired generation before its first handshake. Cells would drop its
+    /// increments. No origin that a member still uses is retired.
+    pub(super) fn follow_generations(&mut self) {
+        if self.cx.replica.seen().is_empty()
+            && let Some(latest) = self.cx.membership.open_origins().last()
+        {
+            self.cx.replica.begin_generation(latest.generation());
+        }
+    }
+
     /// Starts to receive data, at the first start or after a restart.
     pub(super) fn receive_data(&mut self) {
         let progress = self.pulls.progress();

@@ -340,6 +340,7 @@ impl<S: Storage> Node<S> {
         self.tick_membership();
         if self.cx.membership.has_changed() {
             self.cx.out.set_quorum(self.cx.membership.quorum().digest);
+            self.follow_generations();
         }
         self.leave_if_done();
         self.plan_pings();
@@ -361,6 +362,7 @@ impl<S: Storage> Node<S> {
             self.pulls.on_parted(&peer);
             self.sessions.on_parted(self.cx.now, &peer, &mut self.cx.out);
             if is_open {
+                self.cx.replica.note_handshake();
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {
                     self.begin_bootstrap()?;

@@ -111,6 +111,8 @@ pub struct Replica {
     digest: Option<u64>,
     clock: Hlc,
     origin: Option<Origin>,
+    /// The origins of this process, until it first exchanges data.
+    unshared_origins: Option<BTreeSet<Origin>>,
     /// The lowest generation that a new origin of this node may have.
     first_generation: u32,
     /// The latest generation in the dot sets that peers have sent.
@@ -171,6 +173,7 @@ impl Replica {
             digest: None,
             clock,
             origin: None,
+            unshared_origins: Some(BTreeSet::new()),
             first_generation: Origin::generation_at(now.wall),
             peer_generation: 0,
             collected,
@@ -570,7 +573,9 @@ impl Replica {
             let last = stored.max(self.peer_generation);
             self.issued = 0;
             self.own_writes = cells::OwnWrites::default();
-            Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
+            let new = Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64());
+            self.unshared_origins.iter_mut().for_each(|origins| origins.extend([new]));
+            new
         });
         self.origin = Some(origin);
         // After a resync, `seen` may lack numbers that were issued before.

@@ -7,7 +7,7 @@ use rand::Rng;
 
 use super::Replica;
 use crate::model::{Dot, DotSet, Key, Retired, Row, Version};
-use crate::protocol::conflict::siblings;
+use crate::protocol::conflict::{cell, siblings};
 use crate::storage::rows;
 use crate::storage::{Batch, Storage, StorageError, Table};
 
@@ -89,6 +89,11 @@ impl Replica {
         is_invented
     }
 
+    /// Notes that a handshake has opened. Peers may have any write of this process from now on.
+    pub(crate) fn note_handshake(&mut self) {
+        self.unshared_origins = None;
+    }
+
     /// Stops using the current origin if its generation is below `generation`.
     pub fn begin_generation(&mut self, generation: u32) {
         self.first_generation = self.first_generation.max(generation);
@@ -113,7 +118,10 @@ impl Replica {
         if self.policy(key).is_history() {
             return Ok(());
         }
-        let new = siblings::rename(old, self.next_dot(rng));
+        let mut new = siblings::rename(old, self.next_dot(rng));
+        if self.unshared_origins.as_ref().is_some_and(|origins| origins.contains(&dot.origin)) {
+            cell::stale::reissue_increments(&mut new, dot.origin);
+        }
         let mut versions: Vec<Version> =
             record.versions().iter().filter(|version| version.dot != dot).cloned().collect();
         self.mark(new.dot);

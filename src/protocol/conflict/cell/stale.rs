@@ -6,7 +6,7 @@
 use super::join::join;
 use super::state::{self, CellState};
 use crate::model::cell::{RunningSum, Share, ShareId, ShareStart, WriteRank};
-use crate::model::{Dot, DotSet, Policy, Stamp, Version, WallTime};
+use crate::model::{Causality, Dot, DotSet, Origin, Policy, Stamp, Version, WallTime};
 use crate::protocol::conflict::order;
 
 /// Something that counts in the value of a key.
@@ -122,6 +122,35 @@ fn part_state(are_leaving: impl Iterator<Item = bool>) -> PartState {
     are_leaving.min().map_or(PartState::Missing, |is_leaving| {
         if is_leaving { PartState::Leaving } else { PartState::Held }
     })
+}
+
+/// Moves the increments of an origin to the dot of their version. Peers drop those of a generation that they have retired.
+/// No other node may have received any of them, or they would count twice.
+pub(crate) fn reissue_increments(version: &mut Version, old: Origin) {
+    let Dot { origin, seq } = version.dot;
+    match &mut version.causality {
+        Causality::Cell(cell) => {
+            let moved: Vec<Share> = cell.shares.extract_if(.., |share| share.id.origin == old).collect();
+            for share in moved {
+                let new = cell.share_mut(ShareId { origin, start: ShareStart::Seq(seq) }, share.began);
+                if share.is_live() {
+                    (new.added, new.at) = (RunningSum { seq, sum: new.added.sum + share.sum() }, share.at);
+                }
+                if share.touched > 0 {
+                    new.touched = seq;
+                }
+            }
+        }
+        Causality::Counter(counter) => {
+            for (mut id, mut part) in std::mem::take(&mut counter.parts) {
+                if id.origin == old {
+                    (id.origin, part.seq) = (origin, seq);
+                }
+                counter.parts.insert(id, part);
+            }
+        }
+        Causality::None | Causality::Replaces(_) | Causality::Transaction(_) => {}
+    }
 }
 
 /// The versions of a key as one, without a part. It still needs a dot of its own. `None` if the part does not count any more.
