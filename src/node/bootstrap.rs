@@ -15,7 +15,6 @@ use super::Node;
 use crate::model::{Ack, DotSet, Entry, Key, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::pull::Filling;
-use crate::protocol::replication::read_repair::READ_PATIENCE;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Storage, StorageError};
 
@@ -233,8 +232,8 @@ impl<S: Storage> Node<S> {
         peers
     }
 
-    /// Handles a read. If the record is corrupt, or missing during the bootstrap, a peer is asked.
-    pub(super) fn on_get(&mut self, id: RequestId, key: Key) -> Result<(), StorageError> {
+    /// Handles a read. If the record is corrupt, or missing during the bootstrap, a peer is asked for at most `timeout`.
+    pub(super) fn on_get(&mut self, id: RequestId, key: Key, timeout: Duration) -> Result<(), StorageError> {
         let instead = match rows::record(&self.cx.store, &key)? {
             Record::Corrupt => Refusal::Corrupt,
             Record::Absent if self.may_lack_keys() => Refusal::Mode(Mode::Syncing),
@@ -254,7 +253,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let needed = self.copies(Ack::Nodes(2));
-        let ends_at = self.cx.now.mono + READ_PATIENCE;
+        let ends_at = self.cx.now.mono + timeout;
         self.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
         Ok(())
     }

@@ -14,6 +14,7 @@ use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::membership::Copies;
 use crate::protocol::replica::{Change, ClientWrite, Merged, Replica};
+use crate::protocol::replication::read_repair::READ_PATIENCE;
 use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -60,7 +61,7 @@ impl<S: Storage> Node<S> {
             | Request::Add { .. }
             | Request::AddDecimal { .. }
             | Request::Expire { .. } => self.on_change_of_key(id, request)?,
-            Request::Get { key } => self.on_get(id, key)?,
+            Request::Get { key } => self.on_get(id, key, READ_PATIENCE)?,
             Request::Read { key, asked, timeout } => self.begin_read(id, key, asked, timeout)?,
             Request::Sync { peer, prefix, dry_run } => {
                 self.sessions.manual_sync(id, peer, prefix, dry_run, &mut self.cx.out);

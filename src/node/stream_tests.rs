@@ -172,6 +172,7 @@ fn a_quorum_read_during_a_bootstrap_needs_a_peer_with_data_to_call_a_key_absent(
     };
 
     assert!(!is_answered("get l ack=1"));
+    assert!(is_answered("get l ack=1 timeout=100ms\nafter 200ms"), "the client's time limit holds");
     assert!(is_answered("get l ack=1\nc: read-tell"));
     assert!(!is_answered("get l ack=2\nb: read-tell"));
     assert!(is_answered("get l ack=2\nb: read-tell\nc: read-tell"));

@@ -100,7 +100,7 @@ impl<S: Storage> Node<S> {
         if asked > members && !needed.is_majority {
             self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
         } else if asked <= 1 {
-            self.on_get(id, key)?;
+            self.on_get(id, key, timeout)?;
         } else if !self.reads.has_space() {
             let limit = crate::protocol::replication::read_repair::READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
