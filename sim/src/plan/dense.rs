@@ -1,6 +1,6 @@
 //! Dense runs: random runs in which several rare faults meet.
 //!
-//! Most bugs that survive thousands of random runs need two rare faults and few copies of a key. Drawing a plan is much
+//! Some bugs need two rare faults and few copies of a key. Drawing a plan is much
 //! cheaper than playing it, so a dense run is the best of many plans.
 
 use std::collections::BTreeSet;
