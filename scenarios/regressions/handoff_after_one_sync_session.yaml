@@ -1,0 +1,393 @@
+about: >
+  Node c returns with a patch of a truncated value, and an owner holds transactions that c lacks. The first sync session
+  changes only the row of c. A second one must send the value before c drops its replica.
+seed: 3806
+
+cluster:
+  nodes: [a, b]
+  later: [c, d]
+  config:
+    probe_interval: 200ms
+    suspect_timeout: 1s
+    gossip_interval_min: 1s
+    gossip_interval_max: 2s
+    sync_interval: 2s
+    catchup_interval: 1s
+    tombstone_grace: 8s
+    policies: h/2=history:local-over-network
+    buggify: hold-push
+
+network: { delay: 16.6ms..24.7ms, loss: 0%, duplicate: 0%, corrupt: 0%, tail: 0%, burst: 1, bandwidth: unlimited }
+clocks:
+  skew: +0s
+  granularity: 1ms
+  drift: 0ppm
+disks: { persist: 1ms..5ms, on_crash: tear unpersisted, spikes: 0%, past_starts: 5000 }
+
+timeline:
+  - 0s label a site=x
+  - 0s label b zone=1
+  - 0s label c zone=1
+  - 0s label d zone=2
+  - 359.9ms list a "" limit=30
+  - 452.2ms put b h/3 v0.1
+  - 743ms put b h/3 v1.1
+  - 959.2ms put b f/2 v2.1
+  - 1.1345s get b h/1
+  - 1.4864s put a f/4 v4.1
+  - 1.5256s put b f/5 v5.1
+  - 1.5256s put a f/5 v5.2
+  - 2.0287s put b h/2 v6.1 offset=1
+  - 2.2235s watch b h/ limit=5
+  - 2.3716s put b h/2 v7.1
+  - 2.3917s put a h/2 v7.2
+  - 2.829s get b h/2
+  - 3.0931s get b f/5
+  - 3.198s put a h/3 v10.1
+  - 3.4366s put a f/11 v11.1
+  - 3.557s cut c -> b
+  - 3.557s cut a -> b
+  - 3.557s cut d -> b
+  - 3.6264s heal
+  - 3.651s read b u/1
+  - 3.9863s apply b put t/9 call9 and put t/10 call10 and put u/1 call8 ttl=27.3774s if=absent
+  - 4.0605s put b h/2 v12.1 offset=3
+  - 4.1834s put b h/1 v13.1
+  - 4.4487s put a h/1 v13.2
+  - 4.7998s put b f/14 v14.1
+  - 4.7999s put a f/14 v14.2
+  - 4.8397s put b f/11 v11.1
+  - 5.3019s put a f/15 v15.1
+  - 5.443s put b f/15 v15.1
+  - 5.6348s get a f/2
+  - 5.9148s put b f/17 v17.1
+  - 6.121s put a f/18 v18.1
+  - 6.121s put b f/18 v18.2
+  - 6.3555s join c
+  - 6.4508s read c f/4
+  - 6.4652s list c "" limit=7 reverse
+  - 6.469s watch c t/
+  - 6.6229s put a h/3 v19.1
+  - 6.7526s put b h/3 v20.1
+  - 6.7526s delete a h/3
+  - 6.7914s watch c h/ limit=5
+  - 6.8302s watch c t/
+  - 7.1597s list c "" limit=30
+  - 7.3793s put a f/21 v21.1
+  - 7.3793s put b f/21 v21.2
+  - 7.7817s put a f/22 v22.1
+  - 8.0516s put b f/23 v23.1
+  - 8.1882s put c f/24 v24.1
+  - 8.1892s read c u/3
+  - 8.2137s apply a put t/29 call29 and put t/30 call30 and delete u/3 if=absent
+  - 8.4299s put b f/24 v24.1
+  - 8.4768s list b t/ limit=7 reverse
+  - 8.8672s get a f/21
+  - 8.9317s put b f/26 v26.1
+  - 8.9318s put a f/26 v26.2
+  - 9.5541s put c h/1 v27.1
+  - 9.5541s put b h/1 v27.2
+  - 10.0095s put c h/3 v28.1
+  - 10.2139s put b f/29 v29.1
+  - 10.2139s put c f/29 v29.1
+  - 10.7712s put c f/30 v30.1
+  - 10.7713s put b f/30 v30.2
+  - 11.0653s put c h/1 v31.1
+  - 11.3179s put c h/1 v32.1
+  - 11.6843s put b h/1 v32.1
+  - 11.922s join d
+  - 11.9353s watch d t/
+  - 11.9357s read d f/30
+  - 11.9392s list d ""
+  - 11.941s put a f/33 v33.1
+  - 11.941s put d f/33 v33.2
+  - 11.9486s watch d h/ limit=5
+  - 12.0062s put d f/33 v33.1
+  - 12.0876s import d
+  - 12.3189s watch d h/ limit=5
+  - 12.6656s put b f/34 v34.1
+  - 12.8766s get c h/3
+  - 13.0508s put a h/1 v36.1
+  - 13.3966s put c h/3 v37.1
+  - 13.6233s put a h/3 v37.1
+  - 13.6844s read d u/2
+  - 13.7052s apply d check u/2 if=read
+  - 13.715s read d u/3
+  - 13.7405s put b f/38 v38.1
+  - 13.763s apply d put t/19 call19 and put t/20 call20 and delete u/3 if=read
+  - 13.9289s put b f/39 v39.1
+  - 14.2384s get a h/2
+  - 14.4938s put c h/1 v41.1
+  - 15.0697s get d f/30
+  - 15.1198s put a f/43 v43.1
+  - 15.284s configure d gossip_interval_min 1.298s
+  - 15.4632s cut c -> a
+  - 15.4632s cut c -> b
+  - 15.4632s cut c -> d
+  - 15.5882s put d f/44 v44.1
+  - 15.7408s put d f/43 v43.1
+  - 16.136s delete a f/14
+  - 16.3941s crash c
+  - 16.4603s delete b h/1
+  - 16.5247s watch b h/ limit=5
+  - 16.656s put d f/46 v46.1
+  - 16.929s remove c
+  - 16.9626s put a f/47 v47.1
+  - 17.0549s put c f/44 v44.2
+  - 17.1653s put b h/1 v48.1
+  - 17.1786s put d h/1 v48.2
+  - 17.3818s list a "" reverse
+  - 17.6209s get d h/2
+  - 17.6747s watch b t/
+  - 17.8187s put d f/50 v50.1
+  - 17.8839s read b u/1
+  - 18.1669s apply d put t/12 call12 and put u/1 call11 if=absent
+  - 18.1951s put d h/1 v51.1
+  - 18.4134s watch b t/
+  - 18.4335s get d f/39
+  - 18.5576s put d h/2 v53.1 offset=0
+  - 18.9238s put d h/2 v54.1 offset=5
+  - 18.9329s put a h/2 v54.2 offset=5
+  - 19.1339s list a t/
+  - 19.3859s put a h/2 v55.1
+  - 19.4992s put b f/56 v56.1
+  - 19.4993s put d f/56 v56.2
+  - 19.7951s put d f/14 v45.1
+  - 19.917s put b h/3 v57.1
+  - 20.137s put b h/3 v58.1
+  - 20.4977s put d f/59 v59.1
+  - 20.5157s put a f/59 v59.2
+  - 21.026s get d f/23
+  - 21.2542s delete b f/33
+  - 21.2542s delete d f/33
+  - 21.5535s put b h/2 v62.1
+  - 21.9203s watch b t/
+  - 21.9773s put a f/63 v63.1
+  - 22.2367s put b f/63 v63.1
+  - 22.4244s put b h/1 v64.1
+  - 22.4449s put d h/1 v64.2
+  - 22.9511s get d h/1
+  - 23.0077s export d ""
+  - 23.2175s put d f/66 v66.1
+  - 23.3569s put d f/67 v67.1
+  - 23.438s restart c
+  - 23.4533s place =4x3 h/1=1@site=x
+  - 23.4764s crash c
+  - 23.4764s restart c
+  - 23.5171s put a f/68 v68.1
+  - 23.5542s crash d
+  - 23.5542s restart d
+  - 23.6133s crash b
+  - 23.6133s restart b
+  - 23.6266s crash a
+  - 23.6266s restart a
+  - 23.7112s put b f/69 v69.1
+  - 23.7465s list a t/
+  - 24.0807s put a f/70 v70.1
+  - 24.2623s put b f/71 v71.1
+  - 24.6761s put c f/72 v72.1
+  - 24.6762s put a f/72 v72.2
+  - 25.2524s get a f/56
+  - 25.5399s apply b put t/21 call21 and put t/22 call22 and put t/23 call23
+  - 25.5791s get c h/2
+  - 25.6247s put a f/75 v75.1
+  - 25.6878s put c f/71 v71.2
+  - 25.9463s apply c put t/16 call16 and put t/17 call17 and put t/18 call18
+  - 25.9614s put c h/3 v76.1
+  - 26.2393s list b "" limit=7 reverse
+  - 26.3266s get d f/66
+  - 26.4511s put a f/78 v78.1
+  - 26.6174s list a "" reverse
+  - 26.7692s put d f/79 v79.1
+  - 26.8858s put c f/80 v80.1
+  - 26.8859s put b f/80 v80.2
+  - 27.2422s export b h/
+  - 27.3833s read a f/30
+  - 27.4996s put a f/81 v81.1
+  - 27.9953s get b h/1
+  - 28.1523s apply d put t/31 call31 and put t/32 call32 and put t/33 call33
+  - 28.1954s put b h/3 v83.1
+  - 28.2413s get a f/70
+  - 28.5336s put d h/3 v85.1
+  - 28.6193s put b f/81 v81.2
+  - 28.9194s put c h/3 v85.1
+  - 29.0156s purge a f/1
+  - 29.0659s put d h/3 v86.1
+  - 29.0659s put c h/3 v86.2
+  - 29.5311s put d f/87 v87.1
+  - 29.6942s put a f/88 v88.1
+  - 29.6942s put c f/88 v88.1
+  - 30.1558s put c h/3 v89.1
+  - 30.7058s get c f/88
+  - 30.9711s put a h/1 v91.1
+  - 30.9712s put b h/1 v91.2
+  - 31.3974s put b h/3 v92.1
+  - 31.3974s put c h/3 v92.1
+  - 31.3975s put a h/3 v92.2
+  - 32.1438s put d h/3 v93.1
+  - 32.1438s put a h/3 v93.2
+  - 32.3522s put d h/3 v89.2
+  - 32.6986s put a f/94 v94.1
+  - 32.6986s put d f/94 v94.2
+  - 32.8646s watch a h/ limit=5
+  - 32.9449s read a h/1
+  - 33.1009s put d h/1 v95.1
+  - 33.1049s put a h/1 v95.2
+  - 33.2853s apply b put t/26 call26 and put t/27 call27 and put t/28 call28
+  - 33.6088s put a h/3 v96.1
+  - 33.7068s apply b put t/36 call36 and put t/37 call37 and put t/38 call38
+  - 33.7247s crash b
+  - 33.8872s get d f/80
+  - 34.009s get d h/1
+  - 34.1833s capacity b 64
+  - 34.2383s export d t/
+  - 34.2575s restart b
+  - 34.2836s put d h/1 v99.1
+  - 34.5407s watch c h/ limit=5
+  - 34.5438s put c f/100 v100.1
+  - 34.9023s get d f/78
+  - 34.9527s import c
+  - 35.0571s get b h/3
+  - 35.2993s put c f/103 v103.1
+  - 35.5187s get b f/79
+  - 35.6563s watch c t/
+  - 35.6661s put c f/105 v105.1
+  - 35.9472s put a f/106 v106.1
+  - 36.4884s put b f/107 v107.1
+  - 36.6665s get b f/87
+  - 36.9188s put c f/109 v109.1
+  - 36.9188s delete b f/109
+  - 37.3241s get d f/80
+  - 37.3798s put d f/106 v106.2
+  - 37.5563s put c f/111 v111.1
+  - 38.0264s put c f/112 v112.1
+  - 38.0276s put a f/112 v112.2
+  - 38.4529s put b h/2 v113.1
+  - 38.6854s get a h/2
+  - 38.8663s get c f/87
+  - 38.9131s read a h/3
+  - 39.1805s put d f/116 v116.1
+  - 39.4118s put d f/117 v117.1
+  - 39.4118s put c f/117 v117.2
+  - 39.7207s put a f/118 v118.1
+  - 40.4075s put b h/3 v119.1
+  - 40.5694s put a f/120 v120.1
+  - 40.6026s apply a put t/13 call13 and put t/14 call14 and put t/15 call15
+  - 40.6931s put d f/120 v120.1
+  - 40.8999s watch b h/ limit=5
+  - 40.9305s capacity d 4
+  - 40.9305s crash d
+  - 40.9305s restart d
+  - 41.0305s put a h/1 v121.1
+  - 41.3525s put b f/122 v122.1
+  - 41.3525s put c f/122 v122.1
+  - 41.4154s put b f/118 v118.1
+  - 41.5536s list c h/
+  - 41.8226s put c h/3 v123.1
+  - 42.0011s put d h/2 v124.1 offset=2
+  - 42.5123s put c h/3 v125.1
+  - 42.5242s put d h/3 v125.2
+  - 42.5806s export b t/
+  - 42.5924s put a h/2 v124.1 offset=2
+  - 42.9246s put d h/3 v125.1
+  - 43.2839s put c f/126 v126.1
+  - 43.3829s put a f/126 v126.1
+  - 43.6155s put d f/127 v127.1
+  - 43.6155s put b f/127 v127.2
+  - 44.0598s apply a put t/39 call39 and put t/40 call40 and put t/41 call41
+  - 44.0653s crash a
+  - 44.1659s put c f/128 v128.1
+  - 44.3414s put d h/2 v129.1 offset=4
+  - 44.3617s put c h/2 v129.2
+  - 44.6153s restore a
+  - 44.8098s read c u/3
+  - 44.8361s apply c put t/2 call2 and put t/3 call3 and put u/3 call1 if=absent
+  - 44.9194s get d h/1
+  - 45.1397s put c h/2 v131.1 offset=3
+  - 45.1653s restart a
+  - 45.1769s list a ""
+  - 45.1808s list a "" limit=30 reverse
+  - 45.2324s watch a h/ limit=5
+  - 45.3141s put c f/132 v132.1
+  - 45.3294s read a u/2
+  - 45.4222s apply d put u/2 call34 ttl=3.5168s if=read
+  - 45.6053s read d u/2
+  - 45.7012s put a f/132 v132.1
+  - 45.7734s put d h/3 v133.1
+  - 45.7768s apply d put u/2 call35 if=read
+  - 45.9909s list d t/ limit=30
+  - 46.0229s get a h/2
+  - 46.353s get c f/103
+  - 46.5681s put d h/2 v136.1
+  - 46.5681s put c h/2 v136.1
+  - 46.5828s put c h/2 v136.2
+  - 46.647s list a h/ limit=30
+  - 46.7085s watch a h/ limit=5
+  - 47.1706s put a f/137 v137.1
+  - 47.1707s put c f/137 v137.2
+  - 47.7638s watch a h/ limit=5
+  - 47.8424s get d f/88
+  - 48.0021s put c f/137 v137.1
+  - 48.0667s put b f/139 v139.1
+  - 48.0668s put a f/139 v139.2
+  - 48.6653s put d h/1 v140.1
+  - 48.6653s put b h/1 v140.2
+  - 49.1615s get c f/107
+  - 49.4468s put c f/142 v142.1
+  - 49.4481s put a f/142 v142.2
+  - 49.5684s list c h/ reverse
+  - 49.8721s put b h/1 v143.1
+  - 49.8721s put a h/1 v143.2
+  - 50.3348s put d h/1 v144.1
+  - 50.6189s put b h/2 v145.1
+  - 50.6389s put a h/2 v145.2 offset=2
+  - 51.0966s put c h/3 v146.1
+  - 51.248s put d h/2 v147.1 offset=8
+  - 51.2481s put c h/2 v147.2 offset=1
+  - 52.0718s get c f/116
+  - 52.1333s put c f/149 v149.1
+  - 52.1333s put d f/149 v149.1
+  - 52.1334s put a f/149 v149.2
+  - 52.1555s put c h/2 v147.1 offset=8
+  - 53.0677s put d f/150 v150.1
+  - 53.1859s put a f/151 v151.1
+  - 53.2068s put b f/151 v151.2
+  - 53.7084s put b f/152 v152.1
+  - 53.7235s put d f/152 v152.2
+  - 53.8785s read c u/2
+  - 53.9142s apply c put t/4 call4 and put t/5 call5 and delete u/2 if=absent
+  - 54.0838s put c f/153 v153.1
+  - 54.0839s put a f/153 v153.2
+  - 54.5397s put a f/154 v154.1
+  - 54.7797s put b f/155 v155.1
+  - 55.0496s put a h/2 v156.1 offset=5
+  - 55.3337s put a h/3 v157.1
+  - 55.5141s put c h/1 v158.1
+  - 55.53s put a h/1 v158.2
+  - 55.5776s list b "" limit=7
+  - 55.8889s purge b u/
+  - 56.104s put c f/159 v159.1
+  - 56.1408s watch d h/ limit=5
+  - 56.2453s put a f/159 v159.2
+  - 56.4633s put a h/3 v160.1
+  - 56.5383s watch a h/ limit=5
+  - 56.8722s put a h/1 v161.1
+  - 57.0763s put d f/162 v162.1
+  - 57.0954s put a f/162 v162.2
+  - 57.1763s put a f/162 v162.1
+  - 57.6752s put b f/163 v163.1
+  - 58.0323s put d h/2 v164.1
+  - 58.1727s put b h/3 v165.1
+  - 58.5163s get a f/139
+  - 58.7151s put a h/3 v167.1
+  - 58.7151s put c h/3 v167.2
+  - 58.7461s read a u/1
+  - 58.8785s apply d put t/7 call7 and put u/1 call6 if=absent
+  - 59.0638s put a f/168 v168.1
+  - 59.4753s put a h/1 v169.1
+  - 59.6405s read b h/2
+  - 59.7229s put d h/1 v169.1
+  - 59.8218s read b u/1
+  - 59.8328s apply d put t/25 call25 and put u/1 call24 if=read
+  - 59.9382s get b f/168
+  - 59.9919s list a "" limit=30 reverse
