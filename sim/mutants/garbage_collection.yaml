@@ -325,8 +325,28 @@
   class: hard
   effect: Increments from before a node met its cluster are dropped with a retired generation.
   edits:
-    - file: src/protocol/replica/retired.rs
+    - file: src/protocol/replica/unshared.rs
       find: |
-        if self.unshared_origins.as_ref()
+        self.origins.contains(&origin)
       replace: |
-        if !IS_ON && self.unshared_origins.as_ref()
+        !IS_ON && self.origins.contains(&origin)
+
+- id: unshared-forgotten
+  class: hard
+  effect: After a restart, a node no longer knows which increments no peer has received.
+  edits:
+    - file: src/protocol/replica/unshared.rs
+      find: |
+        origins: rows::unshared_origins(store)?,
+      replace: |
+        origins: if IS_ON { BTreeSet::new() } else { rows::unshared_origins(store)? },
+
+- id: seen-increments-reissued
+  class: hard
+  effect: A restored disk moves increments that its peers have counted already.
+  edits:
+    - file: src/protocol/gc/resync/parts.rs
+      find: |
+        is_retired && !has_seen
+      replace: |
+        is_retired && (IS_ON || !has_seen)

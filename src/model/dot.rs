@@ -42,6 +42,16 @@ impl Origin {
     pub fn generation(self) -> u32 {
         u32::try_from(self.0 >> Origin::RANDOM_BITS).expect("32 bits are left")
     }
+
+    /// The counterpart of this origin in the last generation, which is never retired. It names shares, and no versions.
+    pub(crate) fn lasting(self) -> Origin {
+        Origin::new(u32::MAX, self.0)
+    }
+
+    /// Whether [`Origin::lasting`] returns such origins.
+    pub(crate) fn is_lasting(self) -> bool {
+        self == self.lasting()
+    }
 }
 
 impl fmt::Display for Origin {

@@ -439,6 +439,8 @@ impl<S: Storage> Node<S> {
         debug_assert_eq!(self.cx.replica.chunks().first_wrong(&self.cx.store)?, None);
         let mut batch = Batch::default();
         self.cx.replica.save(&mut batch);
+        let is_standalone = || self.settings.seeds.is_empty() && self.cx.membership.count() == 1;
+        self.cx.replica.save_unshared(&mut batch, is_standalone);
         self.cx.membership.save(&mut batch);
         let me = self.cx.membership.me();
         let identity = Identity {

@@ -10,6 +10,7 @@ mod merging;
 mod quarantine;
 mod retired;
 mod seen;
+mod unshared;
 mod watermarks;
 
 use std::borrow::Cow;
@@ -111,8 +112,7 @@ pub struct Replica {
     digest: Option<u64>,
     clock: Hlc,
     origin: Option<Origin>,
-    /// The origins of this process, until it first exchanges data.
-    unshared_origins: Option<BTreeSet<Origin>>,
+    unshared: unshared::Unshared,
     /// The lowest generation that a new origin of this node may have.
     first_generation: u32,
     /// The latest generation in the dot sets that peers have sent.
@@ -173,7 +173,7 @@ impl Replica {
             digest: None,
             clock,
             origin: None,
-            unshared_origins: Some(BTreeSet::new()),
+            unshared: unshared::Unshared::load(store)?,
             first_generation: Origin::generation_at(now.wall),
             peer_generation: 0,
             collected,
@@ -278,6 +278,9 @@ impl Replica {
         let stamp = self.clock.issue(now, floor);
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
+        if change.needs_old_value() || policy == Policy::Counter {
+            self.unshared.note(dot.origin);
+        }
         if cell::is_written(policy, level, replaced, &change) {
             let writer = self.own_writes.writer(stamp, dot, author_joined);
             let version = cell::write(policy, self.key_state(now, replaced), writer, change);
@@ -573,9 +576,7 @@ impl Replica {
             let last = stored.max(self.peer_generation);
             self.issued = 0;
             self.own_writes = cells::OwnWrites::default();
-            let new = Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64());
-            self.unshared_origins.iter_mut().for_each(|origins| origins.extend([new]));
-            new
+            Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
         });
         self.origin = Some(origin);
         // After a resync, `seen` may lack numbers that were issued before.

@@ -14,6 +14,7 @@ mod quarantine;
 mod recent_places;
 mod sets;
 mod stamp;
+mod unshared;
 pub(crate) mod verdicts;
 mod range_digests;
 
@@ -51,6 +52,7 @@ pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,
     put_gc_watermark, put_retired, put_runs, retired, retired_ranges, runs,
 };
+pub(crate) use unshared::{put_unshared_origins, unshared_origins};
 
 /// The versions stored for a key.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -141,6 +141,7 @@ fn copy(
         if rows::may_lack_keys(&from)? {
             rows::put_filling(&mut batch, true);
         }
+        rows::put_unshared_origins(&mut batch, &rows::unshared_origins(&from)?);
         rows::ChangeLog::load(&from)?.put_end(&mut batch);
         store.apply(placed(*target, batch))?;
         store.persist()?;

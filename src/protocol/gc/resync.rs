@@ -364,7 +364,7 @@ impl Resync {
         });
         if let (Question::Parts { parts, next }, Some(weighing)) = (&running.question, &weighing) {
             let next = *next;
-            parts::remove_deleted(cx, weighing, parts, &fates)?;
+            parts::carry_out(cx, weighing, parts, &fates)?;
             return self.ask_from(cx, handshakes, next);
         }
         let Question::Versions { held } = &running.question else { return Ok(()) };

@@ -89,11 +89,6 @@ impl Replica {
         is_invented
     }
 
-    /// Notes that a handshake has opened. Peers may have any write of this process from now on.
-    pub(crate) fn note_handshake(&mut self) {
-        self.unshared_origins = None;
-    }
-
     /// Stops using the current origin if its generation is below `generation`.
     pub fn begin_generation(&mut self, generation: u32) {
         self.first_generation = self.first_generation.max(generation);
@@ -119,8 +114,8 @@ impl Replica {
             return Ok(());
         }
         let mut new = siblings::rename(old, self.next_dot(rng));
-        if self.unshared_origins.as_ref().is_some_and(|origins| origins.contains(&dot.origin)) {
-            cell::stale::reissue_increments(&mut new, dot.origin);
+        if self.unshared.contains(dot.origin) {
+            cell::stale::make_lasting(&mut new, dot.origin);
         }
         let mut versions: Vec<Version> =
             record.versions().iter().filter(|version| version.dot != dot).cloned().collect();

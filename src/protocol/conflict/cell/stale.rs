@@ -124,33 +124,42 @@ fn part_state(are_leaving: impl Iterator<Item = bool>) -> PartState {
     })
 }
 
-/// Moves the increments of an origin to the dot of their version. Peers drop those of a generation that they have retired.
-/// No other node may have received any of them, or they would count twice.
-pub(crate) fn reissue_increments(version: &mut Version, old: Origin) {
-    let Dot { origin, seq } = version.dot;
+/// Moves the increments of an origin to its [lasting](Origin::lasting) one. No other node may have received any of them, or
+/// they would count twice. Two copies of a disk move them to the same place.
+pub(crate) fn make_lasting(version: &mut Version, old: Origin) {
+    let rename = |origin: Origin| if origin == old { origin.lasting() } else { origin };
     match &mut version.causality {
         Causality::Cell(cell) => {
-            let moved: Vec<Share> = cell.shares.extract_if(.., |share| share.id.origin == old).collect();
-            for share in moved {
-                let new = cell.share_mut(ShareId { origin, start: ShareStart::Seq(seq) }, share.began);
-                if share.is_live() {
-                    (new.added, new.at) = (RunningSum { seq, sum: new.added.sum + share.sum() }, share.at);
-                }
-                if share.touched > 0 {
-                    new.touched = seq;
-                }
+            // An import may have brought the moved share. Two shares with one id would be malformed.
+            if cell.shares.iter().all(|share| share.id.origin != old.lasting()) {
+                cell.shares.iter_mut().for_each(|share| share.id.origin = rename(share.id.origin));
+                cell.shares.sort_by_key(|share| share.id);
             }
         }
         Causality::Counter(counter) => {
-            for (mut id, mut part) in std::mem::take(&mut counter.parts) {
-                if id.origin == old {
-                    (id.origin, part.seq) = (origin, seq);
+            if counter.parts.keys().all(|id| id.origin != old.lasting()) {
+                for (mut id, part) in std::mem::take(&mut counter.parts) {
+                    id.origin = rename(id.origin);
+                    counter.parts.insert(id, part);
                 }
-                counter.parts.insert(id, part);
             }
         }
         Causality::None | Causality::Replaces(_) | Causality::Transaction(_) => {}
     }
+}
+
+/// The versions of a key as one, after [`make_lasting`]. It still needs a dot of its own. `None` if the origin has no share.
+pub(crate) fn with_lasting(
+    policy: Policy,
+    versions: &[Version],
+    now: WallTime,
+    old: Origin,
+) -> Option<Version> {
+    let state = join(policy, versions, now);
+    state.cell.shares.iter().find(|share| share.id.origin == old)?;
+    let mut version = state.into_version(order::greatest(versions)?);
+    make_lasting(&mut version, old);
+    Some(version)
 }
 
 /// The versions of a key as one, without a part. It still needs a dot of its own. `None` if the part does not count any more.

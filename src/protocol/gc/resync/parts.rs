@@ -98,7 +98,9 @@ impl Resync {
 }
 
 fn has_part_in(policy: Policy, versions: &[Version], collected: &DotSet) -> bool {
-    CellPart::all(policy, versions).iter().any(|part| collected.contains(part.dot()))
+    CellPart::all(policy, versions)
+        .iter()
+        .any(|part| collected.contains(part.dot()) || part.dot().origin.is_lasting())
 }
 
 /// The question about a part. `tombstone` marks increments.
@@ -125,9 +127,15 @@ pub(super) fn judge(
         (_, true) => stale::state_of_increment(policy, record.versions(), known.collected, held.dot),
         (_, false) => stale::state_of_value(policy, record.versions(), known.collected, held.stamp),
     };
+    // No dot set has a lasting origin, so only the evidence tells whether its increments were deleted.
+    let has_seen = held.dot.origin.is_lasting() || rows::has_seen(store, known.seen, held.dot)?;
+    let is_retired = held.dot.origin.generation() < known.seen.retired().below;
     Ok(match state {
         PartState::Leaving => ResyncVerdict::Remove,
-        PartState::Missing if rows::has_seen(store, known.seen, held.dot)? => ResyncVerdict::Orphan,
+        PartState::Missing if has_seen => ResyncVerdict::Orphan,
+        PartState::Missing | PartState::Held if held.tombstone && is_retired && !has_seen => {
+            ResyncVerdict::Reissue
+        }
         // A delete replaces an earlier value that it has not seen, but no such increment.
         PartState::Missing
             if !held.tombstone && held.stamp <= rows::gc_watermark(store, rows::chunk(&held.key))? =>
@@ -138,8 +146,8 @@ pub(super) fn judge(
     })
 }
 
-/// Removes the parts that the peer has deleted.
-pub(super) fn remove_deleted(
+/// Removes the parts that the peer has deleted, and keeps the increments that it would drop.
+pub(super) fn carry_out(
     cx: &mut Context<impl Storage>,
     weighing: &Weighing<'_>,
     parts: &[(Key, CellPart)],
@@ -149,7 +157,15 @@ pub(super) fn remove_deleted(
         let is_deleted = match verdict {
             ResyncVerdict::Remove => true,
             ResyncVerdict::Orphan => weighing.weigh(&cx.store, &question(asked))? == Weighed::Deleted,
-            ResyncVerdict::Keep | ResyncVerdict::Reissue => false,
+            ResyncVerdict::Keep => false,
+            ResyncVerdict::Reissue => {
+                if let (key, CellPart::Increments(id, ..)) = asked
+                    && cx.replica.keep_increments(cx.now, &mut cx.store, &mut cx.rng, key, id.origin)?
+                {
+                    cx.out.count("versions_reissued", 1);
+                }
+                false
+            }
         };
         let joined = cx.membership.me().joined;
         if is_deleted && cx.replica.remove_part(cx.now, &mut cx.store, &mut cx.rng, asked, joined)? {
