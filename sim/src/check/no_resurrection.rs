@@ -21,13 +21,20 @@ pub fn follows_wrong_clock(facts: &Facts, found: VersionNo, other: VersionNo) ->
 }
 
 /// Whether `other` only keeps a write expired after a clock was set back, and `found` beats that write. Such a version is no
-/// delete: it ranks with the write that it names.
-pub(super) fn beats_expired_write(facts: &Facts, found: VersionNo, other: VersionNo) -> bool {
-    let content = facts.version(other).content.as_ref();
-    let expiry =
-        content.filter(|version| version.tombstone && matches!(version.causality, Causality::Cell(_)));
-    let write = expiry.and_then(|version| facts.by_dot(version.vote_winner?));
-    write.is_some_and(|write| facts.rank(write).loses_to(facts.rank(found)))
+/// delete: it ranks with the write that it names. A real delete with the same timestamp may hide behind it, so there must be none.
+pub(super) fn beats_expired_write(facts: &Facts, key: KeyNo, found: VersionNo, other: VersionNo) -> bool {
+    let expired_write = |number: VersionNo| {
+        let content = facts.version(number).content.as_ref();
+        let expiry =
+            content.filter(|version| version.tombstone && matches!(version.causality, Causality::Cell(_)))?;
+        facts.by_dot(expiry.vote_winner?)
+    };
+    let is_hidden_delete = |&number: &VersionNo| {
+        let rank = facts.rank(number);
+        rank.tombstone && rank.stamp == facts.rank(other).stamp && expired_write(number).is_none()
+    };
+    expired_write(other).is_some_and(|write| facts.rank(write).loses_to(facts.rank(found)))
+        && !facts.key(key).versions.iter().any(is_hidden_delete)
 }
 
 /// Whether a read of `key` may return no value although `top` was stored. Either the value expires, or something may

@@ -27,7 +27,7 @@ pub fn regression(
     if found.is_some_and(|found| no_resurrection::follows_wrong_clock(facts, found, top)) {
         return None;
     }
-    if found.is_some_and(|found| no_resurrection::beats_expired_write(facts, found, top)) {
+    if found.is_some_and(|found| no_resurrection::beats_expired_write(facts, key, found, top)) {
         return None;
     }
     if let Some(tombstone) = no_resurrection::resurrected(facts, found, floor) {
