@@ -70,8 +70,8 @@ bench *args:
 # Play runs with each known bug, write docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
 [no-exit-message]
 mutants *ids:
-    @cargo run --quiet -p reknit-sim --bin sim -- mutants "$@" \
-        | {{ if ids == "" { "tee docs/mutants.md" } else { "cat" } }}
+    @mkdir -p target; cargo run --quiet -p reknit-sim --bin sim -- mutants "$@" | tee target/kill_table.md
+    @{{ if ids == "" { "cp target/kill_table.md docs/mutants.md" } else { "true" } }}
 
 # Play runs with one known bug: just mutant tie-keeps seed=0 world=fast shrink
 [no-exit-message]

@@ -5,7 +5,7 @@ use std::time::Instant;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
-use super::{Class, HuntingGround, Mutant};
+use super::{Class, HuntingGround, Mutant, source};
 use crate::crash_points::{self, Failure};
 use crate::members::scenarios;
 use crate::panics::catch_panic;
@@ -64,7 +64,11 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     }
     let needs_placement = ground == HuntingGround::Partitions;
     if class == Class::Hard {
-        for name in all_scenarios() {
+        let table = std::fs::read_to_string(source::workspace().join("docs/mutants.md")).unwrap_or_default();
+        let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id));
+        let mut names = Vec::from_iter(all_scenarios());
+        names.sort_by_key(|name| Some(name.as_str()) != last);
+        for name in names {
             let scenario = load(&name)?;
             if needs_placement && scenario.placements().next().is_none() {
                 continue;
@@ -83,6 +87,12 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
         }
     }
     Ok(None)
+}
+
+/// The scenario that found a mutant in an earlier kill table.
+pub(super) fn last_scenario<'a>(table: &'a str, id: &str) -> Option<&'a str> {
+    let (_, row) = table.split_once(&format!("| `{id}` | H | `"))?;
+    row.split('`').next()
 }
 
 fn failing_membership_test(seed: u64, began: Instant) -> Option<Kill> {

@@ -27,7 +27,7 @@ fails. It shrinks this run to the few steps that are needed. The run counts only
 |---|---|
 | E (easy) | 10 random runs |
 | M (medium) | 100 random runs |
-| H (hard) | all scenarios, then 2,000 random runs |
+| H (hard) | all scenarios, first the one in its last row; then 2,000 random runs |
 
 Some bugs of the membership protocol appear only in large clusters. The tests in
 [scenarios.rs](../sim/src/members/scenarios.rs) hunt these. For them, the column *check* names the test that failed.

@@ -45,3 +45,19 @@ fn the_run_of_a_kill_is_played_again_in_the_same_kind_of_cluster() {
     assert_eq!(words(HuntingGround::Partitions, Some("x")).unwrap(), "seed=7 world=fast scenario=x");
     assert_eq!(words(HuntingGround::Storage, None), None);
 }
+
+#[test]
+fn the_next_hunt_finds_its_first_scenario_in_the_table() {
+    let hard: Vec<&Mutant> = ALL.iter().filter(|mutant| mutant.class == Class::Hard).take(3).collect();
+    let row = |mutant, scenario: Option<&str>| {
+        let (scenario, text) = (scenario.map(str::to_owned), String::new());
+        let kill =
+            Kill { scenario, seed: 7, signature: text.clone(), violation: text, seconds: 0.0, small: None };
+        Hunted { mutant, kill: Some(kill) }
+    };
+
+    let table = markdown(&[row(hard[0], None), row(hard[1], Some("smoke"))]);
+
+    let first = hard.iter().map(|mutant| crate::mutants::hunt::last_scenario(&table, &mutant.id));
+    assert_eq!(Vec::from_iter(first), [None, Some("smoke"), None]);
+}
