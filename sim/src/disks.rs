@@ -1,15 +1,11 @@
 //! Simulated disks of the full world: redb writes to them, and a power failure can damage them in every
 //! possible way.
 //!
-//! Only synced writes are durable. After a power failure, unsynced writes are lost, or some of their 512-byte
-//! sectors survive and others do not. The power can be made to fail at any write or sync, before or after it
+//! A disk has the files of one store. The power can be made to fail at any write or sync, before or after it
 //! takes effect. All handles from before a power failure return errors.
-//!
-//! A failed sync is like that of Linux: readers still see the unsynced writes, but no later sync makes them durable.
 
 mod engine;
 
-use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -17,13 +13,12 @@ use rand::RngExt;
 use redb::StorageBackend;
 use reknit::storage::StorageError;
 use reknit::storage::engine::{Engine, Place};
+use reknit_actor_sim::parts::file::FileContent;
 
 use crate::random;
 use crate::scenario::OnCrash;
 pub use engine::SimEngine;
 
-/// Size of the unit that a disk writes completely or not at all.
-const SECTOR_BYTES: usize = 512;
 /// Intended maximum size of a file of the write-ahead log. It holds few turns, so a short run has many flushes.
 const LOG_FILE_BYTES_MAX: usize = 16 << 10;
 
@@ -103,18 +98,6 @@ enum DiskCallKind {
     Write { grows: bool },
     Resize { grows: bool },
     Sync,
-}
-
-#[derive(Clone, Debug, Default)]
-struct FileContent {
-    /// Tells the files of the store apart, whichever name they have.
-    inode: u64,
-    /// The current content.
-    bytes: Vec<u8>,
-    /// The content that certainly survives a power failure.
-    synced: Vec<u8>,
-    /// Sectors of `bytes` that were written since the last sync.
-    unsynced: BTreeSet<usize>,
 }
 
 /// Whether the write or sync during which the power fails still takes effect.
@@ -218,8 +201,8 @@ impl SimDisk {
     /// The content that certainly survives a power failure now.
     pub fn image(&self) -> DiskImage {
         let state = self.state();
-        let store = state.store.as_ref().map(|store| store.synced.clone());
-        DiskImage { store, log: state.log.each_ref().map(|file| file.synced.clone()) }
+        let store = state.store.as_ref().map(|store| store.synced().to_vec());
+        DiskImage { store, log: state.log.each_ref().map(|file| file.synced().to_vec()) }
     }
 
     /// Overwrites the whole disk with `image`. The disk must be off.
@@ -325,67 +308,6 @@ impl SimDiskState {
     }
 }
 
-impl From<Vec<u8>> for FileContent {
-    fn from(bytes: Vec<u8>) -> FileContent {
-        FileContent { synced: bytes.clone(), bytes, ..FileContent::default() }
-    }
-}
-
-impl FileContent {
-    fn write(&mut self, offset: usize, data: &[u8]) {
-        let end = offset + data.len();
-        if end > self.bytes.len() {
-            self.bytes.resize(end, 0);
-        }
-        self.bytes[offset..end].copy_from_slice(data);
-        if end > offset {
-            self.unsynced.extend(offset / SECTOR_BYTES..=(end - 1) / SECTOR_BYTES);
-        }
-    }
-
-    fn set_len(&mut self, len: usize) {
-        // A range that is cut off and then added again reads as zeros. This change has to be synced like a
-        // write.
-        let (short, long) = (len.min(self.bytes.len()), len.max(self.bytes.len()));
-        self.unsynced.extend(short / SECTOR_BYTES..long.div_ceil(SECTOR_BYTES));
-        self.bytes.resize(len, 0);
-    }
-
-    fn sync(&mut self) {
-        self.sync_len();
-        for sector in std::mem::take(&mut self.unsynced) {
-            self.sync_sector(sector);
-        }
-    }
-
-    /// Discards the unsynced changes for which `survives` returns false: it decides first about the length, then
-    /// about each sector.
-    fn lose_unsynced(&mut self, mut survives: impl FnMut() -> bool) {
-        if self.bytes.len() != self.synced.len() && survives() {
-            self.sync_len();
-        }
-        for sector in std::mem::take(&mut self.unsynced) {
-            if survives() {
-                self.sync_sector(sector);
-            }
-        }
-        self.bytes.clone_from(&self.synced);
-    }
-
-    fn sync_len(&mut self) {
-        self.synced.resize(self.bytes.len(), 0);
-    }
-
-    /// Makes one sector durable, as far as it lies within both `bytes` and `synced`.
-    fn sync_sector(&mut self, sector: usize) {
-        let start = sector * SECTOR_BYTES;
-        let end = (start + SECTOR_BYTES).min(self.bytes.len()).min(self.synced.len());
-        if start < end {
-            self.synced[start..end].copy_from_slice(&self.bytes[start..end]);
-        }
-    }
-}
-
 /// A handle to a disk that has power. All calls fail after the power has failed once.
 #[derive(Clone, Debug)]
 pub struct PoweredDisk {
@@ -432,7 +354,7 @@ impl Place for PoweredDisk {
     fn begin(&self) -> io::Result<SimFile> {
         self.call(DiskCallKind::Sync, |state| {
             state.temporaries += 1;
-            state.temporary = Some(FileContent { inode: state.temporaries, ..FileContent::default() });
+            state.temporary = Some(FileContent::new(state.temporaries));
             Ok(())
         })?;
         Ok(SimFile { disk: self.clone(), name: FileName::Store(self.state()?.temporaries) })
@@ -505,14 +427,14 @@ impl SimFile {
 
 impl StorageBackend for SimFile {
     fn len(&self) -> io::Result<u64> {
-        self.with_content(|file| Ok(file.bytes.len() as u64))
+        self.with_content(|file| Ok(file.bytes().len() as u64))
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
         self.with_content(|file| {
             let start = usize::try_from(offset).map_err(io::Error::other)?;
             let end = start.saturating_add(out.len());
-            let bytes = file.bytes.get(start..end).ok_or(io::ErrorKind::UnexpectedEof)?;
+            let bytes = file.bytes().get(start..end).ok_or(io::ErrorKind::UnexpectedEof)?;
             out.copy_from_slice(bytes);
             Ok(())
         })
@@ -534,7 +456,7 @@ impl StorageBackend for SimFile {
         });
         if result.is_err() {
             self.with_content(|file| {
-                file.unsynced.clear();
+                file.fail_sync();
                 Ok(())
             })?;
         }

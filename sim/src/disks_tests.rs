@@ -1,6 +1,8 @@
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use reknit::storage::{Batch, Storage, Table};
+use reknit_actor_sim::parts::file::SECTOR_BYTES;
 
 use super::*;
 use crate::crash_points::{batch_of, rows};

@@ -1,10 +1,11 @@
-//! Turns the trace of a run into `report.html`.
+//! Turns the trace of a run into `report.html`, and into files for Perfetto and ShiViz.
 
 use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::parts::page::{Delivery, PageData, ViolationRow, micros};
+use crate::parts::{perfetto, shiviz};
 use crate::play::Outcome;
 use crate::scenario::Scenario;
 use crate::trace::{Entry, EntryKind};
@@ -14,8 +15,13 @@ const KINDS_MAX: usize = 32;
 /// Maximum number of steps that the page lists before a violation.
 const STORY_STEPS_MAX: usize = 24;
 
-/// The page of a run. `again` is the command that repeats it.
-pub(crate) fn picture(name: &str, scenario: &Scenario, outcome: &Outcome, again: &str) -> String {
+/// The names and contents of the files that draw a run. `again` is the command that repeats it.
+pub(crate) fn pictures(
+    name: &str,
+    scenario: &Scenario,
+    outcome: &Outcome,
+    again: &str,
+) -> [(&'static str, String); 3] {
     let (trace, end) = (&outcome.trace, micros(outcome.trace.activity.at));
     let node = trace.activity.node.map_or(-1, |node| node as i64);
     let broken =
@@ -47,7 +53,11 @@ pub(crate) fn picture(name: &str, scenario: &Scenario, outcome: &Outcome, again:
         let promise = format!("The check {} failed.", violation.code);
         ViolationRow { code: violation.code, at: end, node, key: -1, text: &violation.text, promise, story }
     }));
-    page.html()
+    [
+        ("report.html", page.html()),
+        ("perfetto.json", perfetto::json_of(&page)),
+        ("shiviz.log", shiviz::log(&page)),
+    ]
 }
 
 fn add<'a>(page: &mut PageData<'a>, kinds: &mut Vec<String>, Entry { at, node, kind, text }: &'a Entry) {

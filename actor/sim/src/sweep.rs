@@ -12,7 +12,7 @@ use crate::options::Options;
 use crate::parts::panics::catch_panic;
 use crate::parts::progress::ProgressLines;
 use crate::parts::seeds::{SEEDS_FOR_COVERAGE, each_seed, never_happened};
-use crate::picture::picture;
+use crate::picture::pictures;
 use crate::plan::random_run;
 use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
 use crate::scenario::Scenario;
@@ -51,7 +51,7 @@ pub struct Failure {
     pub violation: Violation,
     /// The steps of that scenario.
     pub steps: Vec<String>,
-    /// The folder with its `scenario.yaml`, `trace.txt` and `report.html`.
+    /// The folder with its `scenario.yaml`, `trace.txt`, `report.html`, `perfetto.json` and `shiviz.log`.
     pub folder: PathBuf,
 }
 
@@ -258,8 +258,8 @@ impl<'a> Sweep<'a> {
         again: &str,
     ) -> Result<(), String> {
         let trace: String = outcome.trace.lines(&scenario.nodes).map(|line| printable(line) + "\n").collect();
-        let page = picture(&self.name, scenario, outcome, again);
-        let files = [("scenario.yaml", scenario.yaml()), ("trace.txt", trace), ("report.html", page)];
+        let mut files = vec![("scenario.yaml", scenario.yaml()), ("trace.txt", trace)];
+        files.extend(pictures(&self.name, scenario, outcome, again));
         std::fs::create_dir_all(folder)
             .and_then(|()| files.iter().try_for_each(|(name, text)| std::fs::write(folder.join(name), text)))
             .map_err(|error| {

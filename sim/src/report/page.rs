@@ -28,6 +28,22 @@ pub fn page(outcome: &RunOutcome, about: &str, recording: &Recording) -> String 
     data(outcome, about, recording).html()
 }
 
+/// All messages, events and requests of a run, without the limits of a page.
+pub(super) fn for_export(recording: &Recording) -> PageData<'_> {
+    let events = recording.events.iter();
+    PageData {
+        nodes: &recording.names,
+        kinds: &recording.kinds,
+        keys: recording.keys.iter().map(ToString::to_string).collect(),
+        messages: recording.messages.iter().map(|message| message_row(recording, message)).collect(),
+        events: events
+            .map(|event| (micros(event.at), index(event.node), event.what, &*event.text, -1))
+            .collect(),
+        requests: requests(recording).collect(),
+        ..PageData::default()
+    }
+}
+
 fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -> PageData<'a> {
     let (messages, more) = messages(recording);
     let others = [recording.events.len(), recording.requests.len(), recording.held.len()];
@@ -58,7 +74,7 @@ fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -
         versions: versions(recording),
         messages,
         events: events(outcome, recording),
-        requests: requests(recording),
+        requests: requests(recording).take(ROWS_MAX).collect(),
         held: held(recording),
         digests: recording.digests.iter().map(|(at, node, root)| (micros(*at), *node, *root)).collect(),
         differing: recording.differing_keys.iter().map(|(at, count)| (micros(*at), *count)).collect(),
@@ -133,13 +149,12 @@ fn events<'a>(outcome: &RunOutcome, recording: &'a Recording) -> Vec<(u64, i64, 
     events
 }
 
-fn requests(recording: &Recording) -> Vec<RequestRow<'_>> {
-    let requests = recording.requests.iter().take(ROWS_MAX).map(|request| {
+fn requests(recording: &Recording) -> impl Iterator<Item = RequestRow<'_>> {
+    recording.requests.iter().map(|request| {
         let (answered, status) = request.answered.map_or((-1, 0), |(at, status)| (micros(at) as i64, status));
         let (verb, value, answer) = (request.verb.as_str(), request.value.as_str(), request.answer.as_str());
         (micros(request.at), request.node, verb, index(request.key), value, answered, status, answer)
-    });
-    requests.collect()
+    })
 }
 
 fn held(recording: &Recording) -> Vec<(u64, usize, usize, &[usize])> {

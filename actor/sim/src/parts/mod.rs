@@ -9,6 +9,7 @@ pub mod random;
 pub mod draws;
 pub mod clocks;
 pub mod links;
+pub mod file;
 pub mod event_loop;
 pub mod panics;
 pub mod diff;
@@ -17,5 +18,7 @@ pub mod search;
 pub mod seeds;
 pub mod progress;
 pub mod page;
+pub mod perfetto;
+pub mod shiviz;
 
 mod old_names;

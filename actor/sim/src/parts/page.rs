@@ -90,6 +90,12 @@ impl PageData<'_> {
     }
 }
 
+/// The time at which a message reached its receiver intact.
+pub(super) fn arrival(message: &MessageRow<'_>) -> Option<u64> {
+    let &(.., first, _, delivery, _) = message;
+    u64::try_from(first).ok().filter(|_| Delivery::ALL[delivery] == Delivery::Arrived)
+}
+
 /// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {

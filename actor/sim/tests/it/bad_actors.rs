@@ -65,6 +65,21 @@ fn a_failing_seed_shrinks_to_a_scenario_that_fails_again() {
 }
 
 #[test]
+fn the_exports_of_a_failure_connect_each_message_with_its_arrival() {
+    let (report, _folder) =
+        sweep::<Probes>("no-shrink", "nodes: a b\ntimeline: [1s do a send, 2s do a panic]");
+    let folder = &report.unwrap().failures[0].folder;
+    let read = |name| std::fs::read_to_string(folder.join(name)).unwrap();
+
+    let trace: serde_json::Value = serde_json::from_str(&read("perfetto.json")).unwrap();
+    let events = trace["traceEvents"].as_array().unwrap();
+    let node_of = |phase| &events.iter().find(|event| event["ph"] == phase).unwrap()["pid"];
+    assert_eq!((node_of("s"), node_of("f")), (&0.into(), &1.into()));
+    let log = read("shiviz.log");
+    assert!(log.contains("\nb {\"a\":") && log.contains(" from a\n"), "{log}");
+}
+
+#[test]
 fn the_text_of_an_actor_stays_text_in_the_terminal_and_on_the_page() {
     let (report, _folder) = sweep::<Probes>("", "nodes: a\ntimeline: [1s do a panic]");
     let report = report.unwrap();
