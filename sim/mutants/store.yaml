@@ -146,3 +146,23 @@
         if self.may_restore_replaced(entries) {
       replace: |
         if !IS_ON && self.may_restore_replaced(entries) {
+
+- id: lost-version-counts-as-received
+  class: hard
+  effect: A client of the changes keeps a sum that lacked a lost version.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        if has_lost {
+      replace: |
+        if !IS_ON && has_lost {
+
+- id: returned-version-skipped
+  class: hard
+  effect: The changes leave out an earlier value that has replaced a lost one.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        let is_all_new =
+      replace: |
+        let is_all_new = !IS_ON &&

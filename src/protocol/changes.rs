@@ -13,10 +13,13 @@
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
 //! a delete, and has to start over, too. A resync also removes versions, and so does the end of a quarantine without a repair. After
 //! either, a node treats its own cursors like those of another node.
+//!
+//! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
+//! has received that dot before.
 
 use std::collections::BTreeSet;
 
-use crate::model::{DotSet, Key, LogPosition, Version};
+use crate::model::{Dot, DotSet, Key, LogPosition, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::replication::checkpoints;
 use crate::storage::rows::{self, ChangeLog, Record};
@@ -73,6 +76,18 @@ impl KnownChanges {
     fn harmless(&self) -> Option<&DotSet> {
         let first_seen = self.first_seen.as_ref().unwrap_or(&self.maybe);
         Some(if self.told.is_empty() { first_seen } else { &self.told }).filter(|_| !self.maybe.is_empty())
+    }
+
+    /// Whether this node has lost one of these versions. It may also hold versions for which `seen` has no room.
+    fn has_lost(&self, store: &dyn Read, seen: &DotSet) -> Result<bool, StorageError> {
+        let unseen = self.maybe.minus(seen);
+        for (origin, seq, _) in unseen.iter() {
+            let dot = Dot { origin, seq };
+            if rows::dots(store, dot, dot, 1)?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(unseen.retired().below > 0)
     }
 }
 
@@ -136,14 +151,26 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
     if let Some(known) = known.as_mut().filter(|known| known.told.is_empty()) {
         known.first_seen = Some(known.harmless().unwrap_or(&seen).clone());
     }
-    let after = |at, known, is_whole| after(&log, at, known, &seen, is_whole).with_collected(&collected);
+    let has_lost = match &known {
+        Some(known) if at < log.end() || known.told != known.maybe => known.has_lost(store, &seen)?,
+        _ => false,
+    };
+    // After the end that the client has reached here, a dot that it knows belongs to a version that has returned.
+    let is_all_new = log.is_valid(cursor.position) && cursor.position.at == cursor.position.end;
+    let after = |at, known, is_whole| {
+        let mut cursor = after(&log, at, known, &seen, is_whole).with_collected(&collected);
+        if has_lost {
+            cursor.known.iter_mut().for_each(|known| known.told = known.told.intersection(&seen));
+        }
+        cursor
+    };
     let mut step = ChangeStep::default();
     let (mut shown, mut bytes) = (BTreeSet::new(), 0);
     while !step.is_whole {
         let page = rows::log_entries(store, at, PAGE)?;
         step.is_whole = page.len() < PAGE;
         for entry in page {
-            let is_told = known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
+            let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if !is_told && !shown.contains(&entry.key) {
                 let record = rows::record(store, &entry.key)?;
                 bytes += weight(&entry.key, record.versions());
