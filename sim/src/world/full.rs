@@ -77,6 +77,10 @@ impl Conductor {
         match order {
             Order::Start(node) => self.start(node),
             Order::Crash(node, boundary) => self.crash(node, boundary),
+            // The power has failed in a flush, and the process would notice it only after the faults have ended.
+            Order::Disarm(node) if !world.state().machines[node].disk.is_on() => {
+                self.crash(node, Boundary::BetweenTurns)
+            }
             Order::Disarm(node) => {
                 let machine = &mut world.state().machines[node];
                 machine.armed = Boundary::BetweenTurns;
