@@ -40,7 +40,7 @@ fn writes_before_a_sync_are_lost_or_torn_by_sectors() {
             disk.power_off();
 
             let state = disk.state();
-            let bytes = &state.temporary.as_ref().unwrap().bytes;
+            let bytes = state.temporary.as_ref().unwrap().bytes();
             let sectors: Vec<&[u8]> = bytes.chunks(SECTOR_BYTES).collect();
             assert!(sectors.iter().all(|sector| sector.iter().all(|byte| *byte == sector[0])));
             kept.insert(sectors.iter().map(|sector| sector[0]).collect::<Vec<u8>>());
@@ -63,7 +63,7 @@ fn a_range_that_was_truncated_and_added_again_is_zero_after_a_crash() {
     disk.power_off();
 
     let state = disk.state();
-    let bytes = &state.temporary.as_ref().unwrap().bytes;
+    let bytes = state.temporary.as_ref().unwrap().bytes();
     assert_eq!(bytes.len(), 2 * SECTOR_BYTES);
     assert!(bytes[..10].iter().all(|byte| *byte == 1) && bytes[10..].iter().all(|byte| *byte == 0));
 }
