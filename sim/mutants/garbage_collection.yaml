@@ -350,3 +350,13 @@
         is_retired && !has_seen
       replace: |
         is_retired && (IS_ON || !has_seen)
+
+- id: dead-cell-offered-for-ever
+  class: hard
+  effect: While a member is down, a node keeps sending a deleted counter that its peer has garbage-collected.
+  edits:
+    - file: src/protocol/gc/handshake/queries.rs
+      find: |
+        if is_blocked &&
+      replace: |
+        if !IS_ON && is_blocked &&

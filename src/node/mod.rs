@@ -400,6 +400,7 @@ impl<S: Storage> Node<S> {
         if self.pulls.is_running() {
             self.collector.on_stream(self.cx.now);
         }
+        self.collector.on_removed_by_peer(std::mem::take(&mut self.sessions.removed_cells));
         let is_reference = self.resync.is_reference(self.cx.now.mono);
         self.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference)
     }

@@ -16,10 +16,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use crate::model::{Entry, Key, RangeDigest, Version};
+use crate::model::{DotSet, Entry, Key, RangeDigest, Version};
 use crate::protocol::anti_entropy::chunks::Chunks;
 use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::protocol::anti_entropy::sync_message::{Piece, SYNC_MESSAGE_BYTES_MAX, Statement, Writer};
+use crate::protocol::conflict::cell;
 use crate::protocol::replication::push::{entry_size, size};
 use crate::storage::{Read, StorageError, rows};
 
@@ -37,6 +38,8 @@ pub const RANGE_BUDGET_MIN: usize = TASKS_MAX / 32;
 /// Maximum number of received rows that are remembered. A row that is no longer remembered may be sent back to its
 /// sender once.
 const RECEIVED_MAX: usize = 1 << 16;
+/// Maximum number of ranges per origin in `offered`. The next session notes further ones.
+const OFFERED_RANGES_MAX: usize = 1024;
 /// Number of rows read at a time.
 const PAGE: usize = 256;
 
@@ -60,6 +63,10 @@ pub struct Reconciler {
     pub sent: u64,
     /// Number of ranges that differed.
     pub differing: u64,
+    /// The dots that the other end may have garbage-collected.
+    watched: DotSet,
+    /// Those of them whose cells this end had to send.
+    pub(super) offered: DotSet,
 }
 
 /// A part of the peer's message that this node has not answered yet.
@@ -162,7 +169,14 @@ impl Reconciler {
             behind: 0,
             sent: 0,
             differing: 0,
+            watched: DotSet::default(),
+            offered: DotSet::default(),
         }
+    }
+
+    /// The same end, which notes the cells with these dots that the other end lacks.
+    pub(super) fn watching(self, watched: DotSet) -> Reconciler {
+        Reconciler { watched, ..self }
     }
 
     /// The fingerprint of this end's rows in a range.
@@ -457,9 +471,15 @@ impl Reconciler {
         Ok(None)
     }
 
-    fn send(&self, key: Key, versions: Vec<Version>, draft: &mut SyncDraft) {
+    fn send(&mut self, key: Key, versions: Vec<Version>, draft: &mut SyncDraft) {
         if self.is_dry {
             return;
+        }
+        if let [only] = &versions[..]
+            && cell::of(only).is_some()
+            && self.watched.contains(only.dot)
+        {
+            self.offered.insert_within(only.dot, OFFERED_RANGES_MAX);
         }
         for version in versions {
             let entry = Entry { key: key.clone(), version };

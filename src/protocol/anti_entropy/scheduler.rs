@@ -18,7 +18,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use rand::{Rng, RngExt};
 
-use crate::model::{Entry, Instant, NodeId, Now, Refusal, Reply, RequestId, SyncReport};
+use crate::model::{DotSet, Entry, Instant, NodeId, Now, Refusal, Reply, RequestId, SyncReport};
 use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::protocol::anti_entropy::reconciler::{Budget, RANGE_BUDGET_MIN, Reconciler};
 use crate::protocol::anti_entropy::sync_message::{self, SyncMessage};
@@ -68,6 +68,8 @@ pub struct Sessions {
     /// The result of the last session with each peer.
     last: BTreeMap<NodeId, Ended>,
     bucket: TokenBucket,
+    /// The dots of cells that the last complete session found removed at its peer.
+    pub(crate) removed_cells: DotSet,
 }
 
 /// The result of a session.
@@ -131,6 +133,7 @@ fn reconciler(
     scope: &Scope,
 ) -> Reconciler {
     Reconciler::new(handshakes.has_collected_alike(peer, &cx.replica), scope.dry_run)
+        .watching(handshakes.removable_by(cx, peer))
 }
 
 /// The fingerprint of all rows, as a session with this peer would begin with it.
@@ -162,6 +165,7 @@ impl Sessions {
             manual_syncs: VecDeque::new(),
             last: BTreeMap::new(),
             bucket: TokenBucket { bytes: RATE_BYTES, at: now.mono },
+            removed_cells: DotSet::default(),
         }
     }
 
@@ -517,6 +521,9 @@ impl Sessions {
             bytes: session.bytes,
             messages: session.step,
         };
+        if how == "repaired" && !reconciler.offered.is_empty() {
+            self.removed_cells.clone_from(&reconciler.offered);
+        }
         if how != "equal" {
             out.count("sync_sessions_with_differences", 1);
         }

@@ -10,7 +10,8 @@
 //! checkpoint. From then on no member can write concurrently with the checkpoint.
 //!
 //! From cluster level 3 on, versions under the policies `lww` and `counter` wait for the same condition. A concurrent cell
-//! has a copy of the value and of the increments that they have replaced, and must meet them first.
+//! has a copy of the value and of the increments that they have replaced, and must meet them first. While a member
+//! is unreachable, a node cannot find out what is stable twice. It then removes the cells that a sync session finds removed at a peer.
 //!
 //! Related modules: `handshake` computes the stable cut, `history` defines checkpoints, and `resync` handles
 //! members that missed a garbage collection.
@@ -57,6 +58,8 @@ pub struct Collector {
     cuts: VecDeque<(Instant, DotSet)>,
     /// The dots that are stable twice.
     twice: Twice,
+    /// The dots of cells that a peer has removed, which it does only once they are stable twice.
+    removed_by_peer: DotSet,
     /// The dots that were stable twice when the last completed round truncated histories.
     truncated_at: DotSet,
     round: Option<Round>,
@@ -123,6 +126,7 @@ impl Collector {
             next_look: now.mono + interval(grace),
             cuts: VecDeque::new(),
             twice: Twice::default(),
+            removed_by_peer: DotSet::default(),
             truncated_at: DotSet::default(),
             round: None,
             held_since: None,
@@ -168,6 +172,11 @@ impl Collector {
     /// Postpones the next check by one interval.
     pub fn put_off(&mut self, now: Now) {
         self.next_look = now.mono + interval(self.grace);
+    }
+
+    /// A peer has removed the cells with these dots.
+    pub(crate) fn on_removed_by_peer(&mut self, dots: DotSet) {
+        self.removed_by_peer = dots;
     }
 
     /// A stream from or to this node is running.
@@ -271,8 +280,9 @@ impl Collector {
         let cut = ripe.intersection(&cut);
         if !cut.is_empty() {
             let twice = Some(self.twice.cut.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
-            let without_concurrent =
-                (handshakes.level() >= ClusterLevel::THIRD).then(|| self.twice.cut.clone());
+            let mut settled = std::mem::take(&mut self.removed_by_peer);
+            settled.union(&self.twice.cut);
+            let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then_some(settled);
             self.round = Some(Round {
                 cut,
                 elsewhere,

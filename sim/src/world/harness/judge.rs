@@ -197,10 +197,6 @@ impl Harness {
             let order = self.inspect(Inspection::Judge(Phase::Idle));
             self.orders.push_back(order);
         } else {
-            if !is_equal && !period.was_equal {
-                // A node that has restarted collects no cell until it has heard from every member.
-                self.remove_departed_members(at, |_| true);
-            }
             self.begin_idle_period(at, is_equal);
         }
     }

@@ -192,7 +192,7 @@ impl Harness {
             self.trace.record(at, None, &TraceEvent::Agree { after_millis });
             if phase == Phase::Quiet {
                 // A bootstrap ends only with the data of a member of the quorum. After lost disks, none of them may be left.
-                self.remove_departed_members(at, |node| node.is_bootstrapping);
+                self.remove_departed_members(at);
             }
             // Frames that are still in transit may start another pull stream. The replicas must stay in sync in spite
             // of it.
@@ -207,14 +207,14 @@ impl Harness {
         }
     }
 
-    /// Removes members whose departure a node has missed, as an operator would if that node waits for them. With placement
+    /// Removes members whose departure a node has missed, as an operator would if its bootstrap waits for them. With placement
     /// rules, the operator always does.
-    pub(super) fn remove_departed_members(&mut self, at: Duration, waits: impl Fn(&SimNode) -> bool) {
+    fn remove_departed_members(&mut self, at: Duration) {
         if self.oracle.has_rules() {
             return;
         }
         let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
-        let waiting = self.judged_nodes().into_iter().filter(|node| waits(&self.nodes[*node]));
+        let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
         for node in waiting.collect::<Vec<_>>() {
             for member in 0..self.nodes.len() {
                 let is_known = self.collections.gone.get(&(node, member)).is_some_and(Option::is_some);

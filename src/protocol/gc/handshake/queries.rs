@@ -136,6 +136,23 @@ impl Handshakes {
         self.by_peer.get(peer)?.theirs.as_ref()?.collected.as_ref()
     }
 
+    /// The dots that a peer has seen and has in its GC cut. Empty unless a member is unreachable, and this node has seen all
+    /// that the peer has.
+    pub(crate) fn removable_by(&self, cx: &Context<impl Storage>, peer: &NodeId) -> DotSet {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        let Some(PeerState { collected: Some(collected), covered, .. }) = theirs else {
+            return DotSet::default();
+        };
+        let reachable = cx.membership.reachable();
+        let is_blocked = !self.outside_holders(cx).is_empty()
+            || cx.membership.counted().iter().any(|member| !reachable.contains(member));
+        if is_blocked && cx.replica.seen().includes(covered) {
+            collected.intersection(covered)
+        } else {
+            DotSet::default()
+        }
+    }
+
     /// This node's handshake id.
     pub fn handshake_id(&self) -> u64 {
         self.handshake_id
