@@ -1,20 +1,16 @@
 //! The full world: runs the real driver on madsim's tasks, time and sockets, with redb on simulated disks.
 //!
-//! Each run has its own thread, one madsim node per machine, and one more for the network. A power failure
-//! kills the tasks of the machine and discards the unsynced writes of its disk. Links, disk timing and clocks
-//! come from the harness, so that both worlds have the same faults.
+//! A power failure kills the tasks of the machine and discards the unsynced writes of its disk. Links, disk timing and
+//! clocks come from the harness, so that both worlds have the same faults.
 
 mod machine;
-mod network;
 mod shared;
 
 use std::time::Duration;
 
-use madsim::runtime::{Handle, Runtime};
-use madsim::task::NodeId as Host;
-use reknit::model::Request;
+use reknit::model::{NodeId, Request};
+use reknit_actor_sim::parts::hosts::{self, Hosts};
 
-use self::network::SimNetwork;
 use self::shared::{MailboxClient, SharedWorld};
 use super::{FinishedWorld, Harness, NodeSummary, Order};
 use crate::disks::{DiskFault, DiskImage, SyncCrash};
@@ -25,39 +21,23 @@ use crate::scenario::Boundary;
 /// # Panics
 /// The simulator itself has a bug.
 pub fn run(harness: Harness) -> FinishedWorld {
-    // madsim keeps random state per thread. In a new thread, it does not depend on earlier runs.
-    let run = std::thread::Builder::new().name("run".to_owned()).spawn(move || run_in_thread(harness));
-    let run = run.expect("cannot start a thread").join();
-    run.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-}
-
-fn run_in_thread(harness: Harness) -> FinishedWorld {
-    let mut config = madsim::Config::default();
-    // The harness draws the delays. The module `network` subtracts the 2 ms that madsim adds.
-    config.net.send_latency = Duration::ZERO..Duration::from_nanos(1);
-    let runtime = Runtime::with_seed_and_config(harness.seed(), config);
-    let world = SharedWorld::new(harness);
-    let (at, nodes) = runtime.block_on(Conductor::run(world.clone()));
-    drop(runtime);
+    let (seed, world) = (harness.seed(), SharedWorld::new(harness));
+    let shared = world.clone();
+    let (at, nodes) = hosts::simulate(seed, move || Conductor::run(shared));
     FinishedWorld { harness: world.into_harness(), at, nodes }
 }
 
 /// Executes the harness's orders.
 struct Conductor {
     world: SharedWorld,
-    madsim: Handle,
-    hosts: Vec<Host>,
-    network: SimNetwork,
+    hosts: Hosts<SharedWorld>,
 }
 
 impl Conductor {
     async fn run(world: SharedWorld) -> (Duration, Vec<NodeSummary>) {
-        let madsim = Handle::current();
-        let count = world.state().machines.len();
-        let host = |machine| madsim.create_node().ip(network::ip(machine)).build().id();
-        let hosts: Vec<Host> = (0..count).map(host).collect();
-        let network = SimNetwork::new(&madsim, world.clone()).await;
-        let mut conductor = Conductor { world, madsim, hosts, network };
+        let name = |name: &str| NodeId::new(name).expect("the parser checks names");
+        let names = world.state().harness.names().map(name).collect();
+        let mut conductor = Conductor { hosts: Hosts::new(world.clone(), names).await, world };
         let at = loop {
             let at = conductor.world.at();
             let order = conductor.world.state().harness.next(at);
@@ -88,8 +68,8 @@ impl Conductor {
             }
             // redb does not open a file with a damaged page, so only the fast world has corruptions.
             Order::Corrupt(..) => {}
-            Order::Pause(node) => self.madsim.pause(self.hosts[node]),
-            Order::Resume(node) => self.madsim.resume(self.hosts[node]),
+            Order::Pause(node) => self.hosts.pause(node),
+            Order::Resume(node) => self.hosts.resume(node),
             Order::Wipe(node) => world.replace_disk(node, DiskImage::default()),
             Order::Backup(node) => {
                 let machine = &mut world.state().machines[node];
@@ -139,17 +119,14 @@ impl Conductor {
         let disk = machine.disk.power_on();
         let (client, envelopes) = MailboxClient::new();
         machine.client = Some(client.clone());
-        self.madsim.restart(self.hosts[node]);
-        let host = self.madsim.get_node(self.hosts[node]).expect("every machine has a host");
-        let (host_id, network) = (self.hosts[node], self.network.clone());
-        let process = machine::Process { node, host: host_id, start, disk, envelopes, client, network };
-        // The task handle is not needed, because the process itself reports how it ends.
-        drop(host.spawn(process.run(world.clone())));
+        let process =
+            machine::Process { node, start, disk, envelopes, client, network: self.hosts.network() };
+        self.hosts.start(node, process.run(world.clone()));
     }
 
     fn crash(&self, node: usize, boundary: Boundary) {
         if boundary == Boundary::BetweenTurns {
-            self.madsim.kill(self.hosts[node]);
+            self.hosts.kill(node);
             self.world.power_failed(node, boundary);
             return;
         }
@@ -173,17 +150,14 @@ impl Conductor {
         let mut reply = Box::pin(async move { client.request(&world, node, id, request).await });
         let sent = std::future::poll_fn(|context| std::task::Poll::Ready(reply.as_mut().poll(context)));
         if sent.await.is_pending() {
-            drop(madsim::task::spawn(reply));
+            drop(hosts::spawn(reply));
         }
     }
 
     /// Ends all tasks, which releases everything that they hold.
     async fn end(self) {
         self.world.state().machines.iter().for_each(|machine| machine.disk.power_off());
-        self.hosts.iter().for_each(|host| self.madsim.kill(*host));
-        self.network.end(&self.madsim);
-        drop(self);
-        madsim::time::sleep(Duration::from_millis(1)).await;
+        self.hosts.end().await;
     }
 }
 

@@ -12,6 +12,8 @@ pub mod links;
 pub mod file;
 pub mod event_loop;
 pub mod panics;
+#[cfg(all(feature = "madsim", madsim))]
+pub mod hosts;
 pub mod diff;
 mod sieve;
 pub mod search;

@@ -2,26 +2,19 @@
 //! node.
 
 use std::collections::BTreeMap;
-use std::future::Future;
-use std::pin::{Pin, pin};
-use std::task::Poll;
-use std::time::Duration;
+use std::pin::pin;
 
-use async_trait::async_trait;
-use madsim::runtime::Handle;
-use madsim::task::NodeId as Host;
 use reknit::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
-use reknit::model::{Instant, NodeId, Now, RequestId};
+use reknit::model::{NodeId, Now, RequestId};
 use reknit::node::{Input, Output};
 use reknit::protocol::wire::codec::WireError;
 use reknit::storage::{Storage, StorageError};
+use reknit_actor_sim::parts::hosts::{NodeClock, NodeNetwork, SimNetwork, until_panic};
 use tokio::sync::mpsc;
 
-use super::network::{NodeNetwork, SimNetwork};
 use super::shared::{MailboxClient, SharedWorld};
 use crate::check::dump;
 use crate::disks::{PoweredDisk, SimEngine};
-use crate::panics::catch_panic;
 use crate::scenario::Boundary;
 use crate::world::harness::NodeStart;
 use crate::world::node::AnyNode;
@@ -30,18 +23,17 @@ use crate::world::order::outputs_before_crash;
 /// The process of a node, from its start to its end.
 pub(super) struct Process {
     pub(super) node: usize,
-    pub(super) host: Host,
     pub(super) start: NodeStart,
     pub(super) disk: PoweredDisk,
     pub(super) envelopes: mpsc::Receiver<RequestEnvelope>,
     pub(super) client: MailboxClient,
-    pub(super) network: SimNetwork,
+    pub(super) network: SimNetwork<SharedWorld>,
 }
 
 impl Process {
     /// Runs the node and reports how it ended.
     pub(super) async fn run(self, world: SharedWorld) {
-        let (node, host) = (self.node, self.host);
+        let node = self.node;
         let end = until_panic(pin!(self.drive(&world))).await;
         let armed = world.state().machines[node].armed;
         match end {
@@ -57,12 +49,10 @@ impl Process {
             Ok(Err(error)) => world.node_failed(node, error.to_string()),
             Err(panic) => world.node_failed(node, panic),
         }
-        // Ends the tasks that receive frames.
-        Handle::current().kill(host);
     }
 
     async fn drive(self, world: &SharedWorld) -> Result<LoopEnd, StorageError> {
-        let Process { node, mut start, disk, mut envelopes, client, network, .. } = self;
+        let Process { node, mut start, disk, mut envelopes, client, network } = self;
         let mut network = NodeNetwork::connect(node, network).await;
         let clock = NodeClock { world: world.clone(), node };
         let persist_duration = {
@@ -85,42 +75,6 @@ impl Process {
         let mut running = AnyNode::open(store, start, placement, clock.now())?;
         let mut observer = OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new() };
         run_observed(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
-    }
-}
-
-/// Waits for `work`. Returns an error with the panic's message if it panics.
-async fn until_panic<T>(mut work: Pin<&mut impl Future<Output = T>>) -> Result<T, String> {
-    std::future::poll_fn(|context| match catch_panic(|| work.as_mut().poll(context)) {
-        Ok(Poll::Pending) => Poll::Pending,
-        Ok(Poll::Ready(value)) => Poll::Ready(Ok(value)),
-        Err(panic) => Poll::Ready(Err(panic)),
-    })
-    .await
-}
-
-/// The clocks of one machine, driven by madsim's time.
-struct NodeClock {
-    world: SharedWorld,
-    node: usize,
-}
-
-#[async_trait]
-impl Clock for NodeClock {
-    fn now(&self) -> Now {
-        let at = self.world.at();
-        self.world.state().harness.now(self.node, at)
-    }
-
-    async fn sleep_until(&self, deadline: Option<Instant>) {
-        let Some(deadline) = deadline else { return std::future::pending().await };
-        let at = self.world.state().harness.when(self.node, deadline);
-        self.world.sleep_until(at).await;
-    }
-
-    async fn wait(&self, duration: Duration) {
-        if !duration.is_zero() {
-            madsim::time::sleep(duration).await;
-        }
     }
 }
 

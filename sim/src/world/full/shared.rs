@@ -7,18 +7,21 @@ use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use madsim::time::TimeHandle;
+use bytes::Bytes;
 use reknit::driver::RequestEnvelope;
-use reknit::model::{Reply, Request};
+use reknit::model::{Address, Instant, Now, Reply, Request};
+use reknit::protocol::wire::codec;
 use reknit::storage::engine::Reader;
 use reknit::storage::memory::Tables;
 use reknit::storage::{Read, StorageError, Table};
 use reknit::store::SharedReader;
+use reknit_actor_sim::parts::hosts::{self, Surroundings};
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 
 use crate::calls::WorldDisks;
 use crate::check::{self, Dump, dump};
 use crate::disks::{DiskImage, SimDisk};
+use crate::links::FrameCopy;
 use crate::scenario::Boundary;
 use crate::world::{Harness, NodeSummary};
 
@@ -86,7 +89,7 @@ impl SharedWorld {
 
     /// Current virtual time.
     pub(super) fn at(&self) -> Duration {
-        TimeHandle::current().elapsed()
+        hosts::now()
     }
 
     /// Waits until this virtual time, or until a node fails.
@@ -94,15 +97,7 @@ impl SharedWorld {
         tokio::select! {
             biased;
             () = self.0.has_node_failed.notified() => {}
-            () = self.sleep_until(until) => {}
-        }
-    }
-
-    /// Sleeps until then.
-    pub(super) async fn sleep_until(&self, at: Duration) {
-        let left = at.saturating_sub(self.at());
-        if !left.is_zero() {
-            madsim::time::sleep(left).await;
+            () = hosts::sleep_until(until) => {}
         }
     }
 
@@ -168,6 +163,32 @@ impl SharedWorld {
             machine.read_durable(|store| NodeSummary::read(name, state.harness.state_name(node), store))
         };
         state.harness.names().zip(&state.machines).enumerate().map(summary).collect()
+    }
+}
+
+impl Surroundings for SharedWorld {
+    const FRAME_BYTES_MAX: usize = codec::FRAME_BYTES_MAX;
+
+    fn transmit(
+        &self,
+        at: Duration,
+        from: usize,
+        to: &Address,
+        frame: Bytes,
+    ) -> Option<(usize, [Option<FrameCopy>; 2])> {
+        self.state().harness.send_frame(at, from, to, frame).map(|sent| (sent.to, sent.arrivals))
+    }
+
+    fn arrives(&self, from: usize, to: usize) -> bool {
+        self.state().harness.links.arrives(from, to)
+    }
+
+    fn now(&self, node: usize, at: Duration) -> Now {
+        self.state().harness.now(node, at)
+    }
+
+    fn when(&self, node: usize, mono: Instant) -> Duration {
+        self.state().harness.when(node, mono)
     }
 }
 

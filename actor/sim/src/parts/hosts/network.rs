@@ -1,4 +1,4 @@
-//! Sockets between nodes. The harness's links decide which frames arrive and when; madsim carries them.
+//! Sockets between nodes. The simulated links decide which frames arrive and when; madsim carries them.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -8,13 +8,11 @@ use async_trait::async_trait;
 use bytes::{BufMut, Bytes, BytesMut};
 use madsim::net::Endpoint;
 use madsim::runtime::{Handle, NodeHandle};
-use reknit::driver::Network;
-use reknit::model::{Address, NodeId};
-use reknit::protocol::wire::codec::FRAME_BYTES_MAX;
+use reknit_actor::{Address, Network, NodeId};
 use tokio::sync::mpsc;
 
-use super::shared::SharedWorld;
-use crate::links::FrameCopy;
+use super::{Surroundings, now, sleep_until};
+use crate::parts::links::FrameCopy;
 
 /// Port of all endpoints.
 const PORT: u16 = 7000;
@@ -42,21 +40,19 @@ fn socket(machine: usize) -> SocketAddr {
 /// Carries frames between machines. It runs on a madsim node of its own: a frame in transit still arrives
 /// after its sender has crashed.
 #[derive(Clone)]
-pub(super) struct SimNetwork {
-    world: SharedWorld,
+pub struct SimNetwork<W> {
+    world: W,
     host: Arc<NodeHandle>,
     endpoint: Endpoint,
     names: Arc<[NodeId]>,
 }
 
-impl SimNetwork {
-    pub(super) async fn new(madsim: &Handle, world: SharedWorld) -> SimNetwork {
+impl<W: Surroundings> SimNetwork<W> {
+    pub(super) async fn new(madsim: &Handle, world: W, names: Arc<[NodeId]>) -> Self {
         let address: SocketAddr = ([10, 1, 0, 1], PORT).into();
         let host = madsim.create_node().ip(address.ip()).build();
         let endpoint = host.spawn(Endpoint::bind(address)).await.expect("the host runs");
         let endpoint = endpoint.expect("the address is free");
-        let name = |name| NodeId::new(name).expect("the parser checks names");
-        let names = world.state().harness.names().map(name).collect();
         SimNetwork { world, host: Arc::new(host), endpoint, names }
     }
 
@@ -65,9 +61,9 @@ impl SimNetwork {
         let mut packet = BytesMut::with_capacity(SENDER_BYTES + arrival.frame.len());
         packet.put_u32_le(from as u32);
         packet.put_slice(&arrival.frame);
-        let (world, endpoint) = (self.world.clone(), self.endpoint.clone());
+        let endpoint = self.endpoint.clone();
         drop(self.host.spawn(async move {
-            world.sleep_until(arrival.at.saturating_sub(MADSIM_DELAY)).await;
+            sleep_until(arrival.at.saturating_sub(MADSIM_DELAY)).await;
             // If the receiver is off, the frame is lost.
             let _ = endpoint.send_to(socket(to), TAG, &packet).await;
         }));
@@ -80,15 +76,15 @@ impl SimNetwork {
 }
 
 /// The network as one node's driver sees it.
-pub(super) struct NodeNetwork {
+pub struct NodeNetwork<W> {
     node: usize,
-    network: SimNetwork,
+    network: SimNetwork<W>,
     received: mpsc::Receiver<(NodeId, Bytes)>,
 }
 
-impl NodeNetwork {
+impl<W: Surroundings> NodeNetwork<W> {
     /// Connects a node. Must be called from a task of the node's machine.
-    pub(super) async fn connect(node: usize, network: SimNetwork) -> NodeNetwork {
+    pub async fn connect(node: usize, network: SimNetwork<W>) -> Self {
         let endpoint = Endpoint::bind(socket(node)).await.expect("one process per machine");
         let (sender, received) = mpsc::channel(FRAMES_WAITING_MAX);
         // madsim's receive is not cancel safe, so it runs in tasks of its own.
@@ -100,12 +96,17 @@ impl NodeNetwork {
     }
 }
 
-async fn receive(node: usize, network: SimNetwork, endpoint: Endpoint, queue: mpsc::Sender<(NodeId, Bytes)>) {
-    let mut packet = vec![0; SENDER_BYTES + FRAME_BYTES_MAX];
+async fn receive<W: Surroundings>(
+    node: usize,
+    network: SimNetwork<W>,
+    endpoint: Endpoint,
+    queue: mpsc::Sender<(NodeId, Bytes)>,
+) {
+    let mut packet = vec![0; SENDER_BYTES + W::FRAME_BYTES_MAX];
     while let Ok((length, _)) = endpoint.recv_from(TAG, &mut packet).await {
         let (from, frame) = packet[..length].split_at(SENDER_BYTES);
         let from = u32::from_le_bytes(from.try_into().expect("four bytes")) as usize;
-        if network.world.state().harness.links.arrives(from, node) {
+        if network.world.arrives(from, node) {
             // A full queue drops the frame.
             let _ = queue.try_send((network.names[from].clone(), Bytes::copy_from_slice(frame)));
         }
@@ -113,13 +114,11 @@ async fn receive(node: usize, network: SimNetwork, endpoint: Endpoint, queue: mp
 }
 
 #[async_trait]
-impl Network for NodeNetwork {
+impl<W: Surroundings> Network for NodeNetwork<W> {
     fn send(&mut self, to: &Address, frame: Bytes) {
-        let at = self.network.world.at();
-        let transmission = self.network.world.state().harness.send_frame(at, self.node, to, frame);
-        let Some(transmission) = transmission else { return };
-        for arrival in transmission.arrivals.into_iter().flatten() {
-            self.network.carry(self.node, transmission.to, arrival);
+        let Some((to, arrivals)) = self.network.world.transmit(now(), self.node, to, frame) else { return };
+        for arrival in arrivals.into_iter().flatten() {
+            self.network.carry(self.node, to, arrival);
         }
     }
 
