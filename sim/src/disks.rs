@@ -9,15 +9,15 @@ mod engine;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use rand::RngExt;
 use redb::StorageBackend;
 use reknit::storage::StorageError;
 use reknit::storage::engine::{Engine, Place};
+use reknit_actor_sim::parts::drive::{DiskCallKind, Drive};
 use reknit_actor_sim::parts::file::FileContent;
 
-use crate::random;
 use crate::scenario::OnCrash;
 pub use engine::SimEngine;
+pub use reknit_actor_sim::parts::drive::{DiskFault, SyncCrash};
 
 /// Intended maximum size of a file of the write-ahead log. It holds few turns, so a short run has many flushes.
 const LOG_FILE_BYTES_MAX: usize = 16 << 10;
@@ -37,9 +37,7 @@ pub struct DiskImage {
 
 #[derive(Debug)]
 struct SimDiskState {
-    seed: u64,
-    name: String,
-    on_crash: OnCrash,
+    drive: Drive,
     store: Option<FileContent>,
     /// The store while it is created.
     temporary: Option<FileContent>,
@@ -49,95 +47,27 @@ struct SimDiskState {
     temporaries: u64,
     /// The files of the write-ahead log.
     log: [FileContent; 2],
-    /// Incremented when the power goes on or off. Handles with another number are outdated.
-    power: u64,
-    is_on: bool,
-    crashes: u64,
-    /// Number of calls that change a file.
-    calls: u64,
-    /// Number of syncs. They count as calls too.
-    syncs: u64,
     /// Number of successful writes to the file of redb.
     store_writes: u64,
-    armed_crash: Option<ArmedCrash>,
-    /// A fault, and the number of the call at which it begins.
-    fault: Option<(u64, DiskFault)>,
-}
-
-/// A failure of a disk that has power.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiskFault {
-    /// All writes fail, as on a full disk whose file system copies on write.
-    WritesFail,
-    /// No file can grow, as on a full disk whose file system overwrites in place.
-    Full,
-    /// All syncs fail.
-    SyncsFail,
-    /// All syncs report a full disk, as on a file system that allocates space late.
-    SyncsFull,
-}
-
-/// A power failure that will happen at a call.
-#[derive(Clone, Copy, Debug)]
-struct ArmedCrash {
-    at: CallNumber,
-    when: SyncCrash,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum CallNumber {
-    /// As counted by `SimDiskState::calls`.
-    Call(u64),
-    /// As counted by `SimDiskState::syncs`.
-    Sync(u64),
-}
-
-/// The kind of a call that changes a file.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum DiskCallKind {
-    Write { grows: bool },
-    Resize { grows: bool },
-    Sync,
-}
-
-/// Whether the write or sync during which the power fails still takes effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SyncCrash {
-    /// The power fails before the call takes effect.
-    Before,
-    /// The call takes effect, but its caller gets an error.
-    After,
 }
 
 impl SimDisk {
     /// The empty disk of the node called `name`, without power.
     pub fn new(seed: u64, name: &str, on_crash: OnCrash) -> SimDisk {
         SimDisk(Arc::new(Mutex::new(SimDiskState {
-            seed,
-            name: name.to_owned(),
-            on_crash,
+            drive: Drive::new(seed, name, on_crash == OnCrash::TearUnpersisted),
             store: None,
             temporary: None,
             replaced: None,
             temporaries: 0,
             log: Default::default(),
-            power: 0,
-            is_on: false,
-            crashes: 0,
-            calls: 0,
-            syncs: 0,
             store_writes: 0,
-            armed_crash: None,
-            fault: None,
         })))
     }
 
     /// Switches the power on.
     pub fn power_on(&self) -> PoweredDisk {
-        let mut state = self.state();
-        state.power += 1;
-        state.is_on = true;
-        PoweredDisk { disk: self.clone(), power: state.power }
+        PoweredDisk { disk: self.clone(), power: self.state().drive.power_on() }
     }
 
     /// Lets the power fail. Does nothing if it is off.
@@ -147,34 +77,27 @@ impl SimDisk {
 
     /// Ends the process without a power failure. The next one reads writes from the cache that the disk may never get.
     pub(crate) fn end_process(&self) {
-        let mut state = self.state();
-        (state.is_on, state.armed_crash, state.fault) = (false, None, None);
-        state.power += 1;
+        self.state().drive.end_process();
     }
 
     /// Whether the disk has power.
     pub fn is_on(&self) -> bool {
-        self.state().is_on
+        self.state().drive.is_on
     }
 
     /// Lets the power fail at the `count`-th sync from now on; 1 is the next one.
     pub fn crash_at_sync(&self, count: u64, when: SyncCrash) {
-        let mut state = self.state();
-        let at = CallNumber::Sync(state.syncs + count);
-        state.armed_crash = Some(ArmedCrash { at, when });
+        self.state().drive.crash_at_sync(count, when);
     }
 
     /// Lets the power fail at the `count`-th write or sync from now on; 1 is the next one.
     pub fn crash_at_call(&self, count: u64, when: SyncCrash) {
-        let mut state = self.state();
-        let at = CallNumber::Call(state.calls + count);
-        state.armed_crash = Some(ArmedCrash { at, when });
+        self.state().drive.crash_at_call(count, when);
     }
 
     /// Cancels [`SimDisk::crash_at_sync`] and [`SimDisk::fail`].
     pub fn disarm(&self) {
-        let mut state = self.state();
-        (state.armed_crash, state.fault) = (None, None);
+        self.state().drive.disarm();
     }
 
     /// Starts a fault that lasts until the power fails, or until [`SimDisk::disarm`].
@@ -184,18 +107,17 @@ impl SimDisk {
 
     /// Starts a fault at the `count`-th write or sync from now on; 1 is the next one.
     pub fn fail_at_call(&self, count: u64, fault: DiskFault) {
-        let mut state = self.state();
-        state.fault = Some((state.calls + count, fault));
+        self.state().drive.fail_at_call(count, fault);
     }
 
     /// Number of writes and syncs so far.
     pub fn calls(&self) -> u64 {
-        self.state().calls
+        self.state().drive.calls
     }
 
     /// Number of syncs so far.
     pub fn syncs(&self) -> u64 {
-        self.state().syncs
+        self.state().drive.syncs
     }
 
     /// The content that certainly survives a power failure now.
@@ -208,7 +130,7 @@ impl SimDisk {
     /// Overwrites the whole disk with `image`. The disk must be off.
     pub fn replace(&self, image: DiskImage) {
         let mut state = self.state();
-        assert!(!state.is_on, "the disk of a running node cannot be replaced");
+        assert!(!state.drive.is_on, "the disk of a running node cannot be replaced");
         state.store = image.store.map(FileContent::from);
         (state.temporary, state.replaced) = (None, None);
         state.log = image.log.map(FileContent::from);
@@ -252,59 +174,9 @@ impl DiskImage {
     }
 }
 
-/// The effect of a call.
-struct CallEffect {
-    takes_effect: bool,
-    power_fails: bool,
-}
-
 impl SimDiskState {
     fn crash(&mut self) {
-        if !self.is_on {
-            return;
-        }
-        self.is_on = false;
-        self.power += 1;
-        self.crashes += 1;
-        (self.armed_crash, self.fault) = (None, None);
-        let name = format!("disk/{}/crash/{}", self.name, self.crashes);
-        let mut rng = random::stream(self.seed, &name);
-        let is_torn = self.on_crash == OnCrash::TearUnpersisted;
-        // The share of sectors that survive is drawn too: few, half and nearly all lead to different
-        // failures.
-        let share = if is_torn { rng.random_range(0.0..1.0) } else { 0.0 };
-        for file in [&mut self.store, &mut self.temporary].into_iter().flatten().chain(&mut self.log) {
-            file.lose_unsynced(|| is_torn && rng.random_bool(share));
-        }
-    }
-
-    /// Counts a call. Fails if the disk has a fault that concerns it.
-    fn count(&mut self, kind: DiskCallKind) -> io::Result<CallEffect> {
-        self.calls += 1;
-        let fault = self.fault.filter(|(from, _)| *from <= self.calls).map(|(_, fault)| fault);
-        match (kind, fault) {
-            (DiskCallKind::Sync, Some(DiskFault::SyncsFail)) => {
-                return Err(io::Error::other("the sync failed"));
-            }
-            (DiskCallKind::Write { .. }, Some(DiskFault::WritesFail))
-            | (
-                DiskCallKind::Write { grows: true } | DiskCallKind::Resize { grows: true },
-                Some(DiskFault::Full),
-            )
-            | (DiskCallKind::Sync, Some(DiskFault::SyncsFull)) => {
-                return Err(io::ErrorKind::StorageFull.into());
-            }
-            _ => {}
-        }
-        self.syncs += u64::from(kind == DiskCallKind::Sync);
-        let armed = self.armed_crash.filter(|crash| match crash.at {
-            CallNumber::Call(number) => number == self.calls,
-            CallNumber::Sync(number) => kind == DiskCallKind::Sync && number == self.syncs,
-        });
-        Ok(match armed {
-            Some(crash) => CallEffect { takes_effect: crash.when == SyncCrash::After, power_fails: true },
-            None => CallEffect { takes_effect: true, power_fails: false },
-        })
+        self.drive.crash([&mut self.store, &mut self.temporary].into_iter().flatten().chain(&mut self.log));
     }
 }
 
@@ -318,7 +190,7 @@ pub struct PoweredDisk {
 impl PoweredDisk {
     fn state(&self) -> io::Result<MutexGuard<'_, SimDiskState>> {
         let state = self.disk.state();
-        if state.power == self.power { Ok(state) } else { Err(power_is_off()) }
+        if state.drive.power == self.power { Ok(state) } else { Err(power_is_off()) }
     }
 
     /// Applies `change`, at which the power may fail.
@@ -328,7 +200,7 @@ impl PoweredDisk {
         change: impl FnOnce(&mut SimDiskState) -> io::Result<()>,
     ) -> io::Result<()> {
         let mut state = self.state()?;
-        let effect = state.count(kind)?;
+        let effect = state.drive.count(kind)?;
         if effect.takes_effect {
             change(&mut state)?;
         }
@@ -344,7 +216,7 @@ impl Place for PoweredDisk {
     type File = SimFile;
 
     fn name(&self) -> String {
-        format!("the disk of {}", self.disk.state().name)
+        format!("the disk of {}", self.disk.state().drive.name)
     }
 
     fn holds_store(&self) -> io::Result<bool> {

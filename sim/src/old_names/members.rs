@@ -13,7 +13,7 @@ use crate::check::histories::HistoryChecker;
 use crate::check::membership::{MembershipViews, TrueState};
 use crate::check::rank::VersionRank;
 use crate::check::siblings::SiblingChecker;
-use crate::disks::{DiskFault, SimDisk, SyncCrash};
+use crate::disks::{SimDisk, SyncCrash};
 use crate::members::world::MembershipWorld;
 use crate::oracle::{OpId, Oracle};
 use crate::plan::kinds::FaultKind;
@@ -29,12 +29,6 @@ impl ClockBounds {
     pub fn are_sane(&self) -> bool {
         self.are_within_drift()
     }
-}
-
-#[doc(hidden)]
-impl DiskFault {
-    pub const AtWrite: DiskFault = DiskFault::WritesFail;
-    pub const AtSync: DiskFault = DiskFault::SyncsFail;
 }
 
 #[doc(hidden)]

@@ -10,6 +10,8 @@ pub mod draws;
 pub mod clocks;
 pub mod links;
 pub mod file;
+pub mod drive;
+pub mod disk_timing;
 pub mod event_loop;
 pub mod panics;
 #[cfg(all(feature = "madsim", madsim))]

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::drive::DiskFault;
 use super::links::{FrameCopy, SimLinks};
 use super::page::Delivery;
 use super::words::{SyntaxError, Word};
@@ -29,4 +30,11 @@ impl Word {
     pub fn complain(&self, message: impl Into<String>) -> SyntaxError {
         self.error(message)
     }
+}
+
+#[allow(non_upper_case_globals)]
+#[doc(hidden)]
+impl DiskFault {
+    pub const AtWrite: DiskFault = DiskFault::WritesFail;
+    pub const AtSync: DiskFault = DiskFault::SyncsFail;
 }

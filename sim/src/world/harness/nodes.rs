@@ -1,20 +1,14 @@
 //! The state of each node as the harness tracks it.
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use reknit::node::Settings;
 use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
+use reknit_actor_sim::parts::disk_timing::DiskTiming;
 
 use crate::clocks::MachineClock;
-use crate::random::{self, MomentRng};
-use crate::scenario::{Draw, Point, Scenario};
-
-/// Additional time that a persist takes if the disk stalls.
-const STALL: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(2);
-/// Time that a slow machine adds to each turn, multiplied by its slowdown minus 1.
-const SLOW_TURN: Duration = Duration::from_millis(1);
+use crate::scenario::{Point, Scenario};
 
 /// One simulated node and its machine.
 #[derive(Clone, Debug)]
@@ -71,17 +65,6 @@ pub enum NodePower {
     Left,
 }
 
-/// Model of how long a disk takes to persist.
-#[derive(Clone, Debug)]
-pub struct DiskTiming {
-    key: u64,
-    persist: RangeInclusive<Duration>,
-    /// Share of persists that stall.
-    pub stalls: f64,
-    /// Slowdown of the whole machine; 1 is normal speed.
-    pub slowdown: u32,
-}
-
 /// Everything that a node needs to start.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
@@ -106,7 +89,7 @@ impl SimNode {
             name: name.to_owned(),
             settings,
             clock: MachineClock::new(model, seed, name),
-            disk: DiskTiming::new(scenario, seed, name),
+            disk: DiskTiming::new(&scenario.disks.persist, scenario.disks.spikes, seed, name),
             power: NodePower::NeverStarted,
             is_paused: false,
             is_crash_armed: false,
@@ -128,34 +111,5 @@ impl SimNode {
             NodePower::Off => "down",
             NodePower::Left => "left",
         }
-    }
-}
-
-impl DiskTiming {
-    fn new(scenario: &Scenario, seed: u64, name: &str) -> DiskTiming {
-        let key = random::key(seed, &format!("disk/{name}"));
-        let persist = match &scenario.disks.persist {
-            Draw::Each(range) => range.clone(),
-            Draw::Once(range) => {
-                let drawn = MomentRng::new(key, Duration::MAX, 0).within(range);
-                drawn..=drawn
-            }
-        };
-        DiskTiming { key, persist, stalls: scenario.disks.spikes, slowdown: 1 }
-    }
-
-    /// The longest time that a persist takes without a stall.
-    pub fn persist_max(&self) -> Duration {
-        *self.persist.end()
-    }
-
-    /// Duration of the turn that begins at `at`.
-    pub fn turn_duration(&self, at: Duration, writes: bool) -> Duration {
-        let mut rng = MomentRng::new(self.key, at, 0);
-        let (persist, stalls, stall) =
-            (rng.within(&self.persist), rng.happens(self.stalls), rng.within(&STALL));
-        let persist = if writes { persist * self.slowdown } else { Duration::ZERO };
-        let stall = if writes && stalls { stall } else { Duration::ZERO };
-        persist + stall + SLOW_TURN * (self.slowdown - 1)
     }
 }
