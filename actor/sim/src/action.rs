@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::parts::figures::{self, Draw};
+use crate::parts::faults::{ClockStep, LinkStep};
+use crate::parts::figures;
 use crate::parts::operands::Operands;
 use crate::parts::words::{SyntaxError, words};
 use crate::verb::Verb;
@@ -20,19 +21,10 @@ pub(crate) enum Action<R> {
 
 pub(crate) enum FaultStep {
     Links(LinkStep),
+    /// Sets the share of late messages.
+    Late(f64),
     Node(usize, NodeStep),
     Clock(usize, ClockStep),
-}
-
-pub(crate) enum LinkStep {
-    Partition(Vec<Vec<usize>>),
-    Isolate(usize),
-    Cut(usize, usize),
-    Heal,
-    Loss(f64),
-    Duplicate(f64),
-    Late(f64),
-    Delay(Draw<Duration>),
 }
 
 pub(crate) enum NodeStep {
@@ -43,12 +35,6 @@ pub(crate) enum NodeStep {
     Resume,
     Wipe,
     SyncTime(Duration),
-}
-
-pub(crate) enum ClockStep {
-    Skew(i64),
-    Freeze,
-    Thaw,
 }
 
 /// A fault that waits for a certain moment of a turn.
@@ -160,15 +146,15 @@ fn cut(line: &mut Operands<'_>) -> Read {
 }
 
 fn set(line: &mut Operands<'_>) -> Read {
-    type Reader = fn(&str) -> Result<LinkStep, String>;
+    type Reader = fn(&str) -> Result<FaultStep, String>;
     let settings: [(&str, Reader); 4] = [
-        ("loss", |text| figures::share(text).map(LinkStep::Loss)),
-        ("duplicate", |text| figures::share(text).map(LinkStep::Duplicate)),
-        ("late", |text| figures::share(text).map(LinkStep::Late)),
-        ("delay", |text| figures::draw(text, figures::duration).map(LinkStep::Delay)),
+        ("loss", |text| figures::share(text).map(LinkStep::Loss).map(FaultStep::Links)),
+        ("duplicate", |text| figures::share(text).map(LinkStep::Duplicate).map(FaultStep::Links)),
+        ("late", |text| figures::share(text).map(FaultStep::Late)),
+        ("delay", |text| figures::draw(text, figures::duration).map(LinkStep::Delay).map(FaultStep::Links)),
     ];
     let read = line.choice("setting", &settings)?;
-    line.figure("a value", read).map(FaultStep::Links)
+    line.figure("a value", read)
 }
 
 fn crash(line: &mut Operands<'_>) -> Read {

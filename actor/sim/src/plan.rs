@@ -5,6 +5,7 @@ use std::time::Duration;
 use crate::action::CRASH_MOMENTS;
 use crate::parts::draws::Draws;
 use crate::parts::figures::{show_duration, show_offset};
+use crate::parts::patterns::{Chance, Partitions, Timeline};
 use crate::scenario::{STEPS_MAX, Scenario, Step};
 use crate::system::{Fault, System};
 
@@ -24,7 +25,12 @@ pub(crate) fn random_run<S: System>(seed: u64) -> Result<Scenario, String> {
     }
     add_requests::<S>(&mut scenario)?;
     for fault in faults {
-        add_faults(&mut scenario, fault, S::RUN_TIME);
+        match fault {
+            Fault::ComplexPartition | Fault::RollingRestart | Fault::CrashLoop => {
+                add_pattern(&mut scenario, fault, S::RUN_TIME)
+            }
+            _ => add_faults(&mut scenario, fault, S::RUN_TIME),
+        }
     }
     if scenario.timeline.len() > STEPS_MAX {
         return Err(format!(
@@ -72,13 +78,39 @@ fn add_faults(scenario: &mut Scenario, fault: Fault, run_time: Duration) {
     }
 }
 
+/// Adds faults that consist of many steps.
+fn add_pattern(scenario: &mut Scenario, fault: Fault, run_time: Duration) {
+    let (seed, nodes) = (scenario.seed, &scenario.nodes);
+    let mut draws = Draws::of(seed, &format!("faults/{fault:?}"));
+    let timers = [100, 30, 10].map(|part| (run_time / part).max(MILLI));
+    let mut timeline = Timeline { seed, run_time, timers: &timers, steps: Vec::new() };
+    match fault {
+        Fault::RollingRestart => _ = timeline.rolling_restart(&mut draws, nodes, &crash),
+        Fault::CrashLoop => timeline.repeat(&mut draws, run_time / 4, |timeline, draws, at| {
+            let node = draws.pick(nodes);
+            timeline.crash_loop(draws, node, at, &crash)
+        }),
+        _ if nodes.len() < 2 => {}
+        _ => {
+            let kinds = Partitions {
+                flapping: Chance(Some(50)),
+                one_way: Chance(Some(30)),
+                own_isolation: Chance(None),
+                isolate: &|_, node| format!("isolate {node}"),
+            };
+            timeline.partitions(nodes, &kinds);
+        }
+    }
+    scenario.timeline.extend(timeline.steps.into_iter().map(|(at, line)| Step { at, line }));
+}
+
 /// The steps that begin and end one fault. `nodes` are in random order.
 fn episode(fault: Fault, nodes: &[String], draws: &mut Draws) -> [String; 2] {
     let node = &nodes[0];
     let pair = |begin: &str, end: &str| [format!("{begin} {node}"), format!("{end} {node}")];
     let share = |name: &str, percent: u64| [format!("set {name} {percent}%"), format!("set {name} 0%")];
     match fault {
-        Fault::Partition => [cut_links(nodes, draws), "heal".to_owned()],
+        Fault::Partition | Fault::ComplexPartition => [cut_links(nodes, draws), "heal".to_owned()],
         Fault::Loss => share("loss", draws.number(1, 50)),
         Fault::Duplicate => share("duplicate", draws.number(1, 50)),
         Fault::Delay if draws.chance(50) => share("late", draws.number(1, 30)),
@@ -86,8 +118,9 @@ fn episode(fault: Fault, nodes: &[String], draws: &mut Draws) -> [String; 2] {
             let longest = show_duration(draws.log_between(10 * MILLI, 2 * SECOND));
             [format!("set delay 1ms..{longest}"), "set delay 1ms..5ms".to_owned()]
         }
-        Fault::Crash if draws.chance(40) => pair("crash", "restart"),
-        Fault::Crash => [format!("crash {node} {}", draws.pick(&CRASH_MOMENTS).0), format!("restart {node}")],
+        Fault::Crash | Fault::RollingRestart | Fault::CrashLoop => {
+            [crash(draws, node), format!("restart {node}")]
+        }
         Fault::Pause => pair("pause", "resume"),
         Fault::Clock if draws.chance(20) => pair("freeze", "thaw"),
         Fault::Clock => {
@@ -103,6 +136,14 @@ fn episode(fault: Fault, nodes: &[String], draws: &mut Draws) -> [String; 2] {
             [format!("slow-disk {node} {time}"), format!("slow-disk {node} 0s")]
         }
         Fault::Wipe => pair("wipe", "restart"),
+    }
+}
+
+fn crash(draws: &mut Draws, node: &str) -> String {
+    if draws.chance(40) {
+        format!("crash {node}")
+    } else {
+        format!("crash {node} {}", draws.pick(&CRASH_MOMENTS).0)
     }
 }
 

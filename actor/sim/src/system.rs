@@ -101,10 +101,16 @@ pub enum Fault {
     SlowDisk,
     /// A node restarts with an empty disk. Few protocols survive this.
     Wipe,
+    /// Partitions that flap, hold in one direction, or leave a ring or a bridge of one node.
+    ComplexPartition,
+    /// All nodes lose power and start again, one after the other.
+    RollingRestart,
+    /// A node loses power several times, each within a second of its start.
+    CrashLoop,
 }
 
 impl Fault {
-    /// All faults except [`Fault::Wipe`].
+    /// The default of [`System::FAULTS`]: all faults from [`Fault::Partition`] to [`Fault::SlowDisk`].
     pub const USUAL: &[Fault] = &[
         Fault::Partition,
         Fault::Loss,

@@ -12,6 +12,8 @@ pub mod links;
 pub mod file;
 pub mod drive;
 pub mod disk_timing;
+pub mod faults;
+pub mod patterns;
 pub mod event_loop;
 pub mod panics;
 #[cfg(all(feature = "madsim", madsim))]

@@ -32,7 +32,6 @@ impl Word {
     }
 }
 
-#[allow(non_upper_case_globals)]
 #[doc(hidden)]
 impl DiskFault {
     pub const AtWrite: DiskFault = DiskFault::WritesFail;

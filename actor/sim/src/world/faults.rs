@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::{Checked, World};
-use crate::action::{ClockStep, FaultStep, LinkStep, NodeStep};
+use crate::action::{FaultStep, NodeStep};
+use crate::parts::faults::{ClockStep, LinkStep};
 use crate::parts::random::MomentRng;
 use crate::system::System;
 use crate::trace::EntryKind;
@@ -19,9 +20,13 @@ impl<S: System> World<S> {
                 self.note(None, "links", line);
                 self.change_links(step);
             }
+            FaultStep::Late(share) => {
+                self.note(None, "links", line);
+                self.links.set_tail(share);
+            }
             FaultStep::Clock(node, step) => {
                 self.note(Some(node), "clock", line);
-                self.change_clock(node, &step);
+                self.change_clock(node, step);
             }
         }
         Ok(())
@@ -37,8 +42,8 @@ impl<S: System> World<S> {
             if let Some((until, _)) = &mut self.machines[node].process.syncing {
                 *until = (*until).min(self.cluster.now + LAST_SYNC_MAX);
             }
-            self.change_clock(node, &ClockStep::Thaw);
-            self.change_clock(node, &ClockStep::Skew(0));
+            self.change_clock(node, ClockStep::Thaw);
+            self.change_clock(node, ClockStep::Skew(0));
             self.change_node(node, NodeStep::Resume, "")?;
             if !self.machines[node].has_stopped {
                 self.change_node(node, NodeStep::Restart, "")?;
@@ -48,30 +53,18 @@ impl<S: System> World<S> {
     }
 
     fn change_links(&mut self, step: LinkStep) {
-        match step {
-            LinkStep::Partition(sides) => self.links.partition(&sides),
-            LinkStep::Isolate(node) => self.links.isolate(node),
-            LinkStep::Cut(from, to) => self.links.cut(from, to),
-            LinkStep::Heal => self.links.heal(),
-            LinkStep::Loss(share) => return self.links.set_loss(share),
-            LinkStep::Duplicate(share) => return self.links.set_duplicate(share),
-            LinkStep::Late(share) => return self.links.set_tail(share),
-            LinkStep::Delay(delay) => return self.links.set_delay(&delay),
+        if !step.apply(&mut self.links) {
+            return;
         }
         let nodes = self.machines.len();
         let cuts = (0..nodes * nodes).filter(|link| self.links.is_cut(link / nodes, link % nodes)).collect();
         self.trace.get().list(self.cluster.now, None, EntryKind::Cuts(cuts), "");
     }
 
-    fn change_clock(&mut self, node: usize, step: &ClockStep) {
-        let (at, clock) = (self.cluster.now, &mut self.machines[node].clock);
-        match *step {
-            ClockStep::Freeze => clock.freeze(at),
-            ClockStep::Thaw => clock.thaw(),
-            ClockStep::Skew(millis) => {
-                clock.skew(millis);
-                self.trace.get().list(at, Some(node), EntryKind::Offset(millis), "");
-            }
+    fn change_clock(&mut self, node: usize, step: ClockStep) {
+        step.apply(&mut self.machines[node].clock, self.cluster.now);
+        if let ClockStep::Skew(millis) = step {
+            self.trace.get().list(self.cluster.now, Some(node), EntryKind::Offset(millis), "");
         }
     }
 

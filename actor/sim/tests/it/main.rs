@@ -2,5 +2,6 @@
 #![allow(clippy::unwrap_used, reason = "a failure fails the test")]
 
 mod bad_actors;
+mod patterns;
 mod probe;
 mod scenarios;

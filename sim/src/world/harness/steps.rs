@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use reknit::model::{ClusterLevel, Key, NodeId, Policy, Request};
 use reknit::node::settings::Timing;
+use reknit_actor_sim::parts::faults::{ClockStep, LinkStep};
 
 use super::Harness;
 use super::clients::ClientRequest;
@@ -20,16 +21,6 @@ use crate::world::requests::{self, ExpectedReply};
 
 /// Minimum interval of a node's timers. A timer with the interval 0 would fire forever at the same virtual time.
 const TIMER_MIN: Duration = Duration::from_millis(10);
-
-/// A change of a node's wall clock.
-enum ClockChange {
-    /// Sets the offset from true time, in milliseconds.
-    Skew(i64),
-    /// Moves the clock by this many milliseconds.
-    Jump(i64),
-    Freeze,
-    Thaw,
-}
 
 impl Harness {
     pub(super) fn execute(&mut self, at: Duration, step: &Step) {
@@ -86,9 +77,10 @@ impl Harness {
                 let node = self.number(node);
                 self.nodes[node].isolate_on = Some(*point);
             }
-            Step::SetLoss(_) | Step::SetDuplicate(_) | Step::SetDelay(_) | Step::SetBandwidth(_) => {
-                self.configure_links(at, step);
-            }
+            Step::SetLoss(share) => self.change_links(at, step, &LinkStep::Loss(*share)),
+            Step::SetDuplicate(share) => self.change_links(at, step, &LinkStep::Duplicate(*share)),
+            Step::SetDelay(delay) => self.change_links(at, step, &LinkStep::Delay(delay.clone())),
+            Step::SetBandwidth(bandwidth) => self.set_bandwidth(at, step, *bandwidth),
             Step::Clog(_) | Step::Unclog(_) => self.clog(at, step),
             Step::Slow(node, factor) => {
                 let node = self.record_disk_action(at, node, if *factor == 1 { "quick" } else { "slow" });
@@ -104,10 +96,10 @@ impl Harness {
             }
             Step::Upgrade(node) => self.change_release(at, self.number(node), ClusterLevel::LATEST),
             Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::FIRST),
-            Step::Skew(node, millis) => self.change_clock(at, node, ClockChange::Skew(*millis)),
-            Step::Jump(node, millis) => self.change_clock(at, node, ClockChange::Jump(*millis)),
-            Step::Freeze(node) => self.change_clock(at, node, ClockChange::Freeze),
-            Step::Thaw(node) => self.change_clock(at, node, ClockChange::Thaw),
+            Step::Skew(node, millis) => self.change_clock(at, node, ClockStep::Skew(*millis)),
+            Step::Jump(node, millis) => self.change_clock(at, node, ClockStep::Jump(*millis)),
+            Step::Freeze(node) => self.change_clock(at, node, ClockStep::Freeze),
+            Step::Thaw(node) => self.change_clock(at, node, ClockStep::Thaw),
             // Nothing to do here: the plan of the run contains no background requests after this step.
             Step::StopWorkload => {}
         }
@@ -227,57 +219,48 @@ impl Harness {
         node
     }
 
-    fn change_clock(&mut self, at: Duration, name: &str, change: ClockChange) {
+    fn change_clock(&mut self, at: Duration, name: &str, change: ClockStep) {
         let node = self.number(name);
         self.note_wall(at, node);
-        let clock = &mut self.nodes[node].clock;
-        let (action, millis) = match change {
-            ClockChange::Skew(millis) => {
-                clock.skew(millis);
-                ("skew", millis)
-            }
-            ClockChange::Jump(millis) => {
-                clock.jump(millis);
-                ("jump", millis)
-            }
-            ClockChange::Freeze => {
-                clock.freeze(at);
-                ("freeze", 0)
-            }
-            ClockChange::Thaw => {
-                clock.thaw();
-                ("thaw", 0)
-            }
-        };
+        change.apply(&mut self.nodes[node].clock, at);
+        let (action, millis) = change.words();
         self.note_wall(at, node);
-        self.trace.record(at, Some(node), &TraceEvent::Clock { action, millis });
+        self.trace.record(at, Some(node), &TraceEvent::Clock { action, millis: millis.unwrap_or(0) });
     }
 
     fn cut_links(&mut self, at: Duration, step: &Step) {
-        let action = match step {
-            Step::Partition(sides) => {
-                let numbers = |side: &Vec<String>| side.iter().map(|name| self.number(name)).collect();
-                let numbered: Vec<Vec<usize>> = sides.iter().map(numbers).collect();
-                self.links.partition(&numbered);
-                let sides: Vec<String> = sides.iter().map(|side| side.join(" ")).collect();
-                format!("partition {}", sides.join(" | "))
-            }
-            Step::Isolate(node) => {
-                self.links.isolate(self.number(node));
-                format!("isolate {node}")
-            }
-            Step::Cut { from, to } => {
-                self.links.cut(self.number(from), self.number(to));
-                format!("cut {from} -> {to}")
-            }
+        let numbers = |side: &Vec<String>| side.iter().map(|name| self.number(name)).collect();
+        let change = match step {
+            Step::Partition(sides) => LinkStep::Partition(sides.iter().map(numbers).collect()),
+            Step::Isolate(node) => LinkStep::Isolate(self.number(node)),
+            Step::Cut { from, to } => LinkStep::Cut(self.number(from), self.number(to)),
             _ => {
-                self.links.heal();
                 self.nodes.iter_mut().for_each(|node| node.isolate_on = None);
-                "heal".to_owned()
+                LinkStep::Heal
             }
         };
+        self.change_links(at, step, &change);
+    }
+
+    fn change_links(&mut self, at: Duration, step: &Step, change: &LinkStep) {
+        let has_new_cuts = change.apply(&mut self.links);
+        let action = match change {
+            LinkStep::Loss(share) => format!("set loss {:.1}%", share * 100.0),
+            LinkStep::Duplicate(share) => format!("set duplicate {:.1}%", share * 100.0),
+            LinkStep::Delay(Draw::Each(range) | Draw::Once(range)) => {
+                format!("set delay {:?}..{:?}", range.start(), range.end())
+            }
+            _ => step.to_string(),
+        };
         self.trace.record(at, None, &TraceEvent::Links { action: &action });
-        self.show_cut_links(at);
+        if has_new_cuts {
+            self.show_cut_links(at);
+        }
+    }
+
+    fn set_bandwidth(&mut self, at: Duration, step: &Step, bandwidth: Option<u64>) {
+        self.links.set_bandwidth(bandwidth);
+        self.trace.record(at, None, &TraceEvent::Links { action: &step.to_string() });
     }
 
     /// Clogs or unclogs a node. Its frames arrive when the timeline unclogs it, or at the end of the
@@ -294,30 +277,6 @@ impl Harness {
             self.links.unclog(self.number(name));
         }
         self.trace.record(at, None, &TraceEvent::Links { action: &step.to_string() });
-    }
-
-    fn configure_links(&mut self, at: Duration, step: &Step) {
-        let action = match step {
-            Step::SetLoss(share) => {
-                self.links.set_loss(*share);
-                format!("set loss {:.1}%", share * 100.0)
-            }
-            Step::SetDuplicate(share) => {
-                self.links.set_duplicate(*share);
-                format!("set duplicate {:.1}%", share * 100.0)
-            }
-            Step::SetDelay(delay) => {
-                self.links.set_delay(delay);
-                let (Draw::Each(range) | Draw::Once(range)) = delay;
-                format!("set delay {:?}..{:?}", range.start(), range.end())
-            }
-            Step::SetBandwidth(bandwidth) => {
-                self.links.set_bandwidth(*bandwidth);
-                step.to_string()
-            }
-            other => unreachable!("{other:?} does not configure links"),
-        };
-        self.trace.record(at, None, &TraceEvent::Links { action: &action });
     }
 }
 
