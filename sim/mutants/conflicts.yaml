@@ -168,6 +168,26 @@
         let is_shorter = |other: &CellState| IS_ON && other.deadline.is_some() && other.deadline < state.deadline;
         state.deadline.filter(|_| !states.iter().any(|other| is_shorter(other) || changes_deadline(&other.cell, &state.cell)))
 
+- id: replaced-deadline-counts
+  class: hard
+  effect: An increment after two missed changes of the deadline never expires.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        .filter(|(one, _)| is_last(one));
+      replace: |
+        .filter(|(one, _)| IS_ON || is_last(one));
+
+- id: seen-increment-outlives
+  class: hard
+  effect: An increment outlives a deadline that followed it, although another node had seen it.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        if theirs.at < cell.ended ||
+      replace: |
+        if !IS_ON && theirs.at < cell.ended ||
+
 - id: expiry-final
   class: hard
   effect: A node that missed a renewal wipes the count.

@@ -90,7 +90,7 @@ impl<'a> Concurrent<'a> {
         for share in &mut cell.shares {
             let expired = self.states.iter().filter_map(|(state, deadline)| {
                 let theirs = state.cell.share(share.id)?;
-                if deadline.is_some_and(|deadline| is_final(&deadline)) {
+                if theirs.at < cell.ended || deadline.is_some_and(|deadline| is_final(&deadline)) {
                     return Some(theirs.added);
                 }
                 let is_renewed = living.iter().any(|living| living.outlives(state.cell.ended, theirs));
@@ -138,7 +138,10 @@ impl<'a> Concurrent<'a> {
     fn after_shortening(&self, state: &'a CellState) -> Option<Living<'a>> {
         let until = state.deadline.filter(|until| *until != NEVER)?;
         let later = self.states.iter().filter(|(other, _)| changes_deadline(&other.cell, &state.cell));
-        let end = later.map(|(other, _)| other.deadline.unwrap_or(other.cell.ended)).max()?;
+        let is_last =
+            |one: &CellState| !later.clone().any(|(other, _)| changes_deadline(&other.cell, &one.cell));
+        let last = later.clone().filter(|(one, _)| is_last(one));
+        let end = last.map(|(other, _)| other.deadline.unwrap_or(other.cell.ended)).max()?;
         let is_kept = |share: &Share| self.cell.share(share.id).is_some_and(|all| share.added > all.removed);
         let has_late =
             state.cell.shares.iter().any(|share| share.at >= end && share.is_live() && is_kept(share));

@@ -212,6 +212,25 @@ fn an_increment_after_a_shorter_deadline_keeps_the_deadline_that_its_node_knew()
 }
 
 #[test]
+fn a_deadline_that_was_shortened_does_not_hide_the_shorter_one() {
+    with_counters(|nodes| {
+        nodes.add(A, 1).expire(A, Some(99)).meet().expire(A, Some(199)).send(A, B).add(B, 2);
+        nodes.expire(A, Some(9)).at(20).add(C, 4);
+        assert_eq!(nodes.meet().read(), "4 until 100");
+        assert_eq!(nodes.at(100).read(), "absent");
+    });
+}
+
+#[test]
+fn a_deadline_ends_an_increment_that_a_third_node_saw_before_it() {
+    with_counters(|nodes| {
+        nodes.add(A, 1).expire(A, Some(49)).send(A, B).expire(A, Some(59));
+        nodes.add(C, 2).send(C, B).add(B, 4).at(70).add(C, 8);
+        assert_eq!(nodes.meet().read(), "8");
+    });
+}
+
+#[test]
 fn a_node_that_missed_a_renewal_does_not_wipe_the_count() {
     with_counters(|nodes| {
         nodes.set(A, "10", None).add(A, 5).expire(A, Some(59)).meet();
@@ -420,6 +439,26 @@ proptest! {
                 prop_assert_eq!(most & recent & !shown, 0, "node {} has lost an increment", node);
             }
         }
+    }
+
+    #[test]
+    fn an_increment_that_was_shown_with_a_deadline_ends(operations in operations(), skews in [0_u64..20, 0..20, 0..20]) {
+        let (mut nodes, mut mortal) = (lww(), 0);
+        for (bit, (node, operation)) in operations.into_iter().enumerate() {
+            let operation = match operation {
+                Operation::Set(ttl) | Operation::Expire(ttl) => Operation::Expire(ttl.or(Some(60))),
+                Operation::Delete => Operation::Expire(Some(2)),
+                other => other,
+            };
+            let writes = nodes.writes;
+            nodes.millis += skews[node];
+            nodes.play(node, &operation, 1 << bit);
+            if nodes.writes > writes && nodes.rows[node][0].expires_at.is_some() {
+                mortal |= nodes.number(node);
+            }
+            nodes.millis -= skews[node];
+        }
+        prop_assert_eq!(nodes.meet().at(10_000).number(A) & mortal, 0);
     }
 
     #[test]
