@@ -50,9 +50,9 @@
   edits:
     - file: src/protocol/replication/quorum_join.rs
       find: |
-        if self.may_found && reachable(cx)
+        let may_found = self.may_found
       replace: |
-        if (IS_ON || self.may_found) && reachable(cx)
+        let may_found = (IS_ON || self.may_found)
 
 - id: keeps-for-ever
   class: easy

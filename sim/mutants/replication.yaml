@@ -215,6 +215,36 @@
       replace: |
         IS_ON || self.handshakes.has_told_as_counted(peer)
 
+- id: copy-of-a-partial-copy
+  class: hard
+  effect: Without a quorum, a node ends its first copy because it has all of a node that is still copying.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        self.sources().any(may_have_more)
+      replace: |
+        !IS_ON && self.sources().any(may_have_more)
+
+- id: partial-copy-founds
+  class: hard
+  effect: A node that is still copying founds the quorum, and others end their copies with its data.
+  edits:
+    - file: src/protocol/replication/quorum_join.rs
+      find: |
+        !self.is_partial_copy;
+      replace: |
+        (IS_ON || !self.is_partial_copy);
+
+- id: believes-a-partial-copy
+  class: hard
+  effect: Without a quorum, a node that copies calls a key absent, although it has not heard from all members.
+  edits:
+    - file: src/node/sync.rs
+      find: |
+        self.doubts_absence(from)
+      replace: |
+        !IS_ON && self.doubts_absence(from)
+
 - id: asks-an-empty-peer
   class: hard
   effect: A node that copies its data calls a key absent, because another node that copies lacks it too.
@@ -224,3 +254,8 @@
         peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
       replace: |
         peers.retain(|peer| IS_ON || lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
+    - file: src/node/bootstrap.rs
+      find: |
+        self.sources().any(may_know_more)
+      replace: |
+        !IS_ON && self.sources().any(may_know_more)

@@ -4,9 +4,9 @@
 //! older ones. The state is durable, so a bootstrap continues after a restart, and the streams switch to
 //! another peer if one fails.
 //!
-//! A bootstrap ends when a member of the quorum has nothing more to send, or when no other member has data. Until then, a key
-//! that is missing here may exist elsewhere, so the node never answers 404 on its own. If no data arrives for 30
-//! seconds and no member is reachable, the node accepts writes again. An empty node that has not met a peer with data
+//! A bootstrap ends when a member of the quorum has nothing more to send. If there is none, that must hold for all members.
+//! Until then, a key that is missing here may exist elsewhere, so the node never answers 404 on its own. If no data arrives
+//! for 30 seconds and no member is reachable, the node accepts writes again. An empty node that has not met a peer with data
 //! serves clients normally.
 
 use std::time::Duration;
@@ -132,7 +132,7 @@ impl<S: Storage> Node<S> {
             // If this stream fails, the next one does not have to start with recent versions again.
             self.pulls.fill(Some(Filling { since: 0, throttle: self.settings.timing.throttle_delay }));
         }
-        if !is_through && !is_alone {
+        if !is_alone && (!is_through || self.awaits_all_members()) {
             return Ok(());
         }
         let mut batch = Batch::default();
@@ -161,6 +161,34 @@ impl<S: Storage> Node<S> {
         let is_apart = |peer| membership.member(peer).is_some() && !membership.takes_data_from(peer);
         !holders.iter().any(|peer| has_all(peer) && is_finished(peer))
             && !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
+    }
+
+    /// Whether no other member is in the quorum, and one may have keys that this node lacks. Any single peer may be an
+    /// unfinished copy, even if it accepts writes.
+    fn awaits_all_members(&self) -> bool {
+        let may_have_more =
+            |peer: NodeId| !self.handshakes.is_open(&peer) || self.handshakes.is_ahead(&self.cx, &peer);
+        !self.settings.is_partition && self.counted_peers().is_empty() && self.sources().any(may_have_more)
+    }
+
+    /// Whether a key may exist although this node and `asked` lack it: without a quorum, both may be unfinished copies.
+    pub(super) fn doubts_absence(&self, asked: &NodeId) -> bool {
+        let lead = |peer: &NodeId| self.handshakes.apart(peer, self.cx.replica.seen()).1;
+        let may_know_more = |peer: NodeId| !self.handshakes.is_open(&peer) || lead(&peer) > lead(asked);
+        self.may_lack_keys() && self.awaits_all_members() && self.sources().any(may_know_more)
+    }
+
+    /// Whether this node is still copying without a quorum, and knows a member that has more.
+    pub(super) fn is_partial_copy(&self) -> bool {
+        self.may_lack_keys()
+            && !self.settings.is_partition
+            && self.cx.membership.quorum().is_empty()
+            && self.sources().any(|peer| self.handshakes.is_ahead(&self.cx, &peer))
+    }
+
+    /// The members from which this node takes data, reachable or not.
+    fn sources(&self) -> impl Iterator<Item = NodeId> {
+        self.cx.membership.counted().into_iter().filter(|peer| self.cx.membership.takes_data_from(peer))
     }
 
     /// Whether every member is known to be empty: the only disk with data was lost before it had sent any.
@@ -194,7 +222,8 @@ impl<S: Storage> Node<S> {
 
     /// Ends the time after a resync in which keys may be missing.
     pub(super) fn end_refilling_if_done(&mut self) -> Result<(), StorageError> {
-        if self.resync.is_refilling() && !self.resync.is_running() && self.has_all_of_a_counted_peer() {
+        let is_due = self.resync.is_refilling() && !self.resync.is_running();
+        if is_due && self.has_all_of_a_counted_peer() && !self.awaits_all_members() {
             self.resync.end_refilling(&mut self.cx.store)?;
         }
         Ok(())

@@ -333,6 +333,7 @@ impl<S: Storage> Node<S> {
         self.follow_replica()?;
         self.confirm_votes()?;
         self.announce_origin();
+        self.quorum_join.set_partial_copy(self.is_partial_copy());
         self.quorum_join.look(&mut self.cx, &mut self.handshakes);
         self.compare_before_departure()?;
         self.hand_off_if_done();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::buggify::RareBehavior;
 use super::{Node, is_due, timers};
-use crate::model::{Ack, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
+use crate::model::{Ack, Dot, Entry, Key, Mode, NodeId, Now, Refusal, Reply, RequestId};
 use crate::protocol::Message;
 use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::outbox::Level;
@@ -150,7 +150,9 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         if let Some(id) = self.reads.on_read_reply(&mut self.cx, from, quorum, reply, &row) {
-            let reply = self.read(&key)?;
+            let is_in_doubt = row.is_empty() && self.doubts_absence(from);
+            let reply =
+                if is_in_doubt { Reply::Refused(Refusal::Mode(Mode::Syncing)) } else { self.read(&key)? };
             self.cx.out.reply(id, reply);
         }
         Ok(())

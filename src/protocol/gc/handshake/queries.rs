@@ -11,6 +11,15 @@ impl Handshakes {
         (seen.minus(&theirs.covered).count(), theirs.covered.minus(seen).count())
     }
 
+    /// Whether a peer has told of dots that this node lacks, since its last start.
+    pub(crate) fn is_ahead(&self, cx: &Context<impl Storage>, peer: &NodeId) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        theirs.is_some_and(|theirs| {
+            Some(theirs.boot_count) >= cx.membership.boot_count(peer)
+                && !cx.replica.seen().includes(&theirs.covered)
+        })
+    }
+
     /// Returns the dots that every member has seen, including unreachable members. Also returns the members
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
     /// such members.
