@@ -6,13 +6,13 @@
 pub(crate) mod client;
 pub(crate) mod process;
 
-use reknit::storage::Read;
+use reknit::storage::{Read, StorageError};
 use reknit::store::SharedReader;
 
 /// The disks of a world, by the numbers of their nodes.
 pub(crate) trait WorldDisks {
-    /// Shows `read` the durable content of a disk.
-    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read));
+    /// Shows `read` the durable content of a disk. If the open store fails, `read` starts again on an image of the disk.
+    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read) -> Result<(), StorageError>);
 
     /// Lets a store read the disk of its node. Returns false if the node has not opened it yet.
     fn share(&self, node: usize, reader: &SharedReader) -> bool;

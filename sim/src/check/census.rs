@@ -69,14 +69,16 @@ pub(crate) struct Census {
 }
 
 impl Census {
-    /// Adds the replicas on one disk.
+    /// Adds the replicas on one disk. After an error, none of them is added.
     pub fn add(&mut self, node: usize, disk: &dyn Read, scope: &CallScope) -> Result<(), StorageError> {
+        let mut replicas = Vec::new();
         for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
             let reader = PartitionReader::new(disk, partition);
             let (is_filling, records) = (rows::may_lack_keys(&reader)?, scope.records(&reader)?);
             let is_in_quorum = rows::identity(&reader)?.is_some_and(|it| it.quorum != QuorumState::Outside);
-            self.replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
+            replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
         }
+        self.replicas.append(&mut replicas);
         Ok(())
     }
 

@@ -176,8 +176,8 @@ impl FastMachine {
 }
 
 impl WorldDisks for Vec<FastMachine> {
-    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read)) {
-        read(self[node].durable());
+    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read) -> Result<(), StorageError>) {
+        read(self[node].durable()).expect("the disk is intact");
     }
 
     fn share(&self, node: usize, reader: &SharedReader) -> bool {

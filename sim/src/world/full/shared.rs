@@ -3,7 +3,6 @@
 //! One thread runs all tasks, and no task holds the lock while it waits. So the lock is always free.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -13,7 +12,7 @@ use reknit::model::{Address, Instant, Now, Reply, Request};
 use reknit::protocol::wire::codec;
 use reknit::storage::engine::Reader;
 use reknit::storage::memory::Tables;
-use reknit::storage::{Read, StorageError, Table};
+use reknit::storage::{Read, StorageError};
 use reknit::store::SharedReader;
 use reknit_actor_sim::parts::hosts::{self, Surroundings};
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
@@ -257,13 +256,8 @@ impl FullMachine {
 }
 
 impl WorldDisks for Vec<FullMachine> {
-    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read)) {
-        self[node].read_durable(|store| {
-            // A disk that fails must do so here, so that its image is read instead.
-            store.scan(Table::Records, (Bound::Unbounded, Bound::Unbounded), 1, false)?;
-            read(store);
-            Ok(())
-        });
+    fn read(&self, node: usize, read: &mut dyn FnMut(&dyn Read) -> Result<(), StorageError>) {
+        self[node].read_durable(read);
     }
 
     fn share(&self, node: usize, reader: &SharedReader) -> bool {

@@ -135,7 +135,7 @@ impl Harness {
     fn take_census(&self, node: usize, scope: &CallScope, disks: &dyn WorldDisks) -> Census {
         let mut census = Census { node, placement: self.placement_at(node), replicas: Vec::new() };
         let add = |census: &mut Census, node| {
-            disks.read(node, &mut |disk| census.add(node, disk, scope).expect("the disk is intact"));
+            disks.read(node, &mut |disk| census.add(node, disk, scope));
         };
         add(&mut census, node);
         if census.asks_others() || self.calls.facts.owed.contains_key(&node) {
