@@ -8,18 +8,23 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
+use smallvec::SmallVec;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::dot::{Dot, Origin};
 
 /// An exact set of dots. Equal sets are equal values and have equal digests.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "EncodedDots", into = "EncodedDots")]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "EncodedDots")]
 pub struct DotSet {
     retired: Retired,
     /// Inclusive ranges in ascending order, with a gap between any two. A list is never empty.
-    origins: BTreeMap<Origin, Vec<(u64, u64)>>,
+    origins: BTreeMap<Origin, Runs>,
 }
+
+/// Most origins have one range, which needs no allocation.
+type Runs = SmallVec<[(u64, u64); 1]>;
 
 type EncodedDots = (Retired, Vec<(Origin, Vec<(u64, u64)>)>);
 
@@ -82,15 +87,19 @@ impl DotSet {
         // Merge every range that touches first-1 ..= last+1.
         let from = runs.partition_point(|&(_, end)| end.saturating_add(1) < first);
         let to = runs.partition_point(|&(start, _)| start <= last.saturating_add(1));
-        let mut merged = (first, last);
         if from < to {
-            merged = (first.min(runs[from].0), last.max(runs[to - 1].1));
+            runs[from] = (first.min(runs[from].0), last.max(runs[to - 1].1));
+            runs.drain(from + 1..to);
+        } else {
+            runs.insert(from, (first, last));
         }
-        runs.splice(from..to, [merged]);
     }
 
     /// Adds every dot of `other`.
     pub fn union(&mut self, other: &DotSet) {
+        if self.is_empty() {
+            return self.clone_from(other);
+        }
         self.adopt(other.retired);
         for (origin, runs) in &other.origins {
             for &(first, last) in runs {
@@ -117,11 +126,17 @@ impl DotSet {
 
     /// Whether every dot of `other` is in this set.
     pub fn includes(&self, other: &DotSet) -> bool {
-        other.minus(self).is_empty()
+        let is_here = |(origin, runs): (&Origin, &Runs)| {
+            self.is_retired(*origin) || subtract(runs, self.runs(*origin)).is_empty()
+        };
+        self.includes_retired(other.retired) && other.origins.iter().all(is_here)
     }
 
     /// The dots that are in both sets.
     pub fn intersection(&self, other: &DotSet) -> DotSet {
+        if self == other {
+            return self.clone();
+        }
         let (few, many) = if self.retired <= other.retired { (self, other) } else { (other, self) };
         let mut out = DotSet { retired: few.retired, origins: BTreeMap::new() };
         for (origin, runs) in &few.origins {
@@ -207,7 +222,7 @@ impl DotSet {
 
     /// The number of ranges in the set.
     pub fn run_count(&self) -> usize {
-        self.origins.values().map(Vec::len).sum()
+        self.origins.values().map(Runs::len).sum()
     }
 
     /// The subset of origins whose last byte is `bucket`, without the retired ones.
@@ -236,7 +251,7 @@ impl DotSet {
 
     /// The ranges of one origin.
     pub fn runs(&self, origin: Origin) -> &[(u64, u64)] {
-        self.origins.get(&origin).map_or(&[], Vec::as_slice)
+        self.origins.get(&origin).map_or(&[], Runs::as_slice)
     }
 
     /// All ranges in dot order: origin, first sequence number, last sequence number.
@@ -272,6 +287,9 @@ impl DotSet {
 
 /// The hash of one origin's ranges.
 fn hash(origin: Origin, runs: &[(u64, u64)]) -> u64 {
+    if let [(first, last)] = runs {
+        return xxh3_64([origin.0, *first, *last].map(u64::to_be_bytes).as_flattened());
+    }
     let mut hasher = xxhash_rust::xxh3::Xxh3Default::new();
     hasher.update(&origin.0.to_be_bytes());
     for (first, last) in runs {
@@ -281,8 +299,11 @@ fn hash(origin: Origin, runs: &[(u64, u64)]) -> u64 {
     hasher.digest()
 }
 
-fn subtract(runs: &[(u64, u64)], holes: &[(u64, u64)]) -> Vec<(u64, u64)> {
-    let mut out = Vec::new();
+fn subtract(runs: &[(u64, u64)], holes: &[(u64, u64)]) -> Runs {
+    let mut out = Runs::new();
+    if runs == holes {
+        return out;
+    }
     let mut holes = holes.iter().copied().peekable();
     for &(first, last) in runs {
         let mut from = first;
@@ -334,13 +355,21 @@ impl TryFrom<EncodedDots> for DotSet {
                 return Err(BadRuns);
             }
         }
-        Ok(DotSet { retired, origins: origins.into_iter().collect() })
+        let origins = origins.into_iter().map(|(origin, runs)| (origin, Runs::from_slice(&runs)));
+        Ok(DotSet { retired, origins: origins.collect() })
     }
 }
 
 impl From<DotSet> for EncodedDots {
     fn from(set: DotSet) -> Self {
-        (set.retired, set.origins.into_iter().collect())
+        (set.retired, set.origins.into_iter().map(|(origin, runs)| (origin, runs.into_vec())).collect())
+    }
+}
+
+impl Serialize for DotSet {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let origins: Vec<_> = self.origins.iter().map(|(origin, runs)| (origin, runs.as_slice())).collect();
+        (self.retired, origins).serialize(serializer)
     }
 }
 

@@ -93,7 +93,17 @@ proptest! {
 
     #[test]
     fn the_canonical_form_survives_being_written_down(given in dot_set()) {
-        prop_assert_eq!(DotSet::try_from(EncodedDots::from(given.clone())), Ok(given));
+        let encoded = EncodedDots::from(given.clone());
+        prop_assert_eq!(serde_json::to_string(&given)?, serde_json::to_string(&encoded)?);
+        prop_assert_eq!(DotSet::try_from(encoded), Ok(given));
+    }
+
+    /// Digests are stored, and compared with those of earlier releases.
+    #[test]
+    fn an_origin_is_hashed_alike_with_any_number_of_runs(origin in origin(), runs in vec(any::<(u64, u64)>(), 1..4)) {
+        let numbers = [origin.0].into_iter().chain(runs.iter().flat_map(|&(first, last)| [first, last]));
+        let bytes: Vec<u8> = numbers.flat_map(u64::to_be_bytes).collect();
+        prop_assert_eq!(hash(origin, &runs), xxh3_64(&bytes));
     }
 
     #[test]

@@ -356,14 +356,17 @@ impl Membership {
         if self.joining.has_withdrawn() {
             return joining;
         }
-        let suspects = self.peers.values().filter_map(|peer| peer.suspicion.as_ref()?.down_at.into());
+        let first_down =
+            || self.peers.values().filter_map(|peer| Some(peer.suspicion.as_ref()?.down_at)).min();
+        debug_assert!(self.next_suspect_ping.is_some() || first_down().is_none(), "suspects are pinged");
         let timers = [
             joining,
             self.probing.next_wakeup(self.is_resting()),
             self.next_suspect_ping,
+            self.next_suspect_ping.and_then(|_| first_down()),
             self.gossip.next_wakeup(),
         ];
-        suspects.chain(timers.into_iter().flatten()).chain([self.downtime.next_step]).min()
+        Some(timers.into_iter().flatten().fold(self.downtime.next_step, Instant::min))
     }
 
     /// Detects that this node itself was stopped for a while. It then cannot judge the silence of others, so

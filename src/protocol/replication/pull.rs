@@ -348,12 +348,12 @@ impl Pulls {
 
     /// The time of the next timer.
     pub fn next_wakeup(&self) -> Option<Instant> {
-        let room_at = self.room_at();
+        let room_at = std::cell::LazyCell::new(|| self.room_at());
         let of_pull = |pull: &PullStream| {
             if pull.is_running() {
                 return Some(pull.ack_at.map_or(pull.silent_at, |at| at.min(pull.silent_at)));
             }
-            Some(pull.due()?.max(room_at?))
+            Some(pull.due()?.max((*room_at)?))
         };
         let pulls = self.by_peer.values().filter_map(of_pull);
         pulls.chain(self.next_sync).chain(self.next_catchup).min()
