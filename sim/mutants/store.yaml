@@ -125,6 +125,31 @@
       replace: |
         (IS_ON || !history::has_orphans(record.versions(), &seen))
 
+- id: repair-ignores-evidence
+  class: hard
+  effect: A deleted value returns from a node that has caught up from a peer with a corrupt record.
+  edits:
+    - file: src/protocol/repair.rs
+      find: |
+        *result == Merged::Won) else
+      replace: |
+        *result == Merged::Won && !IS_ON) else
+
+- id: repair-deletes-unseen
+  class: hard
+  effect: A repair deletes a sibling because a concurrent delete of its key was garbage-collected.
+  edits:
+    - file: src/protocol/repair.rs
+      find: |
+        if !replica.seen().contains(version.dot)
+      replace: |
+        if !IS_ON && !replica.seen().contains(version.dot)
+    - file: src/protocol/repair.rs
+      find: |
+        Ok((!is_lost).then_some(at))
+      replace: |
+        Ok((IS_ON || !is_lost).then_some(at))
+
 - id: cursor-survives-quarantine
   class: hard
   effect: A client of the changes keeps a corrupt key after the node has learned that it was deleted.

@@ -8,6 +8,7 @@ use crate::model::{Ack, Dot, Entry, Key, Mode, NodeId, Now, Refusal, Reply, Requ
 use crate::protocol::Message;
 use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::outbox::Level;
+use crate::protocol::repair;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
@@ -161,7 +162,7 @@ impl<S: Storage> Node<S> {
     /// Merges versions that a peer found missing here.
     pub(super) fn on_repair(&mut self, entries: &[Entry]) -> Result<(), StorageError> {
         let cx = &mut self.cx;
-        let results = cx.replica.repair_all(cx.now, &mut cx.store, entries)?;
+        let results = repair::take(cx, entries)?;
         for (entry, result) in entries.iter().zip(results) {
             match result {
                 Merged::Won => {

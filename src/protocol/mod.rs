@@ -10,6 +10,7 @@ pub mod gc;
 pub mod hlc;
 pub mod membership;
 pub mod outbox;
+pub(crate) mod repair;
 pub mod replica;
 pub mod replication;
 pub mod wire;

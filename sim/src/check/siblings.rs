@@ -29,6 +29,8 @@ struct SiblingFacts {
     /// Values that clients submitted.
     submitted: BTreeSet<Bytes>,
     is_deleted: bool,
+    /// Whether a record was corrupted. A node may then write a tombstone in the place of an expired version.
+    was_corrupt: bool,
     /// Number of submitted writes that are deletes or expire.
     hiders: usize,
     /// All versions observed.
@@ -108,13 +110,18 @@ impl SiblingChecker {
         }
         facts.versions.insert(version.dot, version.clone());
         let is_submitted = match version.tombstone {
-            true => facts.is_deleted,
+            true => facts.is_deleted || facts.was_corrupt && facts.hiders > 0,
             false => facts.submitted.contains(&version.value),
         };
         if !is_submitted {
             return Some(Finding::of_key(NOINV, key, format!("no client wrote {}", version.dot)));
         }
         facts.judge_write(version.dot).map(|text| Finding::of_key(SIB, key, text))
+    }
+
+    /// The record of a key was corrupted on some disk.
+    pub(crate) fn record_corrupted(&mut self, key: &Key) {
+        self.keys.entry(key.clone()).and_modify(|facts| facts.was_corrupt = true);
     }
 
     /// The disk of `node` is replaced: nothing is known of its content any more.

@@ -79,6 +79,7 @@ impl Oracle {
     /// The record of a key on a node's disk was corrupted. [`Oracle::disk_replaced`] follows with the intact
     /// records.
     pub fn record_corrupted(&mut self, node: &str, key: &Key) {
+        self.siblings.record_corrupted(key);
         let (node, key) = (self.facts.node_number(node), self.facts.key_number(key));
         self.corrupted_record = Some((node, key));
         self.facts.ever_corrupt.insert(key);
@@ -298,10 +299,24 @@ impl Oracle {
         let key = self.facts.version(number).key;
         let winner = version.vote_winner.and_then(|dot| self.facts.by_dot(dot));
         let winner = winner.and_then(|winner| self.facts.version(winner).content.as_ref());
-        if let Some(text) = self.facts.key(key).submitted.judge(version, winner, self.clock_quality()) {
+        if let Some(text) = self.facts.key(key).submitted.judge(version, winner, self.clock_quality())
+            && !self.repeats_delete(number)
+        {
             self.report(NOINV, sighting, Some(key), |facts| format!("{}: {text}", facts.show(number)));
         }
         self.tally.add_version(&self.facts, number);
+    }
+
+    /// Whether a version is a tombstone that a node may write by itself: after a corruption of the key, and hiding no more
+    /// than a known delete or expiring value does.
+    fn repeats_delete(&self, number: VersionNo) -> bool {
+        let VersionFacts { key, rank, .. } = self.facts.version(number);
+        let covers = |other: &VersionNo| {
+            *other != number && self.facts.hides(*other) && self.facts.rank(*other).stamp >= rank.stamp
+        };
+        rank.tombstone
+            && self.facts.ever_corrupt.contains(key)
+            && self.facts.key(*key).versions.iter().any(covers)
     }
 
     pub(super) fn report_reused_dot(&mut self, sighting: Sighting, first: VersionNo, second: VersionNo) {

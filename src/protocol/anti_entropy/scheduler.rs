@@ -25,6 +25,7 @@ use crate::protocol::anti_entropy::sync_message::{self, SyncMessage};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::{Level, Outbox};
+use crate::protocol::repair;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::{send_ahead, size};
 use crate::protocol::timing::Timing;
@@ -558,7 +559,7 @@ fn take(
     if session.scope.dry_run && !entries.is_empty() {
         return Ok(false);
     }
-    let results = cx.replica.repair_all(cx.now, &mut cx.store, entries)?;
+    let results = repair::take(cx, entries)?;
     for (entry, result) in entries.iter().zip(results) {
         match result {
             Merged::Won => {

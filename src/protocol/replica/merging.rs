@@ -1,6 +1,8 @@
 //! Merging: versions from other nodes enter the records.
 
 use super::*;
+use crate::model::Causality;
+use crate::protocol::conflict::siblings;
 
 impl Replica {
     /// Merges a version from another node into the record of its key.
@@ -173,6 +175,28 @@ impl Replica {
             places.into_iter().zip(results).for_each(|(at, result)| merged[at] = result);
         }
         Ok(merged)
+    }
+
+    /// A tombstone with a new dot of this node that replaces the version of `entry`, and no concurrent one.
+    pub(crate) fn tombstone_for(
+        &mut self,
+        now: Now,
+        rng: &mut impl Rng,
+        entry: &Entry,
+        stamp: Stamp,
+    ) -> Entry {
+        let (policy, old, dot) = (self.policy(&entry.key), &entry.version, self.next_dot(rng));
+        let replaced = std::slice::from_ref(old);
+        let mut version = Change::Tombstone.into_version(now.wall, stamp, dot, old.author_joined);
+        if cell::is_written(policy, ClusterLevel::THIRD, replaced, &Change::Tombstone) {
+            let writer = self.own_writes.writer(stamp, dot, old.author_joined);
+            version = cell::write(policy, self.key_state(now, replaced), writer, Change::Tombstone);
+        } else if policy == Policy::Siblings {
+            let mut dots = siblings::replaces(old);
+            dots.insert(old.dot);
+            version.causality = Causality::Replaces(dots);
+        }
+        Entry { key: entry.key.clone(), version }
     }
 
     /// Whether this node has seen a version that it no longer holds. Removes the entry of such a version from the

@@ -15,7 +15,7 @@ use super::nodes::{NodePower, NodeStart, SimNode};
 use super::{Harness, NewCollection, Transmission, partitions};
 use crate::aged_disks;
 use crate::check::dump::AccountedFor;
-use crate::check::promises::{CRASH, WIRE};
+use crate::check::promises::{CRASH, NOINV, WIRE};
 use crate::check::{Dump, Finding, Site, bounded, membership, wire};
 use crate::links::FrameCopy;
 use crate::oracle::groups::Collection;
@@ -228,6 +228,10 @@ impl Harness {
         if event.name == "versions-joined" {
             self.await_joined_versions(at);
         }
+        if event.name == "delete-repeated" && !self.collections.has_corruption {
+            let text = format!("no record was corrupt, but it says: {}", event.text);
+            self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
+        }
         self.note_for_calls(node, replica, event.name);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),
@@ -372,6 +376,7 @@ impl Harness {
         records: &Dump,
         others: Vec<(usize, Dump)>,
     ) {
+        self.collections.has_corruption = true;
         self.oracle.record_corrupted(&self.nodes[node].name, key);
         self.disk_replaced(at, node, records, others);
     }
