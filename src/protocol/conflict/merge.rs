@@ -3,7 +3,7 @@
 //! Last writer wins needs only [`order`](super::order), so the replica calls this module for the other
 //! policies only.
 
-use crate::model::{Dot, DotSet, EditKind, Key, Policy, Stamp, Version};
+use crate::model::{Causality, Dot, DotSet, EditKind, Key, Policy, Stamp, Version};
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{cell, counter, history, order, siblings};
@@ -16,6 +16,16 @@ pub fn link(policy: Policy, key: KeyState<'_>, saw: &Saw, kind: EditKind, versio
         Policy::Counter => counter::link(key, version),
         Policy::History(_) => history::link(key.versions, key.known, kind, version),
     }
+}
+
+/// The causal metadata by which a plain value or a sibling replaces `old`, and no concurrent version.
+pub(crate) fn replacing(policy: Policy, old: &Version) -> Causality {
+    if policy != Policy::Siblings {
+        return Causality::None;
+    }
+    let mut dots = siblings::replaces(old);
+    dots.insert(old.dot);
+    Causality::Replaces(dots)
 }
 
 /// Merges new versions with those that a node has. The result is in dot order.

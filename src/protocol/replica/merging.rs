@@ -1,8 +1,6 @@
 //! Merging: versions from other nodes enter the records.
 
 use super::*;
-use crate::model::Causality;
-use crate::protocol::conflict::siblings;
 
 impl Replica {
     /// Merges a version from another node into the record of its key.
@@ -191,10 +189,8 @@ impl Replica {
         if cell::is_written(policy, ClusterLevel::THIRD, replaced, &Change::Tombstone) {
             let writer = self.own_writes.writer(stamp, dot, old.author_joined);
             version = cell::write(policy, self.key_state(now, replaced), writer, Change::Tombstone);
-        } else if policy == Policy::Siblings {
-            let mut dots = siblings::replaces(old);
-            dots.insert(old.dot);
-            version.causality = Causality::Replaces(dots);
+        } else {
+            version.causality = merge::replacing(policy, old);
         }
         Entry { key: entry.key.clone(), version }
     }
