@@ -150,6 +150,16 @@
       replace: |
         Ok((IS_ON || !is_lost).then_some(at))
 
+- id: highest-boot-count-stays
+  class: hard
+  effect: After a delayed handshake from a lost disk, two replicas never exchange data again.
+  edits:
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        told.boot_count < theirs.boot_count && !is_current
+      replace: |
+        told.boot_count < theirs.boot_count && (IS_ON || !is_current)
+
 - id: cursor-survives-quarantine
   class: hard
   effect: A client of the changes keeps a corrupt key after the node has learned that it was deleted.

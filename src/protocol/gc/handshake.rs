@@ -167,8 +167,11 @@ impl Handshakes {
     pub fn on_handshake(&mut self, cx: &mut Context<impl Storage>, from: &NodeId, told: Handshake) {
         let handshake = self.by_peer.entry(from.clone()).or_default();
         let before = handshake.theirs.take();
+        // A higher boot count may be from a disk that is lost. Only the member table makes the peer exceed it.
+        let is_current = cx.membership.boot_count(from) == Some(told.boot_count);
         let is_late = |theirs: &&PeerState| {
-            told.boot_count < theirs.boot_count || told.run == theirs.run && told.draws < theirs.draws
+            told.boot_count < theirs.boot_count && !is_current
+                || told.run == theirs.run && told.draws < theirs.draws
         };
         if let Some(before) = before.as_ref().filter(is_late) {
             cx.out.count("handshakes_late", 1);
