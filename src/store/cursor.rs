@@ -102,6 +102,14 @@ impl FeedCursor {
     }
 }
 
+/// Whether a cursor names a partition that is not among `all`. Its keys are in another partition here, and the cursor of that one
+/// says nothing about them.
+pub(super) fn has_other_rules(bytes: &[u8], all: &[PartitionId]) -> bool {
+    let mut named = split(bytes).unwrap_or_default();
+    all.iter().for_each(|partition| drop(named.remove(partition)));
+    !named.is_empty()
+}
+
 /// The reference to a cursor that a node keeps.
 pub(super) fn encode_kept(keeper: &NodeId, id: CursorId) -> Vec<u8> {
     [&[FORMAT_KEPT][..], &id.0, keeper.as_str().as_bytes()].concat()

@@ -92,9 +92,10 @@ impl Store {
         bounds: StepBounds,
     ) -> Result<Feed, StoreError> {
         let mut feed = self.new_feed(prefix, bounds);
+        let has_other_rules = cursor::has_other_rules(cursor, &self.partitions_below(b""));
         match FeedCursor::decode(cursor, &self.partitions_below(prefix))? {
-            Some(cursor) => feed.cursor = cursor,
-            None => feed.is_reset = true,
+            Some(cursor) if !has_other_rules => feed.cursor = cursor,
+            _ => feed.is_reset = true,
         }
         Ok(feed)
     }
