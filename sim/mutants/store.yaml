@@ -160,6 +160,26 @@
       replace: |
         told.boot_count < theirs.boot_count && (IS_ON || !is_current)
 
+- id: late-counts-as-received
+  class: hard
+  effect: A client of the changes that moves to another node misses a transaction whose origin was retired before it arrived.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        untold.contains(entry.dot)
+      replace: |
+        !IS_ON && untold.contains(entry.dot)
+
+- id: cursor-of-other-rules
+  class: hard
+  effect: A node calls a client of the changes current although it ignores a part of its cursor.
+  edits:
+    - file: src/store/feed.rs
+      find: |
+        if !has_other_rules
+      replace: |
+        if IS_ON || !has_other_rules
+
 - id: cursor-survives-quarantine
   class: hard
   effect: A client of the changes keeps a corrupt key after the node has learned that it was deleted.

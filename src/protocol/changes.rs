@@ -15,7 +15,7 @@
 //! either, a node treats its own cursors like those of another node.
 //!
 //! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
-//! has received that dot before.
+//! has received that dot before. Retired origins say nothing about late transactions, so a cursor lists these separately.
 
 use std::collections::BTreeSet;
 
@@ -35,6 +35,8 @@ const FORMAT: u8 = 2;
 const FORMAT_FIRST_PASS: u8 = 4;
 /// First byte of a cursor with [`ChangeCursor::collected`]. An ordinary cursor follows that number.
 const FORMAT_COLLECTED: u8 = 5;
+/// First byte of a cursor with [`KnownChanges::late`]. A cursor of another format follows that set.
+const FORMAT_LATE: u8 = 7;
 /// First byte of a cursor of release 14b3d3a. The dots that the client has received follow, none of them retired.
 const FORMAT_DOTS: u8 = 1;
 
@@ -69,6 +71,8 @@ struct KnownChanges {
     /// Until the client first reaches the end of the log: the dots that the node had seen at its first step, unless they
     /// equal `maybe`. The client has received no value that one of these replaces.
     first_seen: Option<DotSet>,
+    /// The [late transactions](rows::late) that the client has received.
+    late: DotSet,
 }
 
 impl KnownChanges {
@@ -130,11 +134,14 @@ pub struct ChangeStep {
 pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Result<Look, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
+    let late = rows::late::load(store)?;
+    let untold = cursor.known.as_ref().map(|known| late.minus(&known.late)).unwrap_or_default();
     let mut at = match &cursor.known {
         _ if log.is_valid(cursor.position) => cursor.position.at,
         Some(known) if seen.includes(&known.maybe) => {
             let places = rows::checkpoints(store)?;
-            checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?
+            let start = checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?;
+            rows::late::place_before(store, &untold, start)?
         }
         _ => return Ok(Look::Behind),
     };
@@ -171,7 +178,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         step.is_whole = page.len() < PAGE;
         for entry in page {
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
-            if !is_told && !shown.contains(&entry.key) {
+            if (!is_told || untold.contains(entry.dot)) && !shown.contains(&entry.key) {
                 let record = rows::record(store, &entry.key)?;
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
@@ -191,6 +198,10 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
             }
             at = entry.at;
         }
+    }
+    if let Some(known) = &mut known {
+        known.late.union(&late);
+        known.late = rows::late::held(store, &known.late)?;
     }
     step.cursor = after(log.end(), known, true);
     Ok(Look::Step(step))
@@ -231,7 +242,8 @@ pub fn now(store: &dyn Read) -> Result<ChangeCursor, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
     let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
-    Ok(after(&log, log.end(), Some(KnownChanges::default()), &seen, true).with_collected(&collected))
+    let known = KnownChanges { late: rows::late::load(store)?, ..KnownChanges::default() };
+    Ok(after(&log, log.end(), Some(known), &seen, true).with_collected(&collected))
 }
 
 /// A cursor at a random place of the log, for a client that is at its end. It is valid at the same node only.
@@ -253,11 +265,13 @@ pub(crate) fn weight(key: &Key, versions: &[Version]) -> usize {
 /// A cursor as bytes, at most [`CURSOR_BYTES_MAX`].
 pub fn encode(cursor: &ChangeCursor) -> Vec<u8> {
     let mut out = Vec::new();
+    if let Some(known) = cursor.known.as_ref().filter(|known| !known.late.is_empty()) {
+        out.push(FORMAT_LATE);
+        out.extend(encode_sized(&known.late));
+    }
     if let Some(first_seen) = cursor.known.as_ref().and_then(|known| known.first_seen.as_ref()) {
-        let set = rows::encode_set(first_seen);
         out.push(FORMAT_FIRST_PASS);
-        out.extend(u32::try_from(set.len()).expect("sets of dots are far below 4 GiB").to_be_bytes());
-        out.extend(set);
+        out.extend(encode_sized(first_seen));
     } else if let Some(collected) = cursor.collected {
         out.push(FORMAT_COLLECTED);
         out.extend(collected.to_be_bytes());
@@ -276,19 +290,36 @@ pub(crate) fn encode_position(cursor: &ChangeCursor) -> Vec<u8> {
 /// Encodes the length of `told`, then the sets `told` and `maybe`. `maybe` contains all dots of `told`, so these are
 /// not written again.
 fn encode_known(known: &KnownChanges) -> Vec<u8> {
-    let told = rows::encode_set(&known.told);
-    let len = u32::try_from(told.len()).expect("sets of dots are far below 4 GiB");
-    [&len.to_be_bytes()[..], &told, &rows::encode_set(&known.maybe.minus(&known.told))].concat()
+    [encode_sized(&known.told), rows::encode_set(&known.maybe.minus(&known.told))].concat()
+}
+
+/// Encodes a set after its length.
+fn encode_sized(set: &DotSet) -> Vec<u8> {
+    let set = rows::encode_set(set);
+    let len = u32::try_from(set.len()).expect("sets of dots are far below 4 GiB");
+    [&len.to_be_bytes()[..], &set].concat()
+}
+
+/// Reads what [`encode_sized`] wrote, and returns the bytes after it.
+fn decode_sized(bytes: &[u8]) -> Option<(DotSet, &[u8])> {
+    let (len, rest) = bytes.split_first_chunk::<4>()?;
+    let (set, rest) = rest.split_at_checked(usize::try_from(u32::from_be_bytes(*len)).ok()?)?;
+    Some((rows::decode_set(set)?, rest))
 }
 
 /// Reads what [`encode`] wrote; `None` for anything else.
 pub fn decode(bytes: &[u8]) -> Option<ChangeCursor> {
     match bytes.split_first().filter(|_| bytes.len() <= CURSOR_BYTES_MAX)? {
+        (&FORMAT_LATE, rest) => {
+            let (late, rest) = decode_sized(rest).filter(|(_, rest)| !rest.starts_with(&[FORMAT_LATE]))?;
+            let mut cursor = decode(rest)?;
+            cursor.known.as_mut()?.late = late;
+            Some(cursor)
+        }
         (&FORMAT_FIRST_PASS, rest) => {
-            let (len, rest) = rest.split_first_chunk::<4>()?;
-            let (set, rest) = rest.split_at_checked(usize::try_from(u32::from_be_bytes(*len)).ok()?)?;
+            let (set, rest) = decode_sized(rest)?;
             let mut cursor = decode_ordinary(rest)?;
-            cursor.known.as_mut()?.first_seen = Some(rows::decode_set(set)?);
+            cursor.known.as_mut()?.first_seen = Some(set);
             Some(cursor)
         }
         (&FORMAT_COLLECTED, rest) => {
@@ -298,7 +329,7 @@ pub fn decode(bytes: &[u8]) -> Option<ChangeCursor> {
         }
         (&FORMAT_DOTS, dots) => {
             let told = rows::decode_set(&[&[0], dots].concat())?;
-            let known = KnownChanges { maybe: told.clone(), told, first_seen: None };
+            let known = KnownChanges { maybe: told.clone(), told, ..KnownChanges::default() };
             Some(ChangeCursor { known: Some(known), ..ChangeCursor::default() })
         }
         _ => decode_ordinary(bytes),
@@ -313,14 +344,12 @@ fn decode_ordinary(bytes: &[u8]) -> Option<ChangeCursor> {
     if known.is_empty() {
         return Some(ChangeCursor { position, known: None, collected: None });
     }
-    let (len, sets) = known.split_first_chunk::<4>()?;
-    let (told, more) = sets.split_at_checked(usize::try_from(u32::from_be_bytes(*len)).ok()?)?;
-    let told = rows::decode_set(told)?;
+    let (told, more) = decode_sized(known)?;
     let mut maybe = rows::decode_set(more)?;
     maybe.union(&told);
     Some(ChangeCursor {
         position,
-        known: Some(KnownChanges { told, maybe, first_seen: None }),
+        known: Some(KnownChanges { told, maybe, ..KnownChanges::default() }),
         collected: None,
     })
 }

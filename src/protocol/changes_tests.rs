@@ -217,3 +217,22 @@ proptest! {
         prop_assert_eq!(told, disks[0].records());
     }
 }
+
+#[test]
+fn a_client_that_moves_between_nodes_receives_a_late_transaction_once() {
+    let dot = |seq| Dot { origin: Origin(1), seq };
+    let (mut a, mut b) = (Disk::new(1), Disk::new(2));
+    for seq in 1..=9 {
+        a.take(&format!("k{seq}"), seq, dot(seq));
+        b.take(&format!("k{seq}"), seq, dot(seq));
+    }
+    let mut cursor = a.step(&ChangeCursor::default(), WIDE).cursor;
+    rows::late::add(&mut b.store, &DotSet::from_iter([dot(2)])).unwrap();
+    let mut keys_at = |disk: &Disk| {
+        let step = disk.step(&cursor, WIDE);
+        cursor = decode(&encode(&step.cursor)).unwrap();
+        step.changes.iter().map(|(key, _)| key.to_string()).collect::<Vec<_>>()
+    };
+
+    assert_eq!([&b, &a, &b].map(&mut keys_at), [vec!["k2"], vec![], vec![]]);
+}

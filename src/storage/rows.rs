@@ -8,6 +8,7 @@ mod cell;
 pub(super) mod cursor;
 pub(crate) mod evidence;
 mod identity;
+pub(crate) mod late;
 mod log;
 mod member;
 mod quarantine;

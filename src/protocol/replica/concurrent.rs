@@ -62,6 +62,10 @@ impl Replica {
                 *result = Merged::Lost;
             }
         }
+        if was_lost && policy.is_history() {
+            let retired = self.seen.retired().below;
+            rows::late::add(store, &merged.of_origins(|origin| origin.generation() < retired))?;
+        }
         if was_lost && !merged.is_empty() {
             // The digests may still include the lost row, and would now include it twice.
             self.chunks.recount(store, key.as_bytes())?;

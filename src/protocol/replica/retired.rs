@@ -111,7 +111,7 @@ impl Replica {
         let record = rows::record(store, key)?;
         let Some(old) = record.versions().iter().find(|version| version.dot == dot) else { return Ok(()) };
         if self.policy(key).is_history() {
-            return Ok(());
+            return rows::late::add(store, &DotSet::from_iter([dot]));
         }
         let mut new = siblings::rename(old, self.next_dot(rng));
         if self.unshared.contains(dot.origin) {
