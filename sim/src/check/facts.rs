@@ -104,6 +104,8 @@ pub struct NodeFacts {
 pub struct Facts {
     /// Keys of which some node's record was corrupted at any time.
     pub ever_corrupt: BTreeSet<KeyNo>,
+    /// The vote results that clients have imported, once for each import.
+    pub(crate) imported_votes: BTreeMap<Key, Vec<Version>>,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     pub orphaned: DotSet,
     /// The latest time that any clock may have shown so far, if that is known.

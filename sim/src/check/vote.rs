@@ -1,11 +1,12 @@
 //! VOTE: the number of votes on a timestamp collision is limited.
 //!
 //! The writers of two values with equal timestamps request at most one vote each, and no vote is held on a
-//! vote result. This bounds the number of vote results under each timestamp of a key.
+//! vote result. This bounds the number of vote results under each timestamp of a key. Each import of a vote result may
+//! add one copy with a new dot, without a vote.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::Dot;
+use reknit::model::{Dot, Version};
 
 use super::facts::{Facts, KeyNo};
 
@@ -19,6 +20,12 @@ struct CollisionVotes {
 /// Checks the vote results of a key.
 pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
     let mut collisions: BTreeMap<(u64, u16), CollisionVotes> = BTreeMap::new();
+    let mut imported = facts.imported_votes.get(&facts.key(key).key).cloned().unwrap_or_default();
+    let mut is_imported = |new: &Version| {
+        let is_original =
+            |old: &Version| old.dot != new.dot && *new == Version { dot: new.dot, ..old.clone() };
+        imported.iter().position(is_original).map(|at| imported.remove(at)).is_some()
+    };
     for &version in &facts.key(key).versions {
         let rank = facts.rank(version);
         let collision = collisions.entry(rank.stamp).or_default();
@@ -27,7 +34,8 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         let winner = known.content.as_ref().and_then(|content| content.vote_winner);
         let is_value = rank.votes == 0 && !rank.tombstone;
         collision.values.extend(is_value.then_some(known.dot).or(winner));
-        collision.vote_results += usize::from(rank.votes > 0);
+        collision.vote_results +=
+            usize::from(rank.votes > 0 && !known.content.as_ref().is_some_and(&mut is_imported));
     }
     // The losing value may never have been observed either. Then only the request for the vote names it.
     let known: BTreeSet<Dot> =

@@ -196,6 +196,13 @@ impl Groups {
         if self.strangers.contains(node) {
             return;
         }
+        if let Request::Import { entries } = request {
+            for entry in entries.iter().filter(|entry| entry.version.votes > 0) {
+                let group = self.group_of(&entry.key);
+                let imported = &mut self.groups[group].oracle.facts.imported_votes;
+                imported.entry(entry.key.clone()).or_default().push(entry.version.clone());
+            }
+        }
         let key = key_operation(request).map(|(key, _)| key);
         let group = key.map_or(0, |key| self.group_of(key));
         if let Some(key) = key.filter(|_| self.has_rules()) {
