@@ -107,6 +107,10 @@ impl Default for ChangeCursor {
 
 /// The result of one read of the disk.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "nearly every look is a step, and a box would change a released type"
+)]
 pub enum Look {
     /// The next changes.
     Step(ChangeStep),
