@@ -228,8 +228,9 @@ impl Harness {
         if event.name == "versions-joined" {
             self.await_joined_versions(at);
         }
-        if event.name == "delete-repeated" && !self.collections.has_corruption {
-            let text = format!("no record was corrupt, but it says: {}", event.text);
+        self.collections.may_repeat_deletes |= event.name == "resync";
+        if event.name == "delete-repeated" && !self.collections.may_repeat_deletes {
+            let text = format!("without a corruption or a resync, it says: {}", event.text);
             self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
         }
         self.note_for_calls(node, replica, event.name);
@@ -376,7 +377,7 @@ impl Harness {
         records: &Dump,
         others: Vec<(usize, Dump)>,
     ) {
-        self.collections.has_corruption = true;
+        self.collections.may_repeat_deletes = true;
         self.oracle.record_corrupted(&self.nodes[node].name, key);
         self.disk_replaced(at, node, records, others);
     }
