@@ -117,6 +117,7 @@ impl Harness {
         if let Some(removed) = pending.removes.filter(|_| *reply == Reply::Done) {
             self.nodes[removed].is_removed = true;
             self.oracle.departed();
+            self.follow_late_removal(removed);
         }
         self.follow_departure(pending.node, reply);
         self.judge_reply(at, pending, Some(reply));

@@ -74,6 +74,13 @@ impl Harness {
         }
     }
 
+    /// Restarts a running node whose removal was answered after the faults, like one that was removed before their end.
+    pub(super) fn follow_late_removal(&mut self, number: usize) {
+        if self.oracle.has_rules() && self.is_on(number) && !matches!(self.progress, RunState::Faults) {
+            self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
+        }
+    }
+
     /// Asks a node to leave. With placement rules, it hands off its partitions first.
     pub(super) fn request_departure(&mut self, at: Duration, node: usize) {
         let has_rules = self.placement_of(node).is_some();
