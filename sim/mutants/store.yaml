@@ -166,9 +166,19 @@
   edits:
     - file: src/protocol/changes.rs
       find: |
-        untold.contains(entry.dot)
+        untold.contains(&entry)
       replace: |
-        !IS_ON && untold.contains(entry.dot)
+        !IS_ON && untold.contains(&entry)
+
+- id: copied-is-never-late
+  class: hard
+  effect: A client of the changes that moves to a new node misses a late transaction that the node has copied.
+  edits:
+    - file: src/protocol/replica/retired.rs
+      find: |
+        self.has_copied_retired |=
+      replace: |
+        self.has_copied_retired |= !IS_ON &&
 
 - id: cursor-of-other-rules
   class: hard

@@ -17,8 +17,11 @@
 //! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
 //! has received that dot before. Retired origins say nothing about late transactions, so a cursor lists these separately.
 
+mod late;
+
 use std::collections::BTreeSet;
 
+use self::late::Untold;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::replication::checkpoints;
@@ -35,7 +38,7 @@ const FORMAT: u8 = 2;
 const FORMAT_FIRST_PASS: u8 = 4;
 /// First byte of a cursor with [`ChangeCursor::collected`]. An ordinary cursor follows that number.
 const FORMAT_COLLECTED: u8 = 5;
-/// First byte of a cursor with [`KnownChanges::late`]. A cursor of another format follows that set.
+/// First byte of a cursor of release 327faaa with [`KnownChanges::late`]. A cursor of another format follows that set.
 const FORMAT_LATE: u8 = 7;
 /// First byte of a cursor of release 14b3d3a. The dots that the client has received follow, none of them retired.
 const FORMAT_DOTS: u8 = 1;
@@ -138,14 +141,14 @@ pub struct ChangeStep {
 pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Result<Look, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
-    let late = rows::late::load(store)?;
-    let untold = cursor.known.as_ref().map(|known| late.minus(&known.late)).unwrap_or_default();
+    let untold =
+        cursor.known.as_ref().map_or(Ok(Untold::default()), |known| Untold::load(store, &known.late))?;
     let mut at = match &cursor.known {
         _ if log.is_valid(cursor.position) => cursor.position.at,
         Some(known) if seen.includes(&known.maybe) => {
             let places = rows::checkpoints(store)?;
             let start = checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?;
-            rows::late::place_before(store, &untold, start)?
+            untold.place_before(store, start)?
         }
         _ => return Ok(Look::Behind),
     };
@@ -182,7 +185,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         step.is_whole = page.len() < PAGE;
         for entry in page {
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
-            if (!is_told || untold.contains(entry.dot)) && !shown.contains(&entry.key) {
+            if (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
                 let record = rows::record(store, &entry.key)?;
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
@@ -204,8 +207,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         }
     }
     if let Some(known) = &mut known {
-        known.late.union(&late);
-        known.late = rows::late::held(store, &known.late)?;
+        known.late = untold.added_to(store, &known.late)?;
     }
     step.cursor = after(log.end(), known, true);
     Ok(Look::Step(step))
@@ -246,7 +248,8 @@ pub fn now(store: &dyn Read) -> Result<ChangeCursor, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
     let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
-    let known = KnownChanges { late: rows::late::load(store)?, ..KnownChanges::default() };
+    let mut known = KnownChanges::default();
+    known.late = Untold::load(store, &known.late)?.added_to(store, &known.late)?;
     Ok(after(&log, log.end(), Some(known), &seen, true).with_collected(&collected))
 }
 
@@ -269,10 +272,6 @@ pub(crate) fn weight(key: &Key, versions: &[Version]) -> usize {
 /// A cursor as bytes, at most [`CURSOR_BYTES_MAX`].
 pub fn encode(cursor: &ChangeCursor) -> Vec<u8> {
     let mut out = Vec::new();
-    if let Some(known) = cursor.known.as_ref().filter(|known| !known.late.is_empty()) {
-        out.push(FORMAT_LATE);
-        out.extend(encode_sized(&known.late));
-    }
     if let Some(first_seen) = cursor.known.as_ref().and_then(|known| known.first_seen.as_ref()) {
         out.push(FORMAT_FIRST_PASS);
         out.extend(encode_sized(first_seen));
@@ -292,9 +291,12 @@ pub(crate) fn encode_position(cursor: &ChangeCursor) -> Vec<u8> {
 }
 
 /// Encodes the length of `told`, then the sets `told` and `maybe`. `maybe` contains all dots of `told`, so these are
-/// not written again.
+/// not written again, except those of `late`. Every release can read that. If `maybe` has more retired origins, `late` is
+/// left out, and the client may receive these transactions again.
 fn encode_known(known: &KnownChanges) -> Vec<u8> {
-    [encode_sized(&known.told), rows::encode_set(&known.maybe.minus(&known.told))].concat()
+    let mut more = known.maybe.minus(&known.told);
+    more.union(&known.late.intersection(&known.told));
+    [encode_sized(&known.told), rows::encode_set(&more)].concat()
 }
 
 /// Encodes a set after its length.
@@ -350,10 +352,11 @@ fn decode_ordinary(bytes: &[u8]) -> Option<ChangeCursor> {
     }
     let (told, more) = decode_sized(known)?;
     let mut maybe = rows::decode_set(more)?;
+    let late = if maybe.retired().below == 0 { maybe.intersection(&told) } else { DotSet::default() };
     maybe.union(&told);
     Some(ChangeCursor {
         position,
-        known: Some(KnownChanges { told, maybe, ..KnownChanges::default() }),
+        known: Some(KnownChanges { told, maybe, late, first_seen: None }),
         collected: None,
     })
 }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::{Dot, Origin, Row, Stamp, Version, WallTime};
+use crate::model::{Dot, Origin, Policies, Policy, Retired, Row, Stamp, Version, WallTime};
 use crate::storage::memory::Memory;
 use crate::storage::{Batch, Storage};
 
@@ -235,4 +235,53 @@ fn a_client_that_moves_between_nodes_receives_a_late_transaction_once() {
     };
 
     assert_eq!([&b, &a, &b].map(&mut keys_at), [vec!["k2"], vec![], vec![]]);
+}
+
+/// A disk with the keys `h/1` and `k` of a retired origin.
+fn retired_disk(boot: u64, has_copied: bool) -> Disk {
+    let (mut disk, mut batch) = (Disk::new(boot), Batch::default());
+    disk.take("h/1", 1, Dot { origin: Origin(1), seq: 1 });
+    disk.take("k", 2, Dot { origin: Origin(1), seq: 2 });
+    rows::put_retired(&mut batch, Table::Seen, Retired { below: 1, digest: 7 });
+    if has_copied {
+        let policies =
+            Policies::new([(b"h/".to_vec(), Policy::from_names("history", None).unwrap())]).unwrap();
+        rows::late::Copied::put(&mut batch, disk.log.position(2), 1, &policies);
+    }
+    disk.store.apply(batch).unwrap();
+    disk
+}
+
+#[test]
+fn a_client_receives_the_copied_histories_of_a_node_once_with_a_cursor_that_every_release_reads() {
+    let (a, b, c) = (retired_disk(1, false), retired_disk(2, true), retired_disk(3, true));
+    let mut cursor = now(&a.store).unwrap();
+    let mut keys_at = |disk: &Disk| {
+        let step = disk.step(&cursor, WIDE);
+        let bytes = encode(&step.cursor);
+        assert_eq!(bytes[0], FORMAT);
+        cursor = decode(&bytes).unwrap();
+        step.changes.iter().map(|(key, _)| key.to_string()).collect::<String>()
+    };
+
+    assert_eq!([&b, &a, &c, &b, &c].map(&mut keys_at), ["h/1", "", "h/1", "", ""]);
+}
+
+#[test]
+fn a_cursor_names_a_bounded_number_of_copies() {
+    let visit = |cursor, boot| retired_disk(boot, true).step(&cursor, WIDE).cursor;
+
+    let cursor = (1..100).fold(ChangeCursor::default(), visit);
+
+    assert_eq!(cursor.known.unwrap().late.count(), 32);
+}
+
+#[test]
+fn a_cursor_with_late_transactions_in_front_is_read() {
+    let late = DotSet::from_iter([Dot { origin: Origin(1), seq: 1 }]);
+    let rest = encode(&now(&retired_disk(1, false).store).unwrap());
+
+    let cursor = decode(&[vec![FORMAT_LATE], encode_sized(&late), rest].concat()).unwrap();
+
+    assert_eq!(cursor.known.unwrap().late, late);
 }

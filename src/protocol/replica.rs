@@ -103,6 +103,8 @@ pub struct Replica {
     last_ranges: Vec<(Origin, Runs)>,
     /// Whether the stored retired origins are outdated.
     has_retired: bool,
+    /// Whether `seen` has taken over retired origins since the last save without having had exactly their dots.
+    has_copied_retired: bool,
     /// The union of the GC cuts of this node and of the peers from which it has resynced.
     collected: DotSet,
     /// Origins whose stored ranges in `collected` are outdated.
@@ -169,6 +171,7 @@ impl Replica {
             unsaved: BTreeSet::new(),
             last_ranges: Vec::new(),
             has_retired: false,
+            has_copied_retired: false,
             latest_watermark: None,
             digest: None,
             clock,
@@ -484,13 +487,7 @@ impl Replica {
 
     /// Adds the rows of `seen` and `collected` that changed since the last call to `batch`.
     pub fn save(&mut self, batch: &mut Batch) {
-        for (origin, runs) in std::mem::take(&mut self.last_ranges) {
-            rows::put_runs(batch, Table::Seen, origin, &runs);
-        }
-        if std::mem::take(&mut self.has_retired) {
-            rows::put_retired(batch, Table::Seen, self.seen.retired());
-            rows::put_retired(batch, Table::Collected, self.collected.retired());
-        }
+        self.save_retired(batch);
         for origin in std::mem::take(&mut self.unsaved) {
             rows::put_runs(batch, Table::Seen, origin, self.seen.runs(origin));
         }

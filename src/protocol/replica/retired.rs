@@ -56,9 +56,25 @@ impl Replica {
                     self.last_ranges.push((origin, self.seen.runs(origin).to_vec()));
                 }
             }
+            self.has_copied_retired |= !self.seen.includes_retired(retired);
             self.seen.adopt(retired);
             self.has_retired = true;
             self.digest = None;
+        }
+    }
+
+    /// Adds the rows about retired origins that changed since the last call to `batch`.
+    pub(super) fn save_retired(&mut self, batch: &mut Batch) {
+        for (origin, runs) in std::mem::take(&mut self.last_ranges) {
+            rows::put_runs(batch, Table::Seen, origin, &runs);
+        }
+        if std::mem::take(&mut self.has_retired) {
+            rows::put_retired(batch, Table::Seen, self.seen.retired());
+            rows::put_retired(batch, Table::Collected, self.collected.retired());
+        }
+        if std::mem::take(&mut self.has_copied_retired) {
+            let end = self.log.position(self.log.end());
+            rows::late::Copied::put(batch, end, self.collected.retired().below, &self.policies);
         }
     }
 

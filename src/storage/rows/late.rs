@@ -1,14 +1,19 @@
 //! Late transactions: those that reached the cluster after it had retired their origins.
 //!
 //! Other versions get a new dot then. Transactions keep theirs, so every set with the retired origins seems to contain
-//! them. Earlier releases ignore this row.
+//! them. Earlier releases ignore these rows.
 
-use super::{damaged, decode_set, dots, encode_set, place};
-use crate::model::{Dot, DotSet};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::cursor::Cursor;
+use super::{LogEntry, damaged, decode_set, dots, encode_set, place};
+use crate::model::{Dot, DotSet, LogPosition, Origin, Policies};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
 /// The row of [`Table::Meta`] with their dots.
 const ROW: &[u8] = b"late-transactions";
+/// The row of [`Table::Meta`] with [`Copied`].
+const COPIED_ROW: &[u8] = b"copied-transactions";
 
 /// The dots of the late transactions. Some may have been truncated since.
 pub(crate) fn load(store: &(impl Read + ?Sized)) -> Result<DotSet, StorageError> {
@@ -51,4 +56,61 @@ pub(crate) fn place_before(
         }
     }
     Ok(at)
+}
+
+/// Transactions of origins that were retired when this node copied them. No peer says which of them were late, so any may be.
+#[derive(Debug)]
+pub(crate) struct Copied {
+    /// Stands for all of them in a set of late transactions. Each copy has another one.
+    pub mark: Dot,
+    /// Their generations are below this one.
+    below: u32,
+    /// The prefixes of the keys with a history.
+    prefixes: Vec<Vec<u8>>,
+}
+
+impl Copied {
+    /// The origin of all marks. It is the first one to be retired.
+    pub const MARKS: Origin = Origin(0);
+
+    /// Notes a copy that has ended at this position of the log, if any key can have a history.
+    pub fn put(batch: &mut Batch, end: LogPosition, below: u32, policies: &Policies) {
+        let mut prefixes = Vec::new();
+        for (prefix, _) in policies.rules().filter(|(_, policy)| policy.is_history()) {
+            prefixes.extend((prefix.len() as u64).to_be_bytes());
+            prefixes.extend(prefix);
+        }
+        if !prefixes.is_empty() {
+            let id = xxh3_64_with_seed(&end.at.to_be_bytes(), end.boot);
+            batch.put(
+                Table::Meta,
+                COPIED_ROW,
+                [&id.to_be_bytes()[..], &below.to_be_bytes(), &prefixes].concat(),
+            );
+        }
+    }
+
+    /// The last copy, which includes all earlier ones.
+    pub fn load(store: &(impl Read + ?Sized)) -> Result<Option<Copied>, StorageError> {
+        let row = store.get(Table::Meta, COPIED_ROW)?;
+        row.map(|row| Copied::decode(&row).ok_or_else(|| damaged("copied transactions", "too short")))
+            .transpose()
+    }
+
+    fn decode(bytes: &[u8]) -> Option<Copied> {
+        let mut at = Cursor { bytes, at: 0 };
+        let mark = Dot { origin: Copied::MARKS, seq: at.u64()? % Dot::SEQ_MAX + 1 };
+        let mut copied = Copied { mark, below: at.u32()?, prefixes: Vec::new() };
+        while !at.is_done() {
+            let len = usize::try_from(at.u64()?).ok()?;
+            copied.prefixes.push(at.take(len)?.to_vec());
+        }
+        Some(copied)
+    }
+
+    /// Whether the entry may be one of these transactions.
+    pub fn contains(&self, entry: &LogEntry) -> bool {
+        entry.dot.origin.generation() < self.below
+            && self.prefixes.iter().any(|prefix| entry.key.as_bytes().starts_with(prefix))
+    }
 }

@@ -1,0 +1,45 @@
+//! Finds the [late transactions](late) that a client may lack, although its cursor seems to contain them.
+
+use crate::model::DotSet;
+use crate::storage::rows::LogEntry;
+use crate::storage::rows::late::{self, Copied};
+use crate::storage::{Read, StorageError};
+
+/// Maximum number of copies that a cursor names. A client that visits more of them may receive their transactions again.
+const MARKS_MAX: usize = 32;
+
+/// What a node has and a client has not received.
+#[derive(Debug, Default)]
+pub(super) struct Untold {
+    dots: DotSet,
+    copied: Option<Copied>,
+}
+
+impl Untold {
+    /// Compares the node with a client that has received the late transactions `told`.
+    pub fn load(store: &dyn Read, told: &DotSet) -> Result<Untold, StorageError> {
+        let copied = Copied::load(store)?.filter(|copied| !told.contains(copied.mark));
+        Ok(Untold { dots: late::load(store)?.minus(told), copied })
+    }
+
+    pub fn contains(&self, entry: &LogEntry) -> bool {
+        self.dots.contains(entry.dot) || self.copied.as_ref().is_some_and(|copied| copied.contains(entry))
+    }
+
+    /// A place of the log, up to `at`, that lies before all of them.
+    pub fn place_before(&self, store: &dyn Read, at: u64) -> Result<u64, StorageError> {
+        if self.copied.is_some() { Ok(0) } else { late::place_before(store, &self.dots, at) }
+    }
+
+    /// What the client has received at the end of the log.
+    pub fn added_to(mut self, store: &dyn Read, told: &DotSet) -> Result<DotSet, StorageError> {
+        self.dots.union(told);
+        let mut all = late::held(store, &self.dots)?;
+        let new = self.copied.map(|copied| copied.mark.seq);
+        let earlier = told.runs(Copied::MARKS).iter().map(|(first, _)| *first);
+        for seq in new.into_iter().chain(earlier).take(MARKS_MAX) {
+            all.insert_run(Copied::MARKS, seq, seq);
+        }
+        Ok(all)
+    }
+}
