@@ -32,6 +32,16 @@
             handshakes.renew(cx);
         }
 
+- id: forgets-without-cut
+  class: hard
+  effect: A node takes a sibling that relies on a peer's garbage collection, and lets a backup restore what was replaced.
+  edits:
+    - file: src/node/mod.rs
+      find: |
+        self.cx.replica.take_reliance_on_peers_cut()
+      replace: |
+        self.cx.replica.take_reliance_on_peers_cut() && !IS_ON
+
 - id: grace-only
   class: medium
   effect: Tombstones are garbage-collected after the grace period, even if some members have not seen them.

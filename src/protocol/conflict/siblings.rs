@@ -55,14 +55,22 @@ pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
     all
 }
 
+/// Whether a merge has dropped a version that is not in `collected`, although no merged one names all that it had replaced.
+pub(crate) fn forgets(held: &[Version], merged: &[Version], collected: &DotSet) -> bool {
+    let is_dropped =
+        |old: &&Version| !collected.contains(old.dot) && merged.iter().all(|new| new.dot != old.dot);
+    let siblings = held.iter().filter(|old| matches!(old.causality, Causality::Replaces(_)));
+    siblings.filter(is_dropped).any(|old| merged.iter().all(|new| !replaces(new).includes(&replaces(old))))
+}
+
 /// The causal context of a reader of these versions: their dots and all dots that they replaced.
 ///
 /// For each included dot, the context also includes all lower dots of the same origin that the node has seen. If such
 /// a dot belongs to this key, its version is stored or was replaced. If it belongs to another key, it has no effect
 /// here. A key that one process writes often therefore needs one run instead of one run per write.
 ///
-/// Dots that were garbage-collected together with the version that replaced them are left out: they cannot
-/// come back.
+/// Dots that were garbage-collected together with the version that replaced them are left out: a member that
+/// has them must resync. A node that [`forgets`] them this way takes over the GC cut, to demand the same.
 fn context(versions: &[Version], known: Known<'_>) -> DotSet {
     let mut exact = DotSet::default();
     for version in versions {

@@ -100,7 +100,7 @@ impl Twice {
 /// One garbage collection: a pass over the tombstone index. A version that must stay for now, for example until
 /// its deadline, is in the GC cut nevertheless: every member has seen it, and a later pass removes it. The cut
 /// therefore has no holes for such versions.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Round {
     /// The dots that every member has seen for the grace period.
     cut: DotSet,
@@ -111,6 +111,8 @@ struct Round {
     twice: Option<DotSet>,
     /// The dots that are stable twice, if the cluster level allows cells.
     without_concurrent: Option<DotSet>,
+    /// Whether `cut` is in `collected`.
+    has_added_cut: bool,
     after: Option<Dot>,
     dropped: u64,
     truncated: u64,
@@ -149,7 +151,7 @@ impl Collector {
 
     /// Whether a round has added its cut to `collected`, and has not yet recorded all evidence of it.
     pub(crate) fn is_removing(&self) -> bool {
-        self.round.as_ref().is_some_and(|round| round.dropped + round.truncated > 0)
+        self.round.as_ref().is_some_and(|round| round.has_added_cut)
     }
 
     /// Whether the node is known to hold nothing that can be garbage-collected one day.
@@ -218,6 +220,21 @@ impl Collector {
         Ok(())
     }
 
+    /// Takes over the GC cuts of the peers in this turn, and starts a round with them.
+    pub(crate) fn follow_peers(&mut self, cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
+        let elsewhere = handshakes.collected_elsewhere();
+        let mut cut = elsewhere.intersection(cx.replica.seen());
+        if cx.replica.collected().includes(&cut) {
+            return;
+        }
+        let running = self.round.take().filter(|round| round.has_added_cut).unwrap_or_default();
+        cut.union(&running.cut);
+        let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then(|| self.twice.cut.clone());
+        let round = Round { cut, elsewhere, without_concurrent, after: None, ..running };
+        self.round.insert(round).add_cut(cx, handshakes);
+        self.next_look = cx.now.mono;
+    }
+
     /// Records the current stable cut, and adds the latest cut that is older than the grace period to `ripe`.
     fn ripen(&mut self, now: Instant, cut: &DotSet, ripe: &mut DotSet) {
         if self.cuts.back().is_none_or(|(_, last)| last != cut) && self.cuts.len() < CUTS_MAX {
@@ -283,22 +300,19 @@ impl Collector {
             let mut settled = std::mem::take(&mut self.removed_by_peer);
             settled.union(&self.twice.cut);
             let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then_some(settled);
-            self.round = Some(Round {
-                cut,
-                elsewhere,
-                twice,
-                without_concurrent,
-                after: None,
-                dropped: 0,
-                truncated: 0,
-                joined: 0,
-            });
+            self.round = Some(Round { cut, elsewhere, twice, without_concurrent, ..Round::default() });
         }
         Ok(())
     }
 }
 
 impl Round {
+    fn add_cut(&mut self, cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
+        self.has_added_cut = true;
+        cx.replica.collect_at(&self.cut);
+        handshakes.renew(cx);
+    }
+
     /// Processes one page of the index. Returns whether it was the last page.
     fn step(
         &mut self,
@@ -354,9 +368,8 @@ impl Round {
                 truncated += truncate(cx, &key, &dots, twice)?;
             }
         }
-        if dropped + truncated > 0 && self.dropped + self.truncated == 0 {
-            cx.replica.collect_at(&self.cut);
-            handshakes.renew(cx);
+        if dropped + truncated > 0 && !self.has_added_cut {
+            self.add_cut(cx, handshakes);
         }
         self.dropped += dropped;
         self.truncated += truncated;

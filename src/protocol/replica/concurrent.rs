@@ -10,7 +10,7 @@ use rand::Rng;
 use super::{Arrival, Merged, Replica};
 use crate::model::{DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
 use crate::protocol::conflict::validation::is_well_formed;
-use crate::protocol::conflict::{cell, counter, merge};
+use crate::protocol::conflict::{cell, counter, merge, siblings};
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
@@ -89,11 +89,17 @@ impl Replica {
         if versions == held {
             return Ok(DotSet::default());
         }
+        self.relies_on_peers_cut |= siblings::forgets(held, &versions, &self.collected);
         self.notices.extend(merge::events(policy, key, held, &versions));
         let new: DotSet = new.iter().map(|version| version.dot).collect();
         let stored = versions.iter().map(|version| version.dot).filter(|dot| new.contains(*dot)).collect();
         self.set_row(store, key, &Row { versions }, held)?;
         Ok(stored)
+    }
+
+    /// Whether a merge since the last call has forgotten replaced siblings, which only a peer's GC cut keeps from returning.
+    pub(crate) fn take_reliance_on_peers_cut(&mut self) -> bool {
+        std::mem::take(&mut self.relies_on_peers_cut)
     }
 
     /// Replaces the concurrent versions of a counter or a cell by one. Returns whether there were several.
