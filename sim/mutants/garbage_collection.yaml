@@ -36,11 +36,11 @@
   class: hard
   effect: A node takes a sibling that relies on a peer's garbage collection, and lets a backup restore what was replaced.
   edits:
-    - file: src/node/mod.rs
+    - file: src/protocol/replica/concurrent.rs
       find: |
-        self.cx.replica.take_reliance_on_peers_cut()
+        siblings::forgets(&versions, old)
       replace: |
-        self.cx.replica.take_reliance_on_peers_cut() && !IS_ON
+        siblings::forgets(&versions, old) && !IS_ON
 
 - id: grace-only
   class: medium

@@ -305,9 +305,7 @@ impl<S: Storage> Node<S> {
 
     /// Lets each state machine react to what the others have found in this turn. Runs after every input.
     fn follow_up(&mut self) -> Result<(), StorageError> {
-        if self.cx.replica.take_reliance_on_peers_cut() {
-            self.collector.follow_peers(&mut self.cx, &mut self.handshakes);
-        }
+        self.collector.collect_forgotten(&mut self.cx, &mut self.handshakes);
         self.check_disk()?;
         self.raise_level_if_due()?;
         // Sends membership changes in the same turn in which they happened.

@@ -105,8 +105,8 @@ pub struct Replica {
     has_retired: bool,
     /// Whether `seen` has taken over retired origins since the last save without having had exactly their dots.
     has_copied_retired: bool,
-    /// See [`Replica::take_reliance_on_peers_cut`].
-    relies_on_peers_cut: bool,
+    /// See [`Replica::take_forgotten`].
+    forgotten: DotSet,
     /// The union of the GC cuts of this node and of the peers from which it has resynced.
     collected: DotSet,
     /// Origins whose stored ranges in `collected` are outdated.
@@ -174,7 +174,7 @@ impl Replica {
             last_ranges: Vec::new(),
             has_retired: false,
             has_copied_retired: false,
-            relies_on_peers_cut: false,
+            forgotten: DotSet::default(),
             latest_watermark: None,
             digest: None,
             clock,

@@ -55,12 +55,11 @@ pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
     all
 }
 
-/// Whether a merge has dropped a version that is not in `collected`, although no merged one names all that it had replaced.
-pub(crate) fn forgets(held: &[Version], merged: &[Version], collected: &DotSet) -> bool {
-    let is_dropped =
-        |old: &&Version| !collected.contains(old.dot) && merged.iter().all(|new| new.dot != old.dot);
-    let siblings = held.iter().filter(|old| matches!(old.causality, Causality::Replaces(_)));
-    siblings.filter(is_dropped).any(|old| merged.iter().all(|new| !replaces(new).includes(&replaces(old))))
+/// Whether a merge has dropped this sibling, although the merged versions do not name all that it had replaced.
+pub(crate) fn forgets(merged: &[Version], old: &Version) -> bool {
+    let Causality::Replaces(replaced) = &old.causality else { return false };
+    merged.iter().all(|new| new.dot != old.dot)
+        && !merged.iter().fold(replaced.clone(), |left, new| left.minus(&replaces(new))).is_empty()
 }
 
 /// The causal context of a reader of these versions: their dots and all dots that they replaced.

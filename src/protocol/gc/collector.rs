@@ -220,13 +220,15 @@ impl Collector {
         Ok(())
     }
 
-    /// Takes over the GC cuts of the peers in this turn, and starts a round with them.
-    pub(crate) fn follow_peers(&mut self, cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
-        let elsewhere = handshakes.collected_elsewhere();
-        let mut cut = elsewhere.intersection(cx.replica.seen());
-        if cx.replica.collected().includes(&cut) {
+    /// Starts a round in the turn in which a merge has forgotten siblings. Their writer relied on a GC cut, perhaps of a node
+    /// that is gone. The round also takes the cuts of the peers, so that their further writes need no other.
+    pub(crate) fn collect_forgotten(&mut self, cx: &mut Context<impl Storage>, handshakes: &mut Handshakes) {
+        let mut cut = cx.replica.take_forgotten();
+        if cut.is_empty() {
             return;
         }
+        let elsewhere = handshakes.collected_elsewhere();
+        cut.union(&elsewhere.intersection(cx.replica.seen()));
         let running = self.round.take().filter(|round| round.has_added_cut).unwrap_or_default();
         cut.union(&running.cut);
         let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then(|| self.twice.cut.clone());

@@ -86,10 +86,14 @@ impl Replica {
         for version in new {
             self.mark(version.dot);
         }
+        for old in held.iter().chain(new).filter(|old| siblings::forgets(&versions, old)) {
+            if !self.collected.contains(old.dot) {
+                self.forgotten.insert(old.dot);
+            }
+        }
         if versions == held {
             return Ok(DotSet::default());
         }
-        self.relies_on_peers_cut |= siblings::forgets(held, &versions, &self.collected);
         self.notices.extend(merge::events(policy, key, held, &versions));
         let new: DotSet = new.iter().map(|version| version.dot).collect();
         let stored = versions.iter().map(|version| version.dot).filter(|dot| new.contains(*dot)).collect();
@@ -97,9 +101,9 @@ impl Replica {
         Ok(stored)
     }
 
-    /// Whether a merge since the last call has forgotten replaced siblings, which only a peer's GC cut keeps from returning.
-    pub(crate) fn take_reliance_on_peers_cut(&mut self) -> bool {
-        std::mem::take(&mut self.relies_on_peers_cut)
+    /// The siblings that merges have [forgotten](siblings::forgets) since the last call. They belong into `collected`.
+    pub(crate) fn take_forgotten(&mut self) -> DotSet {
+        std::mem::take(&mut self.forgotten)
     }
 
     /// Replaces the concurrent versions of a counter or a cell by one. Returns whether there were several.
