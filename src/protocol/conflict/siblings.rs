@@ -137,10 +137,13 @@ pub fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u6
         out.union(&replaces(version));
         out.insert(version.dot);
     }
-    let settled = gone.iter().filter(|version| known.collected.contains(version.dot));
+    let (settled, recent): (Vec<_>, Vec<_>) =
+        gone.iter().partition(|version| known.collected.contains(version.dot));
     for version in settled {
         out = out.minus(&replaces(version).intersection(known.collected));
     }
+    // Nodes would otherwise take these versions for collected, too.
+    recent.into_iter().for_each(|version| out.union(&replaces(version)));
     shorten(out, versions, WRITE_RUNS_MAX)
 }
 

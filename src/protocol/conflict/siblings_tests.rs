@@ -293,6 +293,18 @@ fn a_version_names_one_run_per_writer_and_no_garbage_collected_dots() {
 }
 
 #[test]
+fn a_write_forgets_only_collected_siblings() {
+    let (first, second) = (dots(&[dot(1, 1)]), dots(&[dot(1, 1), dot(2, 1)]));
+    let (settled, recent) = (version(dot(3, 1), &second), version(dot(4, 1), &first));
+    let collected = dots(&[dot(1, 1), dot(2, 1), dot(3, 1)]);
+    let mut a = Replica { row: vec![settled.clone(), recent.clone()], seen: collected.clone(), collected };
+
+    a.write(dot(5, 1), &a.token());
+
+    assert_eq!([&settled, &recent].map(|old| forgets(&a.row, old)), [true, false]);
+}
+
+#[test]
 fn a_replaced_version_from_a_backup_does_not_return() {
     // Replica x replaced d by e. Replica y returned from a backup with d.
     let mut x = Replica::default();
