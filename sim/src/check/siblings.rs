@@ -189,9 +189,9 @@ impl SiblingFacts {
         out
     }
 
-    /// The dots replaced by acknowledged writes that were garbage-collected before they were observed.
-    fn replaced_unseen(&self, collected: &DotSet) -> DotSet {
-        let is_unseen = |dot: &Dot| collected.contains(*dot) && !self.versions.contains_key(dot);
+    /// The dots replaced by those of `writes` that were acknowledged, but have not been observed.
+    fn replaced_unseen(&self, writes: &DotSet) -> DotSet {
+        let is_unseen = |dot: &Dot| writes.contains(*dot) && !self.versions.contains_key(dot);
         let mut out = DotSet::default();
         let unseen = self.replaced_by_acked.iter().filter(|(dot, _)| is_unseen(dot));
         unseen.for_each(|(_, replaced)| out.union(replaced));
@@ -218,6 +218,10 @@ impl SiblingFacts {
         let mut may_be_gone = self.replaced_by(self.versions.values());
         may_be_gone.union(orphaned);
         may_be_gone.union(&self.replaced_unseen(collected));
+        // The peer of a resync may not have sent its write yet. Every resync leaves a GC cut.
+        for (_, dots) in self.held.iter().filter(|(peer, _)| *peer != node && !collected.is_empty()) {
+            may_be_gone.union(&self.replaced_unseen(&dots.iter().copied().collect()));
+        }
         let is_lost =
             |dot: &&Dot| self.is_permanent(**dot) && !found.contains(dot) && !may_be_gone.contains(**dot);
         if let Some(lost) = held.iter().find(is_lost) {
