@@ -142,6 +142,7 @@ fn copy(
             rows::put_filling(&mut batch, true);
         }
         rows::put_unshared_origins(&mut batch, &rows::unshared_origins(&from)?);
+        rows::late::inherit(&from, &mut batch)?;
         rows::ChangeLog::load(&from)?.put_end(&mut batch);
         store.apply(placed(*target, batch))?;
         store.persist()?;

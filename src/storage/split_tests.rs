@@ -1,7 +1,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::model::{Now, PlacementRule, WallTime};
+use crate::model::{Now, PlacementRule, Policies, Policy, WallTime};
 use crate::node::{Node, Settings};
 use crate::storage::memory::Memory;
 use crate::storage::partition::{PartitionStore, dropped};
@@ -158,4 +158,23 @@ fn a_new_disk_has_no_partitions() {
     let mut disk = Memory::default();
     apply_rules(&mut disk, &rules(&[("", 8)])).unwrap();
     assert_eq!(stored_partitions(&disk).unwrap(), []);
+}
+
+#[test]
+fn partitions_inherit_what_is_known_about_late_transactions() {
+    let (mut disk, placement, mut batch) = (disk(), rules(&[("", 2)]), Batch::default());
+    let late = rows::dot_set(&disk, Table::Seen).unwrap();
+    let policies = Policies::new([(b"h/".to_vec(), Policy::from_names("history", None).unwrap())]).unwrap();
+    rows::late::add(&mut disk, &late).unwrap();
+    rows::late::Copied::put(&mut batch, Default::default(), 1, &policies);
+    disk.apply(batch).unwrap();
+    assert!(!is_interrupted(&disk).unwrap());
+
+    apply_rules(&mut disk, &placement).unwrap();
+
+    for id in placement.partitions() {
+        let partition = PartitionReader::new(&disk, *id);
+        assert_eq!(rows::late::load(&partition).unwrap(), late);
+        assert!(rows::late::Copied::load(&partition).unwrap().is_some());
+    }
 }

@@ -13,7 +13,7 @@ use crate::storage::{Batch, Read, Storage, StorageError, Table};
 /// The row of [`Table::Meta`] with their dots.
 const ROW: &[u8] = b"late-transactions";
 /// The row of [`Table::Meta`] with [`Copied`].
-const COPIED_ROW: &[u8] = b"copied-transactions";
+const COPIED_ROW: &[u8] = b"late-transactions-copied";
 
 /// The dots of the late transactions. Some may have been truncated since.
 pub(crate) fn load(store: &(impl Read + ?Sized)) -> Result<DotSet, StorageError> {
@@ -31,6 +31,16 @@ pub(crate) fn add(store: &mut impl Storage, new: &DotSet) -> Result<(), StorageE
     let mut batch = Batch::default();
     batch.put(Table::Meta, ROW, encode_set(&all));
     store.apply(batch)
+}
+
+/// Adds both rows to `batch`, for a partition that takes over keys of `store`.
+pub(crate) fn inherit(store: &impl Read, batch: &mut Batch) -> Result<(), StorageError> {
+    for name in [ROW, COPIED_ROW] {
+        if let Some(row) = store.get(Table::Meta, name)? {
+            batch.put(Table::Meta, name, row);
+        }
+    }
+    Ok(())
 }
 
 /// The ranges of a set in which a version is stored.
