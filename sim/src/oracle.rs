@@ -385,7 +385,9 @@ impl Oracle {
                 self.cells.may_lose_versions();
                 self.durability_epoch += 1;
                 self.tally.add(CountedEvent::Resync);
+                self.facts.resyncs_since_return.iter_mut().for_each(|count| *count += 1);
             }
+            "forgotten-returned" => _ = self.facts.resyncs_since_return.get_or_insert(0),
             "resynced" | "resync-left" => self.end_resync(node),
             "garbage-collected" => self.tally.add(CountedEvent::Collection),
             "history-truncated" => self.tally.add(CountedEvent::Truncation),

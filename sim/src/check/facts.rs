@@ -106,6 +106,8 @@ pub struct Facts {
     pub ever_corrupt: BTreeSet<KeyNo>,
     /// The vote results that clients have imported, once for each import.
     pub(crate) imported_votes: BTreeMap<Key, Vec<Version>>,
+    /// The number of resyncs since a removed member first returned. `None` if none has.
+    pub(crate) resyncs_since_return: Option<usize>,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     pub orphaned: DotSet,
     /// The latest time that any clock may have shown so far, if that is known.

@@ -2,7 +2,7 @@
 //!
 //! The writers of two values with equal timestamps request at most one vote each, and no vote is held on a
 //! vote result. This bounds the number of vote results under each timestamp of a key. Each import of a vote result may
-//! add one copy with a new dot, without a vote.
+//! add one copy with a new dot, without a vote. So may each resync after a removed member has brought one with a retired origin.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,12 +20,7 @@ struct CollisionVotes {
 /// Checks the vote results of a key.
 pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
     let mut collisions: BTreeMap<(u64, u16), CollisionVotes> = BTreeMap::new();
-    let mut imported = facts.imported_votes.get(&facts.key(key).key).cloned().unwrap_or_default();
-    let mut is_imported = |new: &Version| {
-        let is_original =
-            |old: &Version| old.dot != new.dot && *new == Version { dot: new.dot, ..old.clone() };
-        imported.iter().position(is_original).map(|at| imported.remove(at)).is_some()
-    };
+    let mut copied = facts.imported_votes.get(&facts.key(key).key).cloned().unwrap_or_default();
     for &version in &facts.key(key).versions {
         let rank = facts.rank(version);
         let collision = collisions.entry(rank.stamp).or_default();
@@ -34,8 +29,14 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         let winner = known.content.as_ref().and_then(|content| content.vote_winner);
         let is_value = rank.votes == 0 && !rank.tombstone;
         collision.values.extend(is_value.then_some(known.dot).or(winner));
-        collision.vote_results +=
-            usize::from(rank.votes > 0 && !known.content.as_ref().is_some_and(&mut is_imported));
+        match known.content.as_ref().filter(|_| rank.votes > 0) {
+            Some(result) if take_original(&mut copied, result) => {}
+            Some(result) => {
+                collision.vote_results += 1;
+                copied.extend(std::iter::repeat_n(result.clone(), facts.resyncs_since_return.unwrap_or(0)));
+            }
+            None => collision.vote_results += usize::from(rank.votes > 0),
+        }
     }
     // The losing value may never have been observed either. Then only the request for the vote names it.
     let known: BTreeSet<Dot> =
@@ -54,6 +55,12 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         "{vote_results} vote results for {values} values with the timestamp {}.{}",
         stamp.0, stamp.1
     ))
+}
+
+/// Removes one version that differs from `new` only in its dot. Returns whether there was one.
+fn take_original(copied: &mut Vec<Version>, new: &Version) -> bool {
+    let is_original = |old: &Version| old.dot != new.dot && *new == Version { dot: new.dot, ..old.clone() };
+    copied.iter().position(is_original).map(|at| copied.remove(at)).is_some()
 }
 
 /// Both writers of each pair may request a vote.

@@ -98,8 +98,10 @@ impl Oracle {
     ) {
         let AccountedFor { seen, seen_alone, orphaned } = accounted;
         let retired = collected.retired();
-        // A write may have reached the member after its last report, and its writer may have lost it since. A resync follows.
-        let may_differ = self.tally.has(CountedEvent::DiskReplaced);
+        // A write may have reached the member after its last report, from a writer that has lost it since or that was
+        // removed. A resync follows.
+        let may_differ =
+            self.tally.has(CountedEvent::DiskReplaced) || self.facts.resyncs_since_return.is_some();
         if !may_differ && !seen.includes_retired(retired) && !seen_alone.includes_retired(retired) {
             let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
             self.report(SAFE_GC, sighting, None, |_| {
