@@ -304,6 +304,21 @@ impl Groups {
         has_dropped
     }
 
+    /// A node has written a vote result. Without a peer, no message shows it before it expires and is garbage-collected.
+    pub(crate) fn voted(&mut self, at: Duration, node: &str, disk: &Dump) {
+        if self.strangers.contains(node) {
+            return;
+        }
+        let replicas = disk.placed.iter().flat_map(|placed| placed.replicas.values());
+        for (key, versions) in replicas.map(|replica| &replica.records).chain([disk]).flatten() {
+            for version in versions.iter().filter(|version| version.votes > 0 && version.expires_at.is_some())
+            {
+                let group = self.group_of(key);
+                self.groups[group].oracle.vote_result_stored(at, node, key, version);
+            }
+        }
+    }
+
     /// Judges the replicas that a node has just dropped. Their rows are still on its `disk`.
     pub fn judge_drops(&mut self, at: Duration, node: &str, disk: &Dump, others: &[(&str, &Dump)]) {
         let is_splitting = |disk: &Dump| disk.placed.as_ref().is_some_and(|placed| placed.is_splitting);

@@ -86,6 +86,14 @@ impl Oracle {
         self.tally.add(CountedEvent::Corruption);
     }
 
+    /// Learns of a vote result on a node's disk.
+    pub(super) fn vote_result_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
+        if !CellChecker::applies_to(key) {
+            let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
+            self.observe(sighting, key, version);
+        }
+    }
+
     /// Checks a garbage collection against one member. `node` is the first to collect these dots, so `member`
     /// must have seen every delete among them.
     pub fn judge_collection(

@@ -228,6 +228,7 @@ impl Harness {
         if event.name == "versions-joined" {
             self.await_joined_versions(at);
         }
+        self.partitions.has_voted |= event.name == "vote-result";
         self.collections.may_repeat_deletes |= event.name == "resync";
         if event.name == "delete-repeated" && !self.collections.may_repeat_deletes {
             let text = format!("without a corruption or a resync, it says: {}", event.text);

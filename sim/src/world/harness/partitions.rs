@@ -111,7 +111,7 @@ impl Harness {
 
     /// Whether the world must call [`Harness::judge_turn`]. It asks after the outputs of each turn, and after each crash.
     pub fn wants_disks(&self) -> bool {
-        self.partitions.has_dropped || !self.partitions.collected.is_empty()
+        self.partitions.has_dropped || self.partitions.has_voted || !self.partitions.collected.is_empty()
     }
 
     /// The partitions of other disks that [`Harness::judge_turn`] reads, if the disk of the node has the rules with which it started.
@@ -132,8 +132,11 @@ impl Harness {
         self.nodes[one].placement.placement.partitions() == self.nodes[other].placement.placement.partitions()
     }
 
-    /// Judges the drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
+    /// Judges the votes, drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
     pub fn judge_turn(&mut self, at: Duration, node: usize, disks: &[Dump]) {
+        if std::mem::take(&mut self.partitions.has_voted) {
+            self.oracle.voted(at, &self.nodes[node].name, &disks[node]);
+        }
         for PartitionCollection { partition, dots, at: collected_at } in
             std::mem::take(&mut self.partitions.collected)
         {
