@@ -246,7 +246,7 @@ fn retired_disk(boot: u64, has_copied: bool) -> Disk {
     if has_copied {
         let policies =
             Policies::new([(b"h/".to_vec(), Policy::from_names("history", None).unwrap())]).unwrap();
-        rows::late::Copied::put(&mut batch, disk.log.position(2), 1, &policies);
+        rows::late::CopiedHistories::put(&mut batch, disk.log.position(2), 1, &policies);
     }
     disk.store.apply(batch).unwrap();
     disk

@@ -166,7 +166,7 @@ fn partitions_inherit_what_is_known_about_late_transactions() {
     let late = rows::dot_set(&disk, Table::Seen).unwrap();
     let policies = Policies::new([(b"h/".to_vec(), Policy::from_names("history", None).unwrap())]).unwrap();
     rows::late::add(&mut disk, &late).unwrap();
-    rows::late::Copied::put(&mut batch, Default::default(), 1, &policies);
+    rows::late::CopiedHistories::put(&mut batch, Default::default(), 1, &policies);
     disk.apply(batch).unwrap();
     assert!(!is_interrupted(&disk).unwrap());
 
@@ -175,6 +175,6 @@ fn partitions_inherit_what_is_known_about_late_transactions() {
     for id in placement.partitions() {
         let partition = PartitionReader::new(&disk, *id);
         assert_eq!(rows::late::load(&partition).unwrap(), late);
-        assert!(rows::late::Copied::load(&partition).unwrap().is_some());
+        assert!(rows::late::CopiedHistories::load(&partition).unwrap().is_some());
     }
 }

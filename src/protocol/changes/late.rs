@@ -2,7 +2,7 @@
 
 use crate::model::DotSet;
 use crate::storage::rows::LogEntry;
-use crate::storage::rows::late::{self, Copied};
+use crate::storage::rows::late::{self, CopiedHistories};
 use crate::storage::{Read, StorageError};
 
 /// Maximum number of copies that a cursor names. A client that visits more of them may receive their transactions again.
@@ -12,13 +12,13 @@ const MARKS_MAX: usize = 32;
 #[derive(Debug, Default)]
 pub(super) struct Untold {
     dots: DotSet,
-    copied: Option<Copied>,
+    copied: Option<CopiedHistories>,
 }
 
 impl Untold {
     /// Compares the node with a client that has received the late transactions `told`.
     pub fn load(store: &dyn Read, told: &DotSet) -> Result<Untold, StorageError> {
-        let copied = Copied::load(store)?.filter(|copied| !told.contains(copied.mark));
+        let copied = CopiedHistories::load(store)?.filter(|copied| !told.contains(copied.mark));
         Ok(Untold { dots: late::load(store)?.minus(told), copied })
     }
 
@@ -36,9 +36,9 @@ impl Untold {
         self.dots.union(told);
         let mut all = late::held(store, &self.dots)?;
         let new = self.copied.map(|copied| copied.mark.seq);
-        let earlier = told.runs(Copied::MARKS).iter().map(|(first, _)| *first);
+        let earlier = told.runs(CopiedHistories::MARKS).iter().map(|(first, _)| *first);
         for seq in new.into_iter().chain(earlier).take(MARKS_MAX) {
-            all.insert_run(Copied::MARKS, seq, seq);
+            all.insert_run(CopiedHistories::MARKS, seq, seq);
         }
         Ok(all)
     }

@@ -74,7 +74,7 @@ impl Replica {
         }
         if std::mem::take(&mut self.has_copied_retired) {
             let end = self.log.position(self.log.end());
-            rows::late::Copied::put(batch, end, self.collected.retired().below, &self.policies);
+            rows::late::CopiedHistories::put(batch, end, self.collected.retired().below, &self.policies);
         }
     }
 

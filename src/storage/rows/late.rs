@@ -12,7 +12,7 @@ use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
 /// The row of [`Table::Meta`] with their dots.
 const ROW: &[u8] = b"late-transactions";
-/// The row of [`Table::Meta`] with [`Copied`].
+/// The row of [`Table::Meta`] with [`CopiedHistories`].
 const COPIED_ROW: &[u8] = b"late-transactions-copied";
 
 /// The dots of the late transactions. Some may have been truncated since.
@@ -70,7 +70,7 @@ pub(crate) fn place_before(
 
 /// Transactions of origins that were retired when this node copied them. No peer says which of them were late, so any may be.
 #[derive(Debug)]
-pub(crate) struct Copied {
+pub(crate) struct CopiedHistories {
     /// Stands for all of them in a set of late transactions. Each copy has another one.
     pub mark: Dot,
     /// Their generations are below this one.
@@ -79,7 +79,7 @@ pub(crate) struct Copied {
     prefixes: Vec<Vec<u8>>,
 }
 
-impl Copied {
+impl CopiedHistories {
     /// The origin of all marks. It is the first one to be retired.
     pub const MARKS: Origin = Origin(0);
 
@@ -101,16 +101,18 @@ impl Copied {
     }
 
     /// The last copy, which includes all earlier ones.
-    pub fn load(store: &(impl Read + ?Sized)) -> Result<Option<Copied>, StorageError> {
+    pub fn load(store: &(impl Read + ?Sized)) -> Result<Option<CopiedHistories>, StorageError> {
         let row = store.get(Table::Meta, COPIED_ROW)?;
-        row.map(|row| Copied::decode(&row).ok_or_else(|| damaged("copied transactions", "too short")))
-            .transpose()
+        row.map(|row| {
+            CopiedHistories::decode(&row).ok_or_else(|| damaged("copied transactions", "too short"))
+        })
+        .transpose()
     }
 
-    fn decode(bytes: &[u8]) -> Option<Copied> {
+    fn decode(bytes: &[u8]) -> Option<CopiedHistories> {
         let mut at = Cursor { bytes, at: 0 };
-        let mark = Dot { origin: Copied::MARKS, seq: at.u64()? % Dot::SEQ_MAX + 1 };
-        let mut copied = Copied { mark, below: at.u32()?, prefixes: Vec::new() };
+        let mark = Dot { origin: CopiedHistories::MARKS, seq: at.u64()? % Dot::SEQ_MAX + 1 };
+        let mut copied = CopiedHistories { mark, below: at.u32()?, prefixes: Vec::new() };
         while !at.is_done() {
             let len = usize::try_from(at.u64()?).ok()?;
             copied.prefixes.push(at.take(len)?.to_vec());
