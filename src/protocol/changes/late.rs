@@ -8,7 +8,7 @@ use crate::storage::{Read, StorageError};
 /// Maximum number of copies that a cursor names. A client that visits more of them may receive their transactions again.
 const MARKS_MAX: usize = 32;
 
-/// What a node has and a client has not received.
+/// The late transactions that a node has and a client has not received.
 #[derive(Debug, Default)]
 pub(super) struct Untold {
     dots: DotSet,
@@ -31,7 +31,7 @@ impl Untold {
         if self.copied.is_some() { Ok(0) } else { late::place_before(store, &self.dots, at) }
     }
 
-    /// What the client has received at the end of the log.
+    /// The late transactions that the client has received at the end of the log.
     pub fn added_to(mut self, store: &dyn Read, told: &DotSet) -> Result<DotSet, StorageError> {
         self.dots.union(told);
         let mut all = late::held(store, &self.dots)?;

@@ -101,7 +101,7 @@ impl Replica {
         Ok(stored)
     }
 
-    /// The siblings that merges have [forgotten](siblings::forgets) since the last call. They belong into `collected`.
+    /// The siblings that merges have [forgotten](siblings::forgets) since the last call. They belong in `collected`.
     pub(crate) fn take_forgotten(&mut self) -> DotSet {
         std::mem::take(&mut self.forgotten)
     }
