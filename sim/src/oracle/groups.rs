@@ -304,17 +304,18 @@ impl Groups {
         has_dropped
     }
 
-    /// A node has written a vote result. Without a peer, no message shows it before it expires and is garbage-collected.
-    pub(crate) fn voted(&mut self, at: Duration, node: &str, disk: &Dump) {
+    /// Learns of the deletes and expiring values on a disk. A node that has lost its last peer can garbage-collect a vote
+    /// result or an unanswered write that no message has shown.
+    pub(crate) fn observe_collectable(&mut self, at: Duration, node: &str, disk: &Dump) {
         if self.strangers.contains(node) {
             return;
         }
         let replicas = disk.placed.iter().flat_map(|placed| placed.replicas.values());
         for (key, versions) in replicas.map(|replica| &replica.records).chain([disk]).flatten() {
-            for version in versions.iter().filter(|version| version.votes > 0 && version.expires_at.is_some())
+            for version in versions.iter().filter(|version| version.tombstone || version.expires_at.is_some())
             {
                 let group = self.group_of(key);
-                self.groups[group].oracle.vote_result_stored(at, node, key, version);
+                self.groups[group].oracle.version_stored(at, node, key, version);
             }
         }
     }

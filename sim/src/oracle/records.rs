@@ -86,9 +86,9 @@ impl Oracle {
         self.tally.add(CountedEvent::Corruption);
     }
 
-    /// Learns of a vote result on a node's disk.
-    pub(super) fn vote_result_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
-        if !CellChecker::applies_to(key) {
+    /// Learns of a version on a node's disk.
+    pub(super) fn version_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
+        if !self.has_own_checker(key) {
             let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
             self.observe(sighting, key, version);
         }
@@ -248,14 +248,19 @@ impl Oracle {
         self.report_findings(sighting, findings);
     }
 
+    /// Whether the versions of a key are judged by the checker of its policy, and not by their order.
+    fn has_own_checker(&self, key: &Key) -> bool {
+        let is_other_policy = self.histories.applies_to(key) || self.siblings.applies_to(key);
+        is_other_policy || self.counters.applies_to(key) || CellChecker::applies_to(key)
+    }
+
     /// Adds all records of a node to the facts.
     fn observe_records(&mut self, sighting: Sighting, records: &Dump) -> FoundVersions {
         let mut found = FoundVersions::new();
         for (key, versions) in records {
             let number = self.facts.key_number(key);
             self.facts.node_mut(sighting.node).corrupt.remove(&number);
-            let is_other_policy = self.histories.applies_to(key) || self.siblings.applies_to(key);
-            if is_other_policy || self.counters.applies_to(key) || CellChecker::applies_to(key) {
+            if self.has_own_checker(key) {
                 continue;
             }
             for version in versions {

@@ -327,6 +327,7 @@ impl FastWorld {
 
     fn replace_disk(&mut self, harness: &mut Harness, node: usize, disk: Tables) {
         self.machines[node].disk = disk;
+        harness.members_replaced(node, &self.machines[node].member_names());
         harness.disk_replaced(self.at, node, &self.machines[node].dump(), self.dumps_without(node));
     }
 

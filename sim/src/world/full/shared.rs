@@ -152,6 +152,8 @@ impl SharedWorld {
         let others = (0..state.machines.len()).filter(|&other| other != node);
         let others = others.map(|other| (other, state.machines[other].dump())).collect();
         let records = state.machines[node].dump();
+        let known = state.machines[node].read_durable(|store| check::dump::member_names(store));
+        state.harness.members_replaced(node, &known);
         state.harness.disk_replaced(at, node, &records, others);
     }
 

@@ -117,8 +117,8 @@ pub struct PartitionMonitors {
     pub each: BTreeMap<PartitionId, PartitionMonitor>,
     /// Whether the last turn dropped a replica.
     pub has_dropped: bool,
-    /// Whether the last turn wrote a vote result.
-    pub(super) has_voted: bool,
+    /// Whether the node of the last turn may garbage-collect versions that no message or reply has shown.
+    pub(super) may_have_unsent: bool,
     /// The dots that the last turn showed as collected for the first time.
     pub collected: Vec<PartitionCollection>,
     /// The earliest time at which the operator removes members again.

@@ -136,10 +136,14 @@ impl Harness {
         match output {
             _ if self.nodes[node].copy.is_some() => {}
             Output::Send { to, message } => self.message_sent(at, node, to, message),
-            Output::Event(event) => match partitions::of_replica(event) {
-                Some((partition, event)) => self.replica_logged(at, node, partition, &event),
-                None => self.event_logged(at, node, event),
-            },
+            Output::Event(event) => {
+                self.partitions.may_have_unsent |=
+                    matches!(event.name, "vote-result" | "member-left" | "member-forgotten");
+                match partitions::of_replica(event) {
+                    Some((partition, event)) => self.replica_logged(at, node, partition, &event),
+                    None => self.event_logged(at, node, event),
+                }
+            }
             Output::Reply { .. } | Output::Stop => {}
         }
     }
@@ -228,7 +232,6 @@ impl Harness {
         if event.name == "versions-joined" {
             self.await_joined_versions(at);
         }
-        self.partitions.has_voted |= event.name == "vote-result";
         self.collections.may_repeat_deletes |= event.name == "resync";
         if event.name == "delete-repeated" && !self.collections.may_repeat_deletes {
             let text = format!("without a corruption or a resync, it says: {}", event.text);
@@ -366,6 +369,13 @@ impl Harness {
         let others: Vec<(&str, Dump)> =
             others.into_iter().map(|(other, dump)| (self.nodes[other].name.as_str(), dump)).collect();
         self.oracle.disk_replaced(at, &self.nodes[node].name, records, &others);
+    }
+
+    /// The new disk of a node has the members `known`. The others have yet to enter its table.
+    pub(crate) fn members_replaced(&mut self, node: usize, known: &BTreeSet<String>) {
+        self.collections.gone.retain(|(of, member), entered| {
+            *of != node || entered.is_none() || known.contains(&self.nodes[*member].name)
+        });
     }
 
     /// The record of `key` on a node's disk was corrupted. `records` contains the intact records of this disk,

@@ -111,7 +111,9 @@ impl Harness {
 
     /// Whether the world must call [`Harness::judge_turn`]. It asks after the outputs of each turn, and after each crash.
     pub fn wants_disks(&self) -> bool {
-        self.partitions.has_dropped || self.partitions.has_voted || !self.partitions.collected.is_empty()
+        self.partitions.has_dropped
+            || self.partitions.may_have_unsent
+            || !self.partitions.collected.is_empty()
     }
 
     /// The partitions of other disks that [`Harness::judge_turn`] reads, if the disk of the node has the rules with which it started.
@@ -132,10 +134,10 @@ impl Harness {
         self.nodes[one].placement.placement.partitions() == self.nodes[other].placement.placement.partitions()
     }
 
-    /// Judges the votes, drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
+    /// Judges the unsent versions, drops and garbage collections of the last turn of a node. `disks` are those of all nodes, in their order.
     pub fn judge_turn(&mut self, at: Duration, node: usize, disks: &[Dump]) {
-        if std::mem::take(&mut self.partitions.has_voted) {
-            self.oracle.voted(at, &self.nodes[node].name, &disks[node]);
+        if std::mem::take(&mut self.partitions.may_have_unsent) {
+            self.oracle.observe_collectable(at, &self.nodes[node].name, &disks[node]);
         }
         for PartitionCollection { partition, dots, at: collected_at } in
             std::mem::take(&mut self.partitions.collected)
