@@ -387,7 +387,10 @@ impl Oracle {
                 self.tally.add(CountedEvent::Resync);
                 self.facts.resyncs_since_return.iter_mut().for_each(|count| *count += 1);
             }
-            "forgotten-returned" => _ = self.facts.resyncs_since_return.get_or_insert(0),
+            "forgotten-returned" => {
+                self.facts.resyncs_since_return.get_or_insert(0);
+                self.facts.is_return_unsettled = true;
+            }
             "resynced" | "resync-left" => self.end_resync(node),
             "garbage-collected" => self.tally.add(CountedEvent::Collection),
             "history-truncated" => self.tally.add(CountedEvent::Truncation),

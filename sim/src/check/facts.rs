@@ -108,6 +108,8 @@ pub struct Facts {
     pub(crate) imported_votes: BTreeMap<Key, Vec<Version>>,
     /// The number of resyncs since a removed member first returned. `None` if none has.
     pub(crate) resyncs_since_return: Option<usize>,
+    /// Whether a removed member has returned since all nodes last had to agree.
+    pub(crate) is_return_unsettled: bool,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     pub orphaned: DotSet,
     /// The latest time that any clock may have shown so far, if that is known.

@@ -17,6 +17,7 @@
 //! wipe a: ; b: b1               the disk of a is replaced by an empty one; b holds this
 //! clocks 100 0                  clocks are up to 100 ms behind and 0 ms ahead of true time
 //! error a                       node a logs an error
+//! returned a                    node a logs that a removed member has returned
 //! end a: a1 ; b: a1             the quiet phase ends with these records
 //! ```
 //! Versions are named after their dots: `a1` is the first write of origin a. Origin a joined before b.
@@ -155,6 +156,10 @@ impl ObservationReader {
             }
             "error" => {
                 let event = Event { level: Level::Error, name: "unexpected", text: "an error".into() };
+                self.oracle.logged(self.at, words[0], &event);
+            }
+            "returned" => {
+                let event = Event { level: Level::Warn, name: "forgotten-returned", text: String::new() };
                 self.oracle.logged(self.at, words[0], &event);
             }
             _ => panic!("unknown observation: {verb}"),

@@ -108,8 +108,7 @@ impl Oracle {
         let retired = collected.retired();
         // A write may have reached the member after its last report, from a writer that has lost it since or that was
         // removed. A resync follows.
-        let may_differ =
-            self.tally.has(CountedEvent::DiskReplaced) || self.facts.resyncs_since_return.is_some();
+        let may_differ = self.tally.has(CountedEvent::DiskReplaced) || self.facts.is_return_unsettled;
         if !may_differ && !seen.includes_retired(retired) && !seen_alone.includes_retired(retired) {
             let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
             self.report(SAFE_GC, sighting, None, |_| {
@@ -135,6 +134,7 @@ impl Oracle {
     /// converged by now.
     pub fn judge_phase(&mut self, at: Duration, phase: Phase, running: &BTreeMap<String, Dump>) {
         self.reach(at);
+        self.facts.is_return_unsettled = false;
         let site = Site::Phase(phase);
         let orphaned_before = self.facts.orphaned.count();
         running.values().for_each(|dump| self.facts.orphaned.union(&dump.orphaned));

@@ -3,7 +3,7 @@
 use super::observations::{codes, judge};
 use crate::check::dump::AccountedFor;
 use expect_test::{Expect, expect};
-use reknit::model::{Dot, Origin};
+use reknit::model::{Dot, DotSet, Origin, Retired};
 
 #[track_caller]
 fn passes(observations: &str) {
@@ -276,6 +276,20 @@ fn a_delete_must_not_be_collected_before_every_member_has_seen_it() {
     // A member that has seen the delete need not have seen the value that the delete replaced.
     assert_eq!(collect(&[2]), [""; 0]);
     assert_eq!(collect(&[1]), ["SAFE-GC"]);
+}
+
+#[test]
+fn retired_origins_may_differ_only_from_the_return_of_a_member_until_all_agree() {
+    let retire = |observations: &str| {
+        let (mut oracle, mut dots) = (judge(observations), DotSet::default());
+        dots.adopt(Retired { below: 1, digest: 7 });
+        oracle.judge_collection(std::time::Duration::from_secs(9), "a", &dots, "b", &AccountedFor::default());
+        codes(&oracle)
+    };
+
+    assert_eq!(retire(""), ["SAFE-GC"]);
+    assert_eq!(retire("returned a"), [""; 0]);
+    assert_eq!(retire("returned a\n end a: ; b:"), ["SAFE-GC"]);
 }
 
 // HLC, TTL, REPLY, LOG
