@@ -231,3 +231,13 @@
         let is_all_new =
       replace: |
         let is_all_new = !IS_ON &&
+
+- id: repair-deletes-expiring
+  class: hard
+  effect: A repair deletes a living sibling that had expired on a clock that was ahead.
+  edits:
+    - file: src/protocol/repair.rs
+      find: |
+        if merge::expires_beside_later(
+      replace: |
+        if !IS_ON && merge::expires_beside_later(

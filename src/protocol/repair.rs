@@ -5,6 +5,7 @@
 //! offered such a value recognizes it by its [evidence](super::gc::evidence), and deletes it again.
 
 use crate::model::{Entry, Stamp};
+use crate::protocol::conflict::merge;
 use crate::protocol::context::Context;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Merged;
@@ -40,7 +41,10 @@ fn collected_delete(cx: &mut Context<impl Storage>, entry: &Entry) -> Result<Opt
     {
         return Ok(None);
     }
-    // Evidence with the timestamp of a version that expires may be its own, from before the clock was set back.
+    // The version may have expired here before the clock was set back. The evidence is then a sibling's, or its own.
+    if merge::expires_beside_later(replica.policy(key), version) {
+        return Ok(None);
+    }
     let is_later = |at: &Stamp| *at > version.stamp || *at == version.stamp && version.expires_at.is_none();
     let Some(at) = evidence::deleted_at(&cx.store, KeyHash::of(key))?.filter(is_later) else {
         return Ok(None);

@@ -28,6 +28,11 @@ pub(crate) fn replacing(policy: Policy, old: &Version) -> Causality {
     Causality::Replaces(dots)
 }
 
+/// Whether a version can expire while its key has a later one that does not replace it.
+pub(crate) fn expires_beside_later(policy: Policy, version: &Version) -> bool {
+    policy == Policy::Siblings && version.expires_at.is_some()
+}
+
 /// Merges new versions with those that a node has. The result is in dot order.
 pub fn merge(policy: Policy, held: &[Version], new: &[Version]) -> Vec<Version> {
     if cell::applies(policy, held.iter().chain(new)) {
