@@ -47,7 +47,7 @@
         Saw::Token(_) if IS_ON => return context(versions, known),
 
 - id: context-open
-  class: medium
+  class: hard
   effect: A token lists the versions that a client read, but not those that they replaced.
   edits:
     - file: src/protocol/conflict/siblings.rs
