@@ -254,6 +254,12 @@ impl Groups {
         self.each_in(node, replica, |group| group.oracle.logged(at, node, event));
     }
 
+    /// See [`Oracle::may_outlive_delete`].
+    pub(crate) fn may_outlive_delete(&mut self, key: &Key, has_resynced: bool) -> bool {
+        let group = self.group_of(key);
+        self.groups[group].oracle.may_outlive_delete(key, has_resynced)
+    }
+
     /// A node has created a replica.
     pub fn gaining(&mut self, node: &str, replica: PartitionId) {
         self.each_in(node, replica, |group| group.holders.extend([node.to_owned()]));

@@ -86,6 +86,15 @@ impl Oracle {
         self.tally.add(CountedEvent::Corruption);
     }
 
+    /// Whether a value may outlive the collection of its delete: if a record of its key was corrupted, or if the key has
+    /// increments, because a resync can keep an old cell beside the later ones of the peer.
+    pub(super) fn may_outlive_delete(&mut self, key: &Key, has_resynced: bool) -> bool {
+        let number = self.facts.key_number(key);
+        let has_cells =
+            CellChecker::applies_to(key) || self.counters.applies_to(key) || self.unordered.contains(&number);
+        self.facts.ever_corrupt.contains(&number) || has_resynced && has_cells
+    }
+
     /// Learns of a version on a node's disk.
     pub(super) fn version_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
         if !self.has_own_checker(key) {

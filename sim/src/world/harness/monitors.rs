@@ -71,9 +71,8 @@ pub struct CollectionMonitor {
     pub last: Duration,
     /// Time by which all deletes and expired versions must be collected.
     pub completed_by: Duration,
-    /// Whether a value may have outlived the collection of its delete: after a corruption, or after a resync, which can keep
-    /// an old cell beside the later ones of the peer.
-    pub(super) may_repeat_deletes: bool,
+    /// Whether any replica has begun a resync.
+    pub(super) has_resynced: bool,
     /// All dots that any node has collected.
     collected: DotSet,
     /// The latest retirement of any node. `collected` lacks it if it held all dots of these origins already.

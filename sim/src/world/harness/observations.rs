@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Address, Instant, Key, PartitionId};
+use reknit::model::{Address, Instant, Key, PartitionId, key};
 use reknit::node::{Event, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::codec::{self, WireError};
@@ -232,9 +232,9 @@ impl Harness {
         if event.name == "versions-joined" {
             self.await_joined_versions(at);
         }
-        self.collections.may_repeat_deletes |= event.name == "resync";
-        if event.name == "delete-repeated" && !self.collections.may_repeat_deletes {
-            let text = format!("without a corruption or a resync, it says: {}", event.text);
+        self.collections.has_resynced |= event.name == "resync";
+        if event.name == "delete-repeated" && !self.may_repeat_delete(event) {
+            let text = format!("without a corrupt record or a resync of increments, it says: {}", event.text);
             self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
         }
         self.note_for_calls(node, replica, event.name);
@@ -245,6 +245,13 @@ impl Harness {
         let line = TraceEvent::Log { level: level_word(event.level), name: event.name, text: &text };
         self.trace.record(at, Some(node), &line);
         self.oracle.logged(at, &self.nodes[node].name, replica, event);
+    }
+
+    /// Whether the key of the event `delete-repeated` may have outlived the collection of its delete.
+    fn may_repeat_delete(&mut self, event: &Event) -> bool {
+        let word = event.text.split_once("; ").and_then(|(cause, _)| cause.rsplit(' ').next());
+        let key = word.and_then(|word| Key::new(key::decode(word).ok()?).ok());
+        key.is_some_and(|key| self.oracle.may_outlive_delete(&key, self.collections.has_resynced))
     }
 
     /// The member that an event is about. The text of such an event begins with the member's name.
@@ -388,7 +395,6 @@ impl Harness {
         records: &Dump,
         others: Vec<(usize, Dump)>,
     ) {
-        self.collections.may_repeat_deletes = true;
         self.oracle.record_corrupted(&self.nodes[node].name, key);
         self.disk_replaced(at, node, records, others);
     }
