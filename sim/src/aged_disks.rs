@@ -24,6 +24,10 @@ const DEPARTED: u64 = 12;
 /// End of the change log.
 const LOG_END: u64 = 1 << 40;
 const DAY: Duration = Duration::from_secs(24 * 3600);
+/// The GC watermarks lie within this many milliseconds after this time yesterday.
+const WATERMARK_SPAN: u64 = 3_600_000;
+/// All deletes that the nodes have garbage-collected are earlier than this.
+pub(crate) const COLLECTED_UNTIL: WallTime = WallTime(START_MILLIS - DAY.as_secs() * 1000 + WATERMARK_SPAN);
 
 /// The rows of one node's disk after this many process starts of the cluster. `number` is the node's place in the cluster.
 pub fn rows(seed: u64, past_starts: u32, name: &str, number: usize) -> Batch {
@@ -46,7 +50,8 @@ pub fn rows(seed: u64, past_starts: u32, name: &str, number: usize) -> Batch {
     }
     let days_ago = |days: u64| START_MILLIS - days * u64::try_from(DAY.as_millis()).expect("a day is short");
     for chunk in 0..CHUNKS {
-        let stamp = Stamp { millis: days_ago(1) + rng.random_range(0..3_600_000), counter: rng.random() };
+        let stamp =
+            Stamp { millis: days_ago(1) + rng.random_range(0..WATERMARK_SPAN), counter: rng.random() };
         rows::put_gc_watermark(&mut batch, chunk, stamp);
     }
     for (number, id) in (0..).zip(departed(past_starts)) {

@@ -265,8 +265,9 @@ impl SiblingFacts {
             replaced_by_others.union(&siblings::replaces(version));
         }
         // The only holder of a key sends its writes to nobody, so one may be replaced before it is observed.
-        let unobserved = self.seen_by_client.iter().filter(|(other, _)| !self.versions.contains_key(other));
-        unobserved.for_each(|(_, seen)| replaced_by_others.union(seen));
+        let unobserved =
+            self.replaced_by_acked.iter().filter(|(other, _)| !self.versions.contains_key(other));
+        unobserved.for_each(|(_, replaced)| replaced_by_others.union(replaced));
         // Such a write has also replaced the tombstones and expired versions that its node held.
         let has_unobserved = self.replaced_by_acked.keys().any(|other| !self.versions.contains_key(other));
         let is_missed = |other: &&Dot| {

@@ -254,6 +254,11 @@ impl Groups {
         self.each_in(node, replica, |group| group.oracle.logged(at, node, event));
     }
 
+    /// The disks begin with GC watermarks up to this time. Writes must be later, whatever their node's clock shows.
+    pub(crate) fn collected_before_run(&mut self, until: WallTime) {
+        self.oracles().for_each(|oracle| oracle.latest_collectable = oracle.latest_collectable.max(until.0));
+    }
+
     /// See [`Oracle::may_outlive_delete`].
     pub(crate) fn may_outlive_delete(&mut self, key: &Key, has_resynced: bool) -> bool {
         let group = self.group_of(key);

@@ -36,6 +36,9 @@ impl Harness {
         let past_starts = self.scenario.disks.past_starts;
         let has_past = self.nodes[node].starts == 0 && past_starts > 0 && node < self.scenario.nodes.len();
         self.follow_placement(node, has_past);
+        if has_past {
+            self.oracle.collected_before_run(aged_disks::COLLECTED_UNTIL);
+        }
         let sim_node = &mut self.nodes[node];
         sim_node.starts += 1;
         sim_node.started_at = at;
