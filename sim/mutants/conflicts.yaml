@@ -184,9 +184,9 @@
   edits:
     - file: src/protocol/conflict/cell/join.rs
       find: |
-        if theirs.at < cell.ended ||
+        if is_earlier ||
       replace: |
-        if !IS_ON && theirs.at < cell.ended ||
+        if is_earlier && (!IS_ON || share.at < cell.ended) ||
 
 - id: expiry-final
   class: hard
@@ -204,9 +204,9 @@
   edits:
     - file: src/protocol/conflict/cell/join.rs
       find: |
-        if share.at < cell.ended {
+        let expired = expired.max();
       replace: |
-        if share.at < cell.ended || IS_ON && cell.ended.0 > 0 {
+        let expired = if IS_ON && cell.ended.0 > 0 { Some(share.added) } else { expired.max() };
 
 - id: delete-keeps-increments
   class: easy
@@ -267,3 +267,13 @@
         share.added > share.removed && states.iter().any(lacks)
       replace: |
         !IS_ON && share.added > share.removed && states.iter().any(lacks)
+
+- id: end-by-clock-alone
+  class: hard
+  effect: A deadline ends an increment that a node with a slow clock made after it had learned of the end.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        state.cell.ended == cell.ended;
+      replace: |
+        state.cell.ended == cell.ended && !IS_ON;

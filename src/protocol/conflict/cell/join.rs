@@ -87,21 +87,27 @@ impl<'a> Concurrent<'a> {
         let ends = ends.chain(lapsed.iter().map(|lapsed| Some(lapsed.until)));
         let mut cell =
             Cell { ended: ends.flatten().filter(is_final).max().unwrap_or_default(), ..self.cell.clone() };
+        // Increments that count in a state which has seen the end came after it, whatever their writer's clock showed.
+        let has_seen_end = |state: &CellState| state.cell.ended == cell.ended;
         for share in &mut cell.shares {
             let expired = self.states.iter().filter_map(|(state, deadline)| {
                 let theirs = state.cell.share(share.id)?;
-                if theirs.at < cell.ended || deadline.is_some_and(|deadline| is_final(&deadline)) {
+                let is_earlier = theirs.at < cell.ended && !(has_seen_end(state) && theirs.is_live());
+                if is_earlier || deadline.is_some_and(|deadline| is_final(&deadline)) {
                     return Some(theirs.added);
                 }
                 let is_renewed = living.iter().any(|living| living.outlives(state.cell.ended, theirs));
                 (!is_renewed).then_some(theirs.expired)
             });
-            let expired = if share.at < cell.ended { Some(share.added) } else { expired.max() };
+            let expired = expired.max();
             share.expired =
                 expired.filter(|expired| *expired > share.removed).unwrap_or(RunningSum::default());
         }
-        let folded = self.states.iter().filter_map(|(state, _)| self.folded_of(state));
-        cell.folded = folded.filter(|folded| folded.at >= cell.ended).max();
+        let folded = self.states.iter().filter_map(|(state, deadline)| {
+            let is_later = has_seen_end(state) && !deadline.is_some_and(|deadline| is_final(&deadline));
+            self.folded_of(state).filter(|folded| folded.at >= cell.ended || is_later)
+        });
+        cell.folded = folded.max();
 
         let takes_part = |state: &CellState| {
             let has_value = value.is_some() && state.value.is_some() && state.cell.base == cell.base;

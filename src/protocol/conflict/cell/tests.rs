@@ -329,6 +329,21 @@ fn the_shares_of_retired_origins_are_folded() {
 }
 
 #[test]
+fn an_increment_after_a_known_end_counts_although_its_clock_is_behind() {
+    for is_folded in [false, true] {
+        let mut nodes = lww();
+        nodes.add(A, 1).expire(A, Some(100));
+        nodes.origins[A] = Origin::new(2, 1);
+        nodes.at(200).add(A, 2).meet().at(50).add(B, 4).meet();
+        nodes.origins[C] = Origin::new(2, 3);
+        if is_folded {
+            nodes.seen.adopt(Retired { below: 2, ..Retired::default() });
+        }
+        assert_eq!(nodes.at(300).add(A, 8).add(C, 16).meet().read(), "30");
+    }
+}
+
+#[test]
 fn a_key_refuses_the_shares_of_too_many_processes_but_can_be_written() {
     let mut nodes = lww();
     nodes.add(A, 1);
