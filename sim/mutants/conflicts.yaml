@@ -277,3 +277,13 @@
         state.cell.ended == cell.ended;
       replace: |
         state.cell.ended == cell.ended && !IS_ON;
+
+- id: folded-end-by-clock
+  class: hard
+  effect: A deadline ends the folded increments that followed it, if the clock of their last writer was slow.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        folded.at >= cell.ended || is_later
+      replace: |
+        folded.at >= cell.ended || is_later && !IS_ON
