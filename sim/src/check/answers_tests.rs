@@ -1,4 +1,4 @@
-use reknit::model::{Dot, Origin, PartitionId, Row, WallTime};
+use reknit::model::{Dot, Origin, PartitionId, Placement, Row, WallTime};
 use reknit::storage::rows::Record;
 
 use super::*;
@@ -38,7 +38,9 @@ fn census(disks: &str) -> Census {
         is_in_quorum: disk.contains("quorum"),
         records: pairs(disk).map(|(key, value)| (key, record(value))).collect(),
     };
-    Census { replicas: disks.split('|').enumerate().map(replica).collect(), ..Census::default() }
+    let replicas: Vec<_> = disks.split('|').enumerate().map(replica).collect();
+    let rules = replicas.iter().map(|one| (one.node, Placement::default())).collect();
+    Census { replicas, rules, ..Census::default() }
 }
 
 fn keys(text: &str) -> Shown {
@@ -92,6 +94,16 @@ fn a_node_that_has_finished_copying_owes_the_keys_that_all_others_had() {
     let (census, row) = (census("| k=red"), [version("red")]);
     assert_eq!(census.row(&key("k"), None), Some(&[][..]));
     assert_eq!(census.row(&key("k"), Some(&row)), Some(&row[..]));
+}
+
+#[test]
+fn a_key_is_owed_unless_a_copy_can_end_without_it() {
+    let is_owed = |disks| census(disks).owed_row(&key("k")).is_some();
+    assert!(is_owed("filling | k=red | filling"));
+    assert!(is_owed("filling quorum | k=red"));
+    assert!(is_owed("filling quorum | k=red | filling k=red"));
+    assert!(!is_owed("filling quorum | k=red | filling"), "the third node may copy from the first");
+    assert!(!is_owed("filling | k=red | filling quorum"));
 }
 
 #[test]

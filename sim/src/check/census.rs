@@ -7,6 +7,7 @@ use std::ops::Bound;
 use reknit::model::{Key, PartitionId, Placement, QuorumState, Version};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::rows::{self, Record};
+use reknit::storage::split::stored_rules;
 use reknit::storage::{Read, StorageError};
 use reknit::store::prefix_range;
 
@@ -66,6 +67,8 @@ pub(crate) struct Census {
     /// The rules of that node.
     pub placement: Placement,
     pub replicas: Vec<CountedReplica>,
+    /// By node, the rules by which the rows of its disk are divided.
+    pub rules: BTreeMap<usize, Placement>,
 }
 
 impl Census {
@@ -78,6 +81,7 @@ impl Census {
             let is_in_quorum = rows::identity(&reader)?.is_some_and(|it| it.quorum != QuorumState::Outside);
             replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
         }
+        self.rules.insert(node, stored_rules(disk)?);
         self.replicas.append(&mut replicas);
         Ok(())
     }
@@ -136,6 +140,21 @@ impl Census {
         let is_everywhere = sources.all(has_key) || owed == Some(first.versions());
         let is_agreed = first.is_sound() && records.all(|record| record == first);
         (is_agreed && is_everywhere && complete().any(has_key)).then(|| first.versions())
+    }
+
+    /// The versions of a key that the node must have once it has copied its data, from whichever source.
+    ///
+    /// Besides the replicas that may answer now, two can become its source later. A replica under earlier rules does when
+    /// its node restarts. Another unfinished copy does by copying from this node, if this one is in the quorum.
+    pub fn owed_row(&self, key: &Key) -> Option<&[Version]> {
+        let lacks_key = |one: &&CountedReplica| {
+            one.partition == self.rules[&one.node].partition_of(key.as_bytes())
+                && !one.records.contains_key(key)
+        };
+        let lacking = || self.replicas.iter().filter(lacks_key);
+        let may_be_stale = lacking().any(|one| !one.is_filling || one.is_in_quorum)
+            && lacking().any(|one| one.node != self.node);
+        self.row(key, None).filter(|_| !may_be_stale)
     }
 
     fn own(&self) -> Option<&CountedReplica> {

@@ -104,7 +104,7 @@ impl Harness {
             let asked: Vec<&Key> =
                 census.keys().into_iter().filter(|key| !census.is_local(key) && is_permanent(key)).collect();
             let rows =
-                asked.into_iter().filter_map(|key| Some((key.clone(), census.row(key, None)?.to_vec())));
+                asked.into_iter().filter_map(|key| Some((key.clone(), census.owed_row(key)?.to_vec())));
             self.calls.facts.owed.entry(open.node).or_default().extend(rows);
         }
         let walls = (0..self.nodes.len()).map(|node| self.now(node, at).wall.0);
@@ -133,7 +133,7 @@ impl Harness {
     }
 
     fn take_census(&self, node: usize, scope: &CallScope, disks: &dyn WorldDisks) -> Census {
-        let mut census = Census { node, placement: self.placement_at(node), replicas: Vec::new() };
+        let mut census = Census { node, placement: self.placement_at(node), ..Census::default() };
         let add = |census: &mut Census, node| {
             disks.read(node, &mut |disk| census.add(node, disk, scope));
         };
