@@ -138,6 +138,26 @@
       replace: |
         outlives_deletes |= !IS_ON && merge::outlives_deletes(
 
+- id: late-tombstone-saves-value
+  class: hard
+  effect: A resync keeps a deleted value because it beats an older tombstone that arrived late.
+  edits:
+    - file: src/protocol/conflict/merge.rs
+      find: |
+        Policy::Lww if version.tombstone => false,
+      replace: |
+        Policy::Lww if version.tombstone && !IS_ON => false,
+
+- id: late-cell-saves-value
+  class: hard
+  effect: A resync ignores the evidence of a delete if the peer holds an older version.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        && (policy.keeps_concurrent() || !evidence::is_deleted(
+      replace: |
+        && (IS_ON || policy.keeps_concurrent() || !evidence::is_deleted(
+
 - id: retire-alone
   class: hard
   effect: A node retires old origins although some members have not seen the same dots of them.

@@ -88,11 +88,12 @@ fn written_at(version: &Version) -> Option<Stamp> {
     cell::of(version).map_or(Some(version.stamp), |cell| cell.base.map(|base| base.stamp))
 }
 
-/// Whether a peer's version is newer than all deletes of its key that were garbage-collected. This is certain if the
-/// peer's version beats a version of this node: a later delete would have removed that one. `replaces` contains the dots
-/// that the peer's version replaces.
+/// Whether a peer's version seems newer than all deletes of its key that were garbage-collected. It does if it beats a
+/// version of this node: a later delete would have removed that one. Under `lww`, a tombstone proves nothing, because it may
+/// have arrived after the collection. `replaces` contains the dots that the peer's version replaces.
 pub fn outlives_deletes(policy: Policy, versions: &[Version], stamp: Stamp, replaces: &DotSet) -> bool {
     versions.iter().any(|version| match policy {
+        Policy::Lww if version.tombstone => false,
         Policy::Lww | Policy::Counter => written_at(version).is_some_and(|written| written < stamp),
         Policy::Siblings => replaces.contains(version.dot),
         Policy::History(_) => false,

@@ -7,8 +7,8 @@
 //! - The peer has seen the version and no longer holds it: it was deleted, so it is removed.
 //! - The peer holds a later version that it is about to remove: the stale member may never receive that one, so
 //!   its own version is removed too.
-//! - The peer has not seen the version, and it is later than the GC watermark of its keys, or beats a version that the
-//!   peer still holds: it stays. If its origin is retired, it gets a new dot.
+//! - The peer has not seen the version, and it is later than the GC watermark of its keys, or beats a value that the
+//!   peer still holds, with no evidence of a later delete: it stays. If its origin is retired, it gets a new dot.
 //! - The peer has not seen the version, and it is older: the [evidence](super::evidence) decides. If its key was deleted
 //!   later, it becomes *orphaned*. Otherwise it stays.
 //!

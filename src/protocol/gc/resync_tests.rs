@@ -138,6 +138,22 @@ fn a_version_stays_if_it_beats_a_version_that_the_peer_still_holds() {
 }
 
 #[test]
+fn a_version_that_may_have_arrived_after_a_collection_saves_no_value() {
+    let (old, held) = (version(dot(1, 1), at(3)), version(dot(2, 1), at(5)));
+    let deleted = Version { tombstone: true, value: "".into(), ..old.clone() };
+    let fate_with_evidence = |deleted_at| {
+        let mut store = store(std::slice::from_ref(&old), at(9));
+        rows::evidence::add(&mut store, rows::evidence::KeyHash::of(&key()), deleted_at)
+            .expect("a memory disk does not break");
+        fate(&store, &[old.dot], &held)
+    };
+
+    assert_eq!(fate(&store(&[deleted], at(9)), &[old.dot], &held), ResyncVerdict::Orphan);
+    assert_eq!(fate_with_evidence(at(5)), ResyncVerdict::Orphan);
+    assert_eq!(fate_with_evidence(at(4)), ResyncVerdict::Keep);
+}
+
+#[test]
 fn a_tombstone_that_the_peer_has_not_seen_always_stays() {
     let held = Version { tombstone: true, value: "".into(), ..version(dot(1, 1), at(5)) };
 

@@ -103,7 +103,9 @@ pub fn judge(
             if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
                 return Ok(ResyncVerdict::Remove);
             }
-            outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces);
+            // Another stale member may have brought the older version after a later delete was collected.
+            outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces)
+                && (policy.keeps_concurrent() || !evidence::is_deleted(store, &held.key, held.stamp)?);
             merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp)
                 || cell::stale::is_continued(policy, versions, collected, held.dot)
         }
