@@ -35,6 +35,8 @@ pub struct SimNode {
     pub isolate_on: Option<Point>,
     /// Whether the disk was ever replaced. Other nodes may then have data about this node that its disk has lost.
     pub was_disk_replaced: bool,
+    /// Whether another node got a copy of the disk. That node removes this one as its old name, unless it answers.
+    pub(super) was_cloned: bool,
     /// Whether the node has begun its bootstrap and not ended it.
     pub(super) is_bootstrapping: bool,
     /// Number of starts so far.
@@ -96,6 +98,7 @@ impl SimNode {
             is_removed: false,
             isolate_on: None,
             was_disk_replaced: false,
+            was_cloned: false,
             is_bootstrapping: false,
             starts: 0,
             started_at: Duration::ZERO,

@@ -266,8 +266,10 @@ impl Harness {
     fn follow_member(&mut self, at: Duration, node: usize, event: &Event) {
         let back = match event.name {
             "member-left" | "member-forgotten" => {
-                match self.member_in(event).filter(|_| event.name == "member-left") {
-                    Some(member) => self.oracle.left(&self.nodes[member].name),
+                let left = self.member_in(event).filter(|_| event.name == "member-left");
+                // An old name leaves without a handoff.
+                match left.map(|left| &self.nodes[left]).filter(|left| left.is_leaving || !left.was_cloned) {
+                    Some(member) => self.oracle.left(&member.name),
                     None => self.oracle.departed(),
                 }
                 None
