@@ -232,6 +232,26 @@
       replace: |
         let is_all_new = !IS_ON &&
 
+- id: returned-version-skipped-later
+  class: hard
+  effect: The changes leave out the value before a lost one, unless it returns on their first page.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        cursor.position.end || has_lost)
+      replace: |
+        cursor.position.end || has_lost && !IS_ON)
+
+- id: cursor-ignores-quarantine
+  class: hard
+  effect: A cursor claims the value that a version in quarantine had replaced, so other nodes leave it out.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        known.maybe.union(quarantined);
+      replace: |
+        if !IS_ON { known.maybe.union(quarantined); }
+
 - id: repair-deletes-expiring
   class: hard
   effect: A repair deletes a living sibling that had expired on a clock that was ahead.

@@ -15,11 +15,15 @@
 //! either, a node treats its own cursors like those of another node.
 //!
 //! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
-//! has received that dot before. Retired origins say nothing about late transactions, so a cursor lists these separately.
+//! has received that dot before. The node also claims the dots that a version in quarantine had replaced. Its cursors therefore name
+//! that version, and only a node that has seen it continues them.
+//!
+//! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
 mod late;
 
 use std::collections::BTreeSet;
+use std::ops::Bound;
 
 use self::late::Untold;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
@@ -32,6 +36,8 @@ use crate::storage::{Read, StorageError, Table};
 pub const CURSOR_BYTES_MAX: usize = 8 << 10;
 /// Number of log entries that are read at a time.
 const PAGE: usize = 64;
+/// With more records in quarantine, a cursor is valid at the same node only.
+const QUARANTINED_MAX: usize = 64;
 /// First byte of a cursor.
 const FORMAT: u8 = 2;
 /// First byte of a cursor with [`KnownChanges::first_seen`]. An ordinary cursor follows that set.
@@ -165,12 +171,19 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
     if let Some(known) = known.as_mut().filter(|known| known.told.is_empty()) {
         known.first_seen = Some(known.harmless().unwrap_or(&seen).clone());
     }
+    let quarantined = quarantined(store, &seen)?;
+    known = known.zip(quarantined.as_ref()).map(|(mut known, quarantined)| {
+        known.maybe.union(quarantined);
+        known
+    });
     let has_lost = match &known {
+        Some(_) if quarantined.is_some_and(|dots| !dots.is_empty()) => true,
         Some(known) if at < log.end() || known.told != known.maybe => known.has_lost(store, &seen)?,
         _ => false,
     };
     // After the end that the client has reached here, a dot that it knows belongs to a version that has returned.
-    let is_all_new = log.is_valid(cursor.position) && cursor.position.at == cursor.position.end;
+    // The value before a lost version may return on any page.
+    let is_all_new = log.is_valid(cursor.position) && (cursor.position.at == cursor.position.end || has_lost);
     let after = |at, known, is_whole| {
         let mut cursor = after(&log, at, known, &seen, is_whole).with_collected(&collected);
         if has_lost {
@@ -211,6 +224,19 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
     }
     step.cursor = after(log.end(), known, true);
     Ok(Look::Step(step))
+}
+
+/// The dots of the versions in quarantine that this node has not seen again. `None` if there are too many records.
+fn quarantined(store: &dyn Read, seen: &DotSet) -> Result<Option<DotSet>, StorageError> {
+    let keys = rows::quarantine(store, Bound::Unbounded, QUARANTINED_MAX + 1)?;
+    if keys.len() > QUARANTINED_MAX {
+        return Ok(None);
+    }
+    let mut lost = Vec::new();
+    for key in &keys {
+        lost.extend(rows::quarantined_dots(store, key)?);
+    }
+    Ok(Some(lost.into_iter().filter(|dot| !seen.contains(*dot)).collect()))
 }
 
 /// The cursor of a client that has read the log up to `at`, on a node that has seen `seen`.
