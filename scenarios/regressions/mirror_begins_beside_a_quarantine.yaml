@@ -14,5 +14,6 @@ timeline:
   - 3.5s restart a
   - 3.6s get a k
   - 3.8s watch a k
-  - 4s heal
-  - 30s watch b k
+  - 5s watch b k
+  - 20s watch b k
+  - 30s heal

@@ -231,16 +231,21 @@
         let is_all_new =
       replace: |
         let is_all_new = !IS_ON &&
-
-- id: returned-version-skipped-later
-  class: hard
-  effect: The changes leave out the value before a lost one, unless it returns on their first page.
-  edits:
     - file: src/protocol/changes.rs
       find: |
-        cursor.position.end || has_lost)
+        known.is_recalled(&seen)
       replace: |
-        cursor.position.end || has_lost && !IS_ON)
+        !IS_ON && known.is_recalled(&seen)
+
+- id: no-recall
+  class: hard
+  effect: Cursors stay valid when a value returns that they take for replaced.
+  edits:
+    - file: src/protocol/replica/recalls.rs
+      find: |
+        .count() < RECALLS_MAX
+      replace: |
+        .count() < RECALLS_MAX && !IS_ON
 
 - id: cursor-ignores-quarantine
   class: hard

@@ -16,7 +16,8 @@
 //!
 //! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
 //! has received that dot before. The node also claims the dots that a version in quarantine had replaced. Its cursors therefore name
-//! that version, and only a node that has seen it continues them.
+//! that version, and only a node that has seen it continues them. Peers adopt such claims, so the return of a replaced value
+//! [recalls] all cursors.
 //!
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
@@ -28,6 +29,7 @@ use std::ops::Bound;
 use self::late::Untold;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
 use crate::protocol::conflict::history;
+use crate::protocol::replica::recalls;
 use crate::protocol::replication::checkpoints;
 use crate::storage::rows::{self, ChangeLog, Record};
 use crate::storage::{Read, StorageError, Table};
@@ -91,6 +93,11 @@ impl KnownChanges {
         Some(if self.told.is_empty() { first_seen } else { &self.told }).filter(|_| !self.maybe.is_empty())
     }
 
+    /// Whether `told` may claim a value that the client has never received.
+    fn is_recalled(&self, seen: &DotSet) -> bool {
+        !self.told.is_empty() && recalls::all_in(seen).any(|recall| !self.maybe.contains(recall))
+    }
+
     /// Whether this node has lost one of these versions. It may also hold versions for which `seen` has no room.
     fn has_lost(&self, store: &dyn Read, seen: &DotSet) -> Result<bool, StorageError> {
         let unseen = self.maybe.minus(seen);
@@ -125,7 +132,8 @@ pub enum Look {
     Step(ChangeStep),
     /// This node has not seen everything that the client may know. It cannot go on yet.
     Behind,
-    /// This node has garbage-collected versions that the client has not received. The client has to start over.
+    /// This node has garbage-collected versions that the client has not received, or a value has returned that the cursor
+    /// takes for replaced. The client has to start over.
     Lost,
 }
 
@@ -161,7 +169,10 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
     // A node may know of collected dots that it has not seen yet. They count once it has.
     let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
     let may_have_missed = match &cursor.known {
-        Some(known) => known.harmless().is_some_and(|harmless| !harmless.includes(&collected)),
+        Some(known) => {
+            known.is_recalled(&seen)
+                || known.harmless().is_some_and(|harmless| !harmless.includes(&collected))
+        }
         None => at < log.end() && cursor.collected.is_some_and(|digest| digest != collected.digest()),
     };
     if may_have_missed {
@@ -182,8 +193,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         _ => false,
     };
     // After the end that the client has reached here, a dot that it knows belongs to a version that has returned.
-    // The value before a lost version may return on any page.
-    let is_all_new = log.is_valid(cursor.position) && (cursor.position.at == cursor.position.end || has_lost);
+    let is_all_new = log.is_valid(cursor.position) && cursor.position.at == cursor.position.end;
     let after = |at, known, is_whole| {
         let mut cursor = after(&log, at, known, &seen, is_whole).with_collected(&collected);
         if has_lost {

@@ -285,3 +285,17 @@ fn a_cursor_with_late_transactions_in_front_is_read() {
 
     assert_eq!(cursor.known.unwrap().late, late);
 }
+
+#[test]
+fn a_recall_makes_a_client_start_over_once() {
+    let mut disk = Disk::new(1);
+    disk.take("k", 2, Dot { origin: Origin(1), seq: 1 });
+    let before = disk.step(&ChangeCursor::default(), WIDE).cursor;
+
+    disk.take("k", 1, Dot { origin: Origin(2), seq: Dot::SEQ_MAX });
+
+    assert_eq!(look(&disk.store, &before, WIDE).unwrap(), Look::Lost);
+    let again = decode(&encode(&disk.step(&ChangeCursor::default(), WIDE).cursor)).unwrap();
+    assert_eq!(disk.step(&again, WIDE).changes, []);
+    assert_eq!(disk.step(&now(&disk.store).unwrap(), WIDE).changes, []);
+}

@@ -2,7 +2,8 @@
 //!
 //! After a corrupt record, a node still claims the dots that the lost version had replaced. A peer that catches up from it can
 //! therefore count a delete as seen and keep the deleted value, while the others garbage-collect the tombstone. A node that is
-//! offered such a value recognizes it by its [evidence](super::gc::evidence), and deletes it again.
+//! offered such a value recognizes it by its [evidence](super::gc::evidence), and deletes it again. If a value that
+//! seemed replaced stays, the node [recalls](super::replica::recalls) the cursors of the change feed.
 
 use crate::model::{Entry, Stamp};
 use crate::protocol::conflict::merge;
@@ -16,6 +17,10 @@ use crate::storage::{Storage, StorageError, rows};
 pub(crate) fn take(cx: &mut Context<impl Storage>, entries: &[Entry]) -> Result<Vec<Merged>, StorageError> {
     let deletes: Vec<Option<Stamp>> =
         entries.iter().map(|entry| collected_delete(cx, entry)).collect::<Result<_, _>>()?;
+    let replaced: Vec<bool> = entries
+        .iter()
+        .map(|entry| cx.replica.seems_replaced(cx.now, &cx.store, entry))
+        .collect::<Result<_, _>>()?;
     let mut results = cx.replica.repair_all(cx.now, &mut cx.store, entries)?;
     for ((entry, delete), result) in entries.iter().zip(deletes).zip(&mut results) {
         let Some(deleted_at) = delete.filter(|_| *result == Merged::Won) else { continue };
@@ -27,6 +32,10 @@ pub(crate) fn take(cx: &mut Context<impl Storage>, entries: &[Entry]) -> Result<
             let text = format!("a peer had missed the delete of {}; the value is deleted again", entry.key);
             cx.out.event(Level::Warn, "delete-repeated", text);
         }
+    }
+    if results.iter().zip(replaced).any(|(result, seemed_replaced)| seemed_replaced && *result == Merged::Won)
+    {
+        cx.replica.recall_cursors(&mut cx.rng);
     }
     Ok(results)
 }

@@ -8,6 +8,7 @@ mod concurrent;
 mod import;
 mod merging;
 mod quarantine;
+pub(crate) mod recalls;
 mod retired;
 mod seen;
 mod unshared;
@@ -572,16 +573,21 @@ impl Replica {
         // An origin runs out of sequence numbers only after an invalid message from a peer.
         let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
         let origin = self.origin.filter(is_open).unwrap_or_else(|| {
-            let stored = self.seen.last_generation().max(self.collected.last_generation());
-            let last = stored.max(self.peer_generation);
             self.issued = 0;
             self.own_writes = cells::OwnWrites::default();
-            Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
+            self.draw_origin(rng)
         });
         self.origin = Some(origin);
         // After a resync, `seen` may lack numbers that were issued before.
         self.issued = self.issued.max(self.seen.last(origin)) + 1;
         Dot { origin, seq: self.issued }
+    }
+
+    /// A new origin, later than all that this node knows.
+    fn draw_origin(&self, rng: &mut impl Rng) -> Origin {
+        let stored = self.seen.last_generation().max(self.collected.last_generation());
+        let last = stored.max(self.peer_generation);
+        Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
     }
 }
 
