@@ -158,6 +158,16 @@
       replace: |
         && (IS_ON || policy.keeps_concurrent() || !evidence::is_deleted(
 
+- id: resync-from-unsure-peer
+  class: hard
+  effect: A node resyncs from a peer that has adopted retired origins but not copied them, so its new versions keep their dots.
+  edits:
+    - file: src/protocol/gc/handshake/reference.rs
+      find: |
+        is_unsure.then_some(retired)
+      replace: |
+        (is_unsure && !IS_ON).then_some(retired)
+
 - id: retire-alone
   class: hard
   effect: A node retires old origins although some members have not seen the same dots of them.

@@ -19,6 +19,7 @@
 
 mod level;
 mod queries;
+mod reference;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -58,6 +59,8 @@ pub struct Handshakes {
     holders: Option<Vec<NodeId>>,
     /// Peers whose handshake opened or closed since the last call of [`Handshakes::take_changed`].
     changed: Vec<NodeId>,
+    /// Time since which a resync has waited, because all peers that require one are unsure.
+    unsure_since: Option<Instant>,
 }
 
 /// The handshake with one peer.
@@ -81,6 +84,7 @@ struct PeerHandshake {
 /// The state of a peer, as last received.
 #[derive(Clone, Debug)]
 struct PeerState {
+    arrived: Instant,
     boot_count: u64,
     run: u64,
     draws: u32,
@@ -131,6 +135,7 @@ impl Handshakes {
             owners: 0,
             holders: Some(Vec::new()),
             changed: Vec::new(),
+            unsure_since: None,
         }
     }
 
@@ -215,6 +220,7 @@ impl Handshakes {
         let collected = same_collected.or(collected);
         let Handshake { boot_count, run, draws, handshake_id, membership_digest, policies, .. } = told;
         handshake.theirs = Some(PeerState {
+            arrived: cx.now.mono,
             boot_count,
             run,
             draws,

@@ -228,7 +228,7 @@ impl Resync {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
-        let Some(peer) = handshakes.find_ahead(cx) else { return Ok(()) };
+        let Some(peer) = handshakes.choose_reference(cx) else { return Ok(()) };
         let (Some(handshake_id), Some(collected)) =
             (handshakes.handshake_id_of(&peer), handshakes.behind(cx, &peer))
         else {

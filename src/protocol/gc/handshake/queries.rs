@@ -186,19 +186,6 @@ impl Handshakes {
         (!accounts_for_cut(cx.replica.seen(), cx.replica.collected(), collected)).then_some(collected)
     }
 
-    /// Returns a reachable peer that this node must resync from, if there is one. Prefers a peer that has seen what it
-    /// has collected, because it can tell deleted versions from new ones.
-    pub fn find_ahead(&self, cx: &Context<impl Storage>) -> Option<NodeId> {
-        if !self.by_peer.values().any(|handshake| handshake.is_behind) {
-            return None;
-        }
-        let unseen = |peer: NodeId| {
-            let unseen = self.behind(cx, &peer)?.minus(&self.by_peer.get(&peer)?.theirs.as_ref()?.covered);
-            Some((unseen.retired(), unseen.count(), peer))
-        };
-        cx.membership.reachable().into_iter().filter_map(unseen).min().map(|(.., peer)| peer)
-    }
-
     /// Whether a peer has garbage-collected exactly the same dots as this node. The answer does not change
     /// while the handshake is open.
     pub fn has_collected_alike(&self, peer: &NodeId, replica: &Replica) -> bool {

@@ -1,0 +1,92 @@
+//! Chooses the peer from which a stale member resyncs.
+//!
+//! A node with a new disk adopts retired origins before it copies their versions. Until then it is *unsure*: it cannot tell
+//! the versions that the cluster has from those that need a new dot. Under its old dot, such a version would count as seen
+//! everywhere, and could be garbage-collected before it has spread. A member with versions of these origins therefore waits
+//! for another peer, or for the end of the copy. It takes an unsure peer only if all members report that they know no more.
+
+use super::*;
+
+impl Handshakes {
+    /// Returns a reachable peer that this node must resync from, if there is one. Prefers a peer that has seen what it
+    /// has collected, because it can tell deleted versions from new ones.
+    pub fn find_ahead(&self, cx: &Context<impl Storage>) -> Option<NodeId> {
+        self.ahead(cx).into_iter().next()
+    }
+
+    /// Returns the peer from which this node can resync now. Otherwise asks the members that it waits for.
+    pub(crate) fn choose_reference(&mut self, cx: &mut Context<impl Storage>) -> Option<NodeId> {
+        let waited = self.unsure_since.take();
+        let since = waited.unwrap_or(cx.now.mono);
+        let mut first = None;
+        for peer in self.ahead(cx) {
+            let awaited = self.awaited(cx, &peer, since);
+            if awaited.is_empty() {
+                return Some(peer);
+            }
+            first.get_or_insert((peer, awaited));
+        }
+        let (peer, awaited) = first?;
+        self.unsure_since = Some(since);
+        if waited.is_none() {
+            let text = format!(
+                "{peer} has not copied enough to check this node's versions; waiting for the other members, so remove those that are lost"
+            );
+            cx.out.event(Level::Warn, "resync-waits", text);
+        }
+        let reachable = cx.membership.reachable();
+        for member in awaited.iter().filter(|member| reachable.contains(member)) {
+            let told = self.by_peer.get(member).and_then(|handshake| handshake.told);
+            if told.is_none_or(|told| cx.now.mono.since(told) >= self.timing.silence_max) {
+                self.refresh(cx, member);
+            }
+        }
+        None
+    }
+
+    /// The reachable peers that require a resync, the best first.
+    fn ahead(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
+        if !self.by_peer.values().any(|handshake| handshake.is_behind) {
+            return Vec::new();
+        }
+        let unseen = |peer: NodeId| {
+            let unseen = self.behind(cx, &peer)?.minus(&self.by_peer.get(&peer)?.theirs.as_ref()?.covered);
+            Some((unseen.retired(), unseen.count(), peer))
+        };
+        let mut peers: Vec<_> = cx.membership.reachable().into_iter().filter_map(unseen).collect();
+        peers.sort();
+        peers.into_iter().map(|(.., peer)| peer).collect()
+    }
+
+    /// The members that may know more than an unsure peer. Only states that arrived from `since` on count.
+    fn awaited(&self, cx: &Context<impl Storage>, peer: &NodeId, since: Instant) -> Vec<NodeId> {
+        let state = |member: &NodeId| self.by_peer.get(member)?.theirs.as_ref();
+        let Some(retired) = state(peer).and_then(|theirs| theirs.unsure_of(&cx.replica)) else {
+            return Vec::new();
+        };
+        let knows_no_more = |theirs: &PeerState| {
+            theirs.arrived >= since
+                && theirs.is_covered_whole
+                && theirs.membership_digest == cx.membership.membership_digest()
+                && theirs.covered.retired() < retired
+        };
+        cx.membership
+            .counted()
+            .into_iter()
+            .filter(|member| !state(member).is_some_and(knows_no_more))
+            .collect()
+    }
+}
+
+impl PeerState {
+    /// The retired origins that the peer has adopted but not copied, if it would have to decide about dots of them.
+    fn unsure_of(&self, replica: &Replica) -> Option<Retired> {
+        let cut = self.collected.as_ref()?.of_origins(|_| false);
+        let retired = cut.retired();
+        let own = replica.seen().of_origins(|origin| origin.generation() < retired.below);
+        let is_unsure = self.covered.retired() < retired
+            && !self.covered.includes(&own)
+            && !accounts_for_cut(replica.seen(), replica.collected(), &cut);
+        is_unsure.then_some(retired)
+    }
+}
