@@ -82,14 +82,16 @@ impl HistoryFacts {
     }
 
     /// All ancestors of a full write. Its version vector leaves out dots that were collected before it was
-    /// written, so the vectors of its ancestors are added.
+    /// written, or that are retired and had not reached its writer. So the parents and vectors of its ancestors are added.
     fn ancestors(&self, transaction: &Transaction) -> VersionVector {
         let mut ancestors = transaction.vector.clone().unwrap_or_default();
         loop {
             let before = ancestors.clone();
             let known = self.transactions.values().filter(|version| before.covers(version.dot));
-            let vectors = known.filter_map(|version| Transaction::read(version).vector);
-            vectors.for_each(|vector| vector.dots().for_each(|dot| ancestors.insert(dot)));
+            for Transaction { parents, vector, .. } in known.map(Transaction::read) {
+                parents.iter().for_each(|parent| ancestors.insert(parent.dot));
+                vector.iter().flat_map(VersionVector::dots).for_each(|dot| ancestors.insert(dot));
+            }
             if ancestors == before {
                 return ancestors;
             }

@@ -63,6 +63,26 @@ fn a_node_must_not_lose_a_transaction_unless_its_disk_was_replaced() {
 }
 
 #[test]
+fn a_transaction_may_be_truncated_only_if_parents_lead_to_it() {
+    let late = write(1, 1, EditKind::Full, &[], "red");
+    for (parents, expected) in [(&[&late][..], &[][..]), (&[], &["HIST"])] {
+        let patch = write(2, 2, EditKind::Patch { offset: 0 }, parents, "b");
+        let mut vector = VersionVector::default();
+        vector.insert(patch.dot);
+        let causality = causality(EditKind::Full, &[Transaction::read(&patch).as_parent()], &vector);
+        let all = [late.clone(), patch, Version { causality, ..write(3, 3, EditKind::Full, &[], "blue") }];
+        let mut checker = checker();
+        submit(&mut checker, &all);
+        assert!(checker.judge_dump("a", &dump(&all)).is_empty());
+
+        let mut truncated = dump(&all[2..]);
+        truncated.seen = all.iter().map(|version| version.dot).collect();
+        truncated.collected = truncated.seen.clone();
+        assert_eq!(codes(checker.judge_dump("a", &truncated)), expected);
+    }
+}
+
+#[test]
 fn all_nodes_must_end_with_every_acknowledged_transaction() {
     let mut checker = checker();
     let first = write(1, 1, EditKind::Full, &[], "red");
