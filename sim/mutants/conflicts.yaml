@@ -268,6 +268,16 @@
       replace: |
         !IS_ON && share.added > share.removed && states.iter().any(lacks)
 
+- id: old-value-adds-up
+  class: hard
+  effect: A counter's value from before cluster level 3 counts on top of a later concurrent write.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        if cell.base.is_some_and(|base| base.stamp > cell.reset) {
+      replace: |
+        if !IS_ON && cell.base.is_some_and(|base| base.stamp > cell.reset) {
+
 - id: end-by-clock-alone
   class: hard
   effect: A deadline ends an increment that a node with a slow clock made after it had learned of the end.

@@ -94,7 +94,9 @@ pub fn link(key: KeyState<'_>, version: Version) -> Version {
         // A part that this process has continued since may have been lost here, and an older state may be back.
         let is_own = |id: &&PartId| id.origin == dot.origin && id.began > key.parts_since;
         let has_room = |id: &&PartId| counter.parts[*id].sum.checked_add(added.sum()).is_some();
-        let id = counter.parts.keys().rev().find(is_own).filter(has_room).copied().unwrap_or(new);
+        // A written value keeps its part to itself, so that a cell can replace it without the increments.
+        let mut increments = counter.parts.keys().filter(|id| id.began != counter.reset);
+        let id = increments.rfind(is_own).filter(has_room).copied().unwrap_or(new);
         let part = counter.parts.entry(id).or_insert(Part { seq: 0, sum: 0 });
         *part = Part { seq: dot.seq, sum: part.sum.saturating_add(added.sum()) };
         counter.deadline = counter.deadline.max(added.deadline);

@@ -5,7 +5,7 @@
 //! ones, and the join takes an expiry back if another state has lived through it.
 
 use super::state::{CellState, NEVER};
-use crate::model::cell::{FoldedSum, RunningSum, Share};
+use crate::model::cell::{FoldedSum, RunningSum, Share, ShareStart};
 use crate::model::{Cell, Policy, Version, WallTime};
 
 /// The state of a key with these versions at time `now`. Nothing in it is past its deadline.
@@ -58,6 +58,7 @@ impl<'a> Concurrent<'a> {
                 own.delivered = own.delivered.max(theirs.delivered);
             }
         }
+        remove_replaced_part(&mut cell);
         // On a clock that is behind, a deadline would come to cover the concurrent increments that were made after it.
         let is_concurrent = |share: &&Share| {
             let lacks =
@@ -166,6 +167,17 @@ impl Living<'_> {
     /// Whether the increments of a share are still alive here, although another state saw them expire at `end`.
     fn outlives(&self, end: WallTime, share: &Share) -> bool {
         self.since < end && self.state.cell.share(share.id).map_or(self.since <= share.began, Share::is_live)
+    }
+}
+
+/// A counter from before cluster level 3 keeps a written value as the part that began with its reset. A later write replaces
+/// that value, even if its node has not seen it.
+fn remove_replaced_part(cell: &mut Cell) {
+    if cell.base.is_some_and(|base| base.stamp > cell.reset) {
+        let written = ShareStart::Part(cell.reset);
+        for share in cell.shares.iter_mut().filter(|share| share.id.start == written) {
+            share.removed = share.added;
+        }
     }
 }
 

@@ -315,6 +315,16 @@ fn counters_from_before_the_level_add_up_with_cells() {
 }
 
 #[test]
+fn a_write_replaces_a_concurrent_one_from_before_the_level() {
+    for (change, expected) in [(set("700", None), "703"), (Change::Tombstone, "3")] {
+        let mut nodes = Nodes { level: ClusterLevel::SECOND, ..Nodes::new(Policy::Counter) };
+        nodes.set(B, "60", None).add(B, 1).level = ClusterLevel::THIRD;
+        assert_eq!(nodes.at(2).add(B, 2).change(A, change).meet().read(), expected);
+        assert_eq!(nodes.add(C, 0).meet().read(), expected);
+    }
+}
+
+#[test]
 fn the_shares_of_retired_origins_are_folded() {
     with_counters(|nodes| {
         for generation in 2..30 {
