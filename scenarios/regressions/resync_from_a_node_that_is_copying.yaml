@@ -2,6 +2,7 @@ about: >
   Node c is forgotten, and writes under an origin that the others retire. It returns while it reaches only b, which has a
   new disk and is still copying. b cannot tell that the writes need new dots, so c must wait for a. Otherwise all nodes
   take them as seen, and c collects its delete before anybody has it. From seed 16020398.
+  Hazards: D24.
 
 cluster:
   nodes: a b c

@@ -1,6 +1,7 @@
 about: >
   Node c returns with writes under a retired origin, and waits for a, because b is still copying. a has lost its disk, too.
   No member can then know more than b, so c must stop waiting.
+  Hazards: D24.
 
 cluster:
   nodes: a b c
