@@ -278,6 +278,26 @@
       replace: |
         if !IS_ON && cell.base.is_some_and(|base| base.stamp > cell.reset) {
 
+- id: tied-values-add-up
+  class: hard
+  effect: Below cluster level 3, two values of a counter with one timestamp add up.
+  edits:
+    - file: src/protocol/conflict/counter.rs
+      find: |
+        if is_tied(id, part) && winner.binary_search(id).is_err() {
+      replace: |
+        if !IS_ON && is_tied(id, part) && winner.binary_search(id).is_err() {
+
+- id: tied-values-add-up-in-cell
+  class: hard
+  effect: Two values of a counter with one timestamp add up when it becomes a cell.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        if is_tied(share) && winner.binary_search(&share.id).is_err() {
+      replace: |
+        if !IS_ON && is_tied(share) && winner.binary_search(&share.id).is_err() {
+
 - id: end-by-clock-alone
   class: hard
   effect: A deadline ends an increment that a node with a slow clock made after it had learned of the end.

@@ -7,9 +7,9 @@
 //! each process, and with resets.
 //!
 //! A write or delete of the whole value undoes all increments that began before it, also those on nodes that had not
-//! seen it yet.
+//! seen it yet. A value other than zero also undoes those that began with its own timestamp.
 
-use crate::model::{Causality, Counter, Deadline, Part, PartId, Refusal, Stamp, Version};
+use crate::model::{Causality, Counter, Deadline, Dot, Part, PartId, Refusal, Stamp, Version};
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::order;
@@ -45,9 +45,29 @@ pub(super) fn number(value: &[u8]) -> Option<i64> {
 }
 
 fn join<'a>(versions: impl IntoIterator<Item = &'a Version>) -> Counter {
+    let states: Vec<Counter> = versions.into_iter().map(state).collect();
     let mut all = Counter::default();
-    versions.into_iter().for_each(|version| all.join(&state(version)));
+    states.iter().for_each(|state| all.join(state));
+    break_tie(&mut all, &states);
     all
+}
+
+/// Of values that were written with one timestamp, keeps that of the greatest origin. Zero loses to any other value.
+///
+/// The other parts with this timestamp get a later state with the sum zero, which every release prefers in a join.
+fn break_tie(all: &mut Counter, states: &[Counter]) {
+    let reset = all.reset;
+    let is_tied = |id: &PartId, part: &Part| id.began == reset && part.sum != 0;
+    let written = |state: &Counter| -> Vec<PartId> {
+        state.parts.iter().filter(|(id, part)| is_tied(id, part)).map(|(id, _)| *id).collect()
+    };
+    let winner = states.iter().filter(|state| state.reset == reset).map(written).max();
+    let Some(winner) = winner.filter(|ids| !ids.is_empty()) else { return };
+    for (id, part) in &mut all.parts {
+        if is_tied(id, part) && winner.binary_search(id).is_err() {
+            *part = Part { seq: (part.seq + 1).min(Dot::SEQ_MAX), sum: 0 };
+        }
+    }
 }
 
 /// Merges versions: keeps those whose state no other version includes. Of equal states, the greatest version stays.
@@ -154,7 +174,7 @@ pub fn is_well_formed(counter: &Counter, version: &Version) -> bool {
     let is_valid = |stamp: Stamp| stamp.millis <= Stamp::MILLIS_MAX;
     counter.parts.len() <= PARTS_MAX
         && [counter.reset, counter.deadline.set, counter.retired.began].into_iter().all(is_valid)
-        && counter.parts.iter().all(|(id, part)| is_valid(id.began) && part.seq <= crate::model::Dot::SEQ_MAX)
+        && counter.parts.iter().all(|(id, part)| is_valid(id.began) && part.seq <= Dot::SEQ_MAX)
         && version.tombstone != counter.is_live()
         && (version.tombstone || version.value == counter.sum().to_string())
 }

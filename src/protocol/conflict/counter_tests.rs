@@ -94,7 +94,38 @@ fn a_counter_starts_again_after_its_deadline() {
     assert_eq!(a.value(99), "1");
 }
 
+#[test]
+fn an_increment_with_the_timestamp_of_a_delete_counts() {
+    let (mut a, mut b) = (Writer::new(1), Writer::new(2));
+    a.add(5, 3);
+    b.change(5, Change::Tombstone);
+    b.take(&a);
+    assert_eq!(b.value(9), "3");
+}
+
 proptest! {
+    /// Three nodes write a value, and a fourth increments, all with one timestamp. Later increments count on top of one value.
+    #[test]
+    fn values_with_one_timestamp_do_not_add_up(steps in proptest::collection::vec((0_usize..3, 0_usize..4), 0..30)) {
+        let mut nodes = [1, 2, 3, 4].map(Writer::new);
+        for (node, value) in nodes.iter_mut().zip(["1000", "-200", "4000"]) {
+            node.change(1, set(value, None));
+        }
+        nodes[3].add(1, 50);
+        let mut sum = 4000;
+        for (millis, (node, other)) in (2..).zip(steps) {
+            if node == other {
+                nodes[node].add(millis, 1);
+                sum += 1;
+                prop_assert_eq!(nodes[node].versions.len(), 1);
+            } else {
+                nodes[node].versions = merge(&nodes[node].versions, &nodes[other].versions);
+            }
+        }
+        nodes[0].versions = nodes.iter().fold(Vec::new(), |all, node| merge(&all, &node.versions));
+        prop_assert_eq!(nodes[0].value(99), sum.to_string());
+    }
+
     /// Nodes increment and exchange their versions in any order. In the end, all have the sum of all increments.
     #[test]
     fn every_increment_counts_once(steps in proptest::collection::vec((0_usize..3, 0_usize..3, 1_i64..9), 1..40)) {

@@ -5,8 +5,8 @@
 //! ones, and the join takes an expiry back if another state has lived through it.
 
 use super::state::{CellState, NEVER};
-use crate::model::cell::{FoldedSum, RunningSum, Share, ShareStart};
-use crate::model::{Cell, Policy, Version, WallTime};
+use crate::model::cell::{FoldedSum, RunningSum, Share, ShareId, ShareStart};
+use crate::model::{Amount, Cell, Policy, Version, WallTime};
 
 /// The state of a key with these versions at time `now`. Nothing in it is past its deadline.
 pub(super) fn join(policy: Policy, versions: &[Version], now: WallTime) -> CellState {
@@ -59,6 +59,7 @@ impl<'a> Concurrent<'a> {
             }
         }
         remove_replaced_part(&mut cell);
+        remove_tied_parts(&mut cell, states);
         // On a clock that is behind, a deadline would come to cover the concurrent increments that were made after it.
         let is_concurrent = |share: &&Share| {
             let lacks =
@@ -176,6 +177,24 @@ fn remove_replaced_part(cell: &mut Cell) {
     if cell.base.is_some_and(|base| base.stamp > cell.reset) {
         let written = ShareStart::Part(cell.reset);
         for share in cell.shares.iter_mut().filter(|share| share.id.start == written) {
+            share.removed = share.added;
+        }
+    }
+}
+
+/// Of such values with one timestamp, keeps the one that a counter keeps below level 3.
+fn remove_tied_parts(cell: &mut Cell, states: &[CellState]) {
+    let reset = cell.reset;
+    let is_tied =
+        |share: &Share| share.id.start == ShareStart::Part(reset) && share.added.sum != Amount::default();
+    let written = |state: &CellState| -> Vec<ShareId> {
+        let counting = state.cell.shares.iter().filter(|share| is_tied(share) && share.added > share.removed);
+        counting.map(|share| share.id).collect()
+    };
+    let winner = states.iter().filter(|state| state.cell.reset == reset).map(written).max();
+    let Some(winner) = winner.filter(|ids| !ids.is_empty()) else { return };
+    for share in &mut cell.shares {
+        if is_tied(share) && winner.binary_search(&share.id).is_err() {
             share.removed = share.added;
         }
     }
