@@ -113,7 +113,9 @@ impl<S: Storage> Node<S> {
             if self.pulls.may_fill() && !std::mem::replace(&mut bootstrap.has_stalled, true) {
                 let text =
                     "no entry has arrived for 30 s; keys that are missing here are read from other members";
-                self.cx.out.event(Level::Warn, "bootstrap-stalled", text.into());
+                let is_any_down = self.cx.membership.reachable().len() + 1 < self.cx.membership.count();
+                let advice = if is_any_down { "; start or remove the members that are down" } else { "" };
+                self.cx.out.event(Level::Warn, "bootstrap-stalled", format!("{text}{advice}"));
             }
         }
         if awaits_source {

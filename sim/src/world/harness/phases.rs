@@ -217,8 +217,9 @@ impl Harness {
         let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
         for node in waiting.collect::<Vec<_>>() {
             for member in 0..self.nodes.len() {
-                let is_known = self.collections.gone.get(&(node, member)).is_some_and(Option::is_some);
-                if is_known && is_absent(&self.nodes[member]) {
+                // A node logs nothing if it learns of a member that is down already.
+                let may_be_known = self.collections.gone.get(&(node, member)).is_none_or(Option::is_some);
+                if may_be_known && is_absent(&self.nodes[member]) {
                     let request = Request::Remove { id: self.nodes[member].settings.id.clone(), force: true };
                     self.send_request(at, node, ClientRequest::operator("remove", request));
                 }
