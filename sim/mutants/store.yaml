@@ -170,6 +170,16 @@
       replace: |
         !IS_ON && untold.contains(&entry)
 
+- id: orphan-counts-as-shown
+  class: hard
+  effect: A client of the changes keeps the value of a patch whose parent the cluster has lost.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        late::hides_told_patch(store, &known.told, &seen)?
+      replace: |
+        !IS_ON && late::hides_told_patch(store, &known.told, &seen)?
+
 - id: copied-is-never-late
   class: hard
   effect: A client of the changes that moves to a new node misses a late transaction that the node has copied.

@@ -159,6 +159,7 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
         cursor.known.as_ref().map_or(Ok(Untold::default()), |known| Untold::load(store, &known.late))?;
     let mut at = match &cursor.known {
         _ if log.is_valid(cursor.position) => cursor.position.at,
+        Some(known) if late::hides_told_patch(store, &known.told, &seen)? => return Ok(Look::Behind),
         Some(known) if seen.includes(&known.maybe) => {
             let places = rows::checkpoints(store)?;
             let start = checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?;

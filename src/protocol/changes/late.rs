@@ -1,12 +1,30 @@
 //! Finds the [late transactions](late) that a client may lack, although its cursor seems to contain them.
 
-use crate::model::DotSet;
-use crate::storage::rows::LogEntry;
+use std::collections::BTreeSet;
+
+use crate::model::{Dot, DotSet};
+use crate::protocol::conflict::history;
 use crate::storage::rows::late::{self, CopiedHistories};
+use crate::storage::rows::{self, LogEntry};
 use crate::storage::{Read, StorageError};
 
 /// Maximum number of copies that a cursor names. A client that visits more of them may receive their transactions again.
 const MARKS_MAX: usize = 32;
+
+/// Whether a client has received a patch that this node cannot show until a peer returns its ancestors.
+pub(super) fn hides_told_patch(store: &dyn Read, told: &DotSet, seen: &DotSet) -> Result<bool, StorageError> {
+    let mut keys = BTreeSet::new();
+    for (origin, first, last) in late::load(store)?.intersection(told).iter() {
+        let held = rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, usize::MAX)?;
+        keys.extend(held.into_iter().map(|(_, key)| key));
+    }
+    for key in &keys {
+        if history::has_orphans(rows::record(store, key)?.versions(), seen) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
 
 /// The late transactions that a node has and a client has not received.
 #[derive(Debug, Default)]

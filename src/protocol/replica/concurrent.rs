@@ -10,7 +10,7 @@ use rand::Rng;
 use super::{Arrival, Merged, Replica};
 use crate::model::{DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
 use crate::protocol::conflict::validation::is_well_formed;
-use crate::protocol::conflict::{cell, counter, merge, siblings};
+use crate::protocol::conflict::{cell, counter, history, merge, siblings};
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
@@ -95,6 +95,9 @@ impl Replica {
             return Ok(DotSet::default());
         }
         self.notices.extend(merge::events(policy, key, held, &versions));
+        let is_gone = |parent| self.seen.contains(parent) || self.collected.contains(parent);
+        let orphans = new.iter().filter(|new| history::missing_parents(new, &versions).any(is_gone));
+        rows::late::add(store, &orphans.map(|orphan| orphan.dot).collect())?;
         let new: DotSet = new.iter().map(|version| version.dot).collect();
         let stored = versions.iter().map(|version| version.dot).filter(|dot| new.contains(*dot)).collect();
         self.set_row(store, key, &Row { versions }, held)?;

@@ -1,7 +1,7 @@
 //! Late transactions: those that reached the cluster after it had retired their origins.
 //!
 //! Other versions get a new dot then. Transactions keep theirs, so every set with the retired origins seems to contain
-//! them. Earlier releases ignore these rows.
+//! them. A patch is also late at a node that has truncated its parent. Earlier releases ignore these rows.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

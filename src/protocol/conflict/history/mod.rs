@@ -73,6 +73,14 @@ pub(crate) fn has_orphans(versions: &[Version], seen: &DotSet) -> bool {
         && dag(versions, seen).hidden.values().any(|hidden| *hidden == Hidden::Orphaned)
 }
 
+/// The parents of a patch that are not among `versions`, which are in dot order.
+pub(crate) fn missing_parents(patch: &Version, versions: &[Version]) -> impl Iterator<Item = Dot> {
+    let parents = edit(patch).filter(|edit| edit.vector.is_none()).into_iter().flat_map(|edit| &edit.parents);
+    parents
+        .map(|parent| parent.dot)
+        .filter(|dot| versions.binary_search_by_key(dot, |held| held.dot).is_err())
+}
+
 /// The ancestors of the latest checkpoint. They make no difference to any view. Nodes truncate them at
 /// different times, so no fingerprint includes them.
 pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
