@@ -1,6 +1,7 @@
 about: >
   A restored node patches a transaction that its peer has truncated. A mirror receives the patch and moves to the peer, which
   cannot show it. The only disk with the parent is then lost, so the mirror must start over. From seed 16416909.
+seed: 4
 
 cluster:
   nodes: b c
