@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
 use std::sync::Arc;
 
-use reknit::model::{DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Stamp, Version};
+use reknit::model::{DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Version};
 use reknit::storage::partition::{self, PartitionReader};
 use reknit::storage::{Read, StorageError, Table, rows, split};
 
@@ -20,8 +20,10 @@ pub struct Dump {
     pub collected: DotSet,
     /// Dots of orphaned versions.
     pub orphaned: DotSet,
-    /// Their keys and timestamps.
-    pub(super) orphans: Vec<(Key, Stamp)>,
+    /// These versions with their keys.
+    pub(super) orphans: Vec<(Key, Version)>,
+    /// Whether a node that starts with this disk continues a bootstrap.
+    pub(crate) is_filling: bool,
     /// The partitions of a disk with placement rules. The other fields then concern the keys without a rule.
     pub(crate) placed: Option<Box<PlacedDisk>>,
 }
@@ -41,6 +43,7 @@ impl Dump {
             collected: self.collected.clone(),
             orphaned: self.orphaned.clone(),
             orphans: self.orphans.iter().filter(|(key, _)| is_kept(key)).cloned().collect(),
+            is_filling: self.is_filling,
             placed: None,
         }
     }
@@ -102,7 +105,8 @@ fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     dump.collected = rows::dot_set(store, Table::Collected)?;
     dump.orphaned = orphaned(store)?;
     let orphans = rows::orphans(store, None, usize::MAX)?.into_iter().filter_map(|(_, entry)| entry);
-    dump.orphans = orphans.map(|entry| (entry.key, entry.version.stamp)).collect();
+    dump.orphans = orphans.map(|entry| (entry.key, entry.version)).collect();
+    dump.is_filling = rows::is_filling(store)?;
     Ok(dump)
 }
 

@@ -76,8 +76,8 @@ impl OrphanChecker {
                 || self.latest.get(key).is_some_and(|latest| stamp <= *latest)
                 || self.undated.values().any(|keys| keys.contains(key))
         };
-        let wrong = disk.orphans.iter().filter(|(key, stamp)| !is_excused(key, *stamp));
+        let wrong = disk.orphans.iter().filter(|(key, version)| !is_excused(key, version.stamp));
         let text = |stamp| format!("orphaned the version @{stamp}, although nobody deleted its key later");
-        wrong.map(|(key, stamp)| Finding::of_key(DUR, key, text(stamp))).collect()
+        wrong.map(|(key, version)| Finding::of_key(DUR, key, text(version.stamp))).collect()
     }
 }

@@ -134,6 +134,12 @@ impl SiblingChecker {
     /// Checks the siblings that one node holds against those that it held before.
     pub fn judge_dump(&mut self, node: &str, records: &Dump) -> Vec<Finding> {
         self.orphaned.union(&records.orphaned);
+        // No message may have shown what an orphaned version replaces.
+        for (key, version) in &records.orphans {
+            if self.applies_to(key) {
+                self.add_version(key, version);
+            }
+        }
         let mut findings = Vec::new();
         for (key, versions) in records {
             if self.applies_to(key) {

@@ -373,6 +373,7 @@ impl Harness {
     /// of its node.
     pub fn disk_replaced(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
         self.nodes[node].was_disk_replaced = true;
+        self.nodes[node].is_bootstrapping = records.is_filling;
         self.disturb_calls();
         self.levels.raised.remove(&node);
         self.show_records(at, node, records);

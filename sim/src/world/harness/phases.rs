@@ -217,8 +217,9 @@ impl Harness {
         let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
         for node in waiting.collect::<Vec<_>>() {
             for member in 0..self.nodes.len() {
-                // A node logs nothing if it learns of a member that is down already.
-                let may_be_known = self.collections.gone.get(&(node, member)).is_none_or(Option::is_some);
+                // A node logs nothing if it learns of a member that is down already, or from a restored disk.
+                let may_be_known = self.collections.gone.get(&(node, member)).is_none_or(Option::is_some)
+                    || self.nodes[node].was_disk_replaced;
                 if may_be_known && is_absent(&self.nodes[member]) {
                     let request = Request::Remove { id: self.nodes[member].settings.id.clone(), force: true };
                     self.send_request(at, node, ClientRequest::operator("remove", request));
