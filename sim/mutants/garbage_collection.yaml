@@ -391,6 +391,31 @@
       replace: |
         is_retired && (IS_ON || !has_seen)
 
+- id: moved-increment-returns
+  class: hard
+  effect: An increment from a backup counts beside its copy under a lasting origin.
+  edits:
+    - file: src/protocol/gc/resync/parts.rs
+      find: |
+        stale::has_as_lasting(policy, record.versions(), held.dot)
+      replace: |
+        !IS_ON && stale::has_as_lasting(policy, record.versions(), held.dot)
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        has_seen |= is_retired
+      replace: |
+        has_seen |= !IS_ON && is_retired
+
+- id: later-write-keeps-deleted
+  class: hard
+  effect: A resync keeps a deleted value because the peer has a later version of its key.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        if is_replaced &&
+      replace: |
+        if !IS_ON && is_replaced &&
+
 - id: dead-cell-offered-for-ever
   class: hard
   effect: While a member is down, a node keeps sending a deleted counter that its peer has garbage-collected.

@@ -100,6 +100,13 @@ pub(crate) fn state_of_increment(
     part_state(versions.iter().filter_map(state_in))
 }
 
+/// Whether these versions have the increment with this dot under its lasting origin. No dot set shows that.
+pub(crate) fn has_as_lasting(policy: Policy, versions: &[Version], dot: Dot) -> bool {
+    let dot = Dot { origin: dot.origin.lasting(), ..dot };
+    let has_it = |share: &Share| has_begun(share, dot) && dot.seq <= share.added.seq;
+    versions.iter().any(|version| state::cell_of(policy, version).shares.iter().any(has_it))
+}
+
 /// Whether these versions have a cell that stays, and continues the increment or the change of the deadline with this dot.
 ///
 /// A stale member then keeps its version until the cell arrives. Without it, the member would have seen the earlier increments

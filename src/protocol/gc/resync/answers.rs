@@ -93,7 +93,7 @@ pub fn judge(
     }
     let Known { seen, collected } = known;
     let is_retired = held.dot.origin.generation() < seen.retired().below;
-    let has_seen = rows::has_seen(store, seen, held.dot)?;
+    let mut has_seen = rows::has_seen(store, seen, held.dot)?;
     let mut outlives_deletes = held.tombstone;
     let is_held = match rows::record(store, &held.key)? {
         // The corrupt record may contain the version, so this node does not treat it as missing.
@@ -101,6 +101,15 @@ pub fn judge(
         record => {
             let versions = record.versions();
             if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
+                return Ok(ResyncVerdict::Remove);
+            }
+            has_seen |= is_retired && cell::stale::has_as_lasting(policy, versions, held.dot);
+            // The member could spread a deleted value before the later version of this node reaches it.
+            let is_replaced = has_seen
+                && !held.tombstone
+                && !policy.keeps_concurrent()
+                && matches!(versions, [later] if later.stamp > held.stamp && cell::of(later).is_none());
+            if is_replaced && evidence::is_deleted(store, &held.key, held.stamp)? {
                 return Ok(ResyncVerdict::Remove);
             }
             // Another stale member may have brought the older version after a later delete was collected.

@@ -130,6 +130,10 @@ pub(super) fn judge(
     // No dot set has a lasting origin, so only the evidence tells whether its increments were deleted.
     let has_seen = held.dot.origin.is_lasting() || rows::has_seen(store, known.seen, held.dot)?;
     let is_retired = held.dot.origin.generation() < known.seen.retired().below;
+    // The member has it from a backup that is older than the move, and would count it twice.
+    if held.tombstone && is_retired && stale::has_as_lasting(policy, record.versions(), held.dot) {
+        return Ok(ResyncVerdict::Remove);
+    }
     Ok(match state {
         PartState::Leaving => ResyncVerdict::Remove,
         PartState::Missing if has_seen => ResyncVerdict::Orphan,
