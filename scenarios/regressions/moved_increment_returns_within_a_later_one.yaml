@@ -28,9 +28,13 @@ timeline:
   - 0s restart a
   - 0s put a c/2 +8
   - 0s backup a
+  - 1s backup b
   - 1s crash b
   - 1s crash a
   - 1s restore a
+  - 1s wipe b
+  - 1s restart b
   - 1s restart a
-  - 1.5s put a c/2 +3
-  - 2s restart b
+  - 1s put a c/2 +3
+  - 1.03s crash b
+  - 1.03s restore b
