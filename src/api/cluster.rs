@@ -169,7 +169,7 @@ fn not_joined(state: &ApiState, address: &Address) -> Problem {
     Problem::new(Code::PeerUnreachable, format!("{reason}; this node keeps trying"))
 }
 
-/// `POST /members/leave`: answers once the other members know that this node has left.
+/// `POST /members/leave`: answers once this node has sent the notice of its departure.
 pub async fn leave(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let LeaveRequest { force } = operator_request(&state, request, &[]).await?;
     state.ask(Request::Leave { force }, LEAVE_TIMEOUT).await?;
