@@ -32,6 +32,23 @@ check: [ get b color is blue ]
 }
 
 #[test]
+fn a_failure_describes_writes_that_have_no_whole_value() {
+    for (key, policy, step, words) in [
+        ("k", "counter", "incr a k 5", "an increment of 5"),
+        ("k", "history:prefer-network", "put a k 7 offset=1", "a patch at byte 1"),
+        ("cell/k", "lww", "expire a cell/k 1h", "a change of the deadline"),
+    ] {
+        let yaml = format!(
+            "cluster: {{ nodes: a, config: {{ policies: '{key}={policy}' }} }}\n\
+             timeline: [ 1s put a {key} 1, 2s {step} ]\ncheck: [ get a {key} is blue ]"
+        );
+        let text = brief_of(&materialise(&parse("write.yaml", &yaml).unwrap(), 1), None);
+
+        assert!(text.contains(&format!("a client of a puts {words}")), "{text}");
+    }
+}
+
+#[test]
 fn a_random_run_fits_on_one_screen() {
     let text = brief_of(&random_run(7), Some(Duration::from_secs(20)));
 
