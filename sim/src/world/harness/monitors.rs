@@ -153,7 +153,11 @@ pub struct PartitionMonitor {
 impl PartitionMonitors {
     /// The disk of a node was replaced.
     pub fn disk_replaced(&mut self, node: usize) {
-        self.each.values_mut().for_each(|monitor| monitor.claims.forget(node));
+        for monitor in self.each.values_mut() {
+            monitor.claims.forget(node);
+            // The replica on the new disk may have inherited collected dots from a split.
+            monitor.shown.remove(&node);
+        }
     }
 
     /// A node restarts from its own disk.
