@@ -10,8 +10,8 @@ timeline:
   - 0s downgrade b
   - 3s put a c/1 60
   - 3s put b c/1 60
-  - 3s put a c/2 60
-  - 3s put b c/2 60
+  - 4s put a c/2 60
+  - 4s put b c/2 60
   - 5s expect get a c/1 is 60
   - 5s incr a c/1 1
   - 5s incr b c/1 2
