@@ -104,8 +104,8 @@ pub struct NodeFacts {
 pub struct Facts {
     /// Keys of which some node's record was corrupted at any time.
     pub ever_corrupt: BTreeSet<KeyNo>,
-    /// The vote results that clients have imported, once for each import.
-    pub(crate) imported_votes: BTreeMap<Key, Vec<Version>>,
+    /// The vote results that came back with an import, a backup or a clone, once for each time.
+    pub(crate) returned_votes: BTreeMap<Key, Vec<Version>>,
     /// The number of resyncs since a removed member first returned. `None` if none has.
     pub(crate) resyncs_since_return: Option<usize>,
     /// Whether a removed member has returned since all nodes last had to agree.

@@ -1,13 +1,15 @@
 //! VOTE: the number of votes on a timestamp collision is limited.
 //!
 //! The writers of two values with equal timestamps request at most one vote each, and no vote is held on a
-//! vote result. This bounds the number of vote results under each timestamp of a key. Each import of a vote result may
-//! add one copy with a new dot, without a vote. So may each resync after a removed member has brought one with a retired origin.
+//! vote result. This bounds the number of vote results under each timestamp of a key. Each import, backup or clone that
+//! brings a vote result back may add one copy with a new dot, without a vote. So may each resync after a removed member has
+//! brought one with a retired origin.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use reknit::model::{Dot, Version};
 
+use super::Dump;
 use super::facts::{Facts, KeyNo};
 
 /// The versions of a key that have one timestamp.
@@ -17,10 +19,19 @@ struct CollisionVotes {
     vote_results: usize,
 }
 
+/// Records the vote results of a disk that has replaced another one.
+pub(crate) fn disk_replaced(facts: &mut Facts, disk: &Dump) {
+    for (key, versions) in &disk.rows {
+        for result in versions.iter().filter(|version| version.votes > 0) {
+            facts.returned_votes.entry(key.clone()).or_default().push(result.clone());
+        }
+    }
+}
+
 /// Checks the vote results of a key.
 pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
     let mut collisions: BTreeMap<(u64, u16), CollisionVotes> = BTreeMap::new();
-    let mut copied = facts.imported_votes.get(&facts.key(key).key).cloned().unwrap_or_default();
+    let mut copied = facts.returned_votes.get(&facts.key(key).key).cloned().unwrap_or_default();
     for &version in &facts.key(key).versions {
         let rank = facts.rank(version);
         let collision = collisions.entry(rank.stamp).or_default();

@@ -199,7 +199,7 @@ impl Groups {
         if let Request::Import { entries } = request {
             for entry in entries.iter().filter(|entry| entry.version.votes > 0) {
                 let group = self.group_of(&entry.key);
-                let imported = &mut self.groups[group].oracle.facts.imported_votes;
+                let imported = &mut self.groups[group].oracle.facts.returned_votes;
                 imported.entry(entry.key.clone()).or_default().push(entry.version.clone());
             }
         }

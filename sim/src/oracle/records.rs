@@ -46,6 +46,7 @@ impl Oracle {
         if self.corrupted_record.is_none() {
             let collected = std::mem::take(&mut self.facts.node_mut(node).collected);
             self.facts.lost_cuts.union(&collected);
+            vote::disk_replaced(&mut self.facts, records);
         }
         self.facts.forget_cluster_floors();
         self.facts.forget(node);

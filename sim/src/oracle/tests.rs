@@ -394,3 +394,21 @@ fn only_the_writers_of_colliding_values_may_request_votes() {
     violates(&format!("{collision}\n push b b2\n push b b3\n end a: b3 ; b: b3"), &["VOTE"]);
     violates(&format!("{collision}\n push b b4\n end a: b4 ; b: b4"), &["NOINV"]);
 }
+
+#[test]
+fn a_backup_excuses_one_copy_of_its_vote_result() {
+    let voted = "put a k=red @10 a1
+         put b k=blue @10 b1
+         push a a1
+         push b b1
+         version b2 k=red @10 b2 winner=a1 votes=1 joined=97
+         version a2 k=blue @10 a2 winner=b1 votes=2 joined=98
+         version a3 k=blue @10 a3 winner=b1 votes=2 joined=98
+         version a4 k=blue @10 a4 winner=b1 votes=2 joined=98
+         push b b2
+         push a a2";
+    let (restore, copy) = ("wipe a: a2 ; b: b2", "push a a3");
+    passes(&format!("{voted}\n {restore}\n {copy}\n end a: a3 ; b: a3"));
+    violates(&format!("{voted}\n {copy}\n end a: a3 ; b: a3"), &["VOTE"]);
+    violates(&format!("{voted}\n {restore}\n {copy}\n push a a4\n end a: a4 ; b: a4"), &["VOTE"]);
+}
