@@ -168,6 +168,17 @@
       replace: |
         (is_unsure && !IS_ON).then_some(retired)
 
+- id: siblings-judged-by-a-copy
+  class: hard
+  effect: A node resyncs from a peer that has adopted a GC cut but not copied it, so its replaced siblings stay.
+  edits:
+    - file: src/protocol/conflict/merge.rs
+      after: fn may_forget
+      find: |
+        policy == Policy::Siblings
+      replace: |
+        policy == Policy::Siblings && !IS_ON
+
 - id: retire-alone
   class: hard
   effect: A node retires old origins although some members have not seen the same dots of them.

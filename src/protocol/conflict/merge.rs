@@ -83,6 +83,11 @@ pub fn accounts_for(policy: Policy, has_seen: bool, versions: &[Version], dot: D
     }
 }
 
+/// Whether writes stop naming a replaced version once it is in a GC cut, so that no merge can remove it any more.
+pub(crate) fn may_forget(policy: Policy) -> bool {
+    policy == Policy::Siblings
+}
+
 /// The timestamp of the last write or delete of the whole value that a version knows.
 fn written_at(version: &Version) -> Option<Stamp> {
     cell::of(version).map_or(Some(version.stamp), |cell| cell.base.map(|base| base.stamp))

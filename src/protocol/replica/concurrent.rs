@@ -104,6 +104,11 @@ impl Replica {
         Ok(stored)
     }
 
+    /// Whether any keys have a policy that [may forget](merge::may_forget) replaced versions.
+    pub(crate) fn may_forget(&self) -> bool {
+        self.policies.rules().any(|(_, policy)| merge::may_forget(policy))
+    }
+
     /// The siblings that merges have [forgotten](siblings::forgets) since the last call. They belong in `collected`.
     pub(crate) fn take_forgotten(&mut self) -> DotSet {
         std::mem::take(&mut self.forgotten)

@@ -4,6 +4,9 @@
 //! the versions that the cluster has from those that need a new dot. Under its old dot, such a version would count as seen
 //! everywhere, and could be garbage-collected before it has spread. A member with versions of these origins therefore waits
 //! for another peer, or for the end of the copy. It takes an unsure peer only if all members report that they know no more.
+//!
+//! With siblings, a peer is also unsure about the dots of its GC cut that it has not copied. A replaced sibling leaves no
+//! evidence, and later writes stop naming it, so only a node that has seen it can tell that it is gone.
 
 use super::*;
 
@@ -61,24 +64,45 @@ impl Handshakes {
     /// The members that may know more than an unsure peer. Only states that arrived from `since` on count.
     fn awaited(&self, cx: &Context<impl Storage>, peer: &NodeId, since: Instant) -> Vec<NodeId> {
         let state = |member: &NodeId| self.by_peer.get(member)?.theirs.as_ref();
-        let Some(retired) = state(peer).and_then(|theirs| theirs.unsure_of(&cx.replica)) else {
+        let Some(unsure) = state(peer).filter(|theirs| !theirs.is_sure(&cx.replica)) else {
             return Vec::new();
         };
-        let knows_no_more = |theirs: &PeerState| {
+        let (retired, uncopied) = (unsure.unsure_of(&cx.replica), unsure.uncopied(&cx.replica));
+        let knows_no_more = |member: &NodeId| {
+            let Some(theirs) = state(member) else { return false };
+            let is_better = self.behind(cx, member).is_some() && theirs.is_sure(&cx.replica);
             theirs.arrived >= since
                 && theirs.is_covered_whole
                 && theirs.membership_digest == cx.membership.membership_digest()
-                && theirs.covered.retired() < retired
+                && retired.is_none_or(|retired| theirs.covered.retired() < retired)
+                && uncopied.as_ref().is_none_or(|dots| !is_better && !theirs.may_supply(unsure, dots))
         };
-        cx.membership
-            .counted()
-            .into_iter()
-            .filter(|member| !state(member).is_some_and(knows_no_more))
-            .collect()
+        cx.membership.counted().into_iter().filter(|member| !knows_no_more(member)).collect()
     }
 }
 
 impl PeerState {
+    fn is_sure(&self, replica: &Replica) -> bool {
+        self.unsure_of(replica).is_none() && self.uncopied(replica).is_none()
+    }
+
+    /// The dots of the peer's GC cut that only this node has seen, if they may belong to replaced siblings.
+    fn uncopied(&self, replica: &Replica) -> Option<DotSet> {
+        let cut = self.collected.as_ref().filter(|_| replica.may_forget())?;
+        let shared = cut.intersection(replica.seen());
+        (!self.covered.includes(&shared)).then(|| shared.minus(&self.covered))
+    }
+
+    /// Whether `other` may copy some of these dots from this peer. Not if one of them has to resync first, because two
+    /// stale members would then wait for each other.
+    fn may_supply(&self, other: &PeerState, dots: &DotSet) -> bool {
+        let (Some(cut), Some(other_cut)) = (&self.collected, &other.collected) else { return true };
+        self.policies == other.policies
+            && !other.covered.includes(&dots.intersection(&self.covered))
+            && accounts_for_cut(&self.covered, cut, other_cut)
+            && accounts_for_cut(&other.covered, other_cut, cut)
+    }
+
     /// The retired origins that the peer has adopted but not copied, if it would have to decide about dots of them.
     fn unsure_of(&self, replica: &Replica) -> Option<Retired> {
         let cut = self.collected.as_ref()?.of_origins(|_| false);

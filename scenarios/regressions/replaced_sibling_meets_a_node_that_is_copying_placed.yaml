@@ -1,0 +1,29 @@
+about: As replaced_sibling_meets_a_node_that_is_copying, in a partition.
+
+cluster:
+  nodes: a b c
+  config: { tombstone_grace: 1s, sync_interval: 5s, stream_credit: 64, placement: [=1x3], policies: s/=siblings }
+
+network: { delay: 20ms..21ms }
+
+timeline:
+  - 3s  put a k/1..100
+  - 15s put a s/k first
+  - 16s backup c
+  - 16s get a s/k
+  - 17s put a s/k second saw=last
+  - 18s put a k/0 v
+  - 18.5s delete a k/0
+  - 35s get a s/k
+  - 36s put a s/k third saw=last
+  - 37s crash c
+  - 37s restore c
+  - 37s crash b
+  - 37s wipe b
+  - 38s restart b
+  - 39s isolate a
+  - 43s restart c
+  - 55s heal
+
+check:
+  - get everywhere s/k is third
