@@ -80,6 +80,11 @@ impl SimDisk {
         self.state().drive.end_process();
     }
 
+    /// Whether the ordered fault has made a call fail.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.state().drive.has_failed()
+    }
+
     /// Whether the disk has power.
     pub fn is_on(&self) -> bool {
         self.state().drive.is_on

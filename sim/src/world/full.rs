@@ -61,6 +61,12 @@ impl Conductor {
             Order::Disarm(node) if !world.state().machines[node].disk.is_on() => {
                 self.crash(node, Boundary::BetweenTurns)
             }
+            // The same for an error of the disk.
+            Order::Disarm(node) if world.state().machines[node].disk.has_failed() => {
+                let armed = world.state().machines[node].armed;
+                self.hosts.kill(node);
+                world.power_failed(node, armed);
+            }
             Order::Disarm(node) => {
                 let machine = &mut world.state().machines[node];
                 machine.armed = Boundary::BetweenTurns;

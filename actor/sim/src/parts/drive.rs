@@ -26,6 +26,8 @@ pub struct Drive {
     armed_crash: Option<ArmedCrash>,
     /// A fault, and the number of the call at which it begins.
     fault: Option<(u64, DiskFault)>,
+    /// Whether the fault has made a call fail.
+    has_failed: bool,
 }
 
 /// A failure of a disk that has power.
@@ -114,7 +116,12 @@ impl Drive {
 
     /// Cancels the ordered power failure and the fault.
     pub fn disarm(&mut self) {
-        (self.armed_crash, self.fault) = (None, None);
+        (self.armed_crash, self.fault, self.has_failed) = (None, None, false);
+    }
+
+    /// Whether the ordered fault has made a call fail.
+    pub fn has_failed(&self) -> bool {
+        self.has_failed
     }
 
     /// Lets the power fail below these files. Does nothing if it is off.
@@ -140,6 +147,7 @@ impl Drive {
         let fault = self.fault.filter(|(from, _)| *from <= self.calls).map(|(_, fault)| fault);
         match (kind, fault) {
             (DiskCallKind::Sync, Some(DiskFault::SyncsFail)) => {
+                self.has_failed = true;
                 return Err(io::Error::other("the sync failed"));
             }
             (DiskCallKind::Write { .. }, Some(DiskFault::WritesFail))
@@ -148,6 +156,7 @@ impl Drive {
                 Some(DiskFault::Full),
             )
             | (DiskCallKind::Sync, Some(DiskFault::SyncsFull)) => {
+                self.has_failed = true;
                 return Err(io::ErrorKind::StorageFull.into());
             }
             _ => {}
