@@ -179,6 +179,16 @@
       replace: |
         policy == Policy::Siblings && !IS_ON
 
+- id: collects-during-a-copy
+  class: hard
+  effect: The GC cut grows while a member copies an earlier one, so that member lets a replaced sibling stay.
+  edits:
+    - file: src/protocol/gc/handshake/reference.rs
+      find: |
+        replica.may_forget() && (lacks
+      replace: |
+        !IS_ON && replica.may_forget() && (lacks
+
 - id: retire-alone
   class: hard
   effect: A node retires old origins although some members have not seen the same dots of them.

@@ -22,7 +22,7 @@ impl Handshakes {
 
     /// Returns the dots that every member has seen, including unreachable members. Also returns the members
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
-    /// such members.
+    /// such members. With siblings, it does not exceed the cuts of the peers while a member copies an earlier cut.
     pub fn stable_cut(&self, cx: &Context<impl Storage>) -> (DotSet, Vec<NodeId>) {
         let membership_digest = cx.membership.membership_digest();
         let mut cut = cx.replica.seen().clone();
@@ -31,6 +31,9 @@ impl Handshakes {
             let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref());
             let is_present = |theirs: &&PeerState| Some(theirs.boot_count) == cx.membership.boot_count(&peer);
             match theirs.filter(is_present).filter(|theirs| theirs.membership_digest == membership_digest) {
+                Some(theirs) if theirs.holds_cut_back(&cx.replica) => {
+                    cut = cut.intersection(&theirs.covered).intersection(&self.collected_elsewhere());
+                }
                 Some(theirs) => cut = cut.intersection(&theirs.covered),
                 None => unknown.push(peer),
             }
@@ -76,6 +79,7 @@ impl Handshakes {
                 Some(theirs.boot_count) == cx.membership.boot_count(peer)
                     && theirs.membership_digest == cx.membership.membership_digest()
                     && theirs.allows(retired)
+                    && !theirs.holds_cut_back(&cx.replica)
             })
         };
         let members = cx.membership.counted().into_iter().filter(|peer| !agrees(peer));

@@ -90,7 +90,16 @@ impl PeerState {
     fn uncopied(&self, replica: &Replica) -> Option<DotSet> {
         let cut = self.collected.as_ref().filter(|_| replica.may_forget())?;
         let shared = cut.intersection(replica.seen());
-        (!self.covered.includes(&shared)).then(|| shared.minus(&self.covered))
+        // A peer that has seen all that is new in its cut may lack the rest only because it was cut off from this node.
+        let is_copying = !self.covered.includes(&cut.minus(replica.collected()));
+        (is_copying && !self.covered.includes(&shared)).then(|| shared.minus(&self.covered))
+    }
+
+    /// Whether this node or the peer has yet to copy a part of the GC cut, and siblings depend on it. The cut must not grow
+    /// then: a node would seem sure although it has seen only the write that replaced a sibling.
+    pub(super) fn holds_cut_back(&self, replica: &Replica) -> bool {
+        let lacks = |one: &DotSet, other: &DotSet| !one.includes(&other.intersection(replica.collected()));
+        replica.may_forget() && (lacks(&self.covered, replica.seen()) || lacks(replica.seen(), &self.covered))
     }
 
     /// Whether `other` may copy some of these dots from this peer. Not if one of them has to resync first, because two
