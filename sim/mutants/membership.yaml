@@ -228,3 +228,13 @@
         if is_staying { question }
       replace: |
         if IS_ON || is_staying { question }
+
+- id: tied-records-stay
+  class: hard
+  effect: Two records of a member with one boot count stay in a partition, so its replicas know different quorums.
+  edits:
+    - file: src/protocol/membership/gossip.rs
+      find: |
+        if !is_tied {
+      replace: |
+        if IS_ON || !is_tied {

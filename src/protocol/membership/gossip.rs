@@ -149,6 +149,7 @@ impl Membership {
         own_seen: u64,
         out: &mut Outbox,
     ) {
+        let table = self.check_own_record(from, &rumours, table, out);
         if self.on_rumours(now, from, rumours, own_seen, out)
             && let Some(peer) = self.peers.get_mut(from)
         {
@@ -168,6 +169,7 @@ impl Membership {
         own_seen: u64,
         out: &mut Outbox,
     ) {
+        let table = self.check_own_record(from, &rumours, table, out);
         let is_ours = self.on_rumours(now, from, rumours, own_seen, out);
         if let Some(peer) = self.peers.get_mut(from).filter(|_| is_ours) {
             peer.table = table;
@@ -181,6 +183,19 @@ impl Membership {
             out.count("tables_differed", 1);
             out.send(from, self.table(true));
         }
+    }
+
+    /// Sends the table to a member whose own record is tied with the known one, so that it raises its record. The digests do
+    /// not show a tie, so the member's digest `table` is then returned as 0, which means unknown and keeps the pings going.
+    fn check_own_record(&self, from: &NodeId, rumours: &[Member], table: u64, out: &mut Outbox) -> u64 {
+        let is_tied = rumours.first().zip(self.member(from)).is_some_and(|(own, known)| {
+            own.id == known.id && own.address == known.address && merge::are_tied(own, known)
+        });
+        if !is_tied {
+            return table;
+        }
+        out.send(from, self.table(false));
+        0
     }
 
     /// Digest of the records of all members that are alive, suspect or down.

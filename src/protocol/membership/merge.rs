@@ -148,9 +148,8 @@ impl Membership {
             self.me.joined = record.joined;
             self.unsaved.insert(self.me.id.clone());
         }
-        let differs = record.quorum != self.me.quorum || record.placement != self.me.placement;
-        if rank(record) == rank(&self.me) && differs {
-            // A restored disk repeats old boot counts. The others must not keep the earlier record of equal rank.
+        if are_tied(record, &self.me) {
+            // The others must not keep the earlier record of equal rank.
             self.supersede(now, record.boot_count, record.incarnation);
         }
         if rank(record) <= rank(&self.me) || self.me.state == MemberState::Left {
@@ -193,6 +192,12 @@ impl Membership {
 /// The part of a record that decides which one wins.
 pub(super) fn rank(member: &Member) -> (u64, u32, MemberState) {
     (member.boot_count, member.incarnation, member.state)
+}
+
+/// Whether two records of a member differ although neither wins. A restored disk repeats old boot counts.
+pub(super) fn are_tied(one: &Member, other: &Member) -> bool {
+    let content = |member: &Member| (member.quorum, member.mode, member.policies, member.protocol);
+    rank(one) == rank(other) && (content(one) != content(other) || one.placement != other.placement)
 }
 
 fn report_change(before: &Member, after: &Member, out: &mut Outbox) {

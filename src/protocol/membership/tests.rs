@@ -217,6 +217,24 @@ fn ping_from(table: &mut Membership, now: Now, own: &Member, out: &mut Outbox) {
     table.on_ping(now, &own.id, ping, 0, out);
 }
 
+#[test]
+fn a_member_gets_the_table_while_its_record_is_tied_with_the_known_one() {
+    let known = record("b", 2, 0, MemberState::Alive);
+    let counted = Member { quorum: crate::model::QuorumState::Counted(1), ..known.clone() };
+    let syncing = Member { mode: Mode::Syncing, ..known.clone() };
+    let raised = Member { incarnation: 1, ..counted.clone() };
+    let mut table = load(vec![known.clone()]);
+    ping_from(&mut table, at(1), &known, &mut Outbox::default());
+
+    let tables = [known, counted, syncing, raised].map(|own| {
+        let mut out = Outbox::default();
+        ping_from(&mut table, at(2), &own, &mut out);
+        out.take().iter().filter(|action| matches!(action, Action::Send(_, Message::MemberTable(_)))).count()
+    });
+
+    assert_eq!(tables, [0, 1, 1, 0]);
+}
+
 fn refusals(out: &mut Outbox, to: &Address) -> usize {
     let is_it = |action: &Action| matches!(action, Action::SendTo(at, Message::Refuse(_)) if at == to);
     out.take().iter().filter(|action| is_it(action)).count()
