@@ -80,7 +80,7 @@ impl SimDisk {
         self.state().drive.end_process();
     }
 
-    /// Whether the ordered fault has made a call fail.
+    /// Whether the ordered fault has made a call fail, other than for lack of space.
     pub(crate) fn has_failed(&self) -> bool {
         self.state().drive.has_failed()
     }

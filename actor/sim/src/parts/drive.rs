@@ -26,7 +26,7 @@ pub struct Drive {
     armed_crash: Option<ArmedCrash>,
     /// A fault, and the number of the call at which it begins.
     fault: Option<(u64, DiskFault)>,
-    /// Whether the fault has made a call fail.
+    /// Whether the fault has made a call fail, other than for lack of space.
     has_failed: bool,
 }
 
@@ -119,7 +119,7 @@ impl Drive {
         (self.armed_crash, self.fault, self.has_failed) = (None, None, false);
     }
 
-    /// Whether the ordered fault has made a call fail.
+    /// Whether the ordered fault has made a call fail, other than for lack of space.
     pub fn has_failed(&self) -> bool {
         self.has_failed
     }
@@ -156,7 +156,6 @@ impl Drive {
                 Some(DiskFault::Full),
             )
             | (DiskCallKind::Sync, Some(DiskFault::SyncsFull)) => {
-                self.has_failed = true;
                 return Err(io::ErrorKind::StorageFull.into());
             }
             _ => {}
