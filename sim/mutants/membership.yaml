@@ -235,6 +235,6 @@
   edits:
     - file: src/protocol/membership/gossip.rs
       find: |
-        if !is_tied {
+        if !is_tied ||
       replace: |
-        if IS_ON || !is_tied {
+        if IS_ON || !is_tied ||

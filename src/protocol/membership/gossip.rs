@@ -191,7 +191,7 @@ impl Membership {
         let is_tied = rumours.first().zip(self.member(from)).is_some_and(|(own, known)| {
             own.id == known.id && own.address == known.address && merge::are_tied(own, known)
         });
-        if !is_tied {
+        if !is_tied || self.joining.has_withdrawn() {
             return table;
         }
         out.send(from, self.table(false));
