@@ -31,7 +31,9 @@ use std::time::Duration;
 use super::notation::{
     Names, WALL_AT_ZERO, address, duration, id, key, number, records, request, show_members, words,
 };
-use crate::model::{Instant, LogPosition, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp};
+use crate::model::{
+    Instant, LogPosition, Member, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp, Status,
+};
 use crate::node::settings::CollisionRule;
 use crate::node::{Input, Node, Output, Settings};
 use crate::protocol::Message;
@@ -268,7 +270,10 @@ impl Play {
     }
 
     fn message(&mut self, peer: &str, said: &str) -> Message {
-        let own_digest = self.own_digest();
+        let Status { seen_hash: own_digest, me, .. } = self.status();
+        // A peer passes on the levels that the node has announced.
+        let echo = |it: Member| if it.id == me.id { Member { protocol: me.protocol, ..it } } else { it };
+        let records = |sender: &str, texts: &[&str]| records(sender, texts).into_iter().map(echo).collect();
         let known = self.peers.entry(peer.into()).or_default();
         let said_words = words(said);
         let (verb, rest) = (said_words[0], &said_words[1..]);
@@ -350,15 +355,14 @@ impl Play {
         }
     }
 
-    /// The digest of the node's `seen`. A peer that has seen the same dots sends the same digest.
-    fn own_digest(&mut self) -> u64 {
+    fn status(&mut self) -> Status {
         let now = self.time();
         let node = self.node.as_mut().expect("the node runs");
         let input = Input::Request { id: RequestId(u64::MAX), request: Request::Status };
         node.handle(now, input).expect("a memory disk does not break");
         let flushed = node.flush(now).expect("a memory disk does not break");
         match &flushed.outputs[..] {
-            [Output::Reply { reply: Reply::Status(status), .. }] => status.seen_hash,
+            [Output::Reply { reply: Reply::Status(status), .. }] => (**status).clone(),
             other => panic!("asked for its status, the node said {other:?}"),
         }
     }
