@@ -235,6 +235,19 @@ fn a_member_gets_the_table_while_its_record_is_tied_with_the_known_one() {
     assert_eq!(tables, [0, 1, 1, 0]);
 }
 
+#[test]
+fn a_withdrawn_node_does_not_answer_a_tied_record() {
+    let known = record("b", 2, 0, MemberState::Alive);
+    let mut table = load(vec![known.clone()]);
+    let first = Member { address: elsewhere(), ..table.me().clone() };
+    table.withdraw(at(0), &first, &mut Outbox::default());
+    let mut out = Outbox::default();
+
+    ping_from(&mut table, at(1), &Member { mode: Mode::Syncing, ..known }, &mut out);
+
+    assert!(out.take().is_empty());
+}
+
 fn refusals(out: &mut Outbox, to: &Address) -> usize {
     let is_it = |action: &Action| matches!(action, Action::SendTo(at, Message::Refuse(_)) if at == to);
     out.take().iter().filter(|action| is_it(action)).count()
