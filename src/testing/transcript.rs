@@ -32,7 +32,7 @@ use super::notation::{
     Names, WALL_AT_ZERO, address, duration, id, key, number, records, request, show_members, words,
 };
 use crate::model::{
-    Instant, LogPosition, Member, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp, Status,
+    Instant, LogPosition, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp, Status,
 };
 use crate::node::settings::CollisionRule;
 use crate::node::{Input, Node, Output, Settings};
@@ -271,31 +271,29 @@ impl Play {
 
     fn message(&mut self, peer: &str, said: &str) -> Message {
         let Status { seen_hash: own_digest, me, .. } = self.status();
-        // A peer passes on the levels that the node has announced.
-        let echo = |it: Member| if it.id == me.id { Member { protocol: me.protocol, ..it } } else { it };
-        let records = |sender: &str, texts: &[&str]| records(sender, texts).into_iter().map(echo).collect();
+        let records = |texts: &[&str]| records(&me, peer, texts);
         let known = self.peers.entry(peer.into()).or_default();
         let said_words = words(said);
         let (verb, rest) = (said_words[0], &said_words[1..]);
         match (verb, rest) {
             ("again", []) => known.last.clone().expect("it has said something"),
             ("table", ["answer", members @ ..]) => {
-                Message::MemberTable(MemberTable { members: records(peer, members), answer: true })
+                Message::MemberTable(MemberTable { members: records(members), answer: true })
             }
             ("table", members) => {
-                Message::MemberTable(MemberTable { members: records(peer, members), answer: false })
+                Message::MemberTable(MemberTable { members: records(members), answer: false })
             }
             ("ping", ["ahead", members @ ..]) => {
-                Message::Ping(Ping { nonce: 7, seen: !own_digest, table: 0, rumours: records(peer, members) })
+                Message::Ping(Ping { nonce: 7, seen: !own_digest, table: 0, rumours: records(members) })
             }
             ("ping", members) => {
-                Message::Ping(Ping { nonce: 7, seen: own_digest, table: 0, rumours: records(peer, members) })
+                Message::Ping(Ping { nonce: 7, seen: own_digest, table: 0, rumours: records(members) })
             }
             ("pong", members) => Message::Pong(Pong {
                 nonce: known.nonce,
                 seen: own_digest,
                 table: 0,
-                rumours: records(peer, members),
+                rumours: records(members),
             }),
             ("meet", sets) => self.handshake(sets),
             ("push", versions) => Message::Push(Push { entries: self.origins.entries(versions) }),
@@ -340,11 +338,9 @@ impl Play {
                 Message::VoteReply(VoteReply { poll: known.poll, first: Some(self.origins.dot(dot)) })
             }
             ("news", ["unreached", unreached, members @ ..]) => {
-                Message::Gossip(Gossip { rumours: records(peer, members), unreached: vec![id(unreached)] })
+                Message::Gossip(Gossip { rumours: records(members), unreached: vec![id(unreached)] })
             }
-            ("news", members) => {
-                Message::Gossip(Gossip { rumours: records(peer, members), unreached: Vec::new() })
-            }
+            ("news", members) => Message::Gossip(Gossip { rumours: records(members), unreached: Vec::new() }),
             ("reach", [target]) => Message::ProbeRequest(ProbeRequest { nonce: 7, target: id(target) }),
             ("reached", [target, answered @ ..]) => {
                 let answered = answered.is_empty();
