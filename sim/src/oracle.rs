@@ -9,6 +9,7 @@
 //! - A message is reported when its node sends it, whether or not it arrives.
 
 mod attempts;
+mod confirmations;
 pub(crate) mod forwarding;
 pub(crate) mod groups;
 mod records;

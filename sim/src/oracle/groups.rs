@@ -20,6 +20,7 @@ use reknit::node::Event;
 use reknit::protocol::Message;
 
 use super::attempts::Forwarding;
+use super::confirmations::Confirmations;
 use super::{OpId, Oracle, Sighting, VIOLATIONS_MAX, key_operation};
 use crate::check::clock::ClockBounds;
 use crate::check::dump::AccountedFor;
@@ -56,6 +57,7 @@ pub(super) struct Group {
     pub(super) holders: BTreeSet<String>,
     /// The nodes that hand off their replica. A node leaves this set if a disk is replaced, which may have had the other copy.
     losing: BTreeSet<String>,
+    confirmations: Confirmations,
 }
 
 /// The records of a group on one disk.
@@ -246,12 +248,18 @@ impl Groups {
 
     /// A replica of a node sends a message. See [`Oracle::sent`].
     pub fn sent(&mut self, at: Duration, from: &str, replica: PartitionId, message: &Message) {
-        self.each_in(from, replica, |group| group.oracle.sent(at, from, message));
+        self.each_in(from, replica, |group| {
+            group.confirmations.sent(from, message);
+            group.oracle.sent(at, from, message);
+        });
     }
 
     /// A replica of a node logs an event. See [`Oracle::logged`].
     pub fn logged(&mut self, at: Duration, node: &str, replica: PartitionId, event: &Event) {
-        self.each_in(node, replica, |group| group.oracle.logged(at, node, event));
+        self.each_in(node, replica, |group| {
+            group.confirmations.logged(node, event);
+            group.oracle.logged(at, node, event);
+        });
     }
 
     /// The disks begin with GC watermarks up to this time. Writes must be later, whatever their node's clock shows.
@@ -337,14 +345,15 @@ impl Groups {
         for number in 0..self.groups.len() {
             let GroupRecords::Dropped(records) = self.view(number, node, disk) else { continue };
             let copies: Vec<(&str, Dump)> = self.held(number, others.iter().copied()).collect();
-            let Group { oracle, holders, losing } = &mut self.groups[number];
+            let Group { oracle, holders, losing, confirmations } = &mut self.groups[number];
             if !holders.remove(node) {
                 continue;
             }
             if losing.remove(node) && !others.iter().any(|(_, other)| is_splitting(other)) {
                 let copies: Vec<&Dump> = copies.iter().map(|(_, records)| records).collect();
                 let sighting = Sighting { at, node: oracle.facts.node_number(node), site: Site::Dump };
-                oracle.report_findings(sighting, placed::judge_drop(&records, &copies, &self.policies));
+                let judged = records.only(|key| !confirmations.is_outdated(node, key));
+                oracle.report_findings(sighting, placed::judge_drop(&judged, &copies, &self.policies));
             }
             oracle.handed_off(at, node, &records, &copies);
             self.drops += 1;
@@ -364,7 +373,7 @@ impl Groups {
             let records = self.view(number, node, disk).held();
             let others: Vec<_> =
                 self.held(number, others.iter().map(|(other, disk)| (*other, disk))).collect();
-            let Group { oracle, holders, losing } = &mut self.groups[number];
+            let Group { oracle, holders, losing, .. } = &mut self.groups[number];
             losing.clear();
             holders.remove(node);
             holders.extend(records.is_some().then(|| node.to_owned()));

@@ -1,0 +1,92 @@
+//! The confirmations on which a node drops its replica.
+//!
+//! A peer may find a record corrupt while its confirmation is under way. No message can overtake that for certain, so `DROP`
+//! does not blame the node for this key. A record that was found corrupt before the answer is no excuse.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reknit::model::Key;
+use reknit::node::Event;
+use reknit::protocol::Message;
+
+/// The last question of each node about one group of keys.
+#[derive(Debug, Default)]
+pub(super) struct Confirmations(BTreeMap<String, HandoffQuestion>);
+
+#[derive(Debug, Default)]
+struct HandoffQuestion {
+    number: u64,
+    answered_by: BTreeSet<String>,
+    /// The texts of the `record-corrupt` events that followed an answer.
+    corrupt_since: Vec<String>,
+}
+
+impl Confirmations {
+    /// A node sends a message.
+    pub fn sent(&mut self, from: &str, message: &Message) {
+        match message {
+            Message::Handshake(told) if told.question == 0 => {}
+            Message::Handshake(told) if told.answer => self.asked(from, told.question),
+            Message::Handshake(told) => self.answered(from, told.question),
+            _ => {}
+        }
+    }
+
+    fn asked(&mut self, node: &str, number: u64) {
+        let last = self.0.entry(node.to_owned()).or_default();
+        if last.number != number {
+            *last = HandoffQuestion { number, ..HandoffQuestion::default() };
+        }
+    }
+
+    fn answered(&mut self, node: &str, number: u64) {
+        for question in self.0.values_mut().filter(|question| question.number == number) {
+            question.answered_by.insert(node.to_owned());
+        }
+    }
+
+    /// A node logs an event.
+    pub fn logged(&mut self, node: &str, event: &Event) {
+        if event.name == "record-corrupt" {
+            for question in self.0.values_mut().filter(|question| question.answered_by.contains(node)) {
+                question.corrupt_since.push(event.text.clone());
+            }
+        }
+    }
+
+    /// Whether a peer has found the key corrupt after it had answered the node's last question.
+    pub fn is_outdated(&self, node: &str, key: &Key) -> bool {
+        let mut texts = self.0.get(node).into_iter().flat_map(|question| &question.corrupt_since);
+        texts.any(|text| text.contains(&format!("the record of {key} fails")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use reknit::protocol::outbox::Level;
+
+    use super::*;
+
+    #[test]
+    fn only_a_finding_after_the_answer_to_the_last_question_excuses_its_key() {
+        let text = "the record of k fails its checksum".into();
+        let found = Event { level: Level::Warn, name: "record-corrupt", text };
+        let excused =
+            |all: &Confirmations| ["k", "l"].map(|key| all.is_outdated("a", &Key::from_path(key).unwrap()));
+        let mut all = Confirmations::default();
+
+        all.asked("a", 1);
+        all.logged("b", &found);
+        all.answered("b", 1);
+        all.logged("c", &found);
+        assert_eq!(excused(&all), [false, false]);
+
+        all.logged("b", &found);
+        assert_eq!(excused(&all), [true, false]);
+
+        all.asked("a", 2);
+        all.answered("b", 1);
+        all.logged("b", &found);
+        assert_eq!(excused(&all), [false, false]);
+    }
+}
