@@ -224,9 +224,24 @@
   edits:
     - file: src/protocol/conflict/cell/write.rs
       find: |
-        fold(&mut state.cell, key.known.seen.retired().below);
+        if waits { retired.min(writer.settled) }
       replace: |
-        fold(&mut state.cell, if IS_ON { writer.dot.origin.generation() } else { key.known.seen.retired().below });
+        if IS_ON { writer.dot.origin.generation() } else if waits { retired.min(writer.settled) }
+
+- id: folded-expiry-final
+  class: hard
+  effect: A node that missed a renewal wipes the increments of retired origins.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        if state.cell.base != self.cell.base ||
+      replace: |
+        if IS_ON || state.cell.base != self.cell.base ||
+    - file: src/protocol/conflict/cell/write.rs
+      find: |
+        let waits =
+      replace: |
+        let waits = !IS_ON &&
 
 - id: collect-unjoined
   class: hard

@@ -574,7 +574,7 @@ impl Replica {
         let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
         let origin = self.origin.filter(is_open).unwrap_or_else(|| {
             self.issued = 0;
-            self.own_writes = cells::OwnWrites::default();
+            self.own_writes.begin_origin();
             self.draw_origin(rng)
         });
         self.origin = Some(origin);

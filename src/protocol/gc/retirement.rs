@@ -64,6 +64,9 @@ impl Retirement {
         if self.next_look <= cx.now.mono {
             self.next_look = cx.now.mono + self.interval;
             cx.replica.retire_repaired();
+            if handshakes.has_all_before_retirement(cx) {
+                cx.replica.note_settled();
+            }
             if retired.is_none() {
                 handshakes.check_retired(cx);
                 retired = propose(cx, handshakes)?;

@@ -9,16 +9,28 @@ use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
 use crate::storage::{Storage, StorageError, rows};
 
-/// Sequence numbers of the current origin. See [`CellWriter`].
+/// The fields of a [`CellWriter`] that last from one write to the next.
 #[derive(Debug, Default)]
 pub(super) struct OwnWrites {
     lost: u64,
     delivered: u64,
+    settled: u32,
 }
 
 impl OwnWrites {
     pub(super) fn writer(&self, stamp: Stamp, dot: Dot, author_joined: WallTime) -> CellWriter {
-        CellWriter { stamp, dot, author_joined, lost: self.lost, delivered: self.delivered }
+        CellWriter {
+            stamp,
+            dot,
+            author_joined,
+            lost: self.lost,
+            delivered: self.delivered,
+            settled: self.settled,
+        }
+    }
+
+    pub(super) fn begin_origin(&mut self) {
+        (self.lost, self.delivered) = (0, 0);
     }
 }
 
@@ -68,6 +80,11 @@ impl Replica {
     pub(super) fn note_loss(&mut self) {
         self.parts_since = self.clock.high_water();
         self.own_writes.lost = self.issued;
+    }
+
+    /// Notes that this node has every version whose writer lacked an operation of a retired origin.
+    pub(crate) fn note_settled(&mut self) {
+        self.own_writes.settled = self.seen.retired().below;
     }
 
     /// Notes that a peer has these dots.

@@ -4,7 +4,7 @@
 //! sees a deadline pass, while another one has renewed it. A state therefore keeps expired increments apart from removed
 //! ones, and the join takes an expiry back if another state has lived through it.
 
-use super::state::{CellState, NEVER};
+use super::state::{CellState, NEVER, fold};
 use crate::model::cell::{FoldedSum, RunningSum, Share, ShareId, ShareStart};
 use crate::model::{Amount, Cell, Policy, Version, WallTime};
 
@@ -107,15 +107,19 @@ impl<'a> Concurrent<'a> {
         }
         let folded = self.states.iter().filter_map(|(state, deadline)| {
             let is_later = has_seen_end(state) && !deadline.is_some_and(|deadline| is_final(&deadline));
-            self.folded_of(state).filter(|folded| folded.at >= cell.ended || is_later)
+            let folded = self.folded_of(state).or_else(|| self.renewed_sum(state, &living));
+            let folded = folded.filter(|folded| folded.at >= cell.ended || is_later)?;
+            // A sum lacks the increments before an end that is taken back.
+            Some((folded.at, state.cell.ended <= cell.ended, folded))
         });
-        cell.folded = folded.max();
+        cell.folded = folded.max().map(|(.., folded)| folded);
 
         let takes_part = |state: &CellState| {
             let has_value = value.is_some() && state.value.is_some() && state.cell.base == cell.base;
             has_value
                 || has_increments_in(&cell, &state.cell)
-                || cell.folded.is_some() && state.cell.folded.is_some()
+                || cell.folded.is_some()
+                    && state.cell.folded.or_else(|| self.renewed_sum(state, &living)).is_some()
         };
         let starts =
             self.states.iter().filter(|(state, _)| takes_part(state)).map(|(state, _)| state.cell.since);
@@ -161,6 +165,18 @@ impl<'a> Concurrent<'a> {
         let later_base = self.cell.base.filter(|_| state.cell.base != self.cell.base);
         let is_kept = |folded: &FoldedSum| later_base.is_none_or(|base| base.stamp.millis < folded.at.0);
         state.cell.folded.filter(|folded| state.cell.below == self.cell.below && is_kept(folded))
+    }
+
+    /// The increments of a state that others have left out of their folded sums, because they had missed its renewal.
+    fn renewed_sum(&self, state: &CellState, living: &[Living<'_>]) -> Option<FoldedSum> {
+        let since = living.iter().find(|living| std::ptr::eq(living.state, state))?.since;
+        let mut folders = self.states.iter().filter(|(other, _)| other.cell.below == self.cell.below);
+        if state.cell.base != self.cell.base || folders.any(|(other, _)| other.cell.ended <= since) {
+            return None;
+        }
+        let mut cell = state.cell.clone();
+        fold(&mut cell, self.cell.below);
+        cell.folded
     }
 }
 

@@ -141,3 +141,19 @@ fn of_counter(counter: &Counter, version: &Version) -> Cell {
     cell.since = starts.min().unwrap_or(at);
     cell
 }
+
+/// Replaces the shares of all generations below this one by their sum. Every member has seen all their operations.
+pub(super) fn fold(cell: &mut Cell, below: u32) {
+    let old = cell.shares.partition_point(|share| share.id.origin.generation() < below);
+    if old == 0 {
+        return;
+    }
+    let live = cell.shares.drain(..old).filter(Share::is_live).map(|share| FoldedSum {
+        at: share.at,
+        dot: Dot { origin: share.id.origin, seq: share.added.seq },
+        sum: share.sum(),
+    });
+    let add = |a: FoldedSum, b: FoldedSum| FoldedSum { sum: a.sum + b.sum, ..a.max(b) };
+    cell.folded = live.chain(cell.folded).reduce(add);
+    cell.below = below;
+}

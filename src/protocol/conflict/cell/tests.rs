@@ -24,13 +24,23 @@ struct Nodes {
     seen: DotSet,
     millis: u64,
     writes: u16,
+    settled: u32,
 }
 
 impl Nodes {
     fn new(policy: Policy) -> Nodes {
         let origins = [1, 2, 3].map(|number| Origin::new(1, number));
         let (rows, seen) = Default::default();
-        Nodes { policy, level: ClusterLevel::THIRD, rows, origins, seen, millis: 1, writes: 0 }
+        Nodes {
+            policy,
+            level: ClusterLevel::THIRD,
+            rows,
+            origins,
+            seen,
+            millis: 1,
+            writes: 0,
+            settled: u32::MAX,
+        }
     }
 
     fn at(&mut self, millis: u64) -> &mut Nodes {
@@ -55,7 +65,14 @@ impl Nodes {
             write(
                 policy,
                 key,
-                CellWriter { stamp, dot, author_joined: WallTime(0), lost: 0, delivered: 0 },
+                CellWriter {
+                    stamp,
+                    dot,
+                    author_joined: WallTime(0),
+                    lost: 0,
+                    delivered: 0,
+                    settled: self.settled,
+                },
                 change,
             )
         } else {
@@ -101,6 +118,13 @@ impl Nodes {
     fn meet(&mut self) -> &mut Nodes {
         self.send(A, B).send(B, C).send(C, A).send(A, B);
         assert!(self.rows[A] == self.rows[B] && self.rows[B] == self.rows[C]);
+        self
+    }
+
+    /// All nodes go on in this generation, and retire the earlier ones.
+    fn retire_below(&mut self, below: u32) -> &mut Nodes {
+        self.origins = [1, 2, 3].map(|number| Origin::new(below, number));
+        self.seen.adopt(Retired { below, ..Retired::default() });
         self
     }
 
@@ -336,6 +360,51 @@ fn the_shares_of_retired_origins_are_folded() {
         assert_eq!(of(&nodes.rows[A][0]).unwrap().shares.len(), 5);
         assert_eq!(nodes.add(A, 1).delete(B).meet().read(), "1");
     });
+}
+
+#[test]
+fn a_renewal_brings_back_increments_that_were_folded_as_expired() {
+    with_counters(|nodes| {
+        nodes.add(A, 1).expire(A, Some(100)).meet().retire_below(2);
+        let retired = std::mem::take(&mut nodes.seen);
+        nodes.at(50).expire(B, Some(1000)).seen = retired;
+        assert_eq!(nodes.at(200).add(A, 2).read(), "2");
+        nodes.send(A, C).add(C, 4).send(B, A);
+        assert_eq!(nodes.read(), "3 until 1050");
+        assert_eq!(nodes.add(A, 8).meet().read(), "15 until 1050");
+        assert_eq!(nodes.at(1050).read(), "absent");
+    });
+}
+
+#[test]
+fn expired_shares_stay_while_a_renewal_that_lacks_some_may_arrive() {
+    with_counters(|nodes| {
+        nodes.origins[B] = Origin::new(2, 2);
+        nodes.add(A, 1).expire(A, Some(100)).meet();
+        nodes.at(50).expire(B, Some(1000)).add(A, 2).at(200).add(A, 4);
+        nodes.retire_below(2).settled = 0;
+        assert_eq!(nodes.add(A, 8).meet().read(), "15 until 1050");
+    });
+}
+
+#[test]
+fn a_folded_sum_without_expired_increments_loses_to_a_renewed_one() {
+    with_counters(|nodes| {
+        nodes.origins[B] = Origin::new(2, 2);
+        nodes.add(A, -100).expire(A, Some(100)).meet();
+        nodes.at(50).expire(B, Some(1000)).at(200).add(A, 1).send(A, B).retire_below(2);
+        assert_eq!(nodes.add(A, 2).add(B, 4).meet().read(), "-93 until 1050");
+    });
+}
+
+#[test]
+fn the_shares_that_wait_for_a_renewal_have_a_limit() {
+    let mut nodes = lww();
+    nodes.add(A, 1).expire(A, Some(100)).at(200).settled = 0;
+    for generation in 2..1030 {
+        nodes.retire_below(generation).add(A, 1);
+    }
+    assert_eq!((nodes.read().as_str(), of(&nodes.rows[A][0]).unwrap().shares.len()), ("1028", 4));
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Applies the change of a client to the joined state of its key.
 
 use super::join::join;
-use super::state::{self, BaseValue, CellState, NEVER};
-use crate::model::cell::{FoldedSum, RunningSum, Share, ShareId, ShareStart};
+use super::state::{self, BaseValue, CellState, NEVER, fold};
+use crate::model::cell::{RunningSum, Share, ShareId, ShareStart};
 use crate::model::{Amount, Cell, ClusterLevel, Dot, Lifetime, Policy, Refusal, Stamp, Version, WallTime};
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::key_state::KeyState;
@@ -11,6 +11,8 @@ use crate::protocol::conflict::{counter, view};
 /// A node refuses increments and changes of the deadline of a key with this many shares. There is one for each process
 /// that has made any, until its origin is retired.
 const SHARES_WRITTEN_MAX: usize = 2048;
+/// With more shares, a cell folds those of retired origins even if a renewal may still be under way.
+const SHARES_UNFOLDED_MAX: usize = 1024;
 
 /// The process that writes, and the name of its new version.
 #[derive(Clone, Copy, Debug)]
@@ -23,6 +25,8 @@ pub(crate) struct CellWriter {
     pub lost: u64,
     /// The last sequence number of this process that is known to have reached a peer.
     pub delivered: u64,
+    /// This node has every version whose writer lacked an operation of a generation below this one.
+    pub settled: u32,
 }
 
 /// Whether this change of a key writes a cell.
@@ -57,7 +61,10 @@ pub(crate) fn write(policy: Policy, key: KeyState<'_>, writer: CellWriter, chang
     if !state.is_live() {
         (state.cell.since, state.deadline) = (now, None);
     }
-    fold(&mut state.cell, key.known.seen.retired().below);
+    // A fold forgets expired increments. A renewal that this node has missed must then bring all of them itself.
+    let waits = state.cell.ended > WallTime(0) && state.cell.shares.len() <= SHARES_UNFOLDED_MAX;
+    let retired = key.known.seen.retired().below;
+    fold(&mut state.cell, if waits { retired.min(writer.settled) } else { retired });
     let name = |change: Change| change.into_version(now, writer.stamp, writer.dot, writer.author_joined);
     let (delta, lifetime) = match change {
         Change::Add { delta, lifetime } => (Some(Amount::from(delta)), lifetime),
@@ -116,20 +123,4 @@ fn own_share(cell: &mut Cell, writer: CellWriter, now: WallTime) -> &mut Share {
     let is_open = |share: &&Share| !share.is_closed && share.added.seq.max(share.touched) < seq;
     let id = cell.shares.iter().filter(is_open).map(|share| share.id).rfind(is_own);
     cell.share_mut(id.unwrap_or(ShareId { origin, start: ShareStart::Seq(seq) }), now)
-}
-
-/// Replaces the shares of all generations below this one by their sum. Every member has seen all their operations.
-fn fold(cell: &mut Cell, below: u32) {
-    let old = cell.shares.partition_point(|share| share.id.origin.generation() < below);
-    if old == 0 {
-        return;
-    }
-    let live = cell.shares.drain(..old).filter(Share::is_live).map(|share| FoldedSum {
-        at: share.at,
-        dot: Dot { origin: share.id.origin, seq: share.added.seq },
-        sum: share.sum(),
-    });
-    let add = |a: FoldedSum, b: FoldedSum| FoldedSum { sum: a.sum + b.sum, ..a.max(b) };
-    cell.folded = live.chain(cell.folded).reduce(add);
-    cell.below = below;
 }

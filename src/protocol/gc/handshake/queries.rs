@@ -86,6 +86,16 @@ impl Handshakes {
         members.chain(self.outside_holders(cx)).collect()
     }
 
+    /// Whether this node has everything that its peers wrote before they had seen all dots of the retired origins.
+    pub(crate) fn has_all_before_retirement(&self, cx: &Context<impl Storage>) -> bool {
+        let seen = cx.replica.seen();
+        cx.membership.counted().iter().all(|peer| {
+            let report =
+                self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref()?.report.as_ref());
+            report.is_some_and(|it| it.seen.includes_retired(seen.retired()) && seen.includes(&it.seen))
+        })
+    }
+
     /// Whether this node knows who else may hold its keys. A node with an empty disk does not, until a peer replies.
     pub(crate) fn knows_holders(&self, cx: &Context<impl Storage>) -> bool {
         cx.membership.knows_members() && self.holders.is_some()
