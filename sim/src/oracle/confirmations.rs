@@ -11,7 +11,7 @@ use reknit::protocol::Message;
 
 /// The last question of each node about one group of keys.
 #[derive(Debug, Default)]
-pub(super) struct Confirmations(BTreeMap<String, HandoffQuestion>);
+pub(super) struct HandoffAnswers(BTreeMap<String, HandoffQuestion>);
 
 #[derive(Debug, Default)]
 struct HandoffQuestion {
@@ -21,7 +21,7 @@ struct HandoffQuestion {
     corrupt_since: Vec<String>,
 }
 
-impl Confirmations {
+impl HandoffAnswers {
     /// A node sends a message.
     pub fn sent(&mut self, from: &str, message: &Message) {
         match message {
@@ -72,8 +72,8 @@ mod tests {
         let text = "the record of k fails its checksum".into();
         let found = Event { level: Level::Warn, name: "record-corrupt", text };
         let excused =
-            |all: &Confirmations| ["k", "l"].map(|key| all.is_outdated("a", &Key::from_path(key).unwrap()));
-        let mut all = Confirmations::default();
+            |all: &HandoffAnswers| ["k", "l"].map(|key| all.is_outdated("a", &Key::from_path(key).unwrap()));
+        let mut all = HandoffAnswers::default();
 
         all.asked("a", 1);
         all.logged("b", &found);

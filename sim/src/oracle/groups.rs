@@ -20,7 +20,7 @@ use reknit::node::Event;
 use reknit::protocol::Message;
 
 use super::attempts::Forwarding;
-use super::confirmations::Confirmations;
+use super::confirmations::HandoffAnswers;
 use super::{OpId, Oracle, Sighting, VIOLATIONS_MAX, key_operation};
 use crate::check::clock::ClockBounds;
 use crate::check::dump::AccountedFor;
@@ -57,7 +57,7 @@ pub(super) struct Group {
     pub(super) holders: BTreeSet<String>,
     /// The nodes that hand off their replica. A node leaves this set if a disk is replaced, which may have had the other copy.
     losing: BTreeSet<String>,
-    confirmations: Confirmations,
+    confirmations: HandoffAnswers,
 }
 
 /// The records of a group on one disk.
