@@ -49,6 +49,8 @@ struct SimDiskState {
     log: [FileContent; 2],
     /// Number of successful writes to the file of redb.
     store_writes: u64,
+    /// Whether a call on the file of redb has failed since the power came on.
+    has_store_failed: bool,
 }
 
 impl SimDisk {
@@ -62,12 +64,15 @@ impl SimDisk {
             temporaries: 0,
             log: Default::default(),
             store_writes: 0,
+            has_store_failed: false,
         })))
     }
 
     /// Switches the power on.
     pub fn power_on(&self) -> PoweredDisk {
-        PoweredDisk { disk: self.clone(), power: self.state().drive.power_on() }
+        let mut state = self.state();
+        state.has_store_failed = false;
+        PoweredDisk { disk: self.clone(), power: state.drive.power_on() }
     }
 
     /// Lets the power fail. Does nothing if it is off.
@@ -80,9 +85,11 @@ impl SimDisk {
         self.state().drive.end_process();
     }
 
-    /// Whether the ordered fault has made a call fail, other than for lack of space.
+    /// Whether the ordered fault has made a call fail after which the store must be opened again. A lack of space counts
+    /// only for the file of redb, which serves nothing after a failed write.
     pub(crate) fn has_failed(&self) -> bool {
-        self.state().drive.has_failed()
+        let state = self.state();
+        state.drive.has_failed() || state.has_store_failed
     }
 
     /// Whether the disk has power.
@@ -286,6 +293,20 @@ pub struct SimFile {
 }
 
 impl SimFile {
+    /// Like [`PoweredDisk::call`]. Notes a failure of the store's file.
+    fn call(
+        &self,
+        kind: DiskCallKind,
+        change: impl FnOnce(&mut SimDiskState) -> io::Result<()>,
+    ) -> io::Result<()> {
+        let result = self.disk.call(kind, change);
+        if let (Err(_), FileName::Store(inode)) = (&result, self.name) {
+            let mut state = self.disk.state()?;
+            state.has_store_failed |= state.store.as_ref().is_some_and(|store| store.inode == inode);
+        }
+        result
+    }
+
     fn with_content<T>(&self, action: impl FnOnce(&mut FileContent) -> io::Result<T>) -> io::Result<T> {
         action(self.content(&mut *self.disk.state()?)?)
     }
@@ -320,14 +341,14 @@ impl StorageBackend for SimFile {
     fn set_len(&self, len: u64) -> io::Result<()> {
         let grows = len > self.len()?;
         let len = usize::try_from(len).map_err(io::Error::other)?;
-        self.disk.call(DiskCallKind::Resize { grows }, |state| {
+        self.call(DiskCallKind::Resize { grows }, |state| {
             self.content(state)?.set_len(len);
             Ok(())
         })
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        let result = self.disk.call(DiskCallKind::Sync, |state| {
+        let result = self.call(DiskCallKind::Sync, |state| {
             self.content(state)?.sync();
             Ok(())
         });
@@ -343,7 +364,7 @@ impl StorageBackend for SimFile {
     fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
         let grows = offset + data.len() as u64 > self.len()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
-        self.disk.call(DiskCallKind::Write { grows }, |state| {
+        self.call(DiskCallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
             state.store_writes += u64::from(matches!(self.name, FileName::Store(_)));
             Ok(())
