@@ -79,6 +79,8 @@ pub struct CollectionMonitor {
     retired: Retired,
     /// By node and member, when the member last entered the node's table. `None` if the node has removed it.
     pub gone: BTreeMap<(usize, usize), Option<Duration>>,
+    /// By node and member, when the node first logged an event about the member.
+    pub met: BTreeMap<(usize, usize), Duration>,
     /// A garbage collection that has not been judged yet, because the world must first read all disks.
     pub new: Option<NewCollection>,
     /// The time of that collection. A node without reachable peers shows its dots only when it meets one.

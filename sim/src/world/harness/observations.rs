@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Address, Instant, Key, PartitionId, key};
+use reknit::model::{Address, DotSet, Instant, Key, PartitionId, key};
 use reknit::node::{Event, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::codec::{self, WireError};
@@ -264,6 +264,11 @@ impl Harness {
 
     /// Notes which members a node has removed from its table, and when they enter it.
     fn follow_member(&mut self, at: Duration, node: usize, event: &Event) {
+        if event.name.starts_with("member-")
+            && let Some(member) = self.member_in(event)
+        {
+            self.collections.met.entry((node, member)).or_insert(at);
+        }
         let back = match event.name {
             "member-left" | "member-forgotten" => {
                 let left = self.member_in(event).filter(|_| event.name == "member-left");
@@ -312,6 +317,21 @@ impl Harness {
         self.collections.new.take()
     }
 
+    /// The part of a GC cut that all members must have seen. A node that has joined the others unknown to the collector may
+    /// have brought them writes of old origins. They cannot agree about retired origins then, and resync.
+    pub(super) fn judged_part(&self, collector: usize, collected_at: Duration, cut: &DotSet) -> DotSet {
+        let met = &self.collections.met;
+        let is_unknown = |node: usize| met.get(&(collector, node)).is_none_or(|at| *at >= collected_at);
+        let is_member =
+            |node: usize| !self.nodes[node].is_removed && self.nodes[node].power != NodePower::Left;
+        if !met.keys().any(|&(_, node)| node != collector && is_unknown(node) && is_member(node)) {
+            return cut.clone();
+        }
+        let mut unretired = DotSet::default();
+        cut.iter().for_each(|(origin, first, last)| unretired.insert_run(origin, first, last));
+        unretired
+    }
+
     /// Judges whether all members had seen the deletes that a node has collected.
     ///
     /// `known` are the members in the collecting node's table after the turn, `seen` the dots on each disk. Members that
@@ -325,8 +345,8 @@ impl Harness {
         seen: impl Iterator<Item = AccountedFor>,
     ) {
         let collector = &self.nodes[collection.node].name;
-        let collected =
-            Collection { node: collector, replica: PartitionId::UNPLACED, dots: &collection.dots };
+        let dots = self.judged_part(collection.node, self.collections.new_at, &collection.dots);
+        let collected = Collection { node: collector, replica: PartitionId::UNPLACED, dots: &dots };
         for (number, (member, seen)) in
             self.nodes.iter().zip(seen).enumerate().take(self.scenario.nodes.len())
         {

@@ -142,6 +142,7 @@ impl Harness {
         for PartitionCollection { partition, dots, at: collected_at } in
             std::mem::take(&mut self.partitions.collected)
         {
+            let dots = self.judged_part(node, collected_at, &dots);
             let collection = Collection { node: &self.nodes[node].name, replica: partition, dots: &dots };
             let monitor = &self.partitions.each[&partition];
             // A replica serves once it has all data of another one. After a second founding, that may not be the collector's.
