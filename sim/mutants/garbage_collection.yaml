@@ -179,6 +179,26 @@
       replace: |
         policy == Policy::Siblings && !IS_ON
 
+- id: resync-outlasts-disk
+  class: hard
+  effect: A resync goes on although its peer has lost its disk.
+  edits:
+    - file: src/protocol/gc/handshake/reference.rs
+      find: |
+        let knows_enough =
+      replace: |
+        let knows_enough = IS_ON ||
+
+- id: forgets-uncopied
+  class: hard
+  effect: A write stops naming a replaced sibling that its node has never seen.
+  edits:
+    - file: src/protocol/conflict/siblings.rs
+      find: |
+        .intersection(known.seen)
+      replace: |
+        .intersection(if IS_ON { known.collected } else { known.seen })
+
 - id: collects-during-a-copy
   class: hard
   effect: The GC cut grows while a member copies an earlier one, so that member lets a replaced sibling stay.

@@ -75,7 +75,7 @@ fn context(versions: &[Version], known: Known<'_>) -> DotSet {
     for version in versions {
         let replaced = replaces(version);
         let is_settled = known.collected.contains(version.dot);
-        exact.union(&if is_settled { replaced.minus(known.collected) } else { replaced });
+        exact.union(&if is_settled { replaced.minus(&dispensable(&replaced, known)) } else { replaced });
         exact.insert(version.dot);
     }
     let mut out = exact.clone();
@@ -86,6 +86,11 @@ fn context(versions: &[Version], known: Known<'_>) -> DotSet {
         }
     }
     out
+}
+
+/// The replaced dots that later writes need not name. In a resync, a node can declare only those gone that it has seen.
+fn dispensable(replaced: &DotSet, known: Known<'_>) -> DotSet {
+    replaced.intersection(known.collected).intersection(known.seen)
 }
 
 /// The causal context that a reader of these versions gets as a token.
@@ -140,7 +145,7 @@ pub fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u6
     let (settled, recent): (Vec<_>, Vec<_>) =
         gone.iter().partition(|version| known.collected.contains(version.dot));
     for version in settled {
-        out = out.minus(&replaces(version).intersection(known.collected));
+        out = out.minus(&dispensable(&replaces(version), known));
     }
     // Nodes would otherwise take these versions for collected, too.
     recent.into_iter().for_each(|version| out.union(&replaces(version)));

@@ -26,7 +26,8 @@
 //! A tombstone that the peer has not seen stays, because a delete restores nothing.
 //!
 //! The peer postpones its own collection for at most five minutes. If it then collects only what the stale
-//! member had seen, the verdicts stay valid and the resync goes on. Otherwise it starts again.
+//! member had seen, the verdicts stay valid and the resync goes on. Otherwise it starts again, as it does
+//! if the peer loses its disk.
 //!
 //! Both sides of a network partition may remove each other, and collect alone. Each side then resyncs from
 //! the other, and the halves merge, as the scenario `split_by_force` tests. So a side that goes on alone
@@ -50,7 +51,7 @@ use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::{merge, siblings};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence::{self, Copied, Weighed, Weighing};
-use crate::protocol::gc::handshake::{Handshakes, accounts_for_cut};
+use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{
@@ -510,9 +511,7 @@ impl Resync {
 }
 
 impl Running {
-    /// Continues with the peer's new handshake id if the peer has garbage-collected only what this node had seen
-    /// before. The verdicts so far then remain valid, because the peer has removed no version that this node had not
-    /// seen. Returns whether the resync is still valid.
+    /// Continues with the peer's new handshake id if the peer can still decide. Returns whether the resync is still valid.
     fn follow(&mut self, cx: &mut Context<impl Storage>, handshakes: &Handshakes) -> bool {
         let Some(handshake_id) = handshakes.handshake_id_of(&self.peer) else { return false };
         if handshake_id == self.handshake_id {
@@ -521,7 +520,7 @@ impl Running {
         match handshakes.collected_by(&self.peer) {
             // The peer's set of garbage-collected dots has not arrived completely yet.
             None => true,
-            Some(collected) if accounts_for_cut(cx.replica.seen(), &self.collected, collected) => {
+            Some(collected) if handshakes.stays_reference(&cx.replica, &self.peer, &self.collected) => {
                 self.handshake_id = handshake_id;
                 self.collected = collected.clone();
                 cx.out.count("resyncs_continued", 1);

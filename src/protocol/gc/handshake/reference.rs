@@ -47,6 +47,15 @@ impl Handshakes {
         None
     }
 
+    /// Whether a resync can go on that began when the peer had the GC cut `began`. The verdicts so far remain valid if the peer
+    /// has since garbage-collected only what this node had seen. A peer with a new disk has a smaller cut, or is unsure.
+    pub(crate) fn stays_reference(&self, replica: &Replica, peer: &NodeId, began: &DotSet) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        let Some(theirs @ PeerState { collected: Some(cut), .. }) = theirs else { return false };
+        let knows_enough = cut.includes(began) && theirs.is_sure(replica);
+        knows_enough && accounts_for_cut(replica.seen(), began, cut)
+    }
+
     /// The reachable peers that require a resync, the best first.
     fn ahead(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
         if !self.by_peer.values().any(|handshake| handshake.is_behind) {
