@@ -270,6 +270,7 @@ impl Oracle {
             Message::ReadReply(ReadReply { entries, .. }) | Message::Repair(Repair { entries }) => {
                 self.observe_entries(at, from, entries);
             }
+            Message::Evidence(part) => self.facts.note_evidence(&part.keys),
             Message::VoteRequest(request) => {
                 self.tally.add(CountedEvent::VoteRequest);
                 if self.judges(&request.key) {
@@ -287,7 +288,6 @@ impl Oracle {
             | Message::GcWatermarksRequest(_)
             | Message::GcWatermarks(_)
             | Message::EvidenceRequest(_)
-            | Message::Evidence(_)
             | Message::ResyncCheck(_)
             | Message::ResyncVerdicts(_)
             | Message::Partition(_)

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use reknit::model::{Dot, DotSet, Key, Stamp, Version, VersionId, WallTime};
+use reknit::storage::rows::CHUNKS;
 
 use super::no_invention::{KeyOperation, SubmittedWrites};
 use super::rank::VersionRank;
@@ -116,6 +117,8 @@ pub struct Facts {
     pub(crate) fastest_clock: Option<WallTime>,
     /// The GC cuts of disks that were replaced. A resync may have copied the evidence of their deletes, and not the cut.
     pub(crate) lost_cuts: DotSet,
+    /// The tombstones whose evidence a resync has copied. One that was replaced while it waited for its removal is in no GC cut.
+    evidenced: DotSet,
     node_names: Vec<String>,
     nodes: Vec<NodeFacts>,
     key_numbers: BTreeMap<Key, KeyNo>,
@@ -302,11 +305,27 @@ impl Facts {
         let is_collected = |version: &VersionNo| {
             // The only replica of a partition sends no messages, so only a reply may have shown the deadline.
             let dot = self.version(*version).dot;
-            self.hides(*version) && (collected.contains(dot) || self.lost_cuts.contains(dot))
+            self.hides(*version)
+                && [collected, &self.lost_cuts, &self.evidenced].iter().any(|gone| gone.contains(dot))
         };
         let gone = self.keys[key.0].versions.iter().copied().filter(is_collected);
         let all: Vec<VersionNo> = found.into_iter().chain(gone).collect();
         self.greatest(&all)
+    }
+
+    /// A node has sent these hashes of keys and timestamps of deletes. Only those of known tombstones count.
+    pub(crate) fn note_evidence(&mut self, deletes: &[(u64, Stamp)]) {
+        for key in &self.keys {
+            let Ok(found) = deletes.binary_search_by_key(&evidence_hash(&key.key), |(hash, _)| *hash) else {
+                continue;
+            };
+            let Stamp { millis, counter } = deletes[found].1;
+            for version in key.versions.iter().map(|version| &self.versions[version.0]) {
+                if version.rank.tombstone && version.rank.stamp == (millis, counter) {
+                    self.evidenced.insert(version.dot);
+                }
+            }
+        }
     }
 
     /// Forgets everything about the disk of `node`, which was replaced.
@@ -396,3 +415,8 @@ impl Floor {
 
 #[doc(hidden)]
 pub use crate::old_names::paths::check_facts::*;
+
+/// The hash by which messages with evidence name a key.
+pub(crate) fn evidence_hash(key: &Key) -> u64 {
+    xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(CHUNKS.trailing_zeros())
+}

@@ -13,6 +13,7 @@
 //! version x k=blue @10 a1       version x exists, but no client wrote it; also votes=2 winner=b1 joined=98
 //! push a a1 a2                  node a sends these versions
 //! durable a a1                  node a sends that it has these versions; also pull
+//! evidence a a2                 node a sends evidence of a delete with the key and timestamp of a2
 //! holds a: a1 b1                these are all records of node a
 //! wipe a: ; b: b1               the disk of a is replaced by an empty one; b holds this
 //! clocks 100 0                  clocks are up to 100 ms behind and 0 ms ahead of true time
@@ -31,11 +32,12 @@ use reknit::model::{
 };
 use reknit::node::{Event, Level};
 use reknit::protocol::gc::dot_digest::DotDigest;
-use reknit::protocol::wire::message::{Durable, Pull, Push, Selection};
+use reknit::protocol::wire::message::{Durable, Evidence, Pull, Push, Selection};
 use reknit::protocol::{DotSet, Message};
 
 use super::{OpId, Oracle};
 use crate::check::clock::ClockBounds;
+use crate::check::facts::evidence_hash;
 use crate::check::{Dump, Phase};
 
 /// An oracle after these observations.
@@ -74,6 +76,13 @@ impl ObservationReader {
             "holds" => {
                 let (node, records) = self.disk(rest);
                 self.oracle.dumped(self.at, &node, &records);
+            }
+            "evidence" => {
+                let (node, name) = rest.split_once(' ').unwrap();
+                let Entry { key, version } = &self.versions[name];
+                let (keys, never) = (vec![(evidence_hash(key), version.stamp)], Stamp::default());
+                let part = Evidence { nonce: 1, keys, is_last: true, unrecorded: never, dropped: never };
+                self.oracle.sent(self.at, node, &Message::Evidence(part));
             }
             "wipe" => {
                 let mut disks = rest.split(';').map(|disk| self.disk(disk)).collect::<Vec<_>>();

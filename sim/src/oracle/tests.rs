@@ -199,6 +199,15 @@ fn a_node_must_hold_the_versions_that_its_pull_request_lists_as_seen() {
     violates(&format!("{writes} end b: a2 ; c:"), &["CONV", "ORD"]);
 }
 
+#[test]
+fn only_evidence_of_a_later_delete_of_the_key_excuses_a_missing_write() {
+    let writes = "delete b k @9 b1\n put a k=red @10 a1\n delete b k @11 b2\n put b k=blue @12 b3\n delete c other @11 c1\n";
+    passes(&format!("{writes} evidence b b2\n holds a:"));
+    for evidence in ["", "evidence b b1", "evidence b b3", "evidence b c1"] {
+        violates(&format!("{writes} {evidence}\n holds a:"), &["DUR"]);
+    }
+}
+
 // NORES
 
 #[test]
