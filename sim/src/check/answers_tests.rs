@@ -174,3 +174,14 @@ fn a_new_node_may_lack_a_key_only_if_a_replica_that_it_can_copy_from_lacks_it() 
     assert!(is_certain("filling quorum | k=red | filling quorum k=red"));
     assert!(!is_certain("filling | k=red | filling quorum"));
 }
+
+#[test]
+fn a_key_is_owed_only_while_a_member_has_it() {
+    let is_owed = |disks: &str, former: &[usize]| {
+        let census = Census { former: former.iter().copied().collect(), ..census(disks) };
+        census.owed_row(&key("k")).is_some()
+    };
+    assert!(is_owed("filling | filling | k=red", &[]));
+    assert!(is_owed("filling | k=red | k=red", &[2]));
+    assert!(!is_owed("filling | filling | k=red", &[2]));
+}

@@ -69,6 +69,8 @@ pub(crate) struct Census {
     pub replicas: Vec<CountedReplica>,
     /// By node, the rules by which the rows of its disk are divided.
     pub rules: BTreeMap<usize, Placement>,
+    /// The nodes that have left or were removed. A key that only their disks have is gone from the cluster.
+    pub former: BTreeSet<usize>,
 }
 
 impl Census {
@@ -139,7 +141,8 @@ impl Census {
         let mut sources = complete().chain(self.replicas.iter().filter(is_source));
         let is_everywhere = sources.all(has_key) || owed == Some(first.versions());
         let is_agreed = first.is_sound() && records.all(|record| record == first);
-        (is_agreed && is_everywhere && complete().any(has_key)).then(|| first.versions())
+        let is_kept = complete().any(|one| has_key(one) && !self.former.contains(&one.node));
+        (is_agreed && is_everywhere && is_kept).then(|| first.versions())
     }
 
     /// The versions of a key that the node must have once it has copied its data, from whichever source.

@@ -142,6 +142,11 @@ impl Harness {
             let is_other =
                 |other: &usize| *other != node && self.nodes[*other].power != NodePower::NeverStarted;
             (0..self.nodes.len()).filter(is_other).for_each(|other| add(&mut census, other));
+            let is_former = |other: &usize| {
+                let other = &self.nodes[*other];
+                other.power == NodePower::Left || other.is_removed && other.copy.is_none()
+            };
+            census.former = (0..self.nodes.len()).filter(is_other).filter(is_former).collect();
         }
         census
     }
