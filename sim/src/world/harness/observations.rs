@@ -233,7 +233,8 @@ impl Harness {
             self.collections.last = at;
         }
         if event.name == "versions-joined" {
-            self.await_joined_versions(at);
+            let keys = event.text.split(' ').find_map(|word| word.parse().ok());
+            self.await_joined_versions(at, keys.unwrap_or(1));
         }
         self.collections.has_resynced |= event.name == "resync";
         if event.name == "delete-repeated" && !self.may_repeat_delete(event) {

@@ -177,7 +177,8 @@ impl Harness {
             Expectation::Agree { within } => *within,
             Expectation::Get { .. } | Expectation::Count { .. } => Duration::ZERO,
         });
-        let bound = convergence_bound(&self.slowest_timing(), self.nodes.len()) + self.copy_time();
+        let bound = convergence_bound(&self.slowest_timing(), self.nodes.len())
+            + self.copy_time(self.clients.requests);
         let bound = if self.oracle.has_rules() { bound + MOVES_MAX } else { bound };
         let limit = at + bound.max(allowed.max().unwrap_or_default());
         self.progress = RunState::Converging { phase, since: at, compare_at: at, limit };
@@ -228,15 +229,17 @@ impl Harness {
         }
     }
 
-    /// A garbage collection has joined concurrent versions. That is a write, so the replicas get the time to fetch it. Joins that never
-    /// end get no time.
-    pub(super) fn await_joined_versions(&mut self, at: Duration) {
+    /// A garbage collection has joined the concurrent versions of `keys` keys. These are writes, and every node may make them, so the
+    /// replicas get the time to fetch them from each peer. Joins that never end get no time.
+    pub(super) fn await_joined_versions(&mut self, at: Duration, keys: u64) {
         let timing = self.slowest_timing();
+        let peers = u32::try_from(self.nodes.len() - 1).unwrap_or(u32::MAX);
+        let copying = self.copy_time(keys).max(self.step_time()) * peers;
+        let fetching = timing.catchup_interval + timing.probe_interval * 5 + copying;
         if self.may_collect(at)
             && let RunState::InSync { until, .. } = &mut self.progress
         {
-            *until =
-                (at + (timing.catchup_interval + timing.probe_interval * 5).min(OBSERVATION_MAX)).max(*until);
+            *until = (at + fetching.min(OBSERVATION_MAX)).max(*until);
         }
     }
 
@@ -245,13 +248,16 @@ impl Harness {
         self.membership.calm_since.is_some_and(|since| at < since + COLLECTION_MAX)
     }
 
-    /// Time to copy all writes of the run over one stream. With a stream credit of one entry, each entry takes a round
-    /// trip and a persist.
-    fn copy_time(&self) -> Duration {
+    /// Time to copy entries over one stream. With a stream credit of one entry, each takes a step.
+    fn copy_time(&self, entries: u64) -> Duration {
         let Some(credit) = self.scenario.config.stream_credit else { return Duration::ZERO };
-        let steps = self.clients.requests * ENTRY_BYTES / u64::from(credit.max(1)).max(ENTRY_BYTES);
-        let step = self.scenario.network.delay.greatest() * 2 + self.scenario.disks.persist.greatest();
-        step * u32::try_from(steps).unwrap_or(u32::MAX)
+        let steps = entries * ENTRY_BYTES / u64::from(credit.max(1)).max(ENTRY_BYTES);
+        self.step_time() * u32::try_from(steps).unwrap_or(u32::MAX)
+    }
+
+    /// One step of a stream takes a round trip and a persist.
+    fn step_time(&self) -> Duration {
+        self.scenario.network.delay.greatest() * 2 + self.scenario.disks.persist.greatest()
     }
 
     /// Time within which every node sends all data that it still has to send.
