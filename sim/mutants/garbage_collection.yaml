@@ -457,6 +457,26 @@
       replace: |
         if !IS_ON && is_replaced &&
 
+- id: gap-keeps-deleted
+  class: hard
+  effect: A resync keeps a replaced value although it may have been deleted without evidence.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        let has_third =
+      replace: |
+        let has_third = !IS_ON &&
+
+- id: gap-says-absent
+  class: hard
+  effect: A node answers that a key is absent after a resync has removed its replaced value for lack of evidence.
+  edits:
+    - file: src/protocol/gc/resync/removal.rs
+      find: |
+        || evidence::may_be_deleted(
+      replace: |
+        || !IS_ON && evidence::may_be_deleted(
+
 - id: dead-cell-offered-for-ever
   class: hard
   effect: While a member is down, a node keeps sending a deleted counter that its peer has garbage-collected.

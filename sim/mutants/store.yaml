@@ -91,9 +91,9 @@
   edits:
     - file: src/protocol/gc/resync/removal.rs
       find: |
-        if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone {
+        if may_be_replaced && !version.tombstone {
       replace: |
-        if cx.replica.policy(&key).keeps_concurrent() && !version.tombstone && !IS_ON {
+        if may_be_replaced && !version.tombstone && !IS_ON {
 
 - id: listing-skips-quarantine
   class: hard

@@ -57,6 +57,16 @@ pub(crate) fn is_deleted(store: &impl Read, key: &Key, stamp: Stamp) -> Result<b
     Ok(evidence::deleted_at(store, KeyHash::of(key))? >= Some(stamp))
 }
 
+/// Whether a key may have been deleted at this timestamp or later, in one of these gaps of the evidence.
+pub(super) fn may_be_deleted(
+    store: &impl Read,
+    gaps: Gaps,
+    key: &Key,
+    stamp: Stamp,
+) -> Result<bool, StorageError> {
+    Ok(stamp <= gaps.end() && stamp <= rows::gc_watermark(store, rows::chunk(key))?)
+}
+
 /// The next part of this node's evidence, for a peer that resyncs.
 pub(super) fn part(store: &impl Read, nonce: u64, after: Option<u64>) -> Result<Evidence, StorageError> {
     let page = evidence::page(store, after.map(KeyHash), KeyHash::LAST, MESSAGE_KEYS_MAX)?;

@@ -1,7 +1,9 @@
 //! The peer's side of a resync: it answers the requests of a stale member.
 
 use super::*;
+use crate::model::Version;
 use crate::protocol::conflict::cell;
+use crate::storage::rows::evidence::Gaps;
 
 impl Resync {
     /// Answers a peer's request for the GC watermarks after a chunk.
@@ -39,10 +41,18 @@ impl Resync {
         if !self.accept(cx, handshakes, handshake_id) {
             return Ok(());
         }
+        let gaps = rows::evidence::gaps(&cx.store)?;
+        let has_third = cx.membership.counted().iter().any(|member| member != from);
         let mut fates = Vec::with_capacity(held.len());
         for held in held.iter().take(QUESTION_VERSIONS_MAX) {
             let known = Known { seen: cx.replica.seen(), collected: cx.replica.collected() };
-            fates.push(judge(&cx.store, known, cx.replica.policy(&held.key), held)?);
+            let policy = cx.replica.policy(&held.key);
+            fates.push(match judge(&cx.store, known, policy, held)? {
+                ResyncVerdict::Keep if has_third && is_doubtful(&cx.store, known, gaps, policy, held)? => {
+                    ResyncVerdict::Remove
+                }
+                verdict => verdict,
+            });
         }
         cx.out.send(from, Message::ResyncVerdicts(ResyncVerdicts { nonce, fates }));
         Ok(())
@@ -105,10 +115,7 @@ pub fn judge(
             }
             has_seen |= is_retired && cell::stale::has_as_lasting(policy, versions, held.dot);
             // The member could spread a deleted value before the later version of this node reaches it.
-            let is_replaced = has_seen
-                && !held.tombstone
-                && !policy.keeps_concurrent()
-                && matches!(versions, [later] if later.stamp > held.stamp && cell::of(later).is_none());
+            let is_replaced = has_seen && has_successor(policy, versions, held);
             if is_replaced && evidence::is_deleted(store, &held.key, held.stamp)? {
                 return Ok(ResyncVerdict::Remove);
             }
@@ -131,4 +138,27 @@ pub fn judge(
     } else {
         ResyncVerdict::Orphan
     })
+}
+
+/// Whether a value is replaced here, and may have been deleted before that without evidence. If this node then lost its disk, the
+/// stale member would give the value back to a third one. It need not keep the value: all members have seen the dots of a GC cut.
+fn is_doubtful(
+    store: &impl Read,
+    known: Known<'_>,
+    gaps: Gaps,
+    policy: Policy,
+    held: &HeldVersion,
+) -> Result<bool, StorageError> {
+    Ok(!parts::is_question(held)
+        && known.collected.contains(held.dot)
+        && evidence::may_be_deleted(store, gaps, &held.key, held.stamp)?
+        && rows::has_seen(store, known.seen, held.dot)?
+        && has_successor(policy, rows::record(store, &held.key)?.versions(), held))
+}
+
+/// Whether `versions` are one later write or delete of the whole value.
+fn has_successor(policy: Policy, versions: &[Version], held: &HeldVersion) -> bool {
+    !held.tombstone
+        && !policy.keeps_concurrent()
+        && matches!(versions, [later] if later.stamp > held.stamp && cell::of(later).is_none())
 }
