@@ -477,6 +477,16 @@
       replace: |
         || !IS_ON && evidence::may_be_deleted(
 
+- id: gap-imports-deleted
+  class: hard
+  effect: A node that has not caught up imports a value that was deleted without evidence.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        || evidence::may_be_deleted(
+      replace: |
+        || !IS_ON && evidence::may_be_deleted(
+
 - id: dead-cell-offered-for-ever
   class: hard
   effect: While a member is down, a node keeps sending a deleted counter that its peer has garbage-collected.

@@ -218,9 +218,9 @@
   edits:
     - file: src/node/clients.rs
       find: |
-        if self.may_restore_replaced(entries) {
+        if self.may_restore_replaced(entries)? {
       replace: |
-        if !IS_ON && self.may_restore_replaced(entries) {
+        if !IS_ON && self.may_restore_replaced(entries)? {
 
 - id: lost-version-counts-as-received
   class: hard

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use super::Node;
 use crate::model::{Ack, DotSet, Entry, Key, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::pull::Filling;
 use crate::storage::rows::{self, Record};
@@ -211,15 +212,28 @@ impl<S: Storage> Node<S> {
 
     /// Whether an import of these entries has to wait until this node has caught up. A write no longer names the
     /// garbage-collected dots that it replaces, so only `seen` keeps such a version from returning beside its successor.
-    pub(super) fn may_restore_replaced(&mut self, entries: &[Entry]) -> bool {
+    /// The same holds for a value whose delete has left no evidence.
+    pub(super) fn may_restore_replaced(&mut self, entries: &[Entry]) -> Result<bool, StorageError> {
         let (replica, is_resyncing) = (&self.cx.replica, self.resync.is_running());
-        let is_in_doubt = |Entry { key, version }: &Entry| {
+        let is_unknown = |Entry { version, .. }: &&Entry| {
             (is_resyncing || replica.collected().contains(version.dot))
                 && !replica.seen().contains(version.dot)
-                && replica.policy(key).keeps_concurrent()
         };
-        entries.iter().any(is_in_doubt)
-            && (is_resyncing || self.may_lack_keys() || !self.has_all_of_a_counted_peer())
+        let unknown: Vec<&Entry> = entries.iter().filter(is_unknown).collect();
+        if unknown.is_empty() {
+            return Ok(false);
+        }
+        let mut gaps = rows::evidence::gaps(&self.cx.store)?;
+        if is_resyncing {
+            // The gaps of the peer are stored only at the end.
+            gaps.unrecorded = rows::evidence::latest_collected(&self.cx.store)?;
+        }
+        let mut is_in_doubt = false;
+        for Entry { key, version } in unknown {
+            is_in_doubt |= replica.policy(key).keeps_concurrent()
+                || evidence::may_be_deleted(&self.cx.store, gaps, key, version.stamp)?;
+        }
+        Ok(is_in_doubt && (is_resyncing || self.may_lack_keys() || !self.has_all_of_a_counted_peer()))
     }
 
     /// Ends the time after a resync in which keys may be missing.

@@ -230,7 +230,7 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, Reply::Refused(Refusal::Mode(mode)));
             return Ok(());
         }
-        if self.may_restore_replaced(entries) {
+        if self.may_restore_replaced(entries)? {
             self.cx.out.reply(id, Reply::Refused(Refusal::Mode(Mode::Syncing)));
             return Ok(());
         }

@@ -58,7 +58,7 @@ pub(crate) fn is_deleted(store: &impl Read, key: &Key, stamp: Stamp) -> Result<b
 }
 
 /// Whether a key may have been deleted at this timestamp or later, in one of these gaps of the evidence.
-pub(super) fn may_be_deleted(
+pub(crate) fn may_be_deleted(
     store: &impl Read,
     gaps: Gaps,
     key: &Key,
