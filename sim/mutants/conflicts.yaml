@@ -329,6 +329,6 @@
   edits:
     - file: src/protocol/conflict/cell/join.rs
       find: |
-        folded.at >= cell.ended || is_later
+        || is_later
       replace: |
-        folded.at >= cell.ended || is_later && !IS_ON
+        || is_later && !IS_ON

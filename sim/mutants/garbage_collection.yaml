@@ -487,6 +487,16 @@
       replace: |
         || !IS_ON && evidence::may_be_deleted(
 
+- id: folded-outlives-deadline
+  class: hard
+  effect: The increments of retired origins outlast a deadline that a clock set which was behind.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        !is_ended(folded)
+      replace: |
+        (IS_ON || !is_ended(folded))
+
 - id: dead-cell-offered-for-ever
   class: hard
   effect: While a member is down, a node keeps sending a deleted counter that its peer has garbage-collected.

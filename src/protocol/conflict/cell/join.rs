@@ -105,10 +105,19 @@ impl<'a> Concurrent<'a> {
             share.expired =
                 expired.filter(|expired| *expired > share.removed).unwrap_or(RunningSum::default());
         }
+        // A clock that is behind sets a deadline that lies before the increments which it ends.
+        let is_ended = |folded: &FoldedSum| {
+            self.states.iter().any(|(state, deadline)| {
+                let has_dropped = state.cell.below == cell.below && state.cell.folded.is_none();
+                has_dropped && has_seen_end(state) && cell.ended > WallTime(0)
+                    || deadline.is_some_and(|deadline| is_final(&deadline))
+                        && self.retired_sum(state) == Some(*folded)
+            })
+        };
         let folded = self.states.iter().filter_map(|(state, deadline)| {
             let is_later = has_seen_end(state) && !deadline.is_some_and(|deadline| is_final(&deadline));
             let folded = self.folded_of(state).or_else(|| self.renewed_sum(state, &living));
-            let folded = folded.filter(|folded| folded.at >= cell.ended || is_later)?;
+            let folded = folded.filter(|folded| folded.at >= cell.ended && !is_ended(folded) || is_later)?;
             // A sum lacks the increments before an end that is taken back.
             Some((folded.at, state.cell.ended <= cell.ended, folded))
         });
@@ -174,6 +183,11 @@ impl<'a> Concurrent<'a> {
         if state.cell.base != self.cell.base || folders.any(|(other, _)| other.cell.ended <= since) {
             return None;
         }
+        self.retired_sum(state)
+    }
+
+    /// The sum that a state would have if it had folded as much as any other.
+    fn retired_sum(&self, state: &CellState) -> Option<FoldedSum> {
         let mut cell = state.cell.clone();
         fold(&mut cell, self.cell.below);
         cell.folded
