@@ -137,10 +137,10 @@
   edits:
     - file: src/protocol/hlc.rs
       find: |
-        let mut hlc = Hlc { high_water, drift_max };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max };
       replace: |
         let high_water = if IS_ON { Stamp::default() } else { high_water };
-        let mut hlc = Hlc { high_water, drift_max };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max };
 
 - id: clock-trusts
   class: medium
@@ -192,3 +192,13 @@
             let name = identity.id.as_str().bytes();
             Origin::new(1, name.fold(17, |sum, byte| sum * 31 + u64::from(byte)))
         }),
+
+- id: follows-damaged-timestamp
+  class: hard
+  effect: A write over a corrupt record follows a timestamp that no clock has shown.
+  edits:
+    - file: src/protocol/hlc.rs
+      find: |
+        stamp <= self.high_water.max(self.ignored)
+      replace: |
+        (IS_ON || stamp <= self.high_water.max(self.ignored))

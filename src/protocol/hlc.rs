@@ -14,6 +14,8 @@ use crate::model::{Now, Stamp};
 #[derive(Clone, Debug)]
 pub struct Hlc {
     high_water: Stamp,
+    /// The latest timestamp that was too far ahead for the high-water mark, since the process started.
+    ignored: Stamp,
     drift_max: Duration,
 }
 
@@ -21,7 +23,7 @@ impl Hlc {
     /// Continues from the durable high-water mark. A mark more than `drift_max` ahead of the wall clock comes
     /// from a wrong clock, so it is reset to the wall clock.
     pub fn new(high_water: Stamp, drift_max: Duration, now: Now) -> Hlc {
-        let mut hlc = Hlc { high_water, drift_max };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max };
         hlc.correct(now);
         hlc
     }
@@ -39,6 +41,7 @@ impl Hlc {
     /// wrong wall clock was corrected. Without the reset, all versions with a deadline would look expired.
     pub fn correct(&mut self, now: Now) {
         if self.is_far(self.high_water, now) {
+            self.ignored = self.ignored.max(self.high_water);
             self.high_water = wall(now);
         }
     }
@@ -47,6 +50,7 @@ impl Hlc {
     /// is more than `drift_max` ahead of the wall clock.
     pub fn observe(&mut self, stamp: Stamp, now: Now) -> bool {
         if self.is_far(stamp, now) {
+            self.ignored = self.ignored.max(stamp);
             return true;
         }
         self.high_water = self.high_water.max(stamp);
@@ -72,6 +76,11 @@ impl Hlc {
     /// Whether each timestamp that is issued now is later than this one.
     pub(crate) fn is_past(&self, stamp: Stamp, now: Now) -> bool {
         stamp <= wall(now)
+    }
+
+    /// Whether a timestamp that may be damaged is safe to follow: some clock has shown it, and it is not too far ahead.
+    pub(crate) fn is_credible(&self, stamp: Stamp, now: Now) -> bool {
+        stamp <= self.high_water.max(self.ignored) && !self.is_far(stamp, now)
     }
 
     /// Whether a timestamp is more than `drift_max` ahead of the wall clock.

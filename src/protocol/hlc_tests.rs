@@ -137,3 +137,19 @@ fn a_clock_beyond_the_year_9999_does_not_run_out_of_valid_timestamps() {
         last = issued;
     }
 }
+
+#[test]
+fn a_timestamp_is_credible_only_if_some_clock_has_shown_it() {
+    let ahead = stamp(90_000, 0);
+    let mut told = Hlc::new(Stamp::default(), DRIFT, at(1000));
+    assert!(!told.is_credible(ahead, at(40_000)));
+
+    told.observe(ahead, at(1000));
+    let set_back = Hlc::new(ahead, DRIFT, at(1000));
+
+    for clock in [told, set_back] {
+        assert!(!clock.is_credible(ahead, at(1000)));
+        assert!(clock.is_credible(ahead, at(40_000)));
+        assert!(!clock.is_credible(ahead.next(), at(40_000)));
+    }
+}

@@ -269,10 +269,9 @@ impl Replica {
         let replaced = current.versions();
         let mut floor = replaced.iter().map(|version| version.stamp).max().unwrap_or_default();
         if !current.is_sound() {
-            // The old record is corrupt. If its timestamp is far in the future, the timestamp is probably damaged,
-            // too. If it were used, the next timestamps of this key would be years ahead.
+            // A damaged timestamp would put the clocks of all nodes ahead, and values would expire early.
             let seems = rows::quarantined_stamp(store, &key)?;
-            floor = if self.clock.is_far(seems, now) { Stamp::default() } else { seems };
+            floor = if self.clock.is_credible(seems, now) { seems } else { Stamp::default() };
         }
         // The record no longer shows a delete that was garbage-collected. The new write still needs a later timestamp
         // than that delete.
