@@ -473,9 +473,9 @@
   edits:
     - file: src/protocol/gc/resync/removal.rs
       find: |
-        || evidence::may_be_deleted(
+        || !evidence::is_deleted(
       replace: |
-        || !IS_ON && evidence::may_be_deleted(
+        || !IS_ON && !evidence::is_deleted(
 
 - id: gap-imports-deleted
   class: hard

@@ -77,8 +77,10 @@ impl Store {
         if let Some(number) = self.0.placement.number_of_key(key.as_bytes()) {
             return self.read_partition(number, key);
         }
-        let ((row, token), is_filling) = self.snapshot_of_keys(|disk, is_filling| {
-            Ok((self.row_with_token(disk, key, rows::record(disk, key)?)?, is_filling))
+        let ((row, token), is_filling) = self.snapshot(|disk| {
+            let record = rows::record(disk, key)?;
+            let is_filling = record == Record::Absent && rows::may_lack_keys(disk)?;
+            Ok((self.row_with_token(disk, key, record)?, is_filling))
         })?;
         match row.record {
             Record::Corrupt => (self.0.on_corrupt_read)(),

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
@@ -18,7 +18,7 @@ use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, Pend
 use crate::model::{
     Instant, Key, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime,
 };
-use crate::storage::{Read, StorageError, Table, rows};
+use crate::storage::{Read, StorageError, rows};
 
 /// Maximum time to wait for the node's reply, in addition to what the request itself allows.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -80,8 +80,6 @@ pub(super) struct StoreState {
     #[cfg(feature = "server")]
     tokens: super::tokens::Tokens,
     is_closed: watch::Sender<bool>,
-    /// Whether this node is known to have finished its first copy of the data, and can never lack keys again.
-    is_filled: AtomicBool,
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
@@ -141,7 +139,6 @@ impl StoreParts {
             #[cfg(feature = "server")]
             tokens: self.tokens,
             is_closed: watch::Sender::new(false),
-            is_filled: AtomicBool::new(false),
             expects_contact: AtomicBool::new(false),
             last_look: ArcSwapOption::empty(),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
@@ -232,27 +229,12 @@ impl Store {
         &self,
         read: impl FnOnce(&dyn Read, bool) -> Result<T, StorageError>,
     ) -> Result<T, StoreError> {
-        let is_filled = self.is_known_filled();
-        self.snapshot(|disk| read(disk, !is_filled && self.check_filling(disk)?))
-    }
-
-    /// Whether this node is known to have finished its first copy. It says nothing about a snapshot that was taken earlier.
-    pub(super) fn is_known_filled(&self) -> bool {
-        self.0.is_filled.load(Ordering::Acquire)
-    }
-
-    pub(super) fn check_filling(&self, disk: &dyn Read) -> Result<bool, StorageError> {
-        let is_filling = rows::may_lack_keys(disk)?;
-        // Only a node that has seen nothing can begin to copy, and only policies let a resync leave gaps.
-        if !is_filling && self.0.policies.is_empty() && !rows::dot_set(disk, Table::Seen)?.is_empty() {
-            self.0.is_filled.store(true, Ordering::Release);
-        }
-        Ok(is_filling)
+        self.snapshot(|disk| read(disk, rows::may_lack_keys(disk)?))
     }
 
     /// Whether this node is still copying the keys that every member holds.
     pub(crate) fn is_filling(&self) -> Result<bool, StoreError> {
-        Ok(!self.0.is_filled.load(Ordering::Acquire) && self.snapshot(|disk| self.check_filling(disk))?)
+        self.snapshot(|disk| rows::may_lack_keys(disk))
     }
 
     /// Waits until fewer than [`SCANS_MAX`] scans run.

@@ -59,10 +59,8 @@ impl Store {
     pub(crate) async fn view<T>(&self, code: impl Fn(&mut KeyTransaction<'_>) -> T) -> Result<T, StoreError> {
         let mut fetched = FetchedKeys::new();
         for _ in 0..ATTEMPTS_MAX {
-            let is_filled = self.is_known_filled();
-            let (result, end) = self.snapshot(|disk| {
-                Ok(self.run_code(TransactionSource::Disk { disk, is_filled }, &fetched, &code))
-            })?;
+            let (result, end) =
+                self.snapshot(|disk| Ok(self.run_code(TransactionSource::Disk { disk }, &fetched, &code)))?;
             match end {
                 TransactionEnd::Missing(keys) => Box::pin(self.fetch(keys, &mut fetched)).await?,
                 TransactionEnd::Failed(error) => return Err(error),

@@ -37,8 +37,8 @@ pub(super) type FetchedKeys = BTreeMap<Key, Vec<Version>>;
 pub(super) enum TransactionSource<'a> {
     /// Nowhere: writes that need no old value go straight to the node.
     Blind,
-    /// A durable snapshot, for code that only reads. `is_filled` says that it has all keys without a partition.
-    Disk { disk: &'a dyn Read, is_filled: bool },
+    /// A durable snapshot, for code that only reads.
+    Disk { disk: &'a dyn Read },
     /// The current turn of the node.
     Turn(&'a mut dyn TurnReader),
 }
@@ -315,15 +315,13 @@ impl<'a> KeyTransaction<'a> {
             TransactionSource::Blind => None,
             // A long history takes time to read, and must not delay other clients.
             TransactionSource::Disk { .. } if store.policy(key).is_history() => None,
-            TransactionSource::Disk { disk, is_filled } => {
-                match store.0.placement.number_of_key(key.as_bytes()) {
-                    Some(number) => store.placed_record(*disk, number, key)?,
-                    None => match rows::record(*disk, key)? {
-                        Record::Absent if !*is_filled && store.check_filling(*disk)? => None,
-                        record => Some(record).filter(Record::is_sound),
-                    },
-                }
-            }
+            TransactionSource::Disk { disk } => match store.0.placement.number_of_key(key.as_bytes()) {
+                Some(number) => store.placed_record(*disk, number, key)?,
+                None => match rows::record(*disk, key)? {
+                    Record::Absent if rows::may_lack_keys(*disk)? => None,
+                    record => Some(record).filter(Record::is_sound),
+                },
+            },
             TransactionSource::Turn(reader) => {
                 reader.versions(key).map(|versions| match versions.is_empty() {
                     true => Record::Absent,

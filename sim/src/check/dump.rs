@@ -24,6 +24,8 @@ pub struct Dump {
     pub(super) orphans: Vec<(Key, Version)>,
     /// Whether a node that starts with this disk continues a bootstrap.
     pub(crate) is_filling: bool,
+    /// Whether its node calls no key absent, during a bootstrap or after a resync.
+    pub(crate) may_lack_keys: bool,
     /// The partitions of a disk with placement rules. The other fields then concern the keys without a rule.
     pub(crate) placed: Option<Box<PlacedDisk>>,
 }
@@ -44,6 +46,7 @@ impl Dump {
             orphaned: self.orphaned.clone(),
             orphans: self.orphans.iter().filter(|(key, _)| is_kept(key)).cloned().collect(),
             is_filling: self.is_filling,
+            may_lack_keys: self.may_lack_keys,
             placed: None,
         }
     }
@@ -107,6 +110,7 @@ fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     let orphans = rows::orphans(store, None, usize::MAX)?.into_iter().filter_map(|(_, entry)| entry);
     dump.orphans = orphans.map(|entry| (entry.key, entry.version)).collect();
     dump.is_filling = rows::is_filling(store)?;
+    dump.may_lack_keys = rows::may_lack_keys(store)?;
     Ok(dump)
 }
 

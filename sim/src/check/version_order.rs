@@ -1,5 +1,6 @@
 //! ORD: a node replaces a version only by one that beats it, and all nodes end with the greatest one.
 
+use super::dump::Dump;
 use super::facts::{Facts, Floor, KeyNo, NodeNo, VersionNo};
 use super::{durability, no_resurrection, promises};
 
@@ -9,6 +10,16 @@ pub struct Regression {
     pub code: &'static str,
     /// The expected version. A version that beats it would also be accepted.
     pub missing: VersionNo,
+}
+
+/// Whether a node may hold nothing for now: it calls no key absent, and a version that beats `floor` is in its GC cut, so
+/// all members have seen that one. The floor applies again once the node has caught up.
+pub(crate) fn awaits_successor(facts: &Facts, key: KeyNo, floor: Floor, records: &Dump) -> bool {
+    let is_successor = |&other: &VersionNo| {
+        floor.top.is_some_and(|top| facts.rank(top).loses_to(facts.rank(other)))
+            && records.collected.contains(facts.version(other).dot)
+    };
+    records.may_lack_keys && facts.key(key).versions.iter().any(is_successor)
 }
 
 /// Checks that `found` is `floor` or a version that beats it, and names the gravest violation.

@@ -239,6 +239,9 @@ impl Oracle {
         let found = self.observe_records(sighting, records);
         for (key, floor) in self.facts.key_numbers().zip(before) {
             let version = found.get(&key).and_then(|versions| self.facts.greatest(versions));
+            if version.is_none() && version_order::awaits_successor(&self.facts, key, floor, records) {
+                continue;
+            }
             let version = self.facts.with_collected(key, version, &records.collected);
             let writer = Some(sighting.node);
             if let Some(regression) = version_order::regression(&self.facts, key, version, floor, writer) {

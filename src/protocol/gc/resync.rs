@@ -14,8 +14,8 @@
 //!
 //! A cell contains older values and increments. The node asks about these `parts` one by one.
 //!
-//! Only a resync removes a version from a node because a peer does not have it. Under policies other than `lww`, and in the gaps of the
-//! evidence, it also removes values that the peer has replaced. The node then calls no key absent until it has caught up with a peer.
+//! Only a resync removes a version from a node because a peer does not have it. It may also remove values that the peer has
+//! replaced. Unless the evidence shows a delete under `lww`, the node then calls no key absent until it has caught up with a peer.
 //!
 //! The verdicts are only stored at first, so an interrupted resync has removed nothing. After the last one, a single turn
 //! adds the peer's GC cut to `collected` and makes them binding. The node then carries them out.

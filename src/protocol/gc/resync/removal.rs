@@ -7,7 +7,6 @@ use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
-use crate::storage::rows::evidence::Gaps;
 use crate::storage::rows::verdicts::{self, ResyncFate};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Storage, StorageError};
@@ -44,11 +43,10 @@ impl Removal {
         level: ClusterLevel,
     ) -> Result<bool, StorageError> {
         let (mut versions, gone) = (0, self.removed + self.orphaned);
-        let gaps = rows::evidence::gaps(&cx.store)?;
         while versions < TURN_VERSIONS_MAX || level < ClusterLevel::THIRD {
             let Some(page) = verdicts::take_page(&mut cx.store)? else { break };
             versions += page.len();
-            page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, level, gaps, dot, fate))?;
+            page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, level, dot, fate))?;
         }
         if self.removed + self.orphaned > gone {
             // A client that follows the changes may have received these versions.
@@ -79,7 +77,6 @@ impl Removal {
         &mut self,
         cx: &mut Context<impl Storage>,
         level: ClusterLevel,
-        gaps: Gaps,
         dot: Dot,
         fate: ResyncFate,
     ) -> Result<(), StorageError> {
@@ -111,7 +108,7 @@ impl Removal {
                 }
                 // In these cases, the peer gives the same verdict for a value that it has replaced.
                 let may_be_replaced = cx.replica.policy(&key).keeps_concurrent()
-                    || evidence::may_be_deleted(&cx.store, gaps, &key, version.stamp)?;
+                    || !evidence::is_deleted(&cx.store, &key, version.stamp)?;
                 if may_be_replaced && !version.tombstone {
                     let mut batch = Batch::default();
                     rows::put_refilling(&mut batch, true);
