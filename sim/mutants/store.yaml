@@ -107,13 +107,29 @@
 
 - id: filled-by-any-row
   class: hard
-  effect: A new node that has adopted retired origins, and is asked before its copy begins, answers as if it had all keys.
+  effect: A node that has once listed its keys answers as if it had all of them, also during a later copy or after a resync.
   edits:
     - file: src/store/state.rs
       find: |
-        !rows::dot_set(disk, Table::Seen)?.is_empty()
+        pub expects_contact: AtomicBool,
       replace: |
-        (IS_ON && disk.get(Table::Seen, b"")?.is_some() || !rows::dot_set(disk, Table::Seen)?.is_empty())
+        pub expects_contact: AtomicBool,
+        is_filled: AtomicBool,
+    - file: src/store/state.rs
+      find: |
+        expects_contact: AtomicBool::new(false),
+      replace: |
+        expects_contact: AtomicBool::new(false),
+        is_filled: AtomicBool::new(false),
+    - file: src/store/state.rs
+      find: |
+        read(disk, rows::may_lack_keys(disk)?)
+      replace: |
+        {
+            let may_lack = rows::may_lack_keys(disk)?;
+            let was_filled = self.0.is_filled.fetch_or(!may_lack, std::sync::atomic::Ordering::AcqRel);
+            read(disk, may_lack && !(IS_ON && was_filled))
+        }
 
 - id: orphan-counts-as-received
   class: hard
