@@ -292,3 +292,13 @@
         if merge::expires_beside_later(
       replace: |
         if !IS_ON && merge::expires_beside_later(
+
+- id: retired-loss-leaves-no-gap
+  class: hard
+  effect: A node that has copied a retired origin ends the quarantine of one of its versions without a repair.
+  edits:
+    - file: src/protocol/replica/seen.rs
+      find: |
+        ranges.insert(dot);
+      replace: |
+        if !IS_ON { ranges.insert(dot); }

@@ -68,7 +68,10 @@ impl Replica {
     pub fn uncover(&mut self, store: &impl Read, dot: Dot) -> Result<(), StorageError> {
         let (retired, generation) = (self.seen.retired(), dot.origin.generation());
         if generation < retired.below {
-            self.seen.restore(generation, &rows::retired_ranges(store, retired.below)?);
+            let mut ranges = rows::retired_ranges(store, retired.below)?;
+            // Copied or pruned ranges may lack the dot. Its loss must still change the digest, or it would count as repaired.
+            ranges.insert(dot);
+            self.seen.restore(generation, &ranges);
             self.has_retired = true;
         }
         self.seen.remove(dot);
