@@ -22,7 +22,7 @@ use super::lexer::{SyntaxError, words};
 use super::tree::{self, Tree};
 use super::{ClockModel, Clocks, Disks, Draw, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload};
 use crate::old_names::words as old_words;
-use crate::suggest::instead;
+use crate::suggest::{closest, instead};
 
 /// Maximum size of a scenario file.
 pub const SOURCE_BYTES_MAX: usize = 16 << 20;
@@ -102,8 +102,9 @@ fn find(name: &str) -> Result<PathBuf, ScenarioError> {
     }
     names.sort();
     names.dedup();
-    let known = instead(name, names.iter().map(String::as_str));
-    Err(about_file(name, format!("no such file, and no such scenario in scenarios/; {known}")))
+    let near = closest(name, names.iter().map(String::as_str));
+    let hint = near.map_or(String::new(), |near| format!("; did you mean '{near}'?"));
+    Err(about_file(name, format!("no such file, and no such scenario in scenarios/{hint}")))
 }
 
 /// Names of all shipped scenarios.

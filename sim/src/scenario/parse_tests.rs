@@ -518,7 +518,7 @@ fn files_without_a_cluster_and_invalid_yaml_are_refused() {
 fn an_unknown_scenario_name_is_reported_with_a_suggestion() {
     let error = load("rejoin_stael").expect_err("no such scenario").to_string();
     assert!(error.starts_with("rejoin_stael: no such file"), "{error}");
-    assert!(error.contains("did you mean 'rejoin_stale'?"), "{error}");
+    assert!(error.ends_with("did you mean 'rejoin_stale'?"), "{error}");
 }
 
 #[test]
