@@ -259,3 +259,38 @@
         self.sources().any(may_know_more)
       replace: |
         !IS_ON && self.sources().any(may_know_more)
+
+- id: copy-founds-unheard
+  class: hard
+  effect: A node that is still copying founds the quorum before it has heard what each member has.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        self.may_lack_keys() && self.awaits_all_members()
+      replace: |
+        self.may_lack_keys()
+            && self.awaits_all_members()
+            && (!IS_ON || self.sources().any(|peer| self.handshakes.is_ahead(&self.cx, &peer)))
+
+- id: split-copy-ends-by-old-state
+  class: hard
+  effect: After new rules, a replica ends its copy because it has all that another had before that one finished.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
+      replace: |
+        !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
+            && !holders.iter().any(|peer| {
+                IS_ON && has_all(peer) && membership.member(peer).is_some_and(|it| it.mode != Mode::Syncing)
+            })
+
+- id: ownerless-copy-stalls
+  class: hard
+  effect: The unfinished replica of a partition without owners is neither filled nor dropped.
+  edits:
+    - file: src/partitioned/mod.rs
+      find: |
+        || has_no_owner;
+      replace: |
+        || !IS_ON && has_no_owner;

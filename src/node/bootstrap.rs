@@ -12,7 +12,7 @@
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{Ack, DotSet, Entry, Key, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Ack, Entry, Key, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::pull::Filling;
@@ -149,7 +149,8 @@ impl<S: Storage> Node<S> {
     }
 
     /// Whether this is a replica of a partition without a quorum, and another node may have keys that it lacks. After new
-    /// rules, no replica counts yet, and some may be unfinished copies. It needs all data of a finished one, or else of all.
+    /// rules, no replica counts yet, and some may be unfinished copies. A finished one founds the quorum. Until
+    /// then, this one needs the data of all: the known state of a peer may be from before that peer finished.
     fn awaits_complete_source(&self) -> bool {
         if !self.settings.is_partition || !self.counted_peers().is_empty() {
             return false;
@@ -157,13 +158,8 @@ impl<S: Storage> Node<S> {
         let Some(holders) = self.handshakes.holders() else { return true };
         let (membership, seen) = (&self.cx.membership, self.cx.replica.seen());
         let has_all = |peer| self.handshakes.is_open(peer) && self.handshakes.apart(peer, seen).1 == 0;
-        let is_finished = |peer| {
-            membership.member(peer).is_some_and(|member| member.mode != Mode::Syncing)
-                && self.handshakes.apart(peer, &DotSet::default()).1 > 0
-        };
         let is_apart = |peer| membership.member(peer).is_some() && !membership.takes_data_from(peer);
-        !holders.iter().any(|peer| has_all(peer) && is_finished(peer))
-            && !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
+        !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
     }
 
     /// Whether no other member is in the quorum, and one may have keys that this node lacks. Any single peer may be an
@@ -178,15 +174,12 @@ impl<S: Storage> Node<S> {
     pub(super) fn doubts_absence(&self, asked: &NodeId) -> bool {
         let lead = |peer: &NodeId| self.handshakes.apart(peer, self.cx.replica.seen()).1;
         let may_know_more = |peer: NodeId| !self.handshakes.is_open(&peer) || lead(&peer) > lead(asked);
-        self.may_lack_keys() && self.awaits_all_members() && self.sources().any(may_know_more)
+        self.is_partial_copy() && self.sources().any(may_know_more)
     }
 
-    /// Whether this node is still copying without a quorum, and knows a member that has more.
+    /// Whether this node is still copying without a quorum, and a member may have more.
     pub(super) fn is_partial_copy(&self) -> bool {
-        self.may_lack_keys()
-            && !self.settings.is_partition
-            && self.cx.membership.quorum().is_empty()
-            && self.sources().any(|peer| self.handshakes.is_ahead(&self.cx, &peer))
+        self.may_lack_keys() && self.awaits_all_members()
     }
 
     /// The members from which this node takes data, reachable or not.

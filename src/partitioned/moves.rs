@@ -37,7 +37,7 @@ const UNSERVED_REASONS_MAX: usize = 3;
 /// The facts about the other nodes that a replica needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct ReplicaSurroundings {
-    owners: Vec<NodeId>,
+    pub(super) owners: Vec<NodeId>,
     seeds: Vec<Address>,
     /// The other members that have a replica, and whether each is reachable.
     is_reachable: BTreeMap<NodeId, bool>,

@@ -55,7 +55,7 @@ impl QuorumJoin {
         self.may_found = may_found;
     }
 
-    /// Sets whether this node is still copying, and knows a member that has more.
+    /// Sets whether this node is still copying, and a member may have more.
     pub(crate) fn set_partial_copy(&mut self, is_partial_copy: bool) {
         self.is_partial_copy = is_partial_copy;
     }
