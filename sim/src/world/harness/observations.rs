@@ -170,7 +170,7 @@ impl Harness {
             self.report(at, Site::Message, Some(node), finding);
         }
         if let Some(peer) = self.node_at(to) {
-            self.count_pull(at, (node.min(peer), node.max(peer), replica), message);
+            self.count_pull(at, node, peer, replica, message);
             self.follow_forwarding(at, node, peer, message);
         }
         if let Message::Handshake(handshake) = message {
@@ -196,11 +196,20 @@ impl Harness {
 
     /// Counts requests for pull streams. One right after a handshake is expected and not counted. A handshake may
     /// finish late: if its first message is lost, the sender only notices when it next has something to send.
-    fn count_pull(&mut self, at: Duration, pair: (usize, usize, PartitionId), message: &Message) {
+    fn count_pull(
+        &mut self,
+        at: Duration,
+        node: usize,
+        peer: usize,
+        replica: PartitionId,
+        message: &Message,
+    ) {
+        let pair = (node.min(peer), node.max(peer), replica);
         let message = if let Message::Data(Data { data, .. }) = message { data } else { message };
         match message {
             Message::Handshake(_) => drop(self.traffic.handshakes.insert(pair, at)),
             Message::Pull(_) => {
+                self.note_pull(at, node, replica);
                 let allowance = self.slowest_timing().probe_interval * HANDSHAKE_PROBES;
                 let handshake = self.traffic.handshakes.get(&pair);
                 let is_expected = handshake.is_some_and(|handshake| at < *handshake + allowance);

@@ -37,6 +37,8 @@ pub(super) struct CallFacts {
     resyncing: BTreeSet<(usize, PartitionId)>,
     /// By node, the rows that all complete replicas had in this epoch while the node depended on them.
     owed: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
+    /// The time at which each replica last asked for a step of a stream.
+    pulled_at: BTreeMap<(usize, PartitionId), Duration>,
     groups: Vec<EndedGroup>,
 }
 
@@ -90,9 +92,28 @@ impl Harness {
             "resync" => drop(self.calls.facts.resyncing.insert((node, replica))),
             "resynced" | "resync-left" => drop(self.calls.facts.resyncing.remove(&(node, replica))),
             "member-left" | "member-forgotten" | "partition-gaining" | "partition-lost" => {}
+            "bootstrap-finished" => return self.note_end_of_copy(node, replica),
             _ => return,
         }
         self.disturb_calls();
+    }
+
+    /// A replica asks for a step of a stream.
+    pub(in crate::world::harness) fn note_pull(&mut self, at: Duration, node: usize, replica: PartitionId) {
+        self.calls.facts.pulled_at.insert((node, replica), at);
+    }
+
+    /// A copy does not owe a key whose first write came after its last request: the last step may have been on its way.
+    fn note_end_of_copy(&mut self, node: usize, replica: PartitionId) {
+        let Some(&pulled_at) = self.calls.facts.pulled_at.get(&(node, replica)) else { return };
+        let Some(mut owed) = self.calls.facts.owed.remove(&node) else { return };
+        let (placement, timeline) = (self.placement_at(node), &self.scenario.timeline);
+        owed.retain(|key, _| {
+            let first = timeline.iter().find(|timed| leaves_value(&timed.step, key.as_bytes()).is_some());
+            placement.partition_of(key.as_bytes()) != replica
+                || first.is_none_or(|first| first.at <= pulled_at)
+        });
+        self.calls.facts.owed.insert(node, owed);
     }
 
     pub(super) fn note_start(&mut self, at: Duration, open: &OpenCall, disks: &dyn WorldDisks) -> CallStart {
@@ -163,30 +184,7 @@ impl Harness {
 
     /// For each step of the run that may change a key, whether it leaves a value for good.
     fn writes_of<'a>(&'a self, wanted: &'a [u8]) -> impl Iterator<Item = bool> + 'a {
-        self.scenario.timeline.iter().filter_map(move |timed| match &timed.step {
-            Step::Put { key, options, .. } if key == wanted => Some(options.ttl.is_none()),
-            Step::Delete { key, .. } | Step::Change { key, .. } if key == wanted => Some(false),
-            Step::Call { call, .. } => match &call.kind {
-                CallKind::Purge(prefix) => wanted.starts_with(prefix).then_some(false),
-                CallKind::Redis(commands) => {
-                    let is_wide = |name: &String| {
-                        ["FLUSH", "EVAL", "SWAP"].iter().any(|start| name.to_uppercase().starts_with(start))
-                    };
-                    let may_write = |words: &Vec<String>| {
-                        words.first().is_some_and(is_wide)
-                            || words.iter().any(|word| word.as_bytes() == wanted)
-                    };
-                    commands.iter().any(may_write).then_some(false)
-                }
-                CallKind::Increment(key, _) => (key == wanted).then_some(true),
-                kind => {
-                    let is_write = |one: &&ApplyPart| one.key == wanted && one.action != PartAction::Check;
-                    let write = operations_of(kind).iter().find(is_write)?;
-                    Some(matches!(write.action, PartAction::Put { ttl: None, .. } | PartAction::Add(_)))
-                }
-            },
-            _ => None,
-        })
+        self.scenario.timeline.iter().filter_map(move |timed| leaves_value(&timed.step, wanted))
     }
 
     /// Records and judges the answer to a call. Without `disks`, the node is off.
@@ -241,6 +239,8 @@ impl Harness {
     ) -> Option<Finding> {
         let facts = &self.calls.facts;
         let is_calm = start.epoch == facts.epoch && (open.is_final || facts.resyncing.is_empty());
+        let is_still_owed = |key| facts.owed.get(&open.node).is_some_and(|rows| rows.contains_key(key));
+        let is_calm = is_calm && start.owed.keys().all(is_still_owed);
         let after = is_calm.then(|| self.take_census(open.node, &start.scope, disks));
         let during = self.scenario.timeline.iter().filter(|timed| (start.at..=at).contains(&timed.at));
         let mut steps = during.map(|timed| &timed.step);
@@ -289,6 +289,33 @@ impl Harness {
                 && (has_all || group.is_written == Some(false))
         };
         facts.groups[..start.groups].iter().filter(is_due).find_map(|ended| ended.group.judge(listing))
+    }
+}
+
+/// Whether a step leaves a value of a key for good. `None` if it cannot change the key.
+fn leaves_value(step: &Step, wanted: &[u8]) -> Option<bool> {
+    match step {
+        Step::Put { key, options, .. } if key == wanted => Some(options.ttl.is_none()),
+        Step::Delete { key, .. } | Step::Change { key, .. } if key == wanted => Some(false),
+        Step::Call { call, .. } => match &call.kind {
+            CallKind::Purge(prefix) => wanted.starts_with(prefix).then_some(false),
+            CallKind::Redis(commands) => {
+                let is_wide = |name: &String| {
+                    ["FLUSH", "EVAL", "SWAP"].iter().any(|start| name.to_uppercase().starts_with(start))
+                };
+                let may_write = |words: &Vec<String>| {
+                    words.first().is_some_and(is_wide) || words.iter().any(|word| word.as_bytes() == wanted)
+                };
+                commands.iter().any(may_write).then_some(false)
+            }
+            CallKind::Increment(key, _) => (key == wanted).then_some(true),
+            kind => {
+                let is_write = |one: &&ApplyPart| one.key == wanted && one.action != PartAction::Check;
+                let write = operations_of(kind).iter().find(is_write)?;
+                Some(matches!(write.action, PartAction::Put { ttl: None, .. } | PartAction::Add(_)))
+            }
+        },
+        _ => None,
     }
 }
 
