@@ -112,17 +112,21 @@ impl Dag {
     }
 
     /// The checkpoints, the latest first. A transaction does not count as a checkpoint while a waiting or orphaned
-    /// patch may need one of its ancestors.
+    /// patch lacks nothing but ancestors of it. A patch that lacks another parent too makes no difference, so the truncation
+    /// of its remaining parents changes no checkpoint.
     pub fn checkpoints(&self) -> impl Iterator<Item = usize> + '_ {
         let needs = |&at: &usize| {
             let dot = self.transactions[at].dot;
             let is_open = |parent: &&Parent| self.held(parent).is_none_or(|at| self.hidden.contains_key(&at));
             let missing = self.transactions[at].parents.iter().filter(is_open);
-            missing.map(move |parent| (dot, parent.dot))
+            (dot, missing.map(|parent| parent.dot).collect())
         };
-        let needed: Vec<(Dot, Dot)> = self.hidden.keys().flat_map(needs).collect();
+        let needed: Vec<(Dot, Vec<Dot>)> = self.hidden.keys().map(needs).collect();
         let is_free = move |vector: &VersionVector| {
-            needed.iter().all(|(dot, parent)| vector.covers(*dot) || !vector.covers(*parent))
+            let is_beside = |parent: &Dot| !vector.covers(*parent);
+            needed.iter().all(|(dot, missing)| {
+                vector.covers(*dot) || missing.is_empty() || missing.iter().any(is_beside)
+            })
         };
         self.on_every_path()
             .into_iter()

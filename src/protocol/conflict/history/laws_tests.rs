@@ -327,6 +327,24 @@ proptest! {
     }
 
     #[test]
+    fn truncation_changes_no_sum_of_a_history_with_lost_transactions(
+        writes in vec(write(), 3..9),
+        mask in vec(any::<bool>(), 12),
+    ) {
+        let mut versions = part(&history(&writes), &mask);
+        let none = DotSet::default();
+        let full = Version { dot: Dot { origin: Origin(1_000), seq: 1 }, ..history(&writes).remove(0) };
+        versions.push(link(&versions, Known { seen: &none, collected: &none }, EditKind::Full, full));
+        let past = super::past(&versions);
+
+        for left in &past {
+            let stays = |version: &&Version| version.dot == *left || !past.contains(&version.dot);
+            let rest: Vec<Version> = versions.iter().filter(stays).cloned().collect();
+            prop_assert_eq!(super::past(&rest), BTreeSet::from([*left]));
+        }
+    }
+
+    #[test]
     fn the_parents_of_a_full_write_do_not_depend_on_truncation(
         writes in vec(write(), 1..7),
         beside in (vec(any::<bool>(), 12), 0_u8..6),
