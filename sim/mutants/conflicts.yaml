@@ -332,3 +332,13 @@
         || is_later
       replace: |
         || is_later && !IS_ON
+
+- id: late-clock-forgets-end
+  class: hard
+  effect: A node whose clock is behind forgets a deadline that has passed, and loses its increments after it.
+  edits:
+    - file: src/protocol/conflict/cell/join.rs
+      find: |
+        counts_on(&state.cell)
+      replace: |
+        !IS_ON && counts_on(&state.cell)

@@ -84,7 +84,8 @@ impl<'a> Concurrent<'a> {
             living = late;
         }
 
-        let is_final = |end: &WallTime| *end <= self.now && living.iter().all(|living| living.since >= *end);
+        let is_final =
+            |end: &WallTime| self.has_passed(*end) && living.iter().all(|living| living.since >= *end);
         let ends = self.states.iter().flat_map(|(state, deadline)| [Some(state.cell.ended), *deadline]);
         let ends = ends.chain(lapsed.iter().map(|lapsed| Some(lapsed.until)));
         let mut cell =
@@ -134,6 +135,14 @@ impl<'a> Concurrent<'a> {
             self.states.iter().filter(|(state, _)| takes_part(state)).map(|(state, _)| state.cell.since);
         cell.since = starts.min().unwrap_or(self.now).max(cell.ended);
         CellState { cell, value, deadline: living.iter().map(|living| living.until).max() }
+    }
+
+    /// Whether a deadline is over. On a clock that is behind, it also is if a state has counted on after it: only that
+    /// state's end tells these increments from earlier ones.
+    fn has_passed(&self, end: WallTime) -> bool {
+        let counts_on =
+            |cell: &Cell| cell.ended == end && cell.shares.iter().any(|it| it.is_live() && it.at < end);
+        end <= self.now || self.states.iter().any(|(state, _)| counts_on(&state.cell))
     }
 
     /// The states whose deadlines keep the key alive. The value of the greatest write lasts until `value_end`.
