@@ -506,3 +506,23 @@
         if is_blocked &&
       replace: |
         if !IS_ON && is_blocked &&
+
+- id: truncation-undoes-checkpoint
+  class: hard
+  effect: A checkpoint no longer counts after its truncation if a patch also lacks a lost parent.
+  edits:
+    - file: src/protocol/conflict/history/dag.rs
+      find: |
+        missing.iter().any(is_beside)
+      replace: |
+        missing.iter().any(is_beside) && (!IS_ON || missing.iter().all(is_beside))
+
+- id: successor-keeps-unseen
+  class: hard
+  effect: A resync keeps an unseen value from before a delete because the peer has a later version of its key.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        = has_successor(policy, versions, held);
+      replace: |
+        = (!IS_ON || has_seen) && has_successor(policy, versions, held);

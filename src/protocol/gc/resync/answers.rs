@@ -115,9 +115,9 @@ pub fn judge(
             }
             has_seen |= is_retired && cell::stale::has_as_lasting(policy, versions, held.dot);
             // The member could spread a deleted value before the later version of this node reaches it.
-            let is_replaced = has_seen && has_successor(policy, versions, held);
+            let is_replaced = has_successor(policy, versions, held);
             if is_replaced && evidence::is_deleted(store, &held.key, held.stamp)? {
-                return Ok(ResyncVerdict::Remove);
+                return Ok(if has_seen { ResyncVerdict::Remove } else { ResyncVerdict::Orphan });
             }
             // Another stale member may have brought the older version after a later delete was collected.
             outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces)
