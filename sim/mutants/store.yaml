@@ -302,3 +302,13 @@
         ranges.insert(dot);
       replace: |
         if !IS_ON { ranges.insert(dot); }
+
+- id: lost-overwrite-recalls-nothing
+  class: hard
+  effect: A client of the changes keeps a value after the only copy of its overwrite was lost.
+  edits:
+    - file: src/node/peers.rs
+      find: |
+        if self.may_mislead(key)?
+      replace: |
+        if !IS_ON && self.may_mislead(key)?

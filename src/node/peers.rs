@@ -4,14 +4,13 @@ use std::collections::BTreeSet;
 
 use super::Node;
 use super::buggify::RareBehavior;
-use crate::model::{Entry, Key, Member, NodeId, Origin};
-use crate::protocol::DotSet;
+use crate::model::{DotSet, Entry, Key, Member, NodeId, Origin};
 use crate::protocol::Message;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::serve;
 use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse};
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Storage, StorageError, rows};
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
@@ -235,8 +234,20 @@ impl<S: Storage> Node<S> {
             self.sessions.hurry();
             // A peer may have collected the lost version. Only a resync then tells this node what has become of it.
             self.handshakes.settle_all(cx);
+            if self.may_mislead(key)? {
+                self.cx.replica.recall_cursors(&mut self.cx.rng);
+            }
         }
         Ok(())
+    }
+
+    /// Whether the only known copy of a version is in quarantine, and a node may come to claim what that had replaced.
+    fn may_mislead(&self, key: &Key) -> Result<bool, StorageError> {
+        let lost: DotSet = rows::quarantined_dots(&self.cx.store, key)?.into_iter().collect();
+        let (peers, seen) = (self.cx.membership.counted(), self.cx.replica.seen());
+        let is_at_a_peer = |dots: &DotSet| peers.iter().any(|peer| self.handshakes.apart(peer, dots).0 == 0);
+        // A peer with a replaced value returns it, which recalls the cursors then.
+        Ok(!seen.is_empty() && !is_at_a_peer(&lost) && !is_at_a_peer(seen))
     }
 }
 

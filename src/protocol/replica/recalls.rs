@@ -1,4 +1,4 @@
-//! Recalls: a node tells the cluster that it had claimed a dot without holding its version or a later one.
+//! Recalls: a node tells the cluster that it had claimed a dot without holding its version or a later one, or may come to.
 //!
 //! Cursors of the change feed may repeat that claim at any node. A recall is the last possible dot of a new origin, and has no
 //! version. It spreads with `seen`, and every client whose cursor lacks it starts over. Earlier releases only pass it on.
