@@ -294,3 +294,33 @@
         || has_no_owner;
       replace: |
         || !IS_ON && has_no_owner;
+
+- id: split-copy-founds-alone
+  class: hard
+  effect: An unfinished copy founds the quorum of its partition while the members with all data have other rules.
+  edits:
+    - file: src/partitioned/moves.rs
+      find: |
+        others.is_empty() && may_have_all;
+      replace: |
+        others.is_empty() && (IS_ON || may_have_all);
+
+- id: late-ping-ends-copy
+  class: hard
+  effect: A node ends its first copy because of a ping from the time when its source was empty.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        !self.handshakes.has_told_empty(
+      replace: |
+        !IS_ON && !self.handshakes.has_told_empty(
+
+- id: late-handshake-ends-copy
+  class: hard
+  effect: A node ends its first copy because of a handshake from before its source joined the quorum.
+  edits:
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        told.quorum == cx.membership.quorum().digest;
+      replace: |
+        (IS_ON || told.quorum == cx.membership.quorum().digest);

@@ -25,6 +25,7 @@ pub const BOOTSTRAP_STALL_MAX: Duration = Duration::from_secs(30);
 /// The state of a bootstrap.
 #[derive(Debug)]
 pub(super) struct Bootstrap {
+    began: crate::model::Instant,
     /// The time at which it counts as stalled, unless there is progress.
     pub(super) stalls_at: crate::model::Instant,
     /// Whether the stall was reported since data last arrived.
@@ -74,6 +75,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn receive_data(&mut self) {
         let progress = self.pulls.progress();
         self.bootstrap = Some(Bootstrap {
+            began: self.cx.now.mono,
             stalls_at: self.cx.now.mono + BOOTSTRAP_STALL_MAX,
             has_stalled: false,
             moved: progress.moved,
@@ -195,11 +197,21 @@ impl<S: Storage> Node<S> {
                 && self.handshakes.is_open(peer)
                 && self.handshakes.apart(peer, seen).1 == 0
         };
-        seen.is_empty() && self.cx.membership.counted().iter().all(is_empty)
+        let seems_lost = seen.is_empty() && self.cx.membership.counted().iter().all(is_empty);
+        let Some(bootstrap) = self.bootstrap.as_ref().filter(|_| seems_lost) else { return false };
+        // A digest may have been on its way since before the first write.
+        let mut unconfirmed = self.cx.membership.reachable();
+        unconfirmed.retain(|peer| !self.handshakes.has_told_empty(peer, bootstrap.began));
+        for peer in &unconfirmed {
+            if self.handshakes.may_refresh(self.cx.now.mono, peer) {
+                self.handshakes.refresh(&mut self.cx, peer);
+            }
+        }
+        unconfirmed.is_empty()
     }
 
     /// Whether a key that is missing here may exist elsewhere.
-    pub(super) fn may_lack_keys(&self) -> bool {
+    pub(crate) fn may_lack_keys(&self) -> bool {
         self.bootstrap.is_some() || self.resync.is_refilling()
     }
 

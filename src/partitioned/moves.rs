@@ -297,6 +297,10 @@ impl<S: Storage> PartitionedNode<S> {
         let is_reachable =
             |id| self.main.membership().member(id).is_some_and(|it| it.state <= MemberState::Suspect);
         let holders = others.iter().filter(|(.., state)| *state != ReplicaState::Absent);
+        // Other replicas would end their copies with the data of an unfinished one.
+        let may_have_all =
+            !self.held[&partition].node.may_lack_keys() || self.knows_members && apart.is_empty();
+        let is_alone = others.is_empty() && may_have_all;
         ReplicaSurroundings {
             owners: self.owners[number].clone(),
             seeds: others.iter().map(|(_, address, _)| address.clone()).collect(),
@@ -305,7 +309,7 @@ impl<S: Storage> PartitionedNode<S> {
                 .knows_members
                 .then(|| others.iter().map(|(id, ..)| id).chain(apart).cloned().collect()),
             may_found,
-            founds: may_found && others.is_empty() && self.replica_state(partition) == ReplicaState::Filling,
+            founds: may_found && is_alone && self.replica_state(partition) == ReplicaState::Filling,
         }
     }
 

@@ -200,8 +200,9 @@ impl Handshakes {
         // change.
         let same = before.filter(|_| !is_new);
         let is_covered_whole = whole.is_some() || same.as_ref().is_some_and(|theirs| theirs.is_covered_whole);
-        let has_told_as_counted = whole.is_some() && is_counted(cx, from)
-            || same.as_ref().is_some_and(|theirs| theirs.has_told_as_counted);
+        // With another quorum, the message may be from before the peer counted.
+        let has_told_as_counted = same.as_ref().is_some_and(|theirs| theirs.has_told_as_counted)
+            || whole.is_some() && is_counted(cx, from) && told.quorum == cx.membership.quorum().digest;
         let (mut covered, same_collected) =
             same.map(|theirs| (theirs.covered, theirs.collected)).unwrap_or_default();
         covered.union(whole.as_ref().unwrap_or(told.seen.told()));
@@ -386,9 +387,7 @@ impl Handshakes {
 
     /// Requests the state of a member of the quorum, if the known one is from before it counted.
     pub(crate) fn refresh_counted(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId) {
-        let told = self.by_peer.get(peer).and_then(|handshake| handshake.told);
-        let is_due = told.is_none_or(|told| cx.now.mono.since(told) >= self.timing.retry_min);
-        if is_due && self.is_open(peer) && !self.has_told_as_counted(peer) {
+        if self.may_refresh(cx.now.mono, peer) && !self.has_told_as_counted(peer) {
             self.refresh(cx, peer);
         }
     }

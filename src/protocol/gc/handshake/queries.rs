@@ -143,6 +143,19 @@ impl Handshakes {
         theirs.is_some_and(|theirs| theirs.has_told_as_counted)
     }
 
+    /// Whether the last state of a peer has no dots, and has arrived after this time.
+    pub(crate) fn has_told_empty(&self, peer: &NodeId, after: Instant) -> bool {
+        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
+        let report = theirs.filter(|theirs| theirs.arrived > after).and_then(|theirs| theirs.report.as_ref());
+        report.is_some_and(|report| report.seen.is_empty())
+    }
+
+    /// Whether the state of a peer may be requested again.
+    pub(crate) fn may_refresh(&self, now: Instant, peer: &NodeId) -> bool {
+        let told = self.by_peer.get(peer).and_then(|handshake| handshake.told);
+        told.is_none_or(|told| now.since(told) >= self.timing.retry_min) && self.is_open(peer)
+    }
+
     /// Whether a peer had seen these dots when it answered this question.
     pub(crate) fn has_confirmed(&self, peer: &NodeId, question: u64, dots: &DotSet) -> bool {
         let report = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref()?.report.as_ref());
