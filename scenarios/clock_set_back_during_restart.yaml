@@ -9,30 +9,31 @@ cluster:
 network:  { delay: 1ms..20ms, loss: 5% }
 workload: { clients: 2, keys: 20, rate: 20/s, mix: put 6 get 3 delete 1 }
 
+# A node refuses writes during its first copy, so the steps begin after it.
 timeline:
-  - 1s    put a k/1..30
-  - 2s    put b color red
-  - 4s    crash b
-  - 4.2s  jump b -1h
-  - 4.5s  restart b                # before failure detection
-  - 6s    put b color green        # by its clock, an hour before the previous write
-  - 7s    delete b k/1
-  - 9s    crash b
-  - 9s    crash c
-  - 9.5s  jump c -24h
-  - 18s   restart c                # after failure detection, with a clock one day behind
-  - 20s   put c color blue
-  - 21s   put c k/31..40
-  - 22s   restart b
-  - 25s   delete c k/2
-  - 26s   put b late yes
-  - 28s   crash a                  # the only node with a correct clock
-  - 31s   put c alone yes
-  - 33s   jump b +1h
-  - 35s   restart a
-  - 37s   jump c +24h
-  - 38s   put b color white
-  - 42s   stop workload
+  - 4s    put a k/1..30
+  - 5s    put b color red
+  - 7s    crash b
+  - 7.2s  jump b -1h
+  - 7.5s  restart b                # before failure detection
+  - 9s    put b color green        # by its clock, an hour before the previous write
+  - 10s   delete b k/1
+  - 12s   crash b
+  - 12s   crash c
+  - 12.5s jump c -24h
+  - 21s   restart c                # after failure detection, with a clock one day behind
+  - 23s   put c color blue
+  - 24s   put c k/31..40
+  - 25s   restart b
+  - 28s   delete c k/2
+  - 29s   put b late yes
+  - 31s   crash a                  # the only node with a correct clock
+  - 34s   put c alone yes
+  - 36s   jump b +1h
+  - 38s   restart a
+  - 40s   jump c +24h
+  - 41s   put b color white
+  - 45s   stop workload
 
 check:
   - replicas agree within 20s

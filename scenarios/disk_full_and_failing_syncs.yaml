@@ -10,20 +10,21 @@ disks: { persist: 1ms..5ms, spikes: 2% }
 
 workload: { clients: 2, keys: 20, rate: 30/s }
 
+# A node refuses writes during its first copy, so the steps begin after it.
 timeline:
-  - 1s  put a k/1..20
-  - 2s  crash b io-error
-  - 3s  put a k/21..40
-  - 4s  restart b
-  - 5s  crash a disk-full
-  - 5s  put b k/41..60
-  - 7s  restart a
-  - 8s  crash c io-error
-  - 8s  crash b disk-full
-  - 9s  put a last word
-  - 10s restart b
-  - 11s restart c
-  - 12s stop workload
+  - 6s  put a k/1..20
+  - 7s  crash b io-error
+  - 8s  put a k/21..40
+  - 9s  restart b
+  - 10s crash a disk-full
+  - 10s put b k/41..60
+  - 12s restart a
+  - 13s crash c io-error
+  - 13s crash b disk-full
+  - 14s put a last word
+  - 15s restart b
+  - 16s restart c
+  - 17s stop workload
 
 check:
   - replicas agree within 20s
