@@ -28,6 +28,9 @@ pub(super) struct Directory {
     /// The path as the user gave it.
     shown: PathBuf,
     path: PathBuf,
+    /// The paths that each turn checks.
+    store_path: PathBuf,
+    log_paths: [PathBuf; 2],
     /// The inode numbers of the files that were opened last.
     store_inode: AtomicU64,
     temporary_inode: AtomicU64,
@@ -46,6 +49,8 @@ impl Directory {
         match lock.try_lock() {
             Ok(()) => Ok(Directory {
                 shown: shown.to_owned(),
+                store_path: path.join(FILE),
+                log_paths: LOG.map(|name| path.join(name)),
                 path,
                 store_inode: AtomicU64::default(),
                 temporary_inode: AtomicU64::default(),
@@ -74,14 +79,15 @@ impl Directory {
     }
 
     /// Fails if a name does not lead to the open file any more. `is_open` gets an inode number.
-    fn check_name(&self, name: &str, is_open: impl Fn(u64) -> bool) -> io::Result<()> {
-        let fate = match inode_and_length(&self.path.join(name)) {
+    fn check_name(&self, path: &Path, is_open: impl Fn(u64) -> bool) -> io::Result<()> {
+        let fate = match inode_and_length(path) {
             Ok((inode, _)) if !is_open(inode) => "replaced",
             Ok((_, 0)) => "emptied",
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => "removed",
             Ok(_) | Err(_) => return Ok(()),
         };
-        Err(io::Error::other(format!("{} was {fate} while it was in use", self.shown.join(name).display())))
+        let shown = self.shown.join(path.file_name().unwrap_or_default());
+        Err(io::Error::other(format!("{} was {fate} while it was in use", shown.display())))
     }
 }
 
@@ -93,11 +99,11 @@ impl Place for Directory {
     }
 
     fn holds_store(&self) -> io::Result<bool> {
-        exists(&self.path.join(FILE))
+        exists(&self.store_path)
     }
 
     fn holds_log(&self, number: usize) -> io::Result<bool> {
-        has_content(&self.path.join(LOG[number]))
+        has_content(&self.log_paths[number])
     }
 
     fn begin(&self) -> io::Result<DataFile> {
@@ -106,7 +112,7 @@ impl Place for Directory {
             std::fs::remove_file(&temporary)?;
         }
         let file = self.open(TEMPORARY, OpenOptions::new().create_new(true), &self.temporary_inode)?;
-        if let Ok(replaced) = self.path.join(FILE).metadata() {
+        if let Ok(replaced) = self.store_path.metadata() {
             // Some file systems have no permissions.
             let _ = std::fs::set_permissions(temporary, replaced.permissions());
         }
@@ -116,7 +122,7 @@ impl Place for Directory {
     fn finish(&self) -> io::Result<()> {
         let temporary = self.path.join(TEMPORARY);
         File::open(&temporary)?.sync_all()?;
-        std::fs::rename(temporary, self.path.join(FILE))?;
+        std::fs::rename(temporary, &self.store_path)?;
         self.store_inode.store(self.temporary_inode.load(Ordering::SeqCst), Ordering::SeqCst);
         sync_directory(&self.path)
     }
@@ -132,7 +138,7 @@ impl Place for Directory {
 
     fn is_replaceable(&self) -> bool {
         // A rename would replace the link, and so move the data to another disk.
-        !self.path.join(FILE).is_symlink()
+        !self.store_path.is_symlink()
     }
 
     fn file(&self) -> io::Result<DataFile> {
@@ -149,7 +155,7 @@ impl Place for Directory {
             &self.log_inodes[number],
         )?;
         if is_new {
-            sync_parent(&self.path.join(LOG[number]))?;
+            sync_parent(&self.log_paths[number])?;
         }
         Ok(file)
     }
@@ -157,11 +163,11 @@ impl Place for Directory {
     fn check_files(&self) -> io::Result<()> {
         // Another thread may rename the temporary file at any moment.
         let store = self.store_inode.load(Ordering::SeqCst);
-        self.check_name(FILE, |found| {
+        self.check_name(&self.store_path, |found| {
             found == store || found == self.temporary_inode.load(Ordering::SeqCst)
         })?;
-        let mut logs = LOG.into_iter().zip(&self.log_inodes);
-        logs.try_for_each(|(name, open)| self.check_name(name, |found| found == open.load(Ordering::SeqCst)))
+        let mut logs = self.log_paths.iter().zip(&self.log_inodes);
+        logs.try_for_each(|(path, open)| self.check_name(path, |found| found == open.load(Ordering::SeqCst)))
     }
 }
 

@@ -44,7 +44,9 @@ pub fn put_identity(batch: &mut Batch, identity: &Identity) {
 /// Adds the identity to `batch`. Its first byte is the format of the store. Release d5583f5 reads no other number of a
 /// format, so this byte makes it refuse later ones.
 pub(crate) fn put_identity_in(batch: &mut Batch, identity: &Identity, format: Format) {
-    let mut value = vec![u8::try_from(format.number()).expect("there are few formats")];
+    // Each write saves this row. The fields before the id take less than 64 bytes.
+    let mut value = Vec::with_capacity(64 + identity.id.as_str().len());
+    value.push(u8::try_from(format.number()).expect("there are few formats"));
     value.extend_from_slice(&identity.boot_count.to_be_bytes());
     value.extend_from_slice(&identity.joined.0.to_be_bytes());
     value.extend_from_slice(&identity.high_water.millis.to_be_bytes());
