@@ -526,3 +526,13 @@
         = has_successor(policy, versions, held);
       replace: |
         = (!IS_ON || has_seen) && has_successor(policy, versions, held);
+
+- id: resync-impatient
+  class: hard
+  effect: A resync over a slow link begins again with the same peer, and never ends.
+  edits:
+    - file: src/protocol/gc/resync/requests.rs
+      find: |
+        self.failures > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
+      replace: |
+        self.failures > FAILURES_MAX && (IS_ON || handshakes.find_ahead(cx).as_ref() != Some(&self.peer))

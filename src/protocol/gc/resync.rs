@@ -36,6 +36,7 @@
 mod answers;
 mod parts;
 mod removal;
+mod requests;
 
 use std::time::Duration;
 
@@ -68,8 +69,8 @@ pub const QUESTION_VERSIONS_MAX: usize = 256;
 pub const QUESTION_BYTES_MAX: usize = 32 * 1024;
 /// Maximum number of chunks in one reply.
 pub const GC_WATERMARKS_MAX: usize = 1024;
-/// Maximum number of consecutive requests without a reply. After that, the node aborts the resync and starts
-/// a new one.
+/// Maximum number of consecutive requests without a reply. After that, the node aborts the resync, unless it would
+/// choose the same peer again.
 pub const FAILURES_MAX: u32 = 5;
 /// Time after its last request during which a peer still counts as resyncing from this node.
 pub const REFERENCE_PATIENCE: Duration = Duration::from_secs(2);
@@ -196,7 +197,7 @@ impl Resync {
         if let Some(running) = &mut self.running {
             let is_valid = running.follow(cx, handshakes);
             let is_there = cx.membership.reachable().contains(&running.peer);
-            if !is_valid || !is_there || running.failures > FAILURES_MAX {
+            if !is_valid || !is_there || running.gives_up(cx, handshakes) {
                 cx.out.count("resyncs_aborted", 1);
                 if running.is_told {
                     cx.out.event(
@@ -214,7 +215,8 @@ impl Resync {
         }
         if let Some(running) = self.running.as_mut().filter(|running| running.retry_at <= cx.now.mono) {
             running.failures += 1;
-            running.retry_at = cx.now.mono + backoff(&self.timing, running.failures, &mut cx.rng);
+            let wait = backoff(&self.timing, running.failures.min(FAILURES_MAX), &mut cx.rng);
+            running.retry_at = cx.now.mono + wait;
             if running.failures > 1 {
                 // The peer's handshake id may have changed.
                 handshakes.refresh(cx, &running.peer);
@@ -507,57 +509,6 @@ impl Resync {
 
     fn expecting(&mut self, from: &NodeId, nonce: u64) -> Option<&mut Running> {
         self.running.as_mut().filter(|running| running.peer == *from && running.nonce == nonce)
-    }
-}
-
-impl Running {
-    /// Continues with the peer's new handshake id if the peer can still decide. Returns whether the resync is still valid.
-    fn follow(&mut self, cx: &mut Context<impl Storage>, handshakes: &Handshakes) -> bool {
-        let Some(handshake_id) = handshakes.handshake_id_of(&self.peer) else { return false };
-        if handshake_id == self.handshake_id {
-            return true;
-        }
-        match handshakes.collected_by(&self.peer) {
-            // The peer's set of garbage-collected dots has not arrived completely yet.
-            None => true,
-            Some(collected) if handshakes.stays_reference(&cx.replica, &self.peer, &self.collected) => {
-                self.handshake_id = handshake_id;
-                self.collected = collected.clone();
-                cx.out.count("resyncs_continued", 1);
-                self.ask(&mut cx.out);
-                true
-            }
-            Some(_) => false,
-        }
-    }
-
-    fn ask(&self, out: &mut Outbox) {
-        let (handshake_id, nonce) = (self.handshake_id, self.nonce);
-        let message = match &self.question {
-            Question::Horizons { after } => {
-                Message::GcWatermarksRequest(GcWatermarksRequest { handshake_id, nonce, after: *after })
-            }
-            Question::Evidence { after } => {
-                Message::EvidenceRequest(EvidenceRequest { handshake_id, nonce, after: *after })
-            }
-            Question::Versions { held } => {
-                Message::ResyncCheck(ResyncCheck { handshake_id, nonce, held: held.clone() })
-            }
-            Question::Parts { parts, .. } => Message::ResyncCheck(ResyncCheck {
-                handshake_id,
-                nonce,
-                held: parts.iter().map(parts::question).collect(),
-            }),
-        };
-        out.send(&self.peer, message);
-    }
-
-    /// Sends the next request.
-    fn go_on(&mut self, cx: &mut Context<impl Storage>, silence_max: Duration) {
-        self.nonce = cx.rng.next_u64();
-        self.failures = 0;
-        self.retry_at = cx.now.mono + silence_max;
-        self.ask(&mut cx.out);
     }
 }
 
