@@ -24,9 +24,9 @@ pub fn to_yaml(scenario: &Scenario) -> String {
     if let Some(seed) = scenario.seed {
         yaml += &format!("seed: {seed}\n");
     }
-    yaml += &format!("\ncluster:\n  nodes: [{}]\n", scenario.nodes.join(", "));
+    yaml += &format!("\ncluster:\n  nodes: [{}]\n", show_names(&scenario.nodes));
     if !scenario.later.is_empty() {
-        yaml += &format!("  later: [{}]\n", scenario.later.join(", "));
+        yaml += &format!("  later: [{}]\n", show_names(&scenario.later));
     }
     yaml += &config(&scenario.config);
     yaml += &surroundings(scenario);
@@ -55,7 +55,7 @@ fn config(config: &NodeConfig) -> String {
         keys.into_iter().filter_map(|(key, value)| Some(format!("    {key}: {}\n", show_duration(value?))));
     let mut set: String = set.collect();
     if !config.policies.is_empty() {
-        set += &format!("    policies: {}\n", show_policies(&config.policies));
+        set += &format!("    policies: {}\n", show_line(&show_policies(&config.policies)));
     }
     if let Some(rule) = config.collision {
         set += &format!("    collision: {}\n", rule.word());
@@ -84,7 +84,7 @@ fn surroundings(scenario: &Scenario) -> String {
     );
     yaml += &format!("clocks:\n{}", clock("  ", &scenario.clocks.all, "\n"));
     for (node, model) in &scenario.clocks.nodes {
-        yaml += &format!("  {node}: {{ {} }}\n", clock("", model, ", ").trim_end_matches(", "));
+        yaml += &format!("  {}: {{ {} }}\n", show_line(node), clock("", model, ", ").trim_end_matches(", "));
     }
     let persist = show_draw(&scenario.disks.persist, |time| show_duration(*time));
     let on_crash = match scenario.disks.on_crash {
@@ -120,9 +120,14 @@ fn list(name: &str, lines: impl Iterator<Item = String>) -> String {
     if lines.is_empty() { lines } else { format!("\n{name}:\n{lines}") }
 }
 
-/// Quotes a line if YAML would read it as a mapping or a comment.
+fn show_names(nodes: &[String]) -> String {
+    nodes.iter().map(|node| show_line(node)).collect::<Vec<_>>().join(", ")
+}
+
+/// Quotes a line if YAML would read it as a directive, as null, as a mapping or as a comment.
 fn show_line(line: &str) -> String {
-    if line.contains(": ") || line.contains(" #") || line.ends_with(':') {
+    let is_reserved = line.starts_with('%') || line.eq_ignore_ascii_case("null");
+    if is_reserved || line.contains(": ") || line.contains(" #") || line.ends_with(':') {
         return format!("'{}'", line.replace('\'', "''"));
     }
     line.to_owned()

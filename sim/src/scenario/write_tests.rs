@@ -203,6 +203,21 @@ prop_compose! {
     }
 }
 
+#[test]
+fn prefixes_and_names_with_a_meaning_in_yaml_are_read_back() {
+    let prefixes = (1..=u8::MAX)
+        .map(|byte| format!("cluster: {{ nodes: a, config: {{ policies: '%{byte:02X}k/=siblings' }} }}"));
+    let names = ["null", "Null", "NULL", "true", "no", "nan"].into_iter().flat_map(|name| {
+        [format!("nodes: '{name}'"), format!("nodes: a, later: '{name}'")]
+            .map(|cluster| format!("cluster: {{ {cluster} }}\nclocks: {{ '{name}': {{ skew: +1ms }} }}"))
+    });
+    for source in prefixes.chain(names) {
+        let scenario = parse("first.yaml", &format!("about: x\n{source}\n")).expect(&source);
+
+        assert_eq!(parse("again.yaml", &to_yaml(&scenario)).expect(&source), scenario);
+    }
+}
+
 proptest! {
     #[test]
     fn a_formatted_scenario_parses_back_to_an_equal_one(scenario in scenario()) {
