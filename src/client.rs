@@ -311,10 +311,23 @@ impl HttpClient {
     /// # Errors
     /// The same as those of [`HttpClient::put`].
     pub fn add(&self, key: &Key, number: Amount, ttl: Option<&str>) -> Result<Amount, ClientError> {
+        let hidden =
+            || ClientError::Answer("the number was added, but its sum needs the scope `read`".into());
+        self.increment(key, number, ttl)?.ok_or_else(hidden)
+    }
+
+    /// Like [`HttpClient::add`]. Returns `None` if the token may not read the sum.
+    pub(crate) fn increment(
+        &self,
+        key: &Key,
+        number: Amount,
+        ttl: Option<&str>,
+    ) -> Result<Option<Amount>, ClientError> {
         let mut parameters = vec![("add", number.to_string().into_bytes())];
         parameters.extend(ttl.map(|ttl| ("ttl", ttl.into())));
         let sum = self.post(&format!("/kv/{key}"), &parameters, b"")?;
-        Amount::parse(&sum).ok_or_else(|| ClientError::Answer("the sum is no number".into()))
+        let parse = || Amount::parse(&sum).ok_or_else(|| ClientError::Answer("the sum is no number".into()));
+        (!sum.is_empty()).then(parse).transpose()
     }
 
     /// Gives a key a new time to live, such as `10m` or `never`. Returns whether the key has a value.

@@ -112,9 +112,10 @@ impl Grant {
     /// # Errors
     /// The token does not allow the request.
     pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
-        let Some(scope) = required_scope(&parts.method, route).filter(|_| route != "/v1/txn") else {
-            return Ok(());
-        };
+        let Some(scope) = required_scope(&parts.method, route) else { return Ok(()) };
+        if matches!(route, "/batch" | "/v1/txn") {
+            return self.check(TokenScope::Read).or_else(|_| self.check(scope));
+        }
         self.check(scope)?;
         if !self.has_prefix() {
             return Ok(());
@@ -134,8 +135,8 @@ impl Grant {
                 let prefix = key::decode(&prefix.unwrap_or_default().replace('+', " ")).unwrap_or_default();
                 self.check_keys(prefix.strip_prefix(b"/").unwrap_or(&prefix))
             }
-            "/batch" => Ok(()),
-            "/members" | "/members/" | "/metrics" => Ok(()),
+            // These routes name no key.
+            "/members" | "/members/" | "/metrics" | "/v1/agent/self" => Ok(()),
             _ => Err(Problem::new(
                 Code::Forbidden,
                 "a token that is limited to a key prefix cannot use this route",

@@ -86,6 +86,27 @@ async fn a_token_with_a_prefix_is_limited_to_its_keys() {
     assert_eq!(codes, [true, false, true], "{}", batch.text());
 }
 
+#[tokio::test]
+async fn a_request_needs_the_scopes_for_what_it_reads_and_writes() {
+    let text = line("writer", "write", WRITER, "") + &line("cart", "read", CART, "cart/");
+    let bed = Bed::guarded(Tokens::parse(&text).unwrap());
+    let (get, delete) = (r#"{"op":"get","key":"cart/n"}"#, r#"{"op":"delete","key":"cart/n"}"#);
+    for (token, request, body, status, shows_value) in [
+        (WRITER, "PUT /kv/cart/n", "73645190", 200, false),
+        (WRITER, "POST /kv/cart/n?add=1", "", 204, false),
+        (WRITER, "POST /batch", get, 200, false),
+        (WRITER, "PUT /v1/txn", r#"[{"KV":{"Verb":"get","Key":"cart/n"}}]"#, 403, false),
+        (CART, "POST /batch", &format!("{get}\n{delete}"), 403, false),
+        (CART, "POST /batch", get, 200, true),
+        (CART, "GET /v1/agent/self", "", 200, false),
+    ] {
+        let answer =
+            bed.send(request, &[("authorization", &format!("Bearer {token}"))], body.to_owned()).await;
+        let found = (answer.status.as_u16(), answer.text().contains("73645191"));
+        assert_eq!(found, (status, shows_value), "{request}: {}", answer.text());
+    }
+}
+
 #[test]
 fn an_invalid_line_of_a_tokens_file_is_named_with_the_reason() {
     let error = |text: &str| Tokens::parse(text).map(drop).unwrap_err();

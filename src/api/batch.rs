@@ -125,7 +125,11 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
     let bytes = media::whole_body(body).await?;
     let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
-    let operations = parse(text.as_bytes())?;
+    let operations = parse(text.as_bytes());
+    if !operations.as_ref().is_ok_and(|all| !all.is_empty() && all.iter().all(BatchOperation::is_read)) {
+        grant.check(TokenScope::Write)?;
+    }
+    let operations = operations?;
     let run = BatchRun { state: &state, is_atomic, confirmations, grant: &grant };
     let mut memory = state.limiter.response_memory();
     let Some(key) = key else {

@@ -23,7 +23,7 @@ use super::tags::Tags;
 use super::write::WriteParams;
 use super::written::WrittenVersion;
 use crate::model::{Ack, Amount, Condition, Key, Lifetime, Refusal, Request, VersionId, row};
-use crate::store::{Cause, LiveValues, TTL_MAX, written};
+use crate::store::{Cause, Grant, LiveValues, TTL_MAX, TokenScope, written};
 
 /// The number of nodes that are known to have stored a write durably, this one included.
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
@@ -147,6 +147,9 @@ pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
             )));
         }
     };
+    if request.extensions().get::<Arc<Grant>>().is_some_and(|grant| grant.allow(TokenScope::Read).is_err()) {
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
     Ok(state.value_response(version.uuid(), version, false, HeaderMap::new()))
 }
 

@@ -42,7 +42,8 @@ impl ClientSession {
                 Ok(client.delete(key, &options.to_options())?)
             }
             ClientCommand::Incr { key, number, ttl } => {
-                show::print(format!("{}\n", client.add(key, *number, ttl.as_deref())?).as_bytes())
+                let sum = client.increment(key, *number, ttl.as_deref())?;
+                sum.map_or(Ok(()), |sum| show::print(format!("{sum}\n").as_bytes()))
             }
             ClientCommand::Expire { key, ttl } => {
                 client.expire(key, ttl)?.then_some(()).ok_or_else(|| CliFailure::NoSuchKey(key.clone()))

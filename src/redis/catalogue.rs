@@ -6,7 +6,7 @@ use super::arguments::CommandArguments;
 use super::call::{CommandCall, CommandFunction, database};
 use super::reply::{RedisReply, ReplyError, ReplyResult, ok, quoted, simple, text};
 use super::rights::ClientRights;
-use super::rights::NeededRight::{self, Nothing, Read, Script, Token, Write};
+use super::rights::NeededRight::{self, Nothing, Read, ReadWrite, Script, Token, Write};
 #[cfg(feature = "lua")]
 use super::scripts::{eval, script};
 use super::{keys, listing, relay, strings};
@@ -76,10 +76,10 @@ pub(super) const COMMANDS: &[CommandSpec] = &[
     command("client", -2, Nothing, NONE, Session),
     command("command", -1, Nothing, NONE, Session),
     command("config", -2, Read, NONE, Session),
-    command("copy", -3, Write, TWO, Writes(keys::copy)),
+    command("copy", -3, ReadWrite, TWO, Writes(keys::copy)),
     command("dbsize", 1, Read, NONE, Listing),
-    command("decr", 2, Write, ONE, Blind(strings::increment)),
-    command("decrby", 3, Write, ONE, Blind(strings::increment)),
+    command("decr", 2, ReadWrite, ONE, Blind(strings::increment)),
+    command("decrby", 3, ReadWrite, ONE, Blind(strings::increment)),
     command("del", -2, Write, ALL, Writes(keys::delete)),
     command("discard", 1, Token, NONE, Control),
     command("echo", 2, Token, NONE, Reads(echo)),
@@ -95,18 +95,18 @@ pub(super) const COMMANDS: &[CommandSpec] = &[
     command("flushall", -1, Write, NONE, Listing),
     command("flushdb", -1, Write, NONE, Listing),
     command("get", 2, Read, ONE, Reads(strings::get)),
-    command("getdel", 2, Write, ONE, Writes(strings::getdel)),
-    command("getex", -2, Write, ONE, Writes(strings::getex)),
+    command("getdel", 2, ReadWrite, ONE, Writes(strings::getdel)),
+    command("getex", -2, ReadWrite, ONE, Writes(strings::getex)),
     command("getrange", 4, Read, ONE, Reads(strings::getrange)),
-    command("getset", 3, Write, ONE, Writes(strings::set)),
+    command("getset", 3, ReadWrite, ONE, Writes(strings::set)),
     command("hello", -1, Nothing, NONE, Session),
-    command("incr", 2, Write, ONE, Blind(strings::increment)),
-    command("incrby", 3, Write, ONE, Blind(strings::increment)),
-    command("incrbyfloat", 3, Write, ONE, Blind(strings::increment)),
+    command("incr", 2, ReadWrite, ONE, Blind(strings::increment)),
+    command("incrby", 3, ReadWrite, ONE, Blind(strings::increment)),
+    command("incrbyfloat", 3, ReadWrite, ONE, Blind(strings::increment)),
     command("info", -1, Read, NONE, Session),
     command("keys", 2, Read, NONE, Listing),
     command("mget", -2, Read, ALL, Reads(strings::mget)),
-    command("move", 3, Write, ONE, Writes(keys::copy)),
+    command("move", 3, ReadWrite, ONE, Writes(keys::copy)),
     command("mset", -3, Write, PAIRS, Blind(strings::mset)),
     command("msetnx", -3, Write, PAIRS, Writes(strings::mset)),
     command("multi", 1, Token, NONE, Control),
@@ -123,8 +123,8 @@ pub(super) const COMMANDS: &[CommandSpec] = &[
     command("punsubscribe", -1, Read, NONE, Session),
     command("quit", -1, Nothing, NONE, Control),
     command("randomkey", 1, Read, NONE, Listing),
-    command("rename", 3, Write, TWO, Writes(keys::rename)),
-    command("renamenx", 3, Write, TWO, Writes(keys::rename)),
+    command("rename", 3, ReadWrite, TWO, Writes(keys::rename)),
+    command("renamenx", 3, ReadWrite, TWO, Writes(keys::rename)),
     command("reset", 1, Nothing, NONE, Control),
     command("scan", -2, Read, NONE, Listing),
     command("script", -2, Script, NONE, Reads(script)),
@@ -195,7 +195,7 @@ pub(super) fn admit(
         return Err(CommandArguments::new(spec.name, request).wrong_count());
     }
     if spec.right != Nothing {
-        rights.ok_or("NOAUTH Authentication required.")?.allow(spec.right)?;
+        rights.ok_or("NOAUTH Authentication required.")?.allow(spec.right_for(request))?;
     }
     Ok(spec)
 }
@@ -218,16 +218,27 @@ pub(super) fn run_for_script(
     let spec = admit(request, Some(call.rights))?;
     let function = spec.function().filter(|_| spec.right != Script);
     let function = function.ok_or("ERR This Redis command is not allowed from script")?;
-    if is_read_only && spec.right == Write {
+    if is_read_only && spec.writes() {
         return Err("ERR Write commands are not allowed from read-only scripts.".into());
     }
-    call.transaction.begin_command(spec.right == Write);
+    call.transaction.begin_command(spec.writes());
     function(call, &mut CommandArguments::new(spec.name, request))
 }
 
 impl CommandSpec {
     pub fn takes(&self, words: usize) -> bool {
         if self.arity < 0 { words as i64 >= -self.arity } else { words as i64 == self.arity }
+    }
+
+    /// Whether the command changes keys or publishes.
+    pub fn writes(&self) -> bool {
+        matches!(self.right, Write | ReadWrite)
+    }
+
+    /// The right that a request needs. The option `GET` makes `SET` read.
+    fn right_for(&self, request: &[Bytes]) -> NeededRight {
+        let has_get = || request.iter().skip(3).any(|word| word.eq_ignore_ascii_case(b"get"));
+        if self.name == "set" && has_get() { ReadWrite } else { self.right }
     }
 
     /// The implementation in a transaction.

@@ -46,7 +46,7 @@ fn describe(spec: &CommandSpec) -> RedisReply {
             ("pubsub", "@pubsub", "RO")
         }
         NeededRight::Script => ("noscript", "@scripting", "RW"),
-        NeededRight::Write => ("write", "@write", "RW"),
+        NeededRight::Write | NeededRight::ReadWrite => ("write", "@write", "RW"),
         NeededRight::Read if is_for_keys => ("readonly", "@read", "RO"),
         NeededRight::Nothing => ("no_auth", "@connection", "RO"),
         NeededRight::Token | NeededRight::Read | NeededRight::Admin => ("fast", "@connection", "RO"),

@@ -8,7 +8,7 @@ use super::arguments::CommandArguments;
 use super::call::{CallEffects, CommandCall};
 use super::catalogue::{self, CommandSpec};
 use super::reply::{REPLY_BYTES_MAX, RedisReply};
-use super::rights::{ClientRights, NeededRight};
+use super::rights::ClientRights;
 use super::shared::RedisShared;
 use crate::model::Key;
 use crate::store::{Cause, KeyMark, KeyTransaction, StoreError};
@@ -57,7 +57,7 @@ impl RedisCommand {
     }
 
     fn run(&self, call: &mut CommandCall<'_, '_>) -> RedisReply {
-        call.transaction.begin_command(self.spec.right == NeededRight::Write);
+        call.transaction.begin_command(self.spec.writes());
         self.spec.function().map_or(RedisReply::Null, |function| function(call, &mut self.arguments()).into())
     }
 }

@@ -57,6 +57,8 @@ pub use session::{RedisService, RedisSession};
 #[cfg(test)]
 mod connection_tests;
 #[cfg(all(test, feature = "lua"))]
+mod rights_tests;
+#[cfg(all(test, feature = "lua"))]
 mod scripts_tests;
 #[cfg(test)]
 mod session_tests;

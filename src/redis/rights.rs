@@ -13,7 +13,10 @@ pub(super) enum NeededRight {
     /// Any token.
     Token,
     Read,
+    /// It changes keys, and reveals at most their existence and length.
     Write,
+    /// It changes keys, and returns or copies a stored value. Redis gives such keys the flag `ACCESS`.
+    ReadWrite,
     Script,
     Admin,
 }
@@ -43,6 +46,7 @@ mod with_tokens {
                 NeededRight::Nothing | NeededRight::Token => return Ok(()),
                 NeededRight::Read => TokenScope::Read,
                 NeededRight::Write => TokenScope::Write,
+                NeededRight::ReadWrite => self.0.allow(TokenScope::Write).map(|()| TokenScope::Read)?,
                 NeededRight::Script => TokenScope::Script,
                 NeededRight::Admin => TokenScope::Admin,
             })

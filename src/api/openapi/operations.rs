@@ -206,7 +206,12 @@ pub static OPERATIONS: &[ApiOperation] = &[
                 content: &[(media::JSON, BodyShape::Json(of::<f64>)), ("*/*", BodyShape::Bytes)],
                 headers: &[VALUE_HEADERS[0], VALUE_HEADERS[1], VALUE_HEADERS[2]],
             },
-            ResponseSpec { status: 204, about: "The time to live was changed", content: &[], headers: &[] },
+            ResponseSpec {
+                status: 204,
+                about: "The time to live was changed, or the token may not read the sum",
+                content: &[],
+                headers: &[],
+            },
         ],
         problems: &[
             KEYS,
