@@ -8,12 +8,14 @@ mod explain;
 mod failure;
 #[doc(hidden)]
 pub mod import;
+mod input;
 mod items;
 mod json_text;
 mod keys;
 mod list;
 mod many;
 mod options;
+mod output;
 mod progress;
 pub mod serve;
 mod session;
@@ -56,7 +58,11 @@ pub fn main() -> ExitCode {
     match run(&arguments) {
         Ok(()) => ExitCode::SUCCESS,
         // This is no failure: the reader of the output has closed the pipe, as in `reknit ls | head`.
-        Err(CliFailure::Io(_, error)) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
+        Err(CliFailure::Io(name, error))
+            if name == output::STANDARD_OUTPUT && error.kind() == io::ErrorKind::BrokenPipe =>
+        {
+            ExitCode::SUCCESS
+        }
         Err(failure) => {
             eprintln!("{}: {}", old_names::kv::program(), text::printable(failure.to_string()));
             ExitCode::from(failure.exit_code())

@@ -19,6 +19,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use super::input::InputFile;
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
 use crate::model::{Reply, Request};
@@ -94,7 +95,7 @@ impl Args for ServeArguments {
             .arg(
                 restore
                     .value_parser(value_parser!(PathBuf))
-                    .help("Restore a backup into an empty data_dir first"),
+                    .help("Restore a backup into an empty data_dir first; `-` reads standard input"),
             )
             .args(KEYS.iter().map(setting))
     }
@@ -123,7 +124,7 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     }
     if arguments.get_flag("check-config") {
         let backup = arguments.get_one::<PathBuf>("restore").map(PathBuf::as_path);
-        let mut warnings = config.check_start(backup).map_err(NodeFailure::Config)?;
+        let mut warnings = config.check_start().map_err(NodeFailure::Config)?;
         let data = check_data(&config, backup).map_err(ConfigError::Contradiction);
         warnings.extend(data.map_err(NodeFailure::Config)?);
         warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
@@ -135,8 +136,9 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     config.warnings().iter().for_each(|warning| tracing::warn!(event = "configuration", "{warning}"));
     if let Some(backup) = arguments.get_one::<PathBuf>("restore") {
         let what = || format!("restore {} into {}", backup.display(), config.data_dir.display());
-        let restored =
-            Engine::restore_with_gap(&config.data_dir, backup, &config.policies, conversion::log_progress());
+        let file = InputFile::open(backup).map_err(|error| NodeFailure::start(&what(), error))?;
+        let report = &mut conversion::log_progress();
+        let restored = Engine::restore_with_gap(&config.data_dir, &mut &file, &config.policies, report);
         let (counted, gap) = restored.map_err(|error| NodeFailure::start(&what(), error))?;
         tracing::info!(event = "restored", rows = counted.rows, bytes = counted.bytes, "{}", what());
         if let Some(gap) = gap {

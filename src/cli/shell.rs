@@ -51,7 +51,9 @@ pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliF
     }
     let failed = |error: ReadlineError| CliFailure::Io("the terminal".to_owned(), io::Error::other(error));
     // A script ends at Ctrl-C, like any other.
-    let mut child = io::stdin().is_terminal().then(|| ShellChild::new(session, authority).ok()).flatten();
+    // A child could not read the authority from a pipe again.
+    let has_children = io::stdin().is_terminal() && authority.is_none_or(Path::is_file);
+    let mut child = has_children.then(|| ShellChild::new(session, authority).ok()).flatten();
     let config = Config::builder().auto_add_history(true).build();
     let mut editor: Editor<Completions<'_>, FileHistory> = Editor::with_config(config).map_err(failed)?;
     editor.set_helper(Some(Completions { session }));

@@ -237,5 +237,5 @@ fn write_out(bytes: &[u8]) -> Result<(), CliFailure> {
     let mut out = io::stdout().lock();
     out.write_all(bytes)
         .and_then(|()| out.flush())
-        .map_err(|error| CliFailure::Io("standard output".to_owned(), error))
+        .map_err(|error| CliFailure::Io(super::output::STANDARD_OUTPUT.to_owned(), error))
 }

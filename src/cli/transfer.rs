@@ -1,14 +1,13 @@
 //! `reknit export` and `reknit backup`: streams of any length to files.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader, IsTerminal, Read, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
 
 use super::failure::CliFailure;
+use super::output::{OutputFile, STANDARD_OUTPUT};
 use super::progress::ProgressLine;
-use super::show::print;
 use crate::client::{ClientError, HttpClient};
-use crate::storage::sync_parent;
+use crate::text::{is_standard_stream, printable};
 
 /// Bytes copied at a time.
 const PART_BYTES: usize = 64 << 10;
@@ -21,27 +20,22 @@ pub fn save(
     parameters: &[(&str, Vec<u8>)],
     file: Option<&Path>,
 ) -> Result<(), CliFailure> {
+    let file = file.filter(|file| !is_standard_stream(file));
+    let name = file.map_or(STANDARD_OUTPUT.to_owned(), |file| file.display().to_string());
+    let failed = |error| CliFailure::Io(name.clone(), error);
+    let mut output = OutputFile::create(file.unwrap_or("-".as_ref())).map_err(failed)?;
     let mut answer = client.open(path, parameters)?;
-    if file.is_none() && io::stdout().is_terminal() {
+    if output.is_terminal() {
         let mut lines = BufReader::new(answer).split(b'\n');
-        return lines.try_for_each(|line| print(&[&line.map_err(cut_off)?[..], b"\n"].concat()));
+        return lines.try_for_each(|line| {
+            writeln!(output.file(), "{}", printable(line.map_err(cut_off)?)).map_err(failed)
+        });
     }
-    let Some(file) = file else { return copy(&mut answer, &mut io::stdout().lock(), "standard output") };
-    replace_file(file, |part| copy(&mut ProgressLine::new(answer), part, &file.display().to_string()))
-}
-
-/// Lets `write` fill a new file, and gives it its name once it is durable.
-pub fn replace_file(
-    file: &Path,
-    write: impl FnOnce(&mut File) -> Result<(), CliFailure>,
-) -> Result<(), CliFailure> {
-    let failed = |error| CliFailure::Io(file.display().to_string(), error);
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut part = tempfile::NamedTempFile::new_in(folder).map_err(failed)?;
-    write(part.as_file_mut())?;
-    part.as_file().sync_all().map_err(failed)?;
-    part.persist(file).map_err(|error| failed(error.error))?;
-    sync_parent(file).map_err(failed)
+    if file.is_some() {
+        answer = Box::new(ProgressLine::new(answer));
+    }
+    copy(&mut answer, output.file(), &name)?;
+    output.finish().map_err(failed)
 }
 
 /// Copies a response to the file with this name.
@@ -56,6 +50,6 @@ pub fn copy(from: &mut dyn Read, to: &mut dyn Write, name: &str) -> Result<(), C
     }
 }
 
-fn cut_off(error: io::Error) -> ClientError {
+pub(super) fn cut_off(error: io::Error) -> ClientError {
     ClientError::Unreachable(format!("the response was cut off: {error}"))
 }

@@ -144,24 +144,17 @@ pub fn ask(question: &str) -> Result<String, CliFailure> {
 
 /// Reads the value of an argument: literal text, `-` for standard input, or `@FILE`.
 fn value_bytes(argument: &str) -> Result<Vec<u8>, CliFailure> {
-    let read = |reader: &mut dyn Read, name: &str| {
-        let mut bytes = Vec::new();
-        let read = reader.take(Version::VALUE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes);
-        read.map_err(|error| CliFailure::Io(name.to_owned(), error))?;
-        if bytes.len() > Version::VALUE_BYTES_MAX {
-            return Err(CliFailure::Argument(format!("{name}: {}", too_large())));
-        }
-        Ok(bytes)
+    let Some(path) = argument.strip_prefix('@').or((argument == "-").then_some("-")) else {
+        return Ok(argument.as_bytes().to_owned());
     };
-    match argument.strip_prefix('@') {
-        Some(path) => {
-            let mut file =
-                std::fs::File::open(path).map_err(|error| CliFailure::Io(path.to_owned(), error))?;
-            read(&mut file, path)
-        }
-        None if argument == "-" => read(&mut io::stdin().lock(), "standard input"),
-        None => Ok(argument.as_bytes().to_owned()),
+    let (name, mut bytes) = (if path == "-" { "standard input" } else { path }, Vec::new());
+    crate::text::open(path.as_ref())
+        .and_then(|file| file.take(Version::VALUE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .map_err(|error| CliFailure::Io(name.to_owned(), error))?;
+    if bytes.len() > Version::VALUE_BYTES_MAX {
+        return Err(CliFailure::Argument(format!("{name}: {}", too_large())));
     }
+    Ok(bytes)
 }
 
 /// The message for a value that no node accepts.

@@ -34,7 +34,7 @@ impl Config {
     ///
     /// # Errors
     /// The start would fail.
-    pub(crate) fn check_start(&self, backup: Option<&Path>) -> Result<Vec<String>, ConfigError> {
+    pub(crate) fn check_start(&self) -> Result<Vec<String>, ConfigError> {
         let failed = |key: &str, reason: String| ConfigError::Contradiction(format!("{key}: {reason}"));
         let mut warnings = self.warnings();
         if let Some(path) = &self.tokens_file {
@@ -44,10 +44,6 @@ impl Config {
         let tls = self.read_tls().map_err(|error| failed("TLS", error.to_string()))?;
         warnings.extend(tls.iter().flat_map(Tls::warnings));
         check_directory(&self.data_dir).map_err(|reason| failed("data_dir", reason))?;
-        if let Some(path) = backup {
-            std::fs::File::open(path)
-                .map_err(|error| failed("--restore", format!("{}: {error}", path.display())))?;
-        }
         for address in std::iter::once(self.listen()).chain(self.redis_listen()) {
             match TcpListener::bind(address) {
                 Ok(_) => {}

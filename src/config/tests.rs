@@ -470,7 +470,7 @@ fn the_check_of_a_start_fails_for_each_unusable_file_and_names_it() {
     std::fs::write(&bad, "nonsense\n").unwrap();
     let busy = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let file = format!("data_dir: {data}\nport: {}\n", busy.local_addr().unwrap().port());
-    let check = |flags: &[(&str, &str)]| load(&file, &[], flags).unwrap().check_start(None);
+    let check = |flags: &[(&str, &str)]| load(&file, &[], flags).unwrap().check_start();
     let tls = ["tls-certificate", "tls-key", "tls-authority"].map(|name| (name, bad.as_str()));
 
     for flags in

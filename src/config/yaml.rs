@@ -29,7 +29,7 @@ pub(super) fn parse(path: &Path, text: &str) -> Result<Vec<GivenValue>, ConfigEr
 
 fn contents(path: &Path) -> Result<String, ConfigError> {
     let unreadable = |source| ConfigError::Unreadable { path: path.to_owned(), source };
-    let bytes = std::fs::metadata(path).map_err(unreadable)?.len();
+    let bytes = path.metadata().map_or(0, |file| file.len());
     if bytes > FILE_BYTES_MAX {
         return Err(ConfigError::TooLong { path: path.to_owned(), bytes });
     }

@@ -1,6 +1,5 @@
 //! Tries the start of a node on its stored data, and changes nothing.
 
-use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -56,7 +55,7 @@ fn check_backup(config: &Config, path: &Path) -> Result<(), BackupError> {
     if !Engine::is_vacant(&config.data_dir) {
         return Err(BackupError::NotEmpty);
     }
-    let content = backup::inspect(&mut BufReader::new(File::open(path)?))?;
+    let content = backup::inspect(&mut BufReader::new(crate::text::open(path)?))?;
     Ok(has_new_rules(config, content.coverage()?.placement()).map(drop)?)
 }
 

@@ -51,6 +51,18 @@ pub enum BackupError {
     Damaged(&'static str),
 }
 
+/// The source of a restore, which reads its backup twice: once to check it, and once to store it.
+pub(crate) trait Rewind: io::Read {
+    /// Goes back to the first byte.
+    fn start_again(&mut self) -> io::Result<()>;
+}
+
+impl Rewind for std::fs::File {
+    fn start_again(&mut self) -> io::Result<()> {
+        io::Seek::rewind(self)
+    }
+}
+
 /// The size of a backup.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct BackupSize {

@@ -4,26 +4,26 @@
 //! scenarios. The result is the same whichever editor or system has saved the file.
 
 mod decoder;
+mod pipes;
 
 use std::borrow::Cow;
-use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
 pub(crate) use decoder::TextReader;
+pub(crate) use pipes::{is_standard_stream, open};
 pub use reknit_actor::parts::printable;
 
 /// The byte order mark. Editors on Windows write it at the start of a file.
 pub(crate) const MARK: char = '\u{FEFF}';
 
-/// Reads a text file of at most `bytes_max` bytes, also from a pipe. The text has no byte order mark, and its lines
-/// end with `\n`.
+/// Reads a text file of at most `bytes_max` bytes, also from a pipe, or from standard input for `-`. The text has no
+/// byte order mark, and its lines end with `\n`. A pipe is read once, and later calls return the same text.
 ///
 /// # Errors
 /// The file cannot be read, is too large, or is neither UTF-8 nor UTF-16. The caller adds the path to the message.
 pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<String> {
-    let mut bytes = Vec::new();
-    File::open(path)?.take(bytes_max + 1).read_to_end(&mut bytes)?;
+    let bytes = pipes::read(path, bytes_max + 1)?;
     if bytes.len() as u64 > bytes_max {
         let reason = format!("the file is larger than the limit of {bytes_max} bytes");
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));

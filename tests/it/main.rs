@@ -19,6 +19,7 @@ mod lifecycle;
 mod old_names;
 mod old_paths;
 mod partitions;
+mod pipes;
 mod redis;
 mod releases;
 #[path = "../../examples/seed_conflict.rs"]

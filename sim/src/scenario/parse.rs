@@ -85,7 +85,7 @@ fn folders() -> Vec<PathBuf> {
 
 fn find(name: &str) -> Result<PathBuf, ScenarioError> {
     let path = Path::new(name);
-    if path.exists() && !path.is_dir() {
+    if name == "-" || path.exists() && !path.is_dir() {
         return Ok(path.to_owned());
     }
     let mut names = Vec::new();

@@ -8,6 +8,7 @@ use std::path::Path;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use super::node;
 use crate::cli::failure::{CliFailure, not_understood};
 use crate::cli::progress::ProgressLine;
 use crate::cli::show::warn;
@@ -64,8 +65,8 @@ struct BackupSource {
     is_behind: bool,
 }
 
-/// Writes each partition that a reachable node serves. Returns `false`, and writes nothing, if every node holds every key.
-pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<bool, CliFailure> {
+/// Writes each partition that a reachable node serves. Returns what the backup lacks.
+pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<Option<String>, CliFailure> {
     let mut partitions: Vec<ListedPartition> = read(client, "/partitions")?;
     let members: Vec<ListedMember> = read(client, "/members/")?;
     let members: Vec<_> = members.into_iter().filter(|member| member.state != "left").collect();
@@ -77,7 +78,7 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
         )));
     }
     if partitions.is_empty() {
-        return Ok(false);
+        return node::save(client, file, name);
     }
     let mut sources = sources(client, &members);
     let mut joined = JoinedBackup { file, encoder: None, saved: BTreeSet::new() };
@@ -106,7 +107,8 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
     let encoder = joined.encoder.filter(|_| joined.saved.contains(&PartitionId::UNPLACED));
     let encoder = encoder.ok_or_else(|| ClientError::Unreachable("no member sent its data".into()))?;
     encoder.finish(joined.file).map_err(failed)?;
-    Ok(true)
+    file.rewind().map_err(failed)?;
+    node::gap_in(file).map_err(|error| node::failure(name, error))
 }
 
 fn read<T: DeserializeOwned>(client: &HttpClient, path: &str) -> Result<T, CliFailure> {

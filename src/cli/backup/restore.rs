@@ -1,20 +1,20 @@
 //! `reknit restore`: writes the keys of a backup to a running cluster.
 
-use std::fs::File;
 use std::io::BufReader;
 use std::path::PathBuf;
 
 use clap::Args;
 
-use super::failure;
+use super::node::failure;
 use crate::api::{self, RestoreSummary};
 use crate::cli::failure::{CliFailure, not_understood};
+use crate::cli::input::InputFile;
 use crate::cli::keys::{self, KeyPrefix};
 use crate::cli::options::OutputFormat;
 use crate::cli::progress::ProgressLine;
 use crate::cli::show::{show, status_table, warn};
 use crate::client::HttpClient;
-use crate::storage::backup::{BackupError, BackupReader, BackupRecords};
+use crate::storage::backup::{BackupReader, BackupRecords};
 
 /// Maximum number of keys in one request.
 const REQUEST_KEYS_MAX: usize = 1000;
@@ -24,7 +24,7 @@ const REQUEST_BYTES: usize = 4 << 20;
 /// The arguments of `reknit restore`.
 #[derive(Args)]
 pub struct RestoreArguments {
-    /// A file from `reknit backup`
+    /// A file from `reknit backup`; `-` reads standard input
     file: PathBuf,
     /// Only keys that start with this prefix, such as users/
     #[arg(long, default_value = "", value_parser = keys::parse_prefix())]
@@ -38,13 +38,16 @@ impl RestoreArguments {
     /// Checks the whole file, writes its keys, and prints their numbers.
     pub(in crate::cli) fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
         let prefix = self.prefix.0.strip_prefix(b"/").unwrap_or(&self.prefix.0);
-        let prepared = self.open().and_then(|file| BackupRecords::prepare(file, prefix));
-        let mut records = prepared.map_err(|error| failure(&self.file, error))?;
+        let failed = |error| failure(&self.file, error);
+        let file = InputFile::open(&self.file).map_err(|error| failed(error.into()))?;
+        let mut records =
+            BackupRecords::prepare(BufReader::new(ProgressLine::new(&file)), prefix).map_err(failed)?;
+        file.rewind().map_err(|error| failed(error.into()))?;
         if let Some(gap) = records.coverage.gap(prefix) {
             warn(&format!("warning: {gap}; restore the backups of the other nodes, too"));
         }
         let mut summary = RestoreSummary::default();
-        self.write(client, &mut records, &mut summary).map_err(|why| {
+        self.write(client, &file, &mut records, &mut summary).map_err(|why| {
             let outcome =
                 format!("at least {} keys were restored; the command can be repeated", summary.restored);
             CliFailure::Stopped(Box::new(why), outcome)
@@ -60,18 +63,15 @@ impl RestoreArguments {
         show(output, &serde_json::to_vec(&summary).expect("our structs serialize"), status_table)
     }
 
-    fn open(&self) -> Result<BufReader<ProgressLine<File>>, BackupError> {
-        Ok(BufReader::new(ProgressLine::new(File::open(&self.file)?)))
-    }
-
     fn write(
         &self,
         client: &HttpClient,
+        file: &InputFile,
         records: &mut BackupRecords,
         summary: &mut RestoreSummary,
     ) -> Result<(), CliFailure> {
         let failed = |error| failure(&self.file, error);
-        let mut reader = self.open().and_then(BackupReader::open).map_err(failed)?;
+        let mut reader = BackupReader::open(BufReader::new(ProgressLine::new(file))).map_err(failed)?;
         let (mut lines, mut count) = (Vec::new(), 0);
         while let Some(row) = reader.next_row().map_err(failed)? {
             let Some((key, record)) = records.record(row).map_err(failed)? else { continue };

@@ -10,7 +10,6 @@ mod record;
 mod redis;
 mod rows;
 mod send;
-mod source;
 mod table;
 
 use std::io::{self, Read};
@@ -23,12 +22,12 @@ use super::failure::CliFailure;
 use super::options::OutputFormat;
 use super::progress::ProgressLine;
 use super::show::{print, print_rows, show, status_table, warn};
+use crate::cli::input::InputFile;
 use crate::client::HttpClient;
 use crate::old_names;
 use check::ImportCheck;
 use redis::RedisOrigin;
 use send::NumberedRecord;
-use source::ImportSource;
 
 /// A smaller difference to the node's clock cannot be measured, because the node tells whole seconds.
 const CLOCK_DIFFERENCE_MIN: u64 = 2000;
@@ -40,7 +39,7 @@ impl ImportArguments {
             return self.import_redis(client, output, &RedisOrigin::Server(url));
         }
         let (mut head, failure) = (Vec::new(), |error: io::Error| self.failure(error.into()));
-        let source = ImportSource::open(&self.file).map_err(failure)?;
+        let source = InputFile::open(&self.file).map_err(failure)?;
         (&source).take(redis::HEAD_BYTES).read_to_end(&mut head).map_err(failure)?;
         if redis::is_dump(&head) {
             source.read_rest().map_err(failure)?;
@@ -79,7 +78,7 @@ impl ImportArguments {
         &self,
         client: &HttpClient,
         output: OutputFormat,
-        source: &ImportSource,
+        source: &InputFile,
         head: &[u8],
     ) -> Result<(), CliFailure> {
         let mut records =
@@ -136,10 +135,7 @@ impl ImportArguments {
         show(output, &serde_json::to_vec(&counts).expect("our structs serialize"), status_table)
     }
 
-    fn records<'a>(
-        &self,
-        source: &'a ImportSource,
-    ) -> Result<ImportRecords<impl Read + use<'a>>, CliFailure> {
+    fn records<'a>(&self, source: &'a InputFile) -> Result<ImportRecords<impl Read + use<'a>>, CliFailure> {
         ImportRecords::new(ProgressLine::new(source), self.format, self.encoding)
             .map_err(|error| self.refused(error))
     }

@@ -4,6 +4,8 @@
 //! either what was there before, unchanged, or the whole new store.
 
 use std::cell::Cell;
+use std::fs::File;
+use std::io::BufReader;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -22,7 +24,7 @@ use super::turn::Turn;
 use super::write_ahead::WriteAhead;
 use super::{Engine, Reader};
 use crate::model::Policies;
-use crate::storage::backup::{self, BackupError, BackupSize};
+use crate::storage::backup::{self, BackupError, BackupSize, Rewind};
 use crate::storage::format1::{self, ConversionProgress};
 use crate::storage::{StorageError, format};
 
@@ -114,7 +116,7 @@ impl Engine {
     /// # Errors
     /// Fails if a store exists already, if the backup is damaged or of a later format, or if the system refuses access.
     pub fn restore(data_dir: &Path, backup: &Path) -> Result<BackupSize, BackupError> {
-        Ok(restore(data_dir, backup, None, &mut |_| {})?.0)
+        Ok(restore(data_dir, &mut File::open(backup)?, None, &mut |_| {})?.0)
     }
 
     /// Like [`Engine::restore`], with the conflict policies that a backup of format 1 was written with.
@@ -127,13 +129,13 @@ impl Engine {
         policies: &Policies,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<BackupSize, BackupError> {
-        Ok(restore(data_dir, backup, Some(policies), &mut report)?.0)
+        Ok(restore(data_dir, &mut File::open(backup)?, Some(policies), &mut report)?.0)
     }
 
     /// Like [`Engine::restore_with`], and also says which keys of its cluster the backup lacks.
     pub(crate) fn restore_with_gap(
         data_dir: &Path,
-        backup: &Path,
+        backup: &mut dyn Rewind,
         policies: &Policies,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<(BackupSize, Option<String>), BackupError> {
@@ -189,12 +191,13 @@ pub(super) fn check_no_turns(place: &impl Place) -> Result<(), StorageError> {
 
 fn restore(
     data_dir: &Path,
-    path: &Path,
+    source: &mut dyn Rewind,
     policies: Option<&Policies>,
     report: Report<'_>,
 ) -> Result<(BackupSize, Option<String>), BackupError> {
-    let open = || std::fs::File::open(path).map(std::io::BufReader::new);
-    let content = backup::inspect(&mut open()?)?;
+    let content = backup::inspect(&mut BufReader::new(&mut *source))?;
+    source.start_again()?;
+    let source = &mut BufReader::new(source);
     let (is_format_1, gap) = (content.is_format_1, content.coverage()?.gap(b""));
     let directory = Directory::lock(data_dir)?;
     if directory.holds_store()? || check_vacant(&directory).is_err() {
@@ -202,11 +205,11 @@ fn restore(
     }
     create(&directory, |new| {
         if !is_format_1 {
-            return backup::restore(&mut open()?, new);
+            return backup::restore(source, new);
         }
         // A record refers to rows that come later in the backup.
         let mut old = engine_of(OpenDatabase::open(directory.scratch()?)?, None)?;
-        let size = backup::copy_rows(&mut open()?, &mut old)?.size;
+        let size = backup::copy_rows(source, &mut old)?.size;
         format1::convert(&old, new, policies, report)?;
         Ok(size)
     })

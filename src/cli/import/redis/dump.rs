@@ -9,7 +9,7 @@ use rdb::{Filter, RdbDecoder, RdbError, RdbValue, Type};
 
 use super::item::{RedisItem, RedisItems};
 use crate::cli::import::record::ImportError;
-use crate::cli::import::source::ImportSource;
+use crate::cli::input::InputFile;
 use crate::cli::progress::ProgressLine;
 
 /// The size of `REDIS` and the four digits of the version.
@@ -44,7 +44,7 @@ impl Filter for OnlyStrings {
     }
 }
 
-pub(super) fn items(source: &ImportSource) -> Result<RedisItems<'_>, ImportError> {
+pub(super) fn items(source: &InputFile) -> Result<RedisItems<'_>, ImportError> {
     source.rewind()?;
     verify(source)?;
     source.rewind()?;

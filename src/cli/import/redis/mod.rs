@@ -11,9 +11,9 @@ use serde::Serialize;
 use super::check::{ImportCheck, ImportCounts};
 use super::record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
 use super::send;
-use super::source::ImportSource;
 use crate::api::TTL_MAX;
 use crate::cli::failure::CliFailure;
+use crate::cli::input::InputFile;
 use crate::client::HttpClient;
 use crate::model::key_space::DATABASES;
 use crate::model::{Key, Version};
@@ -26,7 +26,7 @@ pub(super) use server::{is_url, without_password};
 pub(super) enum RedisOrigin<'a> {
     Server(&'a str),
     /// A file that has been read to its end.
-    Dump(&'a ImportSource),
+    Dump(&'a InputFile),
 }
 
 /// The keys of a Redis as records. It ends at the first error.

@@ -1,4 +1,4 @@
-//! The bytes of an import, which are read twice: once to check them, and once to store them.
+//! The bytes of an import or a backup, which are read twice: once to check them, and once to store them.
 
 use std::cell::{Cell, RefCell};
 use std::fs::File;
@@ -7,13 +7,15 @@ use std::path::Path;
 
 use tempfile::SpooledTempFile;
 
+use crate::storage::backup::Rewind;
+
 /// The copy of a pipe moves from memory to a temporary file at this size, in bytes.
 const MEMORY_BYTES_MAX: usize = 16 << 20;
 /// Maximum size of that copy, in bytes. A regular file has no limit.
 const COPY_BYTES_MAX: u64 = 64 << 30;
 
-/// A file or a pipe. `&ImportSource` reads it.
-pub(super) struct ImportSource {
+/// A file or a pipe. `&InputFile` reads it.
+pub(super) struct InputFile {
     from: File,
     /// The copy of a pipe, as long as it may be needed.
     copy: RefCell<Option<SpooledTempFile>>,
@@ -21,17 +23,13 @@ pub(super) struct ImportSource {
     is_rewound: Cell<bool>,
 }
 
-impl ImportSource {
+impl InputFile {
     /// Opens a file, or standard input for `-`.
-    pub(super) fn open(path: &Path) -> io::Result<ImportSource> {
-        let is_input = path == Path::new("-");
-        let from = match is_input {
-            true => File::from(std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned()?),
-            false => File::open(path)?,
-        };
+    pub(super) fn open(path: &Path) -> io::Result<InputFile> {
+        let from = crate::text::open(path)?;
         let can_rewind = from.metadata()?.is_file() && (&from).stream_position()? == 0;
         let copy = RefCell::new((!can_rewind).then(|| SpooledTempFile::new(MEMORY_BYTES_MAX)));
-        Ok(ImportSource { from, copy, copied: Cell::new(0), is_rewound: Cell::new(false) })
+        Ok(InputFile { from, copy, copied: Cell::new(0), is_rewound: Cell::new(false) })
     }
 
     /// Gives up the copy of a pipe, which then can be read only once. Returns whether this is a pipe.
@@ -52,7 +50,13 @@ impl ImportSource {
     }
 }
 
-impl Read for &ImportSource {
+impl Rewind for &InputFile {
+    fn start_again(&mut self) -> io::Result<()> {
+        self.rewind()
+    }
+}
+
+impl Read for &InputFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut copy = self.copy.borrow_mut();
         let Some(copy) = copy.as_mut() else { return (&self.from).read(buffer) };
