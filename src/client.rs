@@ -371,6 +371,16 @@ impl HttpClient {
         })
     }
 
+    /// Lets the first endpoint run a sync session with a peer, for as long as a session may take. Returns its report.
+    pub(crate) fn sync_with(&self, peer: &str) -> Result<Vec<u8>, ClientError> {
+        let (endpoint, limit) = (&self.endpoints[0], self.timeout + crate::store::SESSION_TIME_MAX);
+        let request = self.agent.post(format!("{endpoint}/sync{}", query(&[("peer", peer)])));
+        let response = self.authorized(request.config().timeout_global(Some(limit)).build()).send(b"");
+        bytes_of(accepted(
+            response.map_err(|error| ClientError::Unreachable(failure_text(endpoint, &error)))?,
+        )?)
+    }
+
     /// Posts a stream of any length to the first endpoint that accepts a connection.
     ///
     /// # Errors

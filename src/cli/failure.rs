@@ -28,6 +28,15 @@ pub fn not_understood(error: serde_json::Error) -> CliFailure {
     ClientError::Answer(error.to_string()).into()
 }
 
+/// Fails if a sync session was aborted.
+pub(super) fn check_sync(report: &[u8]) -> Result<(), CliFailure> {
+    let report: serde_json::Value = serde_json::from_slice(report).map_err(not_understood)?;
+    match report["ended"].as_str().unwrap_or_default() {
+        "equal" | "repaired" => Ok(()),
+        reason => Err(CliFailure::SyncAborted(reason.to_owned())),
+    }
+}
+
 impl CliFailure {
     /// The exit code of the program.
     pub fn exit_code(&self) -> u8 {

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use serde_json::Value as Json;
-
 use super::arguments::ClientCommand;
 use super::explain;
-use super::failure::{CliFailure, not_understood};
+use super::failure::{CliFailure, check_sync};
 use super::list::KeyListing;
 use super::options::OutputFormat;
 use super::show::{self, conflicts_table, members_table, show, status_table};
@@ -96,14 +94,5 @@ impl ClientSession {
             }
             ClientCommand::Bench(bench) => bench.run(client, output),
         }
-    }
-}
-
-/// Fails if a sync session was aborted.
-fn check_sync(report: &[u8]) -> Result<(), CliFailure> {
-    let report: Json = serde_json::from_slice(report).map_err(not_understood)?;
-    match show::text(&report, "ended").as_str() {
-        "equal" | "repaired" => Ok(()),
-        reason => Err(CliFailure::SyncAborted(reason.to_owned())),
     }
 }

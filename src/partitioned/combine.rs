@@ -7,7 +7,8 @@ use super::replies::{add_imported, add_synced, common_prefix, count_in, limit_ch
 use super::requests::is_read_part;
 use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH_PAUSE};
 use crate::model::{
-    Entry, Imported, NodeId, Now, PartitionId, Refusal, Reply, Request, SyncReport, UnservedPartition,
+    Entry, Imported, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, SyncReport,
+    UnservedPartition,
 };
 use crate::protocol::changes::StepBounds;
 use crate::storage::{Storage, StorageError};
@@ -48,8 +49,13 @@ impl<S: Storage> PartitionedNode<S> {
         let parts = match request {
             Request::Import { entries } => self.import_parts(entries),
             Request::Sync { ref peer, .. } => {
-                let knows_peer =
-                    |partition: &PartitionId| self.held[partition].node.membership().member(peer).is_some();
+                let knows_peer = |partition: &PartitionId| {
+                    self.held[partition]
+                        .node
+                        .membership()
+                        .member(peer)
+                        .is_some_and(|member| member.state < MemberState::Left)
+                };
                 let held = self.held.keys().filter(|partition| knows_peer(partition)).copied();
                 held.chain([PartitionId::UNPLACED]).map(|partition| (partition, request.clone())).collect()
             }

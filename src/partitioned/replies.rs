@@ -100,7 +100,8 @@ pub(super) fn add_imported(mut sum: Imported, reply: &Reply) -> Imported {
 
 pub(super) fn add_synced(mut sum: SyncReport, reply: Reply) -> SyncReport {
     let Reply::Synced(part) = reply else { return sum };
-    if sum.ended.is_empty() || sum.ended == "equal" {
+    // The worst end counts: an aborted session, then a repair.
+    if matches!(sum.ended, "" | "equal") || sum.ended == "repaired" && part.ended != "equal" {
         sum.ended = part.ended;
     }
     sum.ahead += part.ahead;
@@ -111,3 +112,7 @@ pub(super) fn add_synced(mut sum: SyncReport, reply: Reply) -> SyncReport {
     sum.messages += part.messages;
     sum
 }
+
+#[cfg(test)]
+#[path = "replies_tests.rs"]
+mod tests;

@@ -80,6 +80,34 @@ fn the_backup_of_a_cluster_has_every_key_and_a_partial_one_says_so() {
 }
 
 #[test]
+fn the_backup_of_a_cluster_has_the_writes_that_its_first_node_missed_or_names_their_owner() {
+    for rules in [&[][..], &["--placement", "=2x2"]] {
+        let folder = tempfile::tempdir().unwrap();
+        let mut behind = start(folder.path(), "behind", None, rules);
+        let mut fresh = start(folder.path(), "fresh", Some(&behind), rules);
+        eventually("both serve all keys", || {
+            [&behind, &fresh].iter().all(|node| {
+                node.http.get("/partitions").text().matches("\"serving\"").count() == 2 * rules.len()
+                    && node.http.put("/kv/old?ack=2", "text/plain", b"1").status == 200
+            })
+        });
+        let client = Client::of(&[behind.http.port]);
+        behind.kill();
+        (0..KEYS).for_each(|number| fresh.http.put_json(&format!("/kv/new/{number}"), &json!(number)));
+        fresh.kill();
+        let _behind = behind.restart();
+
+        assert!(warnings(&client, &["backup", "--cluster", "all"], 0).contains("only fresh has"));
+        let _fresh = fresh.restart();
+        assert_eq!(warnings(&client, &["backup", "--cluster", "all"], 0), "");
+
+        let file = client.folder.path().join("all").display().to_string();
+        let copy = start(folder.path(), "copy", None, &[rules, &["--restore", &file]].concat());
+        eventually("the copy has every key", || count(&copy) == KEYS + 1);
+    }
+}
+
+#[test]
 fn a_node_with_other_settings_is_not_ready_and_calls_no_key_absent() {
     let folder = tempfile::tempdir().unwrap();
     let first = start(folder.path(), "first", None, &["--placement", "=2x1"]);

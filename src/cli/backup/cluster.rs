@@ -6,10 +6,10 @@ use std::io::{self, BufReader, BufWriter, Seek, SeekFrom, Write};
 use std::path::Path;
 
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 
 use super::node;
-use crate::cli::failure::{CliFailure, not_understood};
+use super::sources::{BackupSource, BackupSources, ListedMember, read};
+use crate::cli::failure::CliFailure;
 use crate::cli::progress::ProgressLine;
 use crate::cli::show::warn;
 use crate::client::{ClientError, HttpClient};
@@ -28,48 +28,23 @@ struct ListedPartition {
     replicas: Vec<ListedReplica>,
 }
 
+impl ListedPartition {
+    fn id(&self) -> Option<PartitionId> {
+        u64::from_str_radix(&self.id, 16).ok().map(PartitionId)
+    }
+}
+
 #[derive(Deserialize)]
 struct ListedReplica {
     node: String,
     state: String,
 }
 
-#[derive(Deserialize)]
-struct ListedMember {
-    id: String,
-    address: String,
-    state: String,
-    policies: String,
-}
-
-#[derive(Deserialize)]
-struct SourceStatus {
-    node: SourceName,
-    peers: Vec<SourcePeer>,
-}
-
-#[derive(Deserialize)]
-struct SourceName {
-    id: String,
-}
-
-#[derive(Deserialize)]
-struct SourcePeer {
-    behind: u64,
-}
-
-/// A member that answers.
-struct BackupSource {
-    client: HttpClient,
-    /// Whether it knows of versions that it lacks, as after a restart.
-    is_behind: bool,
-}
-
 /// Writes each partition that a reachable node serves. Returns what the backup lacks.
 pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<Option<String>, CliFailure> {
     let mut partitions: Vec<ListedPartition> = read(client, "/partitions")?;
     let members: Vec<ListedMember> = read(client, "/members/")?;
-    let members: Vec<_> = members.into_iter().filter(|member| member.state != "left").collect();
+    let members: Vec<_> = members.into_iter().filter(ListedMember::belongs).collect();
     if let Some(pair) = members.windows(2).find(|pair| pair[0].policies != pair[1].policies) {
         let (one, other) = (&pair[0].id, &pair[1].id);
         return Err(CliFailure::Argument(format!(
@@ -77,20 +52,32 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
              settings first, or back up each node without --cluster"
         )));
     }
+    let mut sources = BackupSources::meet(client, &members);
+    let no_data = || ClientError::Unreachable("no member sent its data".into());
     if partitions.is_empty() {
-        return node::save(client, file, name);
+        let (best, _) = plan(&[], &sources.nodes, &BTreeSet::new()).pop_first().ok_or_else(no_data)?;
+        sources.catch_up(&best, members.iter().map(|member| &member.id));
+        return node::save(&sources.nodes[&best].client, file, name);
     }
-    let mut sources = sources(client, &members);
     let mut joined = JoinedBackup { file, encoder: None, saved: BTreeSet::new() };
     let failed = |error| CliFailure::Io(name.display().to_string(), error);
     for round in 1..=ROUNDS_MAX {
-        for (node, wanted) in plan(&partitions, &sources, &joined.saved) {
+        for (node, wanted) in plan(&partitions, &sources.nodes, &joined.saved) {
+            let shared: Vec<_> = partitions
+                .iter()
+                .filter(|listed| listed.id().is_some_and(|id| wanted.contains(&id)))
+                .collect();
+            let has_copy = |member: &&String| {
+                let mut replicas = shared.iter().flat_map(|listed| &listed.replicas);
+                wanted.contains(&PartitionId::UNPLACED) || replicas.any(|replica| replica.node == **member)
+            };
+            sources.catch_up(&node, members.iter().map(|member| &member.id).filter(has_copy));
             for wanted in wanted.chunks(REQUEST_PARTITIONS_MAX) {
-                if let Err(reason) = joined.add(&sources[&node].client, wanted).map_err(failed)? {
+                if let Err(reason) = joined.add(&sources.nodes[&node].client, wanted).map_err(failed)? {
                     warn(&format!(
                         "warning: {node} failed, so other nodes are asked for its partitions: {reason}"
                     ));
-                    sources.remove(&node);
+                    sources.nodes.remove(&node);
                     break;
                 }
             }
@@ -98,47 +85,17 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
         if joined.saved.len() > partitions.len() || round == ROUNDS_MAX {
             break;
         }
-        let Some(listed) = sources.values().find_map(|source| read(&source.client, "/partitions").ok())
+        let Some(listed) = sources.nodes.values().find_map(|source| read(&source.client, "/partitions").ok())
         else {
             break;
         };
         partitions = listed;
     }
     let encoder = joined.encoder.filter(|_| joined.saved.contains(&PartitionId::UNPLACED));
-    let encoder = encoder.ok_or_else(|| ClientError::Unreachable("no member sent its data".into()))?;
+    let encoder = encoder.ok_or_else(no_data)?;
     encoder.finish(joined.file).map_err(failed)?;
     file.rewind().map_err(failed)?;
     node::gap_in(file).map_err(|error| node::failure(name, error))
-}
-
-fn read<T: DeserializeOwned>(client: &HttpClient, path: &str) -> Result<T, CliFailure> {
-    serde_json::from_slice(&client.read(path, &[])?).map_err(not_understood)
-}
-
-/// The members that answer, by name. The URLs in `--node` come first, because the addresses of members may be private.
-fn sources(client: &HttpClient, members: &[ListedMember]) -> BTreeMap<String, BackupSource> {
-    let meet = |address: &str| {
-        let client = client.at(address)?;
-        let SourceStatus { node, peers } = read(&client, "/status")?;
-        let is_behind = peers.iter().any(|peer| peer.behind > 0);
-        Ok::<_, CliFailure>((node.id, BackupSource { client, is_behind }))
-    };
-    let mut given: BTreeMap<_, _> = client.endpoints().iter().filter_map(|url| meet(url).ok()).collect();
-    let mut sources = BTreeMap::new();
-    for ListedMember { id, address, state, .. } in members {
-        let source = given.remove(id).map(Ok).unwrap_or_else(|| match state.as_str() {
-            "down" => Err("it is down".to_owned()),
-            _ => match meet(address).map_err(|failure| failure.to_string())? {
-                (found, source) if found == *id => Ok(source),
-                (found, _) => Err(format!("{address} belongs to {found}; add its URL to --node")),
-            },
-        });
-        match source {
-            Ok(source) => drop(sources.insert(id.clone(), source)),
-            Err(reason) => warn(&format!("warning: the backup lacks writes that only {id} has: {reason}")),
-        }
-    }
-    sources
 }
 
 /// Spreads the partitions that are not saved yet over the nodes that serve them.
@@ -149,13 +106,12 @@ fn plan(
 ) -> BTreeMap<String, Vec<PartitionId>> {
     let placed = partitions.iter().filter_map(|partition| {
         let serving = partition.replicas.iter().filter(|replica| replica.state == "serving");
-        let id = PartitionId(u64::from_str_radix(&partition.id, 16).ok()?);
-        Some((id, serving.map(|replica| &replica.node).collect::<Vec<_>>()))
+        Some((partition.id()?, serving.map(|replica| &replica.node).collect::<Vec<_>>()))
     });
     let everywhere = (PartitionId::UNPLACED, sources.keys().collect());
     let mut plan: BTreeMap<String, Vec<PartitionId>> = BTreeMap::new();
     for (id, nodes) in [everywhere].into_iter().chain(placed).filter(|(id, _)| !saved.contains(id)) {
-        let cost = |node: &String| Some((sources.get(node)?.is_behind, plan.get(node).map_or(0, Vec::len)));
+        let cost = |node: &String| Some((sources.get(node)?.handicap, plan.get(node).map_or(0, Vec::len)));
         if let Some((_, node)) = nodes.into_iter().filter_map(|node| Some((cost(node)?, node))).min() {
             plan.entry(node.clone()).or_default().push(id);
         }

@@ -3,6 +3,7 @@
 mod cluster;
 mod node;
 mod restore;
+mod sources;
 
 use std::fs::File;
 use std::io::{self, Seek};
@@ -22,7 +23,7 @@ pub use restore::RestoreArguments;
 pub struct BackupArguments {
     /// File to write; replaced only after a complete backup. `-` is standard output
     file: PathBuf,
-    /// Save all keys of the cluster: with placement rules, each partition from one of the nodes that hold it
+    /// Save the keys of all reachable members, and name the others
     #[arg(long)]
     cluster: bool,
     /// With --cluster: leave out keys that no reachable node holds, instead of failing
