@@ -1,7 +1,8 @@
-# docker build -f deploy/Dockerfile -t reknit .
+# docker build -f deploy/Dockerfile --build-arg SOURCE_COMMIT=$(git rev-parse HEAD) -t reknit .
 FROM docker.io/library/rust:1.95-bookworm AS build
 WORKDIR /src
 COPY . .
+ARG SOURCE_COMMIT
 RUN cargo rustc --profile production --locked -p reknit --bin reknit -- -C target-feature=+crt-static \
     && install -D target/production/reknit /image/bin/reknit \
     && ln -s reknit /image/bin/kv && ln -s reknit /image/bin/reknit-node \

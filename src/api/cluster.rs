@@ -19,6 +19,7 @@ use super::params::Params;
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::driver::tokio_world::Peers;
+use crate::model::release::Release;
 use crate::model::{Address, MemberState, MemberView, Mode, NodeId, ProtocolRange, Request};
 use crate::old_names;
 
@@ -58,18 +59,28 @@ pub struct MemberDocument {
     policies: String,
     #[schemars(with = "super::schemas::ProtocolVersions")]
     protocol: ProtocolRange,
+    /// The number of its release, once it has been connected with this process.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<String>,
+    /// The commit of that release, or `unknown`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    commit: Option<String>,
 }
 
 /// `GET /members/`
 pub async fn members(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     Params::parse(request.uri().query(), &[])?;
-    let members: Vec<MemberDocument> = state.members().await?.into_iter().map(MemberDocument::of).collect();
+    let members: Vec<MemberDocument> =
+        state.members().await?.into_iter().map(|view| MemberDocument::of(view, &state)).collect();
     Ok(json(&old_names::http::with_fields(old_names::http::MEMBERS, &members)))
 }
 
 impl MemberDocument {
-    fn of(view: MemberView) -> MemberDocument {
+    fn of(view: MemberView, state: &ApiState) -> MemberDocument {
         let MemberView { member, last_seen } = view;
+        let own = (member.id == state.app.info.id).then(Release::own);
+        let release = own.or_else(|| state.peers.as_ref()?.release(&member.id));
+        let (version, commit) = release.map(|release| (release.version, release.commit)).unzip();
         MemberDocument {
             id: member.id,
             address: member.address,
@@ -83,6 +94,8 @@ impl MemberDocument {
             origin: member.origin.map(|origin| origin.to_string()),
             policies: format!("{:016x}", member.policies),
             protocol: member.protocol,
+            version,
+            commit,
         }
     }
 }

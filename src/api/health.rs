@@ -120,6 +120,8 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
 pub struct ProgramVersion {
     name: &'static str,
     version: &'static str,
+    /// The commit that the program was built from, or `unknown`.
+    commit: &'static str,
     protocol_version: u16,
     /// The routes of this version, for clients that support several.
     routes: &'static [&'static str],
@@ -131,6 +133,7 @@ pub async fn version(State(state): State<Arc<ApiState>>) -> Response {
     json(&ProgramVersion {
         name: "reknit",
         version,
+        commit: crate::model::release::COMMIT,
         protocol_version: PROTOCOL_VERSION,
         routes: &metrics::ROUTES,
     })

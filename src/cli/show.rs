@@ -31,12 +31,17 @@ pub fn show(
 /// Prints the members, one per row.
 pub fn members_table(members: &Json) -> Result<(), CliFailure> {
     let rows = members.as_array().ok_or_else(|| ClientError::Answer("expected a list of members".into()))?;
-    print_table(&["ID", "ADDRESS", "STATE", "MODE", "JOINED", "LAST SEEN"], rows, |row| {
-        let time = |name| time_text(row.get(name).and_then(Json::as_u64));
-        let mut cells = ["id", "address", "state", "mode"].map(|name| text(row, name)).to_vec();
-        cells.extend([time("joined_timestamp"), time("last_seen")]);
-        cells
-    })
+    print_table(
+        &["ID", "ADDRESS", "STATE", "MODE", "JOINED", "LAST SEEN", "VERSION", "COMMIT"],
+        rows,
+        |row| {
+            let time = |name| time_text(row.get(name).and_then(Json::as_u64));
+            let mut cells = ["id", "address", "state", "mode"].map(|name| text(row, name)).to_vec();
+            cells.extend([time("joined_timestamp"), time("last_seen")]);
+            cells.extend(["version", "commit"].map(|name| row[name].as_str().unwrap_or("-").to_owned()));
+            cells
+        },
+    )
 }
 
 /// Prints one row per partition.

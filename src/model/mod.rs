@@ -23,6 +23,7 @@ pub mod placement;
 pub mod placement_text;
 pub mod policy;
 pub mod procedure;
+pub(crate) mod release;
 pub mod request;
 pub mod row;
 mod status;

@@ -8,8 +8,10 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::path::Path;
 
+use reknit::model::ClusterLevel;
 use serde_json::Value as Json;
 
+use crate::client::Client;
 use crate::server::{Server, command, eventually, free_port};
 
 type Names = BTreeSet<String>;
@@ -41,6 +43,31 @@ fn every_name_of_every_release_is_still_offered() {
     {
         assert!(!is_offered(unknown), "{unknown}");
     }
+}
+
+#[test]
+fn the_program_and_its_peers_name_the_release_that_the_documents_list() {
+    let folder = tempfile::tempdir().unwrap();
+    let (first, port) = (Server::alone(&folder), free_port());
+    let seed = format!("127.0.0.1:{}", first.http.port);
+    let arguments = ["--node-id", "b", "--port", &port.to_string(), "--seed-nodes", &seed];
+    let second = Server::start(folder.path(), port, &arguments);
+    let (number, commit) = (env!("CARGO_PKG_VERSION"), env!("BUILT_COMMIT"));
+
+    for node in [&first, &second] {
+        let (client, version) = (Client::of(&[node.http.port]), node.http.get("/version").json());
+        assert_eq!([&version["version"], &version["commit"]], [number, commit]);
+        assert_eq!(client.ok(&["--version"]), format!("reknit {number} ({commit})\n"));
+        let names_it = |line: &&str| line.split_whitespace().rev().take(2).eq([commit, number]);
+        eventually("both members show it", || client.ok(&["members"]).lines().filter(names_it).count() == 2);
+    }
+    let level = ClusterLevel::LATEST.number();
+    let mut rows = include_str!("../../docs/compatibility.md").lines();
+    let row = rows.rfind(|row| row.starts_with("| 0.1.")).unwrap();
+    assert!(
+        row.starts_with(&format!("| {number} |")) && row.contains(&format!("| {} | {level} |", level + 1))
+    );
+    assert!(include_str!("../../CHANGELOG.md").contains(&format!("\n## {number}\n")));
 }
 
 /// The text of all files below a folder of the repository, apart from tests.

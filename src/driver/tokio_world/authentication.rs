@@ -25,6 +25,7 @@ use snow::{HandshakeState, StatelessTransportState};
 
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
 use super::counters::PeerCounter;
+use crate::model::release::Release;
 use crate::model::{Address, NodeId};
 use crate::protocol::wire::codec::PROTOCOL_VERSION;
 
@@ -247,6 +248,7 @@ pub struct Accepted {
     pub peer: Hello,
     /// The result of comparing the clusters of both nodes.
     pub comparison: Comparison,
+    pub(super) release: Release,
     noise: HandshakeState,
     key: ClusterKey,
 }
@@ -264,6 +266,7 @@ pub struct Connected {
     pub peer: Hello,
     /// The result of comparing the clusters of both nodes.
     pub comparison: Comparison,
+    pub(super) release: Release,
     /// The keys for the frames.
     pub keys: FrameKeys,
 }
@@ -363,7 +366,7 @@ impl Me {
             let Some(payload) = read_payload(&mut noise, &message) else { continue };
             let peer = read_hello(&payload)?;
             let comparison = self.check_peer(&self.cluster.get(), &peer, false)?;
-            return Ok(Accepted { peer, comparison, noise, key });
+            return Ok(Accepted { peer, comparison, release: read_release(&payload), noise, key });
         }
         Err(RefusalReason::WrongSecret.refuse("the cluster secrets differ"))
     }
@@ -398,7 +401,12 @@ impl Dialing {
             .ok_or_else(|| RefusalReason::WrongSecret.refuse("the peer does not know the cluster secret"))?;
         let peer = read_hello(&payload)?;
         let comparison = me.check_peer(&self.mine.cluster, &peer, true)?;
-        Ok(Connected { peer, comparison, keys: self.key.frame_keys(self.noise) })
+        Ok(Connected {
+            peer,
+            comparison,
+            release: read_release(&payload),
+            keys: self.key.frame_keys(self.noise),
+        })
     }
 }
 
@@ -432,7 +440,16 @@ pub fn challenge(headers: &HeaderMap) -> Option<&HeaderValue> {
 }
 
 fn headers(noise: &mut HandshakeState, hello: &Hello) -> HeaderMap {
-    let payload = serde_json::to_vec(hello).expect("our structs serialize");
+    /// Release 0.1.0 ignores the fields of the release.
+    #[derive(Serialize)]
+    struct Introduction<'a> {
+        #[serde(flatten)]
+        hello: &'a Hello,
+        #[serde(flatten)]
+        release: Release,
+    }
+    let payload =
+        serde_json::to_vec(&Introduction { hello, release: Release::own() }).expect("our structs serialize");
     let mut message = vec![0; MESSAGE_BYTES_MAX];
     let bytes = noise.write_message(&payload, &mut message).expect("ids and addresses are short");
     let text = URL_SAFE_NO_PAD.encode(&message[..bytes]);
@@ -463,6 +480,10 @@ fn read_payload(noise: &mut HandshakeState, message: &[u8]) -> Option<Vec<u8>> {
 /// It is malformed.
 pub fn read_hello(payload: &[u8]) -> Result<Hello, RefusedPeer> {
     serde_json::from_slice(payload).map_err(|error| RefusalReason::Malformed.refuse(error.to_string()))
+}
+
+fn read_release(payload: &[u8]) -> Release {
+    serde_json::from_slice(payload).unwrap_or_else(|_| Release::unnamed())
 }
 
 impl ClusterKey {

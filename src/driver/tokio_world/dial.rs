@@ -139,6 +139,7 @@ async fn ask_in(
     let connected = dialing.finish(&shared.me, answer.headers()).map_err(DialError::refused)?;
     shared.check_certificate(&certificate, &connected.peer.id).map_err(DialError::refused)?;
     shared.compared(connected.comparison, &connected.peer);
+    shared.registry().note_release(&connected.peer.id, connected.release);
     shared.end_wish(to);
 
     let upgraded = hyper::upgrade::on(answer).await?;

@@ -22,6 +22,7 @@ use super::frames::frames;
 use super::network::TcpNetwork;
 use super::peer_context::{ConnectionPermit, INBOUND_FRAMES_MAX, Pace, PeerContext};
 use super::tls::PeerCertificate;
+use crate::model::release::Release;
 use crate::model::{Address, NodeId};
 
 pub use super::authentication::PATH;
@@ -93,6 +94,7 @@ impl Peers {
             return Err(RefusalReason::Busy.refuse("too many connections; try again later"));
         };
         shared.compared(accepted.comparison, &peer);
+        shared.registry().note_release(&peer.id, accepted.release.clone());
         let (headers, keys) = accepted.answer(&shared.me.hello());
         let mut response = Response::new(());
         *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
@@ -138,6 +140,11 @@ impl Peers {
     /// The connected peers, ordered by id.
     pub fn connected(&self) -> Vec<NodeId> {
         self.shared.registry().connected()
+    }
+
+    /// The release of a peer at its last connection with this process.
+    pub(crate) fn release(&self, peer: &NodeId) -> Option<Release> {
+        self.shared.registry().release(peer)
     }
 
     /// Addresses that this node tries to reach without success, each with the reason.

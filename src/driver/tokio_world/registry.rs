@@ -12,6 +12,7 @@ use tokio::sync::Notify;
 
 use super::authentication::Hello;
 use super::queue::Queue;
+use crate::model::release::Release;
 use crate::model::{Address, NodeId};
 
 /// Maximum number of connections, including those that are being established.
@@ -50,6 +51,8 @@ pub struct Registry {
     open: usize,
     /// The number of connections that each peer has opened.
     accepted: BTreeMap<NodeId, usize>,
+    /// The release that each peer named last. Beyond [`ROUTES_MAX`], only connected peers stay.
+    releases: BTreeMap<NodeId, Release>,
     stopping: bool,
 }
 
@@ -178,6 +181,17 @@ impl Registry {
             peer.into_iter().for_each(|peer| *self.accepted.entry(peer.clone()).or_default() += 1);
         }
         has_room
+    }
+
+    pub(super) fn note_release(&mut self, peer: &NodeId, release: Release) {
+        if self.releases.len() >= ROUTES_MAX {
+            self.releases.retain(|id, _| self.connections.contains_key(id));
+        }
+        self.releases.insert(peer.clone(), release);
+    }
+
+    pub(super) fn release(&self, peer: &NodeId) -> Option<Release> {
+        self.releases.get(peer).cloned()
     }
 
     /// Releases the reservation of a connection.
