@@ -93,7 +93,7 @@ def main():
     try:
         source = unpack(sys.argv[2])
     except OSError as error:
-        sys.exit(print(f"SKIPPED: cannot fetch {URL}: {error}"))
+        sys.exit(f"FAILED: cannot fetch {URL}: {error}")
     unexpected = False
     print(f"{'tests of Redis 7.0':20} {'passed':>7} {'need other commands':>20} {'differ':>7}")
     for name in FILES:

@@ -2,7 +2,7 @@
 //!
 //! Each count is the difference between a run with N iterations and a run with 2N, which removes start-up and
 //! shutdown. The load of the machine does not change the counts. The compiler and the vector instructions of the
-//! processor do change them. So the compiler version is pinned, and the comparison is skipped on processors without
+//! processor do change them. So the compiler version is pinned, and the comparison is refused on processors without
 //! `FEATURE`.
 //!
 //! `just bench counts` compares with `bench/counts.json`. 5 % more is a regression, and `.ci/nightly` fails.
@@ -23,18 +23,15 @@ const REFERENCE: &str = "bench/counts.json";
 /// Increase over the reference that counts as a regression, in percent. Repeated runs differ by less than 1
 /// %.
 const TOLERANCE: f64 = 5.0;
-/// Processor feature that changes the counts. Machines without it skip the comparison.
+/// Processor feature that changes the counts.
 const FEATURE: &str = "avx2";
 
 /// Counts and compares. With `write`, the counts become the reference.
 pub fn run(write: bool) -> Result<()> {
-    let Some(valgrind) = installed("valgrind") else {
-        println!("valgrind is not installed; skipping");
-        return Ok(());
-    };
+    let valgrind =
+        installed("valgrind").context("valgrind is not installed; `.ci/tools nightly` installs it")?;
     if !std::fs::read_to_string("/proc/cpuinfo")?.contains(FEATURE) {
-        println!("this processor has no {FEATURE}; skipping, because counts would differ from the reference");
-        return Ok(());
+        anyhow::bail!("this processor has no {FEATURE}, so its counts would differ from the reference");
     }
     let mut counts = Vec::new();
     for path in &PATHS {

@@ -336,6 +336,7 @@ fn members_and_status_are_shown() {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn a_shell_runs_the_lines_that_were_typed_before_it_was_ready() {
     let folder = tempfile::tempdir().unwrap();
     let node = Server::alone(&folder);
@@ -344,10 +345,8 @@ fn a_shell_runs_the_lines_that_were_typed_before_it_was_ready() {
     let mut script = Command::new("script");
     script.args(["-qec", &format!("{} shell", env!("CARGO_BIN_EXE_reknit")), "/dev/null"]);
     script.env("REKNIT_ENDPOINTS", &client.nodes).env("XDG_STATE_HOME", client.folder.path());
-    let Ok(mut shell) = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn() else {
-        eprintln!("`script` is not installed, so the shell was not tested");
-        return;
-    };
+    let mut shell =
+        script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("`script` is installed");
     shell.stdin.take().unwrap().write_all(b"put typed/a 1\nput typed/b 2\nls typed/\nexit\n").unwrap();
 
     let output = String::from_utf8_lossy(&shell.wait_with_output().unwrap().stdout).into_owned();

@@ -1,5 +1,5 @@
 //! Sends the same random commands, transactions and scripts to a real redis-server and to a node, and compares all
-//! replies. `REKNIT_REDIS_SEEDS=FIRST..END` plays other seeds. Without redis-server, the tests say so and pass.
+//! replies. `REKNIT_REDIS_SEEDS=FIRST..END` plays other seeds.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -120,15 +120,11 @@ pub struct RealRedis {
 }
 
 impl RealRedis {
-    pub fn start(folder: &TempDir) -> Option<RealRedis> {
+    pub fn start(folder: &TempDir) -> RealRedis {
         let port = free_port();
         let mut command = Command::new("redis-server");
         command.args(["--port", &port.to_string(), "--bind", "127.0.0.1", "--save", ""]).current_dir(folder);
-        let child = command
-            .stdout(Stdio::null())
-            .spawn()
-            .inspect_err(|error| eprintln!("SKIPPED: redis-server: {error}"));
-        Some(RealRedis { port, child: child.ok()? })
+        RealRedis { port, child: command.stdout(Stdio::null()).spawn().expect("redis-server is installed") }
     }
 }
 
@@ -274,9 +270,10 @@ fn differences(connections: &mut [Connection; 2], commands: &[Words]) -> Vec<Str
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn a_node_answers_as_redis_does() {
     let folder = TempDir::new().unwrap();
-    let Some(redis) = RealRedis::start(&folder) else { return };
+    let redis = RealRedis::start(&folder);
     let (port, redis_port) = (free_port(), free_port());
     let _node = Server::start(
         folder.path(),
@@ -320,9 +317,10 @@ fn a_node_answers_as_redis_does() {
 }
 
 #[test]
+#[ignore = "needs redis-server"]
 fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
     let folder = TempDir::new().unwrap();
-    let Some(redis) = RealRedis::start(&folder) else { return };
+    let redis = RealRedis::start(&folder);
     let (port, redis_port) = (free_port(), free_port());
     let _node = Server::start(
         folder.path(),

@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Resource, getrlimit, prlimit};
 use serde_json::Value as Json;
 use tempfile::TempDir;
 use ureq::Agent;
@@ -256,9 +257,8 @@ impl Server {
 
     /// Removes the file size limit of [`Server::start_on_small_disk`].
     pub fn allow_large_files(&self) {
-        let pid = self.child.id().to_string();
-        let status = Command::new("prlimit").args(["--pid", &pid, "--fsize=unlimited:unlimited"]).status();
-        assert!(status.unwrap().success());
+        let (pid, inherited) = (Pid::from_child(&self.child), getrlimit(Resource::Fsize));
+        prlimit(Some(pid), Resource::Fsize, inherited).unwrap();
     }
 
     /// Waits until the process exits by itself.

@@ -7,13 +7,13 @@ use crate::client::Client;
 use crate::server::{Server, eventually};
 
 /// Starts `reknit` on a terminal, whose output goes to the file `screen`.
-fn on_terminal(client: &Client, arguments: &str) -> Option<Child> {
+fn on_terminal(client: &Client, arguments: &str) -> Child {
     let screen = std::fs::File::create(client.folder.path().join("screen")).unwrap();
     let mut script = Command::new("script");
     script.args(["-qfec", &format!("exec {} {arguments}", env!("CARGO_BIN_EXE_reknit")), "/dev/null"]);
     script.env("REKNIT_ENDPOINTS", &client.nodes).env("XDG_STATE_HOME", client.folder.path());
     let child = script.env("TERM", "xterm").stdin(Stdio::piped()).stdout(screen).spawn();
-    child.inspect_err(|_| eprintln!("`script` is not installed, so the terminal was not tested")).ok()
+    child.expect("`script` is installed")
 }
 
 fn screen(client: &Client) -> String {
@@ -21,6 +21,7 @@ fn screen(client: &Client) -> String {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn control_characters_of_other_clients_do_not_reach_the_terminal() {
     let folder = tempfile::tempdir().unwrap();
     let node = Server::alone(&folder);
@@ -38,7 +39,7 @@ fn control_characters_of_other_clients_do_not_reach_the_terminal() {
         "export",
         "watch --since start -n 2",
     ] {
-        let Some(mut child) = on_terminal(&client, arguments) else { return };
+        let mut child = on_terminal(&client, arguments);
         let _keyboard = child.stdin.take();
         assert!(child.wait().unwrap().success());
 
@@ -52,12 +53,13 @@ fn control_characters_of_other_clients_do_not_reach_the_terminal() {
 }
 
 #[test]
+#[ignore = "needs script"]
 fn ctrl_c_ends_a_command_and_not_the_shell() {
     let folder = tempfile::tempdir().unwrap();
     let node = Server::alone(&folder);
     let client = Client::of(&[node.http.port]);
     node.http.put("/kv/a", "text/plain", b"watched");
-    let Some(mut shell) = on_terminal(&client, "shell") else { return };
+    let mut shell = on_terminal(&client, "shell");
     let mut keyboard = shell.stdin.take().unwrap();
 
     for round in 1..=2 {

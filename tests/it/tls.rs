@@ -177,13 +177,13 @@ fn a_certificate_of_the_authority_for_another_purpose_does_not_open_the_cluster(
 
     let b = node(folder, "b", "certs", Some(a.port));
 
+    let authority = std::fs::read_to_string(folder.join("certs/ca.pem")).unwrap();
+    let url = format!("https://127.0.0.1:{}", a.port);
+    let client =
+        reknit::client::HttpClient::with(&[url], crate::server::PATIENCE, None, Some(&authority)).unwrap();
     eventually("operators see the refusal", || {
-        let url = format!("https://127.0.0.1:{}/events?event=refused", a.port);
-        let curl = std::process::Command::new("curl")
-            .args(["-s", "--cacert", "certs/ca.pem", &url])
-            .current_dir(folder)
-            .output();
-        String::from_utf8_lossy(&curl.unwrap().stdout).contains("peers-need-certificate")
+        let events = client.read("/events", &[("event", "refused".into())]).unwrap();
+        String::from_utf8_lossy(&events).contains("peers-need-certificate")
     });
     drop(b);
 }

@@ -274,16 +274,23 @@ fn the_largest_value_and_key_fit_a_message_and_larger_messages_are_rejected() {
 
 #[test]
 fn an_impossible_length_is_rejected_without_allocating_memory() {
+    let mut refused = 0;
     for kind in 1..=10 {
         let mut bytes = payload(&golden().swap_remove(usize::from(kind) - 1));
         for at in 4..bytes.len().saturating_sub(8) {
             let before: Vec<u8> = bytes[at..at + 8].into();
             bytes[at..at + 8].copy_from_slice(&(u64::MAX / 2).to_le_bytes());
             // These bytes are valid as a plain number, but too large as the length of a list, string or map.
-            let _ = open_alone(forge(PROTOCOL_VERSION, CODEC_BINCODE_FIXED, 0, kind, &bytes));
+            // An attempt to allocate that much would end the process.
+            match open_alone(forge(PROTOCOL_VERSION, CODEC_BINCODE_FIXED, 0, kind, &bytes)) {
+                Ok(Some(message)) => assert_eq!(payload(&message), bytes, "kind {kind}, byte {at}"),
+                Err(WireError::Payload(reason)) => refused += usize::from(reason.contains("LimitExceeded")),
+                other => panic!("kind {kind}, byte {at}: {other:?}"),
+            }
             bytes[at..at + 8].copy_from_slice(&before);
         }
     }
+    assert!(refused >= 10, "only {refused} lengths were refused");
 }
 
 #[test]
