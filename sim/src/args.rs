@@ -274,6 +274,7 @@ Simulates a cluster with faults and checks its promises. The same seed gives the
   just sim seed=7 scenario=rejoin_stale    a scenario from scenarios/, by name or path
   just sim seeds=0..1000                   a sweep: every seed from 0 to 999
   just sim seeds=0..50 scenario=smoke      a scenario with many seeds
+  just sim scenarios [FOLDER or FILE …]    all scenarios, or these, in both worlds; also takes seeds= and world=
   just sim seed=7 shrink                   a random run; if it fails, also a small scenario with the same failure
 
 Words, in any order, also as --word value or --word=value:

@@ -2,6 +2,8 @@
 //!
 //! Exit status: 0 if all promises were kept, 1 if one was violated, 2 if the simulator could not run.
 
+mod suite;
+
 use std::io::{Write, stdout};
 use std::os::unix::process::CommandExt;
 use std::process::ExitCode;
@@ -39,6 +41,10 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).as_deref() == Some("partitions") {
         return play_partitions();
     }
+    if std::env::args().nth(1).as_deref() == Some("scenarios") {
+        let played = suite::play(std::env::args().skip(2));
+        return finish(played.and_then(|(report, has_passed)| print(&report).map(|_| exit_code(has_passed))));
+    }
     execute(std::env::args().skip(1))
 }
 
@@ -55,6 +61,10 @@ fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
         Ok(SimCommand::Hunt) => hunt(),
         Err(text) => Err(anyhow::Error::msg(text)),
     };
+    finish(result)
+}
+
+fn finish(result: Result<ExitCode>) -> ExitCode {
     result.unwrap_or_else(|error| {
         eprintln!("sim: {error:#}");
         ExitCode::from(COULD_NOT_RUN)

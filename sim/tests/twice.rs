@@ -22,6 +22,25 @@ fn two_processes_have_equal_output_for_equal_seeds() {
 }
 
 #[test]
+fn a_folder_of_scenarios_fails_with_the_command_that_repeats_the_failure() {
+    let folder = tempfile::tempdir().unwrap();
+    for color in ["red", "blue"] {
+        let text = format!(
+            "{{ seed: 5, cluster: {{ nodes: a }}, timeline: [1s put a k red], check: [get a k is {color}] }}"
+        );
+        std::fs::write(folder.path().join(format!("{color}.yaml")), text).unwrap();
+    }
+
+    let mut sim = Command::new(env!("CARGO_BIN_EXE_sim"));
+    let output = sim.args(["scenarios", "."]).current_dir(folder.path()).output().unwrap();
+
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    assert!(text.contains("just sim seed=5 scenario=./blue.yaml world=full"), "{text}");
+    assert!(text.contains("2 scenarios: 2 runs passed, 2 failed"), "{text}");
+}
+
+#[test]
 fn the_lint_forbids_sources_of_nondeterminism() {
     let lint =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../clippy.toml")).expect("the lint");

@@ -1,0 +1,131 @@
+//! `sim scenarios [FOLDER | FILE]… [seeds=N..M] [world=WORLD]`: plays many scenarios in one process, on all cores.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, bail, ensure};
+use reknit::text::printable;
+use reknit_actor_sim::parts::seeds::each_seed;
+use reknit_sim::args::{self, Run, SimCommand};
+use reknit_sim::plan;
+use reknit_sim::run::{self, RunOptions, WorldKind};
+use reknit_sim::scenario::Scenario;
+use reknit_sim::scenario::parse::{load, scenarios_in};
+
+/// The folders that are played by default. `scenarios/long` takes too long.
+const FOLDERS: [&str; 3] = ["scenarios", "scenarios/placement", "scenarios/regressions"];
+/// Number of scenarios in the table of the slowest.
+const SLOWEST_MAX: usize = 8;
+
+/// One run of a scenario.
+struct SuitePlay<'a> {
+    file: &'a str,
+    scenario: &'a Scenario,
+    seed: u64,
+    world: WorldKind,
+}
+
+struct PlayResult {
+    trace_hash: u64,
+    wall: Duration,
+    /// The first violation, and the command that repeats the run.
+    failure: Option<String>,
+}
+
+/// Plays each scenario with the given seeds, or else with its own. Returns the report, and whether all runs passed. The
+/// report is the same in each process; progress and times go to standard error.
+pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)> {
+    let (words, places): (Vec<_>, Vec<_>) = words.partition(|word| word.contains('=') || word == "quiet");
+    let SimCommand::Run(options @ Run { scenario: None, until: None, mutant: None, .. }) =
+        args::parse(words).map_err(anyhow::Error::msg)?
+    else {
+        bail!("'sim scenarios' takes folders, files, seeds=N..M, world=WORLD and quiet");
+    };
+    let scenarios = load_all(if places.is_empty() { FOLDERS.map(String::from).into() } else { places })?;
+    let worlds = options.world.map_or(vec![WorldKind::Fast, WorldKind::Full], |world| vec![world]);
+    let mut plays = Vec::new();
+    for (file, scenario) in &scenarios {
+        for seed in options.seeds(Some(scenario)) {
+            plays.extend(worlds.iter().map(|&world| SuitePlay { file, scenario, seed, world }));
+        }
+        ensure!(plays.len() as u64 <= args::SEEDS_MAX, "these are more than {} runs", args::SEEDS_MAX);
+    }
+    let done = AtomicUsize::new(0);
+    let results = each_seed(0..plays.len() as u64, |at| {
+        let result = plays[at as usize].run();
+        let done = done.fetch_add(1, Ordering::Relaxed) + 1;
+        if !options.quiet && done.is_multiple_of((plays.len() / 10).max(50)) {
+            eprintln!("{done} of {} runs", plays.len());
+        }
+        ControlFlow::Continue(result)
+    });
+    let results = results.into_iter().collect::<Result<Vec<_>>>()?;
+    if !options.quiet {
+        eprint!("{}", slowest(&plays, &results));
+    }
+    Ok(report(scenarios.len(), &results))
+}
+
+fn load_all(places: Vec<String>) -> Result<Vec<(String, Scenario)>> {
+    let mut files = BTreeSet::new();
+    for place in places {
+        let folder = Path::new(&place);
+        if !folder.is_dir() {
+            files.insert(place);
+            continue;
+        }
+        let names = scenarios_in(folder);
+        ensure!(!names.is_empty(), "the folder {place} has no file that ends in .yaml");
+        files.extend(names.iter().map(|name| folder.join(format!("{name}.yaml")).display().to_string()));
+    }
+    files.into_iter().map(|file| Ok((file.clone(), load(&file)?))).collect()
+}
+
+impl SuitePlay<'_> {
+    fn run(&self) -> Result<PlayResult> {
+        let SuitePlay { file, scenario, seed, world } = *self;
+        let again = format!("just sim seed={seed} scenario={file} world={world}");
+        let play = |writes_files| {
+            let options =
+                RunOptions { scenario_arg: Some(file.into()), writes_files, ..RunOptions::default() };
+            run::run(&plan::materialise(scenario, seed), seed, world, options)
+        };
+        let outcome = catch_unwind(AssertUnwindSafe(|| play(false)))
+            .map_err(|_| anyhow!("the simulator itself failed; again: {again}"))??;
+        let failure = outcome.violations.first().map(|first| {
+            format!("{file}: {}\n    {}\n    {again}\n", first.signature(), printable(first.to_string()))
+        });
+        if failure.is_some() {
+            play(true)?;
+        }
+        Ok(PlayResult { trace_hash: outcome.trace_hash, wall: outcome.wall, failure })
+    }
+}
+
+fn slowest(plays: &[SuitePlay<'_>], results: &[PlayResult]) -> String {
+    let mut times: BTreeMap<&str, Duration> = BTreeMap::new();
+    for (play, result) in plays.iter().zip(results) {
+        *times.entry(play.file).or_default() += result.wall;
+    }
+    let (all, mut times) = (times.values().sum::<Duration>(), Vec::from_iter(times));
+    times.sort_by_key(|(_, time)| Reverse(*time));
+    let rows =
+        times.iter().take(SLOWEST_MAX).map(|(file, time)| format!("{:8.1} s  {file}\n", time.as_secs_f64()));
+    format!("the slowest, of {:.1} s in all:\n{}", all.as_secs_f64(), rows.collect::<String>())
+}
+
+fn report(scenarios: usize, results: &[PlayResult]) -> (String, bool) {
+    let failures: Vec<&str> = results.iter().filter_map(|result| result.failure.as_deref()).collect();
+    let hashes: Vec<u8> = results.iter().flat_map(|result| result.trace_hash.to_le_bytes()).collect();
+    let (failed, traces) = (failures.len(), xxhash_rust::xxh3::xxh3_64(&hashes));
+    let (word, passed) = (if failed == 0 { "PASSED" } else { "FAILED" }, results.len() - failed);
+    let verdict = format!(
+        "{word} {scenarios} scenarios: {passed} runs passed, {failed} failed, traces {traces:016x}\n"
+    );
+    (failures.concat() + &verdict, failed == 0)
+}
