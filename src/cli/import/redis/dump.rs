@@ -1,74 +1,119 @@
 //! Reads the keys of a dump of Redis, a file such as `dump.rdb`.
+//!
+//! It holds one key and one value at most. The crate `rdb` reads strings of any size whole, and lacks the types of current servers.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-use std::io::{self, BufReader, Read};
-use std::rc::Rc;
+use std::io::{BufReader, Read};
 
-use rdb::{Filter, RdbDecoder, RdbError, RdbValue, Type};
-
-use super::item::{RedisItem, RedisItems};
+use super::dump_fields::DumpFields;
+use super::item::{LARGE_VALUE, LONG_KEY, RedisItem, RedisItems};
 use crate::cli::import::record::ImportError;
 use crate::cli::input::InputFile;
 use crate::cli::progress::ProgressLine;
+use crate::model::{Key, Version};
 
-/// The size of `REDIS` and the four digits of the version.
+/// The size of `REDIS` or `VALKEY` with the digits of the version.
 pub(in crate::cli::import) const HEAD_BYTES: u64 = 9;
 const CHECKSUM_BYTES: usize = 8;
+/// `redis-cli --rdb -` appends this many hexadecimal digits, with which the server ends a transfer.
+const END_MARK_BYTES: usize = 40;
 /// Earlier versions have no checksum.
 const FIRST_WITH_CHECKSUM: &[u8] = b"REDIS0005";
 
 pub(in crate::cli::import) fn is_dump(head: &[u8]) -> bool {
-    head.strip_prefix(b"REDIS")
-        .is_some_and(|version| version.len() == 4 && version.iter().all(u8::is_ascii_digit))
-}
-
-/// Lets the decoder skip all keys but strings, and counts them by their type.
-#[derive(Clone, Default)]
-struct OnlyStrings(Rc<RefCell<BTreeMap<&'static str, usize>>>);
-
-impl Filter for OnlyStrings {
-    fn matches_type(&self, encoding: u8) -> bool {
-        let name = match Type::from_encoding(encoding) {
-            // The decoder reports a type that it does not know.
-            Ok(Type::String) | Err(_) => return true,
-            Ok(Type::Hash) => "hash",
-            Ok(Type::List) => "list",
-            Ok(Type::Set) => "set",
-            Ok(Type::SortedSet) => "zset",
-            Ok(Type::Stream) => "stream",
-            Ok(Type::Module) => "module",
-        };
-        *self.0.borrow_mut().entry(name).or_default() += 1;
-        false
-    }
+    let version = head.strip_prefix(b"REDIS").or_else(|| head.strip_prefix(b"VALKEY"));
+    head.len() as u64 == HEAD_BYTES && version.is_some_and(|digits| digits.iter().all(u8::is_ascii_digit))
 }
 
 pub(super) fn items(source: &InputFile) -> Result<RedisItems<'_>, ImportError> {
     source.rewind()?;
     verify(source)?;
     source.rewind()?;
-    let (skipped, mut database) = (OnlyStrings::default(), 0);
-    let decoder =
-        RdbDecoder::new(BufReader::new(ProgressLine::new(source)), skipped.clone()).map_err(invalid)?;
-    let strings = decoder.filter_map(move |read| match read {
-        Ok(RdbValue::SelectDb(number)) => {
-            database = number;
-            None
-        }
-        Ok(RdbValue::String { key, value, expiry }) => {
-            Some(Ok(RedisItem::Text { database, name: key.into(), value, deadline: expiry }))
-        }
-        Ok(_) => None,
-        Err(error) => Some(Err(invalid(error))),
-    });
-    let others = std::iter::once_with(move || skipped.0.take()).flatten();
-    let others =
-        others.flat_map(|(name, count)| (0..count).map(move |_| Ok(RedisItem::LeftOut(name.into()))));
-    Ok(Box::new(strings.chain(others)))
+    let mut fields = DumpFields(BufReader::new(Box::new(ProgressLine::new(source))));
+    let is_valkey = fields.array::<{ HEAD_BYTES as usize }>()?.starts_with(b"VALKEY");
+    let mut dump = DumpKeys { fields, is_valkey, database: 0 };
+    Ok(Box::new(std::iter::from_fn(move || dump.next().transpose()).fuse()))
 }
 
-/// Checks the checksum at the end, which the decoder does not. Redis writes zeros there with `rdbchecksum no`.
+struct DumpKeys<'a> {
+    fields: DumpFields<'a>,
+    is_valkey: bool,
+    database: u32,
+}
+
+impl DumpKeys<'_> {
+    fn next(&mut self) -> Result<Option<RedisItem>, ImportError> {
+        let (fields, mut deadline) = (&mut self.fields, None);
+        loop {
+            match fields.array()? {
+                [0] => break,
+                [252] => deadline = Some(u64::from_le_bytes(fields.array()?)),
+                [253] => deadline = Some(1000 * u64::from(u32::from_le_bytes(fields.array()?))),
+                [254] => self.database = fields.number()?.try_into().unwrap_or(u32::MAX),
+                [255] => return Ok(None),
+                [code] => {
+                    let (kind, layout) = layout(code, self.is_valkey).ok_or_else(|| unknown(code))?;
+                    fields.skip(layout.as_bytes())?;
+                    if !kind.is_empty() {
+                        return Ok(Some(RedisItem::LeftOut(kind.into())));
+                    }
+                }
+            }
+        }
+        Ok(Some(match (fields.string(Key::BYTES_MAX)?, fields.string(Version::VALUE_BYTES_MAX)?) {
+            (Some(name), Some(value)) => {
+                RedisItem::Text { database: self.database, name: name.into(), value, deadline }
+            }
+            (None, _) => RedisItem::LeftOut(LONG_KEY.into()),
+            (_, None) => RedisItem::LeftOut(LARGE_VALUE.into()),
+        }))
+    }
+}
+
+/// The type of an entry's key, if it has one, and its fields in the notation of [`DumpFields::skip`]. The codes are those of
+/// `rdb.h` in Redis 8.8 and Valkey 9.1. From 22 on, the two differ.
+fn layout(code: u8, is_valkey: bool) -> Option<(&'static str, &'static str)> {
+    Some(match (code, is_valkey) {
+        (1 | 14, _) => ("list", "s(s)"),
+        (10, _) => ("list", "ss"),
+        (18, _) => ("list", "s(ns)"),
+        (2, _) => ("set", "s(s)"),
+        (11 | 20, _) => ("set", "ss"),
+        (3, _) => ("zset", "s(sf)"),
+        (5, _) => ("zset", "s(s8)"),
+        (12 | 17, _) => ("zset", "ss"),
+        (4, _) => ("hash", "s(ss)"),
+        (9 | 13 | 16, _) | (23, false) => ("hash", "ss"),
+        (22, true) => ("hash", "s(ss8)"),
+        (22, false) => ("hash", "s(nss)"),
+        (24, false) => ("hash", "s8(nss)"),
+        (25, false) => ("hash", "s8s"),
+        (7, _) => ("module", "snm"),
+        // Entries, ids and counts, groups with pending entries and consumers, and idempotent producers.
+        (15, _) => ("stream", "s(ss) nnn (snn (888n) (s8(88)))"),
+        (19, _) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s8(88)))"),
+        (21, _) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88)))"),
+        (26, false) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88))) nn(s(snn))nn"),
+        (27, false) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88)) (88)) nn(s(snn))nn"),
+        (28, false) => ("array", "sa"),
+        // Data of modules, cluster slots, functions, statistics of a key, and facts about the server.
+        (243, false) => ("", "(4m)"),
+        (247, _) => ("", "nm"),
+        (243, true) => ("", "s(nn)"),
+        (244, _) => ("", "nnn"),
+        (245, _) => ("", "s"),
+        (248, _) => ("", "n"),
+        (249, _) => ("", "1"),
+        (250, _) => ("", "ss"),
+        (251, _) => ("", "nn"),
+        _ => return None,
+    })
+}
+
+fn unknown(code: u8) -> ImportError {
+    ImportError::File(format!("the dump has the unknown type {code}; import from the running server instead"))
+}
+
+/// Checks the checksum at the end. Redis writes zeros there with `rdbchecksum no`.
 fn verify(mut file: impl Read) -> Result<(), ImportError> {
     static CRC: crc::Crc<u64> = crc::Crc::<u64>::new(&crc::CRC_64_REDIS);
     let (mut digest, mut held) = (CRC.digest(), Vec::new());
@@ -77,10 +122,17 @@ fn verify(mut file: impl Read) -> Result<(), ImportError> {
         return Ok(());
     }
     while file.by_ref().take(1 << 20).read_to_end(&mut held)? > 0 {
-        digest.update(&held[..held.len() - CHECKSUM_BYTES]);
-        held.drain(..held.len() - CHECKSUM_BYTES);
+        let checked = held.len().saturating_sub(CHECKSUM_BYTES + END_MARK_BYTES);
+        digest.update(held.drain(..checked).as_slice());
     }
-    if held == digest.finalize().to_le_bytes() || held == [0; CHECKSUM_BYTES] {
+    if held.len() == CHECKSUM_BYTES + END_MARK_BYTES
+        && held[CHECKSUM_BYTES..].iter().all(u8::is_ascii_hexdigit)
+    {
+        held.truncate(CHECKSUM_BYTES);
+    }
+    let (rest, checksum) = held.split_at(held.len() - CHECKSUM_BYTES);
+    digest.update(rest);
+    if checksum == digest.finalize().to_le_bytes() || checksum == [0; CHECKSUM_BYTES] {
         return Ok(());
     }
     Err(ImportError::File(
@@ -88,12 +140,6 @@ fn verify(mut file: impl Read) -> Result<(), ImportError> {
     ))
 }
 
-fn invalid(error: RdbError) -> ImportError {
-    match error {
-        RdbError::Io(error) if error.kind() != io::ErrorKind::UnexpectedEof => error.into(),
-        RdbError::Io(_) => ImportError::File("the dump is incomplete".into()),
-        error => ImportError::File(format!(
-            "cannot read this dump ({error}); import from the running server instead"
-        )),
-    }
-}
+#[cfg(test)]
+#[path = "dump_tests.rs"]
+mod tests;

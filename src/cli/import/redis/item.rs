@@ -6,6 +6,7 @@ use crate::cli::import::record::ImportError;
 
 /// The reason to leave out a string that exceeds the limit of a value.
 pub(super) const LARGE_VALUE: &str = "large_value";
+pub(super) const LONG_KEY: &str = "long_key";
 
 pub(super) enum RedisItem {
     /// A string. Its deadline is in milliseconds since 1970.

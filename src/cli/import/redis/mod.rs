@@ -1,6 +1,7 @@
 //! Imports the strings of a running Redis or of its dump, with their deadlines and databases. Counts all other keys.
 
 mod dump;
+mod dump_fields;
 mod item;
 mod server;
 
@@ -90,7 +91,7 @@ impl RedisRecords<'_> {
         };
         let database =
             u8::try_from(database).ok().filter(|number| *number < DATABASES).ok_or("database_above_15")?;
-        let key = Key::named(database, &name).map_err(|_| "long_key")?;
+        let key = Key::named(database, &name).map_err(|_| item::LONG_KEY)?;
         if value.len() > Version::VALUE_BYTES_MAX {
             return Err(item::LARGE_VALUE.into());
         }
