@@ -10,7 +10,7 @@
 //! `fuzz/found/` for the next run. Otherwise it uses `replay`, which changes the committed inputs at random;
 //! a seed always gives the same sequence.
 //!
-//! `.ci/run` replays all committed inputs. It then fuzzes `sync` for 45 s, and `wire` and `membership` for 15
+//! `cargo test` replays all committed inputs. `.ci/run` fuzzes `sync` for 45 s, and `wire`, `membership` and `lua` for 15
 //! s each, with a new seed that it prints. `.ci/nightly` tries 10,000 variations for each target, and fuzzes
 //! each for two minutes. It also runs `.ci/fuzz_known_bugs.py`, which must find the bugs of the reconciler in
 //! `fuzz/bugs/` with both engines and five seeds. The committed inputs find two of them, and only new inputs
@@ -26,6 +26,8 @@ pub mod handshake;
 pub mod http;
 #[cfg(feature = "server")]
 pub mod import;
+#[cfg(feature = "server")]
+pub mod lua;
 pub mod membership;
 #[cfg(feature = "server")]
 mod node;
@@ -62,4 +64,6 @@ pub const TARGETS: &[Target] = &[
     ("redis", redis::run),
     #[cfg(feature = "server")]
     ("import", import::run),
+    #[cfg(feature = "server")]
+    ("lua", lua::run),
 ];

@@ -98,7 +98,7 @@ fn damage(file: &MemoryFile, engine: Engine, input: &mut Unstructured<'_>) -> Re
             let _ = engine.scan(table, (Bound::Unbounded, Bound::Unbounded), 100, false);
         }
         let mut batch = Batch::default();
-        batch.put(Table::Meta, b"k", b"v".to_vec());
+        batch.put(Table::Meta, b"k", b"v");
         let _ = engine.apply(batch).and_then(|()| engine.persist());
     }
     Ok(())
