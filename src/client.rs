@@ -219,6 +219,14 @@ impl HttpClient {
         })
     }
 
+    /// The certificate authorities that the client was given.
+    pub(crate) fn authorities(&self) -> Vec<rustls::pki_types::CertificateDer<'static>> {
+        let RootCerts::Specific(all) = self.agent.config().tls_config().root_certs() else {
+            return Vec::new();
+        };
+        all.iter().map(|certificate| certificate.der().to_vec().into()).collect()
+    }
+
     /// The endpoints, in order.
     pub fn endpoints(&self) -> &[String] {
         &self.endpoints

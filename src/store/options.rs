@@ -61,7 +61,7 @@ impl Mutation {
         self.with_condition(StepCondition::Matches(tag.0))
     }
 
-    /// Lets the value of a put expire after this time, at most 3650 days.
+    /// Lets the value of a put expire after this time, at most 3653 days.
     pub fn ttl(self, time: Duration) -> Mutation {
         self.with_put("a time to live", |_, ttl| *ttl = Some(time))
     }

@@ -12,8 +12,8 @@ use crate::model::{
     WallTime, row,
 };
 
-/// Maximum time to live: ten years.
-pub const TTL_MAX: Duration = Duration::from_secs(3650 * 86_400);
+/// Maximum time to live: ten years with their leap days.
+pub const TTL_MAX: Duration = Duration::from_secs(3653 * 86_400);
 /// Default time to wait for confirmations.
 pub(crate) const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 /// The media type of a value whose writer names none.
@@ -193,7 +193,7 @@ fn check_ttl(ttl: Duration) -> Result<(), StoreError> {
     if ttl <= TTL_MAX {
         return Ok(());
     }
-    Err(StoreError::new(Cause::Argument, "the time to live is longer than 3650 days"))
+    Err(StoreError::new(Cause::Argument, "the time to live is longer than 3653 days"))
 }
 
 /// The key of a write whose outcome depends on the old value.

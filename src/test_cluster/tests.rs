@@ -70,7 +70,7 @@ fn invalid_arguments_change_nothing() {
         Mutation::put("a//b", "1"),
         Mutation::put("large", vec![0; (1 << 20) + 1]),
         Mutation::put("first", "2"),
-        Mutation::put("a", "1").ttl(day * 3651),
+        Mutation::put("a", "1").ttl(day * 3654),
         Mutation::put("a", "1").content_type("text/plain\r\nSet-Cookie: a"),
         Mutation::put("a", "1").on_majority(),
         Mutation::delete("a").ttl(day),

@@ -21,6 +21,7 @@ mod old_paths;
 mod partitions;
 mod pipes;
 mod redis;
+mod redis_import;
 mod releases;
 #[path = "../../examples/seed_conflict.rs"]
 #[allow(dead_code, reason = "its `main` is not used here")]

@@ -72,21 +72,21 @@ const SEARCHES: [&str; 4] = [
 type Words = Vec<String>;
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
-enum Frame {
+pub enum Frame {
     /// The type, and the rest of the line or the bytes.
     Single(char, String),
     Many(char, Vec<Frame>),
 }
 
-struct Connection(BufReader<TcpStream>);
+pub struct Connection(BufReader<TcpStream>);
 
 impl Connection {
-    fn to(port: u16) -> Connection {
+    pub fn to(port: u16) -> Connection {
         eventually("the server listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         Connection(BufReader::new(TcpStream::connect(("127.0.0.1", port)).unwrap()))
     }
 
-    fn ask(&mut self, commands: &[Words]) -> Vec<Frame> {
+    pub fn ask(&mut self, commands: &[Words]) -> Vec<Frame> {
         let word = |word: &String| format!("${}\r\n{word}\r\n", word.len());
         let command =
             |words: &Words| format!("*{}\r\n{}", words.len(), words.iter().map(word).collect::<String>());
@@ -121,10 +121,15 @@ pub struct RealRedis {
 
 impl RealRedis {
     pub fn start(folder: &TempDir) -> RealRedis {
+        RealRedis::start_with("redis-server", folder, &[])
+    }
+
+    pub fn start_with(program: &str, folder: &TempDir, arguments: &[String]) -> RealRedis {
         let port = free_port();
-        let mut command = Command::new("redis-server");
+        let mut command = Command::new(program);
+        command.args(arguments);
         command.args(["--port", &port.to_string(), "--bind", "127.0.0.1", "--save", ""]).current_dir(folder);
-        RealRedis { port, child: command.stdout(Stdio::null()).spawn().expect("redis-server is installed") }
+        RealRedis { port, child: command.stdout(Stdio::null()).spawn().expect("the server is installed") }
     }
 }
 
@@ -243,7 +248,7 @@ fn agree(command: &Words, ours: &Frame, theirs: &Frame) -> bool {
 }
 
 /// Sends commands to both servers, and describes the replies that differ.
-fn differences(connections: &mut [Connection; 2], commands: &[Words]) -> Vec<String> {
+pub fn differences(connections: &mut [Connection; 2], commands: &[Words]) -> Vec<String> {
     let [ours, theirs] = connections.each_mut().map(|connection| connection.ask(commands));
     let (mut queued, mut found) = (Vec::new(), Vec::new());
     for (command, (ours, theirs)) in commands.iter().zip(ours.iter().zip(&theirs)) {
@@ -313,50 +318,5 @@ fn a_node_answers_as_redis_does() {
                 found.join("\n")
             );
         }
-    }
-}
-
-#[test]
-#[ignore = "needs redis-server"]
-fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
-    let folder = TempDir::new().unwrap();
-    let redis = RealRedis::start(&folder);
-    let (port, redis_port) = (free_port(), free_port());
-    let _node = Server::start(
-        folder.path(),
-        port,
-        &["--port", &port.to_string(), "--redis-port", &redis_port.to_string()],
-    );
-    let mut connections = [redis_port, redis.port].map(Connection::to);
-    let commands = |lines: &str| lines.split(", ").map(words).collect::<Vec<_>>();
-    let fill = "SET /a 7, SETRANGE packed 500 x, SET brief x EX 5000, HSET h f v, SADD s m, SADD t m, XADD x * f v, \
-        SETRANGE large 2000000 x, SELECT 3, SET a//b other, SELECT 0, SAVE, CONFIG SET requirepass p@ss";
-    connections[1].ask(&commands(fill));
-    let import = |source: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_reknit"));
-        command.args(["import", source, "-o", "json", "--node", &format!("127.0.0.1:{port}")]);
-        command.current_dir(&folder).env_remove("REDISCLI_AUTH").output().unwrap()
-    };
-
-    let mut dump = std::fs::read(folder.path().join("dump.rdb")).unwrap();
-    dump[100] ^= 1;
-    std::fs::write(folder.path().join("damaged.rdb"), dump).unwrap();
-    let wrong = format!("redis://:secret@127.0.0.1:{}", redis.port);
-    for (source, reason) in [("damaged.rdb", "fails its checksum"), (&wrong, "WRONGPASS")] {
-        let error = String::from_utf8(import(source).stderr).unwrap();
-        assert!(
-            error.contains(reason) && error.contains("nothing was stored") && !error.contains("secret"),
-            "{error}"
-        );
-    }
-
-    for source in ["dump.rdb", &format!("redis://:p%40ss@127.0.0.1:{}", redis.port)] {
-        connections[0].ask(&commands("FLUSHALL"));
-        let output = import(source);
-        let counts = serde_json::json!({"keys": 4, "left_out_hash": 1, "left_out_set": 2, "left_out_stream": 1, "left_out_large_value": 1});
-        assert_eq!(serde_json::from_slice(&output.stdout).ok(), Some(counts), "{output:?}");
-        let reads =
-            commands("MGET /a packed brief a//b, TTL brief, TTL /a, SELECT 3, GET a//b, DBSIZE, SELECT 0");
-        assert_eq!(differences(&mut connections, &reads), [""; 0]);
     }
 }

@@ -115,7 +115,7 @@ pub(super) fn within_reach(record: ImportRecord, now: u64) -> Result<ImportRecor
         ImportAction::Put { expiry: Some(ImportExpiry::At(at)), .. }
             if u128::from(at.saturating_sub(now)) > TTL_MAX.as_millis() =>
         {
-            Err(ImportError::Record(record.place, "expires_at is more than 3650 days away".into()))
+            Err(ImportError::Record(record.place, "expires_at is more than 3653 days away".into()))
         }
         _ => Ok(record),
     }

@@ -36,7 +36,7 @@ impl ImportArguments {
     /// Imports the file, or shows what that would do.
     pub(super) fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
         if let Some(url) = self.file.to_str().filter(|text| redis::is_url(text)) {
-            return self.import_redis(client, output, &RedisOrigin::Server(url));
+            return self.import_redis(client, output, &RedisOrigin::Server(url, client));
         }
         let (mut head, failure) = (Vec::new(), |error: io::Error| self.failure(error.into()));
         let source = InputFile::open(&self.file).map_err(failure)?;

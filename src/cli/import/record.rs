@@ -155,7 +155,7 @@ impl ImportExpiry {
             (ttl, "") => {
                 let valid =
                     duration::parse(ttl).filter(|ttl| (Duration::from_millis(1)..=TTL_MAX).contains(ttl));
-                let rule = "must be a time with a unit, from 1ms to 3650d, such as 3600s or 1h";
+                let rule = "must be a time with a unit, from 1ms to 3653d, such as 3600s or 1h";
                 valid
                     .map(|ttl| Some(ImportExpiry::After(ttl)))
                     .ok_or_else(|| format!("ttl {} {rule}", quoted(ttl)))

@@ -3,7 +3,9 @@
 mod dump;
 mod dump_fields;
 mod item;
+mod link;
 mod server;
+mod url;
 
 use std::collections::BTreeMap;
 
@@ -21,11 +23,12 @@ use crate::model::{Key, Version};
 use crate::store::BYTES_TYPE;
 pub(super) use dump::{HEAD_BYTES, is_dump};
 use item::{RedisItem, RedisItems};
-pub(super) use server::{is_url, without_password};
+pub(super) use url::{is_url, without_password};
 
 /// The place from which keys come.
 pub(super) enum RedisOrigin<'a> {
-    Server(&'a str),
+    /// A URL, and the client whose `--ca` may have signed the server's certificate.
+    Server(&'a str, &'a HttpClient),
     /// A file that has been read to its end.
     Dump(&'a InputFile),
 }
@@ -52,7 +55,7 @@ impl<'a> RedisOrigin<'a> {
     /// Reads the keys from the start. `now` is in milliseconds since 1970.
     pub fn records(&self, now: fn() -> u64) -> Result<RedisRecords<'a>, ImportError> {
         let items = match *self {
-            RedisOrigin::Server(url) => server::items(url, now)?,
+            RedisOrigin::Server(url, client) => server::items(url, &client.authorities(), now)?,
             RedisOrigin::Dump(source) => dump::items(source)?,
         };
         Ok(RedisRecords { items, read: 0, now: now(), left_out: BTreeMap::new(), error: None })

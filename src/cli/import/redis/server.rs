@@ -1,60 +1,52 @@
-//! Reads the keys of a running Redis with `SCAN`. Unlike replication, hosted services allow this.
+//! Reads the keys of a running Redis with `SCAN`. Unlike replication, hosted services allow this, also to users who may only read.
 
 use std::collections::VecDeque;
-use std::io::{self, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
-use std::time::Duration;
 
-use axum::http::Uri;
 use bytes::Bytes;
-use resp_rs::resp2::{Frame, Parser, frame_to_bytes};
+use resp_rs::resp2::Frame;
+use rustls::pki_types::CertificateDer;
 
 use super::item::{LARGE_VALUE, RedisItem, RedisItems};
+use super::link::{RedisLink, failure, unexpected};
+use super::url::RedisUrl;
 use crate::cli::import::record::ImportError;
-use crate::model::{Version, key};
+use crate::cli::show::warn;
+use crate::model::Version;
 
-const DEFAULT_PORT: u16 = 6379;
-/// Maximum time to connect, and to wait for the next bytes.
-const TIMEOUT: Duration = Duration::from_secs(30);
 /// The number of keys in one step of the scan.
 const STEP_KEYS: &str = "200";
-const FORM: &str = "write redis://HOST, or redis://USER:PASSWORD@HOST:PORT/DATABASE";
-
-pub(in crate::cli::import) fn is_url(text: &str) -> bool {
-    text.starts_with("redis://") || text.starts_with("rediss://")
-}
-
-/// A URL for messages.
-pub(in crate::cli::import) fn without_password(url: &str) -> String {
-    match (url.split_once("://"), url.rsplit_once('@')) {
-        (Some((scheme, _)), Some((_, host))) => format!("{scheme}://{host}"),
-        _ => url.to_owned(),
-    }
-}
+/// Maximum number of databases that are tried if the server does not name them.
+const DATABASES_MAX: u32 = 1024;
 
 /// The keys of the database in the URL, or of all. `now` gives milliseconds since 1970.
-pub(super) fn items(url: &str, now: fn() -> u64) -> Result<RedisItems<'static>, ImportError> {
-    let url: Uri = url.parse().map_err(|_| failure(FORM))?;
-    if url.scheme_str() != Some("redis") {
-        return Err(failure(
-            "TLS is not supported here; make a dump with `redis-cli --tls --rdb FILE`, and import that",
-        ));
-    }
-    let only = Some(url.path().trim_matches('/')).filter(|path| !path.is_empty());
-    let only = only.map(str::parse::<u32>).transpose().map_err(|_| failure(FORM))?;
-    let mut link = RedisLink::open(&url)?;
-    let info =
-        link.ask(&[vec![b"INFO"]])?.pop().and_then(|info| info.into_bulk_string().ok()).unwrap_or_default();
+pub(super) fn items(
+    url: &str,
+    trusted: &[CertificateDer<'static>],
+    now: fn() -> u64,
+) -> Result<RedisItems<'static>, ImportError> {
+    let url = RedisUrl::parse(url).map_err(failure)?;
+    url.ignored.iter().for_each(|name| warn(&format!("note: the parameter {name} has no effect here")));
+    let mut link = RedisLink::open(&url, trusted)?;
+    let info = link.ask(&[b"INFO"])?.into_bulk_string().unwrap_or_default();
     let info = String::from_utf8_lossy(&info);
-    if !info.contains("# Keyspace") {
-        return Err(failure("its INFO does not name its databases"));
-    }
     if info.contains("cluster_enabled:1") {
-        crate::cli::show::warn("note: this server has only its own share of a cluster; import each master");
+        warn("note: this server has only its own share of a cluster; import each master");
     }
-    let databases = info.lines().filter_map(|line| line.strip_prefix("db")?.split_once(':')?.0.parse().ok());
-    let databases = only.map_or_else(|| databases.collect(), |only| [only].into());
-    let mut scan = RedisScan { link, now, databases, cursor: None, found: VecDeque::new() };
+    let mut scan = RedisScan {
+        link,
+        now,
+        databases: VecDeque::new(),
+        selected: 0,
+        cursor: "0".into(),
+        found: VecDeque::new(),
+    };
+    scan.databases = match url.database {
+        Some(only) => [only].into(),
+        None if !info.contains("# Keyspace") => scan.try_databases()?,
+        None => {
+            info.lines().filter_map(|line| line.strip_prefix("db")?.split_once(':')?.0.parse().ok()).collect()
+        }
+    };
     Ok(Box::new(std::iter::from_fn(move || scan.next().transpose())))
 }
 
@@ -63,151 +55,110 @@ struct RedisScan {
     now: fn() -> u64,
     /// The databases that are left, the current one first.
     databases: VecDeque<u32>,
-    /// `None` before the first step in a database.
-    cursor: Option<Bytes>,
+    selected: u32,
+    cursor: Bytes,
     found: VecDeque<RedisItem>,
 }
 
 impl RedisScan {
+    /// The databases that this user can select.
+    fn try_databases(&mut self) -> Result<VecDeque<u32>, ImportError> {
+        for database in 1..DATABASES_MAX {
+            let Some(Frame::Error(text)) = self.select(database)? else { continue };
+            if !text.ends_with(b"out of range") && !text.starts_with(b"NOAUTH") {
+                warn(&format!(
+                    "note: the databases from {database} on are left out: {}",
+                    text.escape_ascii()
+                ));
+            }
+            break;
+        }
+        Ok((0..=self.selected).collect())
+    }
+
+    /// Returns the server's refusal, if there is one.
+    fn select(&mut self, database: u32) -> Result<Option<Frame>, ImportError> {
+        if database != self.selected
+            && let refusal @ Frame::Error(_) = self.link.ask(&[b"SELECT", database.to_string().as_bytes()])?
+        {
+            return Ok(Some(refusal));
+        }
+        self.selected = database;
+        Ok(None)
+    }
+
     fn next(&mut self) -> Result<Option<RedisItem>, ImportError> {
         while let (true, Some(&database)) = (self.found.is_empty(), self.databases.front()) {
-            if self.cursor.is_none() {
-                self.link.ask(&[vec![b"SELECT", database.to_string().as_bytes()]])?;
-            }
-            let (cursor, names) = self.step()?;
-            self.read(database, &names)?;
-            self.cursor = Some(cursor).filter(|cursor| cursor != "0");
-            if self.cursor.is_none() {
+            self.select(database)?.map_or(Ok(()), |refusal| Err(unexpected(&refusal)))?;
+            let names = self.step()?;
+            let strings = self.keep_strings(names)?;
+            self.read(strings)?;
+            if self.cursor == "0" {
                 self.databases.pop_front();
             }
         }
         Ok(self.found.pop_front())
     }
 
-    fn step(&mut self) -> Result<(Bytes, Vec<Bytes>), ImportError> {
-        let cursor = self.cursor.as_deref().unwrap_or(b"0");
-        let reply = self.link.ask(&[vec![b"SCAN", cursor, b"COUNT", STEP_KEYS.as_bytes()]])?.pop();
-        let Some(Frame::Array(Some(parts))) = reply else { return Err(not_redis()) };
-        let Ok([Frame::BulkString(Some(cursor)), Frame::Array(Some(names))]) = <[Frame; 2]>::try_from(parts)
-        else {
-            return Err(not_redis());
+    fn step(&mut self) -> Result<Vec<Bytes>, ImportError> {
+        let reply = self.link.ask(&[b"SCAN", &self.cursor, b"COUNT", STEP_KEYS.as_bytes()])?;
+        let Frame::Array(Some(parts)) = &reply else { return Err(unexpected(&reply)) };
+        let [Frame::BulkString(Some(cursor)), Frame::Array(Some(names))] = &parts[..] else {
+            return Err(unexpected(&reply));
         };
-        let names = names.into_iter().map(|name| name.into_bulk_string().map_err(|_| not_redis()));
-        Ok((cursor, names.collect::<Result<_, _>>()?))
+        self.cursor = cursor.clone();
+        names.iter().map(|name| name.clone().into_bulk_string().map_err(|_| unexpected(name))).collect()
     }
 
-    /// Reads keys. One that is gone by now is left out in silence.
-    fn read(&mut self, database: u32, names: &[Bytes]) -> Result<(), ImportError> {
-        let kinds = self.link.ask(&names.iter().map(|name| vec![&b"TYPE"[..], name]).collect::<Vec<_>>())?;
-        let mut strings = Vec::new();
-        for (name, kind) in names.iter().zip(kinds) {
-            match kind {
-                Frame::SimpleString(kind) if kind == "string" => strings.push(name),
-                Frame::SimpleString(kind) if kind == "none" => {}
-                Frame::SimpleString(kind) => {
-                    self.found.push_back(RedisItem::LeftOut(kind.escape_ascii().to_string()))
+    /// Runs two commands for each key.
+    fn ask_each(&mut self, commands: [&[u8]; 2], names: &[Bytes]) -> Result<Vec<Frame>, ImportError> {
+        let all = names.iter().flat_map(|name| commands.map(|command| vec![command, name]));
+        self.link.try_ask(&all.collect::<Vec<_>>())
+    }
+
+    /// The keys whose values fit. A string may have 512 MiB. A key that is gone by now is left out in silence.
+    fn keep_strings(&mut self, names: Vec<Bytes>) -> Result<Vec<Bytes>, ImportError> {
+        let (replies, mut strings) = (self.ask_each([b"TYPE", b"STRLEN"], &names)?, Vec::new());
+        for (name, pair) in names.into_iter().zip(replies.as_chunks().0) {
+            self.found.push_back(RedisItem::LeftOut(match pair {
+                [Frame::SimpleString(kind), _] if kind == "none" => continue,
+                [Frame::SimpleString(kind), _] if kind != "string" => kind.escape_ascii().to_string(),
+                [_, Frame::Integer(bytes)] if *bytes > Version::VALUE_BYTES_MAX as i64 => LARGE_VALUE.into(),
+                [_, Frame::Integer(_)] => {
+                    strings.push(name);
+                    continue;
                 }
-                _ => return Err(not_redis()),
-            }
+                [_, other] => reason(other)?,
+            }));
         }
-        // One byte beyond the limit shows that a value is too large. It may have 512 MiB.
-        let last = Version::VALUE_BYTES_MAX.to_string();
-        let commands = strings.iter().flat_map(|name| {
-            [
-                vec![&b"MULTI"[..]],
-                vec![b"GETRANGE", name, b"0", last.as_bytes()],
-                vec![b"PTTL", name],
-                vec![b"EXEC"],
-            ]
-        });
-        let (asked, replies) = ((self.now)(), self.link.ask(&commands.collect::<Vec<_>>())?);
-        for (name, reply) in strings.into_iter().zip(replies.into_iter().skip(3).step_by(4)) {
-            let Frame::Array(Some(results)) = reply else { return Err(not_redis()) };
-            self.found.push_back(match results.as_slice() {
-                [_, Frame::Integer(-2)] => continue,
-                [Frame::BulkString(Some(value)), _] if value.len() > Version::VALUE_BYTES_MAX => {
-                    RedisItem::LeftOut(LARGE_VALUE.into())
-                }
+        Ok(strings)
+    }
+
+    fn read(&mut self, names: Vec<Bytes>) -> Result<(), ImportError> {
+        let (asked, replies) = ((self.now)(), self.ask_each([b"GET", b"PTTL"], &names)?);
+        for (name, pair) in names.into_iter().zip(replies.as_chunks().0) {
+            self.found.push_back(match pair {
+                [Frame::BulkString(None), _] | [_, Frame::Integer(-2)] => continue,
                 [Frame::BulkString(Some(value)), Frame::Integer(left)] => {
                     let deadline = u64::try_from(*left).ok().map(|left| asked.saturating_add(left));
-                    RedisItem::Text { database, name: name.clone(), value: value.to_vec(), deadline }
+                    RedisItem::Text { database: self.selected, name, value: value.to_vec(), deadline }
                 }
-                _ => RedisItem::LeftOut("changed_type".into()),
+                [Frame::BulkString(_), other] | [other, _] => RedisItem::LeftOut(reason(other)?),
             });
         }
         Ok(())
     }
 }
 
-struct RedisLink {
-    stream: TcpStream,
-    parser: Parser,
-}
-
-impl RedisLink {
-    /// Connects, and authenticates with the password in the URL or in `REDISCLI_AUTH`.
-    fn open(url: &Uri) -> Result<RedisLink, ImportError> {
-        let host = url.host().filter(|host| !host.is_empty()).ok_or_else(|| failure(FORM))?;
-        let mut stream = Err(io::Error::other("the host has no address"));
-        for address in
-            (host.trim_matches(['[', ']']), url.port_u16().unwrap_or(DEFAULT_PORT)).to_socket_addrs()?
+/// The reason to leave out a key after an error that concerns only this key. Other errors fail the import.
+fn reason(reply: &Frame) -> Result<String, ImportError> {
+    match reply {
+        Frame::Error(text) if text.starts_with(b"WRONGTYPE") => Ok("changed_type".into()),
+        Frame::Error(text)
+            if text.starts_with(b"NOPERM") && String::from_utf8_lossy(text).contains("to access") =>
         {
-            stream = stream.or_else(|_| TcpStream::connect_timeout(&address, TIMEOUT));
+            Ok("no_permission".into())
         }
-        let mut link = RedisLink { stream: stream?, parser: Parser::default() };
-        link.stream.set_read_timeout(Some(TIMEOUT))?;
-        link.stream.set_write_timeout(Some(TIMEOUT))?;
-        let given =
-            url.authority().and_then(|all| all.as_str().rsplit_once('@')).map_or("", |(given, _)| given);
-        let (user, password) = given.split_once(':').unwrap_or(("", given));
-        let decoded = |text| key::decode(text).map_err(|_| failure("write a `%` in the password as %25"));
-        let password = match password {
-            "" => std::env::var("REDISCLI_AUTH").unwrap_or_default().into_bytes(),
-            password => decoded(password)?,
-        };
-        if !password.is_empty() {
-            let user = decoded(user)?;
-            link.ask(&[[&b"AUTH"[..], &user, &password]
-                .into_iter()
-                .filter(|word| !word.is_empty())
-                .collect()])?;
-        }
-        Ok(link)
+        other => Err(unexpected(other)),
     }
-
-    /// Sends commands together, and returns their replies. An error among them fails the import.
-    fn ask(&mut self, commands: &[Vec<&[u8]>]) -> Result<Vec<Frame>, ImportError> {
-        let word = |word: &&[u8]| Frame::BulkString(Some(Bytes::copy_from_slice(word)));
-        let request = commands
-            .iter()
-            .flat_map(|words| frame_to_bytes(&Frame::Array(Some(words.iter().map(word).collect()))));
-        self.stream.write_all(&request.collect::<Vec<u8>>())?;
-        let (mut replies, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
-        while replies.len() < commands.len() {
-            match self.parser.next_frame().map_err(|_| not_redis())? {
-                Some(Frame::Error(text)) if text.starts_with(b"NOAUTH") => {
-                    return Err(failure(
-                        "the server needs a password; set REDISCLI_AUTH, or put it into the URL",
-                    ));
-                }
-                Some(Frame::Error(text)) => {
-                    return Err(failure(&format!("the server answers: {}", text.escape_ascii())));
-                }
-                Some(reply) => replies.push(reply),
-                None => match self.stream.read(&mut buffer)? {
-                    0 => return Err(failure("the server has closed the connection")),
-                    count => self.parser.feed(Bytes::copy_from_slice(&buffer[..count])),
-                },
-            }
-        }
-        Ok(replies)
-    }
-}
-
-fn failure(text: &str) -> ImportError {
-    ImportError::File(text.to_owned())
-}
-
-fn not_redis() -> ImportError {
-    failure("the server does not answer as Redis does")
 }
