@@ -492,3 +492,16 @@ fn a_reload_names_the_changed_keys_that_need_a_restart() {
     assert_eq!(keys, ["port", "advertise_address", "cluster_secret"]);
     assert_eq!(started.keys_for_restart(&started), [""; 0]);
 }
+
+#[test]
+fn an_error_names_an_invisible_character_that_may_cause_it() {
+    for (text, expected) in [
+        ("node_id: a\nport:\u{A0}8080\nread_only: true\n", "line 2, column 6 has a no-break space (U+00A0)"),
+        ("port\u{200B}: 8080\n", "line 1, column 5 has a zero-width character (U+200B)"),
+        ("port: 80\u{AD}80\n", "a soft hyphen"),
+    ] {
+        let error = load(text, &[], &[]).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+    assert!(!load("prot: 1 # a\u{A0}b\n", &[], &[]).unwrap_err().contains("invisible"));
+}

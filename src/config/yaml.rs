@@ -264,6 +264,9 @@ impl ConfigText<'_> {
         // Tabs are kept, so that the mark is below its character in a terminal.
         let indent: String =
             line.chars().take(column - 1).map(|c| if c == '\t' { '\t' } else { ' ' }).collect();
-        format!("\n{margin} |\n{number} | {line}\n{margin} | {indent}^")
+        format!(
+            "\n{margin} |\n{number} | {line}\n{margin} | {indent}^{}",
+            text::note_invisible(&self.lines, number)
+        )
     }
 }

@@ -59,6 +59,33 @@ pub fn entries(text: &str) -> impl Iterator<Item = (usize, &str)> {
     (1..).zip(lines).filter(move |(_, line)| !line.is_empty() && !is_comment(line))
 }
 
+/// A note for an error in the line with this number, from 1: it names an invisible character in that line or next to it.
+/// Web pages and chat programs put such characters into text. Empty if there is none.
+pub fn note_invisible(lines: &[&str], number: usize) -> String {
+    let name = |character| match character {
+        '\u{A0}' | '\u{2007}' | '\u{202F}' => Some("a no-break space"),
+        '\u{200B}'..='\u{200D}' | '\u{2060}' | MARK => Some("a zero-width character"),
+        '\u{200E}' | '\u{200F}' | '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}' => {
+            Some("a mark of text direction")
+        }
+        '\u{AD}' => Some("a soft hyphen"),
+        ' ' | '\t' => None,
+        other if other.is_control() => Some("a control character"),
+        other => other.is_whitespace().then_some("an unusual space"),
+    };
+    let in_line = |number: usize| {
+        let before_comment = lines.get(number.checked_sub(1)?)?.split('#').next()?;
+        before_comment.chars().zip(1..).find_map(|(character, column): (_, usize)| {
+            let (name, code) = (name(character)?, u32::from(character));
+            Some(format!("\nnote: line {number}, column {column} has {name} (U+{code:04X}), which is invisible; type that part again"))
+        })
+    };
+    [number, number.saturating_sub(1), number.saturating_add(1)]
+        .into_iter()
+        .find_map(in_line)
+        .unwrap_or_default()
+}
+
 /// Whether a character shows nothing: white space, a byte order mark, a space without width from a web page, or the
 /// Ctrl-Z with which DOS ends a file.
 pub(crate) fn is_blank(character: char) -> bool {

@@ -161,6 +161,9 @@ type MapEntry = (Spanned<String>, Spanned<Tree>);
 
 impl SourceText<'_> {
     fn error(&self, location: Location, at: usize, message: impl Into<String>) -> ScenarioError {
+        let note =
+            reknit::text::note_invisible(&Vec::from_iter(self.source.lines()), location.line() as usize);
+        let message = message.into() + &note;
         let excerpt =
             self.source.lines().nth((location.line() as usize).saturating_sub(1)).unwrap_or_default();
         // A quoted line begins after the quote.
@@ -174,7 +177,7 @@ impl SourceText<'_> {
             file: self.file.to_owned(),
             line: location.line(),
             column: column as u64 + 1,
-            message: message.into(),
+            message,
             excerpt: excerpt.to_owned(),
         }
     }

@@ -8,8 +8,8 @@ use serde::de::{Deserializer, Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::record::{
-    FilePlace, FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord, from_base64, key_of,
-    quoted,
+    FilePlace, FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord, foreign_key, from_base64,
+    key_of, quoted,
 };
 use crate::cli::arguments::ImportFormat;
 use crate::cli::items::is_json;
@@ -166,7 +166,7 @@ impl<'a> ObjectFields<'a> {
     }
 
     fn etcd(&self, remark: &mut dyn FnMut(String)) -> Result<(Key, ImportAction), String> {
-        let key = key_of(from_base64("key", &self.key()?)?)?;
+        let key = foreign_key(from_base64("key", &self.key()?)?)?;
         // etcd leaves out an empty value.
         let value = from_base64("value", &self.string("value")?.unwrap_or_default())?;
         if !matches!(self.scalar("lease").as_str(), "" | "0") {

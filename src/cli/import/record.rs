@@ -201,6 +201,12 @@ pub(super) fn key_of(bytes: Vec<u8>) -> Result<Key, String> {
     })
 }
 
+/// The key for any bytes of another store. One that is no plain path gets marks, as if a client of Redis had written it.
+pub(super) fn foreign_key(bytes: Vec<u8>) -> Result<Key, String> {
+    let name = bytes.strip_prefix(b"/").unwrap_or(&bytes).to_vec();
+    Key::named(0, &name.into()).ok().filter(|_| !bytes.is_empty()).map_or_else(|| key_of(bytes), Ok)
+}
+
 /// Decodes the base64 in the field `name`.
 pub(super) fn from_base64(name: &str, text: &str) -> Result<Vec<u8>, String> {
     STANDARD_PAD_INDIFFERENT.decode(text.trim()).map_err(|_| format!("`{name}` is not valid base64"))

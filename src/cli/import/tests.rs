@@ -196,3 +196,13 @@ proptest::proptest! {
         assert!(records(file.as_bytes()).map_or(0, Iterator::count) <= file.len());
     }
 }
+
+#[test]
+fn a_key_of_etcd_may_be_any_bytes_and_its_snapshot_is_named() {
+    // The key is /web/http://a.
+    let dump = r#"{"header":{},"kvs":[{"key":"L3dlYi9odHRwOi8vYQ==","create_revision":2,"mod_revision":2,"value":"dXA="}]}"#;
+    assert_eq!(read(dump).unwrap(), ["web/http%3A/%00/a=up"]);
+    let snapshot = [&[0; 8][..], &4_u64.to_le_bytes(), &0xED0C_DAED_u64.to_le_bytes()].concat();
+    assert!(read(snapshot).unwrap_err().contains("etcdctl"));
+    assert!(read("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n").unwrap_err().contains("append-only"));
+}
