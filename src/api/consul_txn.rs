@@ -14,6 +14,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::consul::{ConsulEntry, media_type, with_leader_headers};
 use super::consul_index::stamp_index;
@@ -33,22 +34,16 @@ const VALUES_BYTES_MAX: usize = 8 << 20;
 
 #[derive(Deserialize)]
 struct TxnOperation {
-    #[serde(rename = "KV", alias = "kv")]
     kv: TxnKeyOperation,
 }
 
 #[derive(Default, Deserialize)]
-#[serde(default, rename_all = "PascalCase")]
+#[serde(default)]
 struct TxnKeyOperation {
-    #[serde(alias = "verb")]
     verb: String,
-    #[serde(alias = "key")]
     key: String,
-    #[serde(alias = "value")]
-    value: Option<String>,
-    #[serde(alias = "flags")]
+    value: Value,
     flags: u64,
-    #[serde(alias = "index")]
     index: u64,
     #[serde(skip)]
     bytes: Bytes,
@@ -137,8 +132,10 @@ fn parse(body: &[u8], grant: &Grant) -> Result<Vec<TxnKeyOperation>, Problem> {
     let bad = |what: String| {
         Problem::new(Code::BadBody, format!("expected a list of operations with `KV`: {what}"))
     };
-    let operations: Vec<TxnOperation> =
-        serde_json::from_slice(body).map_err(|error| bad(error.to_string()))?;
+    let operations: Vec<TxnOperation> = serde_json::from_slice(body)
+        .map(as_go_reads)
+        .and_then(serde_json::from_value)
+        .map_err(|error| bad(error.to_string()))?;
     if operations.len() > OPERATIONS_MAX {
         let detail = format!("the transaction has more than {OPERATIONS_MAX} operations");
         return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(OPERATIONS_MAX as u64));
@@ -147,11 +144,27 @@ fn parse(body: &[u8], grant: &Grant) -> Result<Vec<TxnKeyOperation>, Problem> {
         let is_read = operation.verb.starts_with("get") || operation.verb.starts_with("check");
         grant.check(if is_read { TokenScope::Read } else { TokenScope::Write })?;
         grant.check_keys(operation.key.as_bytes())?;
-        let value = STANDARD.decode(operation.value.take().unwrap_or_default());
-        operation.bytes = value.map_err(|_| bad("`Value` is not valid base64".into()))?.into();
+        let bytes = match operation.value.take() {
+            Value::Null => Some(Vec::new()),
+            Value::String(text) => STANDARD.decode(text.replace(['\r', '\n'], "")).ok(),
+            numbers => serde_json::from_value(numbers).ok(),
+        };
+        operation.bytes = bytes.ok_or_else(|| bad("`Value` is not valid base64".into()))?.into();
         Ok(operation)
     };
     operations.into_iter().map(prepare).collect()
+}
+
+/// Go's decoder ignores the case of a field's name, and takes null for any field.
+fn as_go_reads(json: Value) -> Value {
+    match json {
+        Value::Array(items) => items.into_iter().map(as_go_reads).collect(),
+        Value::Object(fields) => {
+            let given = fields.into_iter().filter(|(_, value)| !value.is_null());
+            given.map(|(name, value)| (name.to_ascii_lowercase(), as_go_reads(value))).collect()
+        }
+        other => other,
+    }
 }
 
 fn check_bytes(bytes: usize) -> Result<(), StoreError> {

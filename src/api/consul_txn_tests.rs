@@ -78,3 +78,17 @@ async fn each_operation_needs_its_scope_and_prefix() {
     }
     assert_eq!(txn(&bed, "", json!([])).await.0, 401);
 }
+
+#[tokio::test]
+async fn an_operation_may_have_each_form_that_consul_reads() {
+    let bed = Bed::new();
+    for (key, operation) in [
+        ("a", json!({ "Verb": "set", "Key": "a", "Value": "cmVk", "Flags": null, "Index": null })),
+        ("b", json!({ "VERB": "set", "key": "b", "vALUE": "cm\r\nVk\n" })),
+        ("c", json!({ "Verb": "set", "Key": "c", "Value": b"red" })),
+    ] {
+        assert_eq!(txn(&bed, "", json!([operation])).await.0, 200, "{key}");
+        assert_eq!(bed.ask(&format!("GET /v1/kv/{key}?raw")).await.text(), "red");
+    }
+    assert_eq!(txn(&bed, "", json!([{ "Verb": "set", "Key": "d", "Value": 7 }])).await.0, 400);
+}
