@@ -71,6 +71,7 @@ async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surrou
         // Probes also answer while the node reopens its disk.
         differing_settings: state.store.differing_settings().ok().flatten(),
         placement_problems: state.store.placement_problems().await?,
+        refused_clients: state.store.redis_pool().problem(state.store.uptime()),
     })
 }
 

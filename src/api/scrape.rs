@@ -1,6 +1,7 @@
 //! `GET /metrics`: the metrics of the API and the node, in OpenMetrics or in Prometheus' older text format.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::extract::State;
@@ -68,6 +69,7 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
     let mut text = String::new();
     encode_registry(&mut text, &state.metrics.registry)
         .and_then(|()| encode_registry(&mut text, &usage_registry(usage, state.started)))
+        .and_then(|()| encode_registry(&mut text, &redis_registry(&state)))
         .and_then(|()| encode_registry(&mut text, &node_registry(node)))
         .map(|()| old_names::counters::add_metrics(&mut text))
         .and_then(|()| encode_eof(&mut text))
@@ -109,6 +111,18 @@ fn usage_registry(usage: Usage, started: WallTime) -> Registry {
             register_gauge(&mut registry, name, help, value);
         }
     }
+    registry
+}
+
+/// The connections of Redis clients.
+fn redis_registry(state: &ApiState) -> Registry {
+    let (mut registry, pool) = (Registry::with_prefix("reknit_redis"), state.store.redis_pool());
+    let [open, limit, refused] =
+        [&pool.open, &pool.limit, &pool.refused].map(|count| count.load(Ordering::Relaxed));
+    register_gauge(&mut registry, "connections", "Open connections of Redis clients", open);
+    register_gauge(&mut registry, "connections_limit", "Limit of these connections", limit);
+    let refused = prometheus_client::metrics::counter::ConstCounter::new(refused);
+    registry.register("connections_refused", "Connections refused at that limit", refused);
     registry
 }
 

@@ -53,6 +53,7 @@ pub struct Surroundings {
     pub differing_settings: Option<String>,
     /// Missing copies and stuck moves.
     pub placement_problems: Vec<String>,
+    pub refused_clients: Option<String>,
 }
 
 /// Judges the state of a node and of its members.
@@ -64,7 +65,13 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
     found.data(status);
-    found.0.extend(around.placement_problems.iter().map(|text| (HealthLevel::Degraded, text.clone())));
+    found.0.extend(
+        around
+            .placement_problems
+            .iter()
+            .chain(&around.refused_clients)
+            .map(|text| (HealthLevel::Degraded, text.clone())),
+    );
     for UnreachableSeed { address, reason } in &around.seeds {
         found.note(HealthLevel::Degraded, format!("cannot reach seed node {address}: {reason}"));
     }

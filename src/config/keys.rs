@@ -83,6 +83,14 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| config.redis_port.map(|port| port.to_string()),
     },
     ConfigKey {
+        name: "redis_max_clients",
+        about: "Maximum number of connections to redis_port, if the limit of open files allows them [default: 10000]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::clients).map(|count| draft.config.redis_max_clients = count),
+        show: |config| Some(config.redis_max_clients.to_string()),
+    },
+    ConfigKey {
         name: "advertise_address",
         about: "host:port at which peers can connect to this node [default: bind_address and port]",
         list: false,

@@ -176,6 +176,11 @@ pub(super) fn delay_ms(text: &str) -> Result<u64, String> {
     whole(text, DELAY_MS_MAX, "milliseconds")
 }
 
+pub(super) fn clients(text: &str) -> Result<usize, String> {
+    let count = text.parse().ok().filter(|count| (1..=1_000_000).contains(count));
+    count.ok_or_else(|| format!("{text:?} is not a whole number from 1 to 1000000"))
+}
+
 fn whole(text: &str, max: u64, unit: &str) -> Result<u64, String> {
     match text.parse() {
         Ok(number) if number <= max => Ok(number),

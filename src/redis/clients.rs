@@ -48,8 +48,6 @@ pub(super) struct ClientRecord {
 pub(super) struct ClientTable {
     /// The number of clients that have ever connected, and so the id of the last one.
     pub received: u64,
-    /// The number of connections that were refused, because there were too many.
-    pub rejected: u64,
     pub connected: BTreeMap<u64, ClientRecord>,
     /// The sums of the clients that have left.
     gone: ClientCounters,

@@ -18,6 +18,10 @@ use crate::driver::tokio_world::tls::Io;
 
 /// Size of the read buffer, in bytes.
 const READ_BYTES: usize = 16 << 10;
+/// Size of that buffer until a read fills half of it, and again after [`IDLE_AFTER`]. Pools keep thousands of idle connections.
+const IDLE_READ_BYTES: usize = 2 << 10;
+/// A connection with larger buffers gives them back after this time without traffic.
+const IDLE_AFTER: Duration = Duration::from_secs(1);
 /// Replies are written once they have this many bytes.
 const WRITE_BYTES: usize = 64 << 10;
 /// Maximum time without progress while a reply is written, while a large request arrives, or before a client authenticates.
@@ -64,8 +68,16 @@ pub(super) async fn serve(
 ) -> io::Result<()> {
     let (stream, mut writer) = tokio::io::split(stream);
     let (reader, mut output) = (RequestReader::default(), BytesMut::new());
-    let mut input =
-        ClientInput { stream, reader, budget, large: None, backlog: None, received: 0, has_ended: false };
+    let mut input = ClientInput {
+        stream,
+        reader,
+        budget,
+        large: None,
+        backlog: None,
+        received: 0,
+        has_ended: false,
+        has_grown: false,
+    };
     // Each poll of a token locks it, so every connection has its own.
     let mut shutdown = pin!(shutdown.child_token().cancelled_owned());
     loop {
@@ -95,11 +107,15 @@ pub(super) async fn serve(
         } else if input.has_ended {
             return Ok(());
         } else {
+            let can_shrink = input.has_grown && input.reader.buffered_bytes() == 0;
             tokio::select! {
                 biased;
                 received = input.receive() => received?,
                 () = &mut shutdown => return Ok(()),
                 () = session.wait_for_messages() => {}
+                () = async { sleep(IDLE_AFTER).await }, if can_shrink => {
+                    (input.reader.input, output, input.has_grown) = Default::default();
+                }
             }
         }
     }
@@ -114,6 +130,8 @@ struct ClientInput<'a, S> {
     /// Bytes that are not counted yet.
     received: usize,
     has_ended: bool,
+    /// Whether the buffers of requests or replies may exceed [`IDLE_READ_BYTES`].
+    has_grown: bool,
 }
 
 impl<S: Io> ClientInput<'_, S> {
@@ -135,9 +153,10 @@ impl<S: Io> ClientInput<'_, S> {
     }
 
     async fn read(&mut self) -> io::Result<()> {
-        self.reader.input.reserve(READ_BYTES);
+        self.reader.input.reserve(if self.has_grown { READ_BYTES } else { IDLE_READ_BYTES });
         let count = self.stream.read_buf(&mut self.reader.input).await?;
         self.received += count;
+        self.has_grown |= self.reader.input.len() > IDLE_READ_BYTES / 2;
         self.has_ended = count == 0;
         Ok(())
     }
@@ -177,6 +196,7 @@ impl<S: Io> ClientInput<'_, S> {
     /// Writes all replies. It reads meanwhile, because some clients read only after they have sent a whole pipeline.
     async fn send(&mut self, writer: &mut WriteHalf<S>, output: &mut BytesMut) -> io::Result<()> {
         let (is_large, mut is_sent) = (output.len() > 2 * WRITE_BYTES, output.is_empty());
+        self.has_grown |= output.len() > IDLE_READ_BYTES;
         while !is_sent {
             let write = async {
                 if !output.is_empty() && writer.write_buf(output).await? == 0 {

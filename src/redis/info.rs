@@ -70,7 +70,10 @@ fn fields(shared: &RedisShared, section: &str) -> InfoFields {
                 ("total_commands_processed", clients.total(ClientEvent::Command)),
                 ("total_net_input_bytes", clients.total(ClientEvent::ByteIn)),
                 ("total_net_output_bytes", clients.total(ClientEvent::ByteOut)),
-                ("rejected_connections", clients.rejected),
+                (
+                    "rejected_connections",
+                    shared.store.redis_pool().refused.load(std::sync::atomic::Ordering::Relaxed),
+                ),
                 ("evicted_keys", 0),
                 ("keyspace_hits", clients.total(ClientEvent::Hit)),
                 ("keyspace_misses", clients.total(ClientEvent::Miss)),

@@ -5,6 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use socket2::{SockRef, TcpKeepalive};
@@ -59,15 +60,20 @@ pub async fn serve(
     // of the node themselves.
     let _ = service.0.store.member_table().await;
     let mut connections = JoinSet::new();
+    let (store, pool) = (&service.0.store, service.0.store.redis_pool());
+    pool.limit.store(connections_max as u64, Relaxed);
     loop {
+        pool.open.store(connections.len() as u64, Relaxed);
         tokio::select! {
             biased;
             () = shutdown.cancelled() => break,
             Some(_) = connections.join_next() => {}
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) if connections.len() >= connections_max => {
-                    service.0.clients.lock().rejected += 1;
-                    connections.spawn(refuse(stream));
+                    if let Some(warning) = pool.refuse(store.uptime()) {
+                        tracing::warn!(event = "too-many-clients", "{warning}");
+                    }
+                    tokio::spawn(refuse(stream));
                 }
                 Ok((stream, address)) => {
                     let server = Arc::clone(&server);
@@ -106,8 +112,12 @@ impl RedisServer {
         match &self.tls {
             None => connection::serve(session, stream, &self.budget, &self.shutdown).await,
             Some(tls) => {
-                let stream = timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??;
-                connection::serve(session, stream, &self.budget, &self.shutdown).await
+                // Without the box, each plain connection would reserve the memory of this larger future.
+                Box::pin(async {
+                    let stream = timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??;
+                    connection::serve(session, Box::new(stream), &self.budget, &self.shutdown).await
+                })
+                .await
             }
         }
     }

@@ -115,8 +115,13 @@ impl NodeProcess {
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let redis = redis_listener.map(|listener| {
-            let serving =
-                redis::serve(listener, store.clone(), tls.clone(), limits.connections_max, stop.clone());
+            let serving = redis::serve(
+                listener,
+                store.clone(),
+                tls.clone(),
+                redis_limit(config, &limits),
+                stop.clone(),
+            );
             let (store, stop) = (store.clone(), stop.clone());
             async move {
                 stop.run_until_cancelled(store.first_contact()).await;
@@ -246,6 +251,22 @@ fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
         );
     }
     ConnectionLimits { connections_max, ..defaults }
+}
+
+/// The number of Redis clients for which files are left. With very few files, they share those of the HTTP clients.
+fn redis_limit(config: &Config, http: &ConnectionLimits) -> usize {
+    let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
+    let (wanted, others) =
+        (config.redis_max_clients, FILES_RESERVED as usize + ConnectionLimits::default().connections_max);
+    let allowed = files.unwrap_or(usize::MAX).saturating_sub(others).max(http.connections_max);
+    if allowed < wanted {
+        let needed = wanted + others;
+        tracing::warn!(
+            event = "few-files",
+            "the limit of open files allows {allowed} Redis clients; {wanted} need {needed} files"
+        );
+    }
+    allowed.min(wanted)
 }
 
 fn info(config: &Config, cluster: ClusterIdentity) -> Info {

@@ -7,6 +7,7 @@
 mod agreement;
 mod calls;
 mod census;
+mod client_pool;
 mod cluster;
 mod copies;
 mod count;

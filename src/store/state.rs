@@ -8,6 +8,7 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch};
 
+use super::client_pool::ClientPool;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::lagging::LaggingCursors;
@@ -90,6 +91,7 @@ pub(super) struct StoreState {
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
     pub waiters: WaiterTable,
+    redis_pool: ClientPool,
     /// The last answer of the node to [`Request::AwaitChanges`].
     pub change_signal: watch::Sender<u64>,
     /// Lets one feed at a time wait for the next answer, on behalf of all.
@@ -146,6 +148,7 @@ impl StoreParts {
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
             lagging: LaggingCursors::default(),
+            redis_pool: ClientPool::default(),
             waiters: WaiterTable::default(),
             change_signal: watch::Sender::new(0),
             signal_turn: Mutex::new(()),
@@ -160,6 +163,10 @@ impl fmt::Debug for Store {
 }
 
 impl Store {
+    pub(crate) fn redis_pool(&self) -> &ClientPool {
+        &self.0.redis_pool
+    }
+
     /// Sends a request to the node and waits for its reply, for at most `allowed` plus [`REPLY_TIMEOUT`].
     pub(crate) async fn ask(&self, request: Request, allowed: Duration) -> Result<Reply, StoreError> {
         self.finish(self.send(request)?, allowed).await

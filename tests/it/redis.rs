@@ -320,3 +320,24 @@ fn a_node_answers_as_redis_does() {
         }
     }
 }
+
+#[test]
+fn a_refused_connection_shows_in_log_metrics_and_verdict() {
+    let (folder, port, redis) = (TempDir::new().unwrap(), free_port(), free_port());
+    let arguments =
+        ["--port", &port.to_string(), "--redis-port", &redis.to_string(), "--redis-max-clients", "2"];
+    let node = Server::start(folder.path(), port, &arguments);
+    let connect = || Connection(BufReader::new(TcpStream::connect(("127.0.0.1", redis)).unwrap()));
+    let mut pool = [connect(), connect()];
+    assert!(node.http.get("/health").text().contains("healthy"));
+
+    for _ in 0..3 {
+        assert_eq!(connect().frame(), Frame::Single('-', "ERR max number of clients reached".into()));
+    }
+
+    assert_eq!(pool[1].ask(&[words("PING")]), [Frame::Single('+', "PONG".into())]);
+    assert!(node.http.get("/status").text().contains("refused at the limit of 2 connections"));
+    let metrics = node.http.get("/metrics").text();
+    assert!(metrics.contains("redis_connections 2\n") && metrics.contains("connections_refused_total 3\n"));
+    assert_eq!(node.log().matches("too-many-clients").count(), 1);
+}
