@@ -77,3 +77,21 @@ async fn the_commands_of_a_script_need_the_rights_of_its_client() {
         assert!(eval(&mut client, script).await.starts_with("(error) NOPERM"), "{script}");
     }
 }
+
+#[tokio::test]
+async fn a_protected_call_can_have_many_results() {
+    let bed = Bed::new();
+    let mut client = service(&bed).connect();
+    for (script, expected) in [
+        ("return select('#', pcall(unpack, {}, 1, 100))", "101"),
+        ("return select('#', xpcall(function() return unpack({}, 1, 100) end, error))", "101"),
+        ("return 7, unpack({}, 1, 100)", "7"),
+        ("return #select(2, pcall(error, 'bare'))", "4"),
+        (
+            "local t = {} for i = 1, 7900 do t[i] = 'k' end return #select(2, pcall(redis.call, 'MGET', unpack(t)))",
+            "7900",
+        ),
+    ] {
+        assert_eq!(eval(&mut client, script).await, expected, "{script}");
+    }
+}

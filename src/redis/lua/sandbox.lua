@@ -42,6 +42,18 @@ local globals = copy(_G, "_VERSION assert error getmetatable ipairs next pairs r
 
 -- Errors. A handler runs after the stack has unwound: inside the hook, nothing would count its steps.
 
+-- The pcall of Lua 5.1 has no room for its status after 20 results, and a debug build then aborts. So they travel in a table.
+local function list(...) return { count = select("#", ...), ... } end
+local function listing(...) return list((...)(select(2, ...))) end
+local bare_pcall, own_place = pcall, select(2, pcall(listing, error, ""))
+
+function pcall(...)
+  local ok, result = bare_pcall(listing, ...)
+  if ok then return true, unpack(result, 1, result.count) end
+  if type(result) == "string" and sub(result, 1, #own_place) == own_place then result = sub(result, #own_place + 1) end
+  return false, result
+end
+
 local function checked(ok, ...)
   if ok then return true, ... end
   return false, host.caught((...))
