@@ -5,7 +5,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -31,7 +30,7 @@ func Setting[T any](nodes []string, key string, fallback T) (T, error) {
 		value := fallback
 		return value, json.NewDecoder(answer.Body).Decode(&value)
 	}
-	return fallback, errors.Join(failures...)
+	return fallback, fmt.Errorf("no node answers: %v", failures)
 }
 
 func main() {
