@@ -52,7 +52,7 @@ fn a_store_that_has_lost_turns_is_refused_and_unchanged() {
         (
             &stopped,
             |dir| std::fs::remove_file(dir.join(LOG[1])).unwrap(),
-            "file 1 of the write-ahead log is missing",
+            "file 1 of the write-ahead log is missing (reknit.log.1 ",
         ),
         (&crashed, |dir| change(dir.join(LOG[0]), |log| log.truncate(2048)), "was cut"),
         (&crashed, |dir| change(dir.join(LOG[0]), |log| log.fill(0)), "begins with zeros"),

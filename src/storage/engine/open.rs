@@ -161,7 +161,10 @@ fn open_or_create(place: &impl Place) -> Result<Engine, StorageError> {
         // The store is new, and must note at once that it gets a log.
         engine.release()?;
     } else if let Some(number) = (0..2).find(|number| place.holds_log(*number).is_ok_and(|holds| !holds)) {
-        return Err(incomplete(&format!("file {number} of the write-ahead log is missing")));
+        return Err(incomplete(&format!(
+            "file {number} of the write-ahead log is missing ({} in the same directory)",
+            super::directory::LOG[number]
+        )));
     }
     let log = [Box::new(place.log(0).map_err(broken)?) as _, Box::new(place.log(1).map_err(broken)?) as _];
     engine.write_ahead = Some(caught(|| WriteAhead::open(&engine.store, log, place.log_file_bytes_max()))?);

@@ -1,4 +1,4 @@
-//! The parts that the store's simulator shares with this one. They may change with any release.
+//! The parts that the store's simulator shares with this one. A `System` needs none of them.
 
 pub mod suggest;
 pub mod words;
