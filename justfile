@@ -38,12 +38,17 @@ dist:
 # Play one random run or scenario: just sim seed=7 | just sim 7 | just sim seed=7 scenario=rejoin_stale | just sim help
 [no-exit-message]
 sim *args:
-    @cargo run --quiet --release -p reknit-sim --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"
+    #!/usr/bin/env bash
+    # One run takes seconds without optimization, whose build takes minutes. A seed has the same trace in both builds.
+    many=' -*(seeds[= ]|scenarios |partitions |searches |members |shrink )|scenarios/long/' profile=dev
+    if [[ " $* " =~ $many || -e ${CARGO_TARGET_DIR:-target}/checked/sim ]]; then profile=checked; fi
+    [[ -e ${CARGO_TARGET_DIR:-target}/${profile/dev/debug}/sim ]] && quiet=--quiet || quiet=
+    exec cargo run $quiet --profile $profile -p reknit-sim --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"
 
 # Play many random runs in the fast world: just sweep | just sweep 0..5000 | just sweep 0..100 scenario=smoke
 [no-exit-message]
 sweep seeds="0..1000" *args:
-    @shift; cargo run --quiet --release -p reknit-sim --bin sim -- seeds={{ quote(trim_start_match(seeds, "seeds=")) }} "$@"
+    @shift; cargo run --quiet --profile checked -p reknit-sim --bin sim -- seeds={{ quote(trim_start_match(seeds, "seeds=")) }} "$@"
 
 # Run real nodes under load, kill, restart and replace them, and check that nothing grows: just soak | just soak minutes=30
 soak minutes="30":
@@ -80,12 +85,12 @@ mutant id *args:
 
 # List all simulated faults and their probabilities.
 faults:
-    @cargo run --quiet --release -p reknit-sim --bin sim -- faults
+    @{{ quote(just_executable()) }} seed= sim faults
 
 # Show the first difference between two runs: just diff target/sim/random-fast-7 target/twice/random-fast-7
 [no-exit-message]
 diff one other:
-    @cargo run --quiet --release -p reknit-sim --bin sim -- diff {{ quote(one) }} {{ quote(other) }}
+    @{{ quote(just_executable()) }} seed= sim diff {{ quote(one) }} {{ quote(other) }}
 
 # Fuzz one target for some minutes, with libFuzzer if nightly Rust is installed: just fuzz wire | just fuzz store 30
 [no-exit-message]
@@ -99,4 +104,4 @@ fuzz-all minutes="30":
 
 # Replay the committed fuzz inputs and variations of them, with stable Rust: just replay | just replay sync runs=10000
 replay *args:
-    @cargo run --quiet --profile fuzz --manifest-path fuzz/Cargo.toml --target-dir target --bin replay -- "$@"
+    @cargo run --quiet --profile fuzz -p reknit-fuzz -p reknit-sim --bin replay -- "$@"

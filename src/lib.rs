@@ -60,7 +60,7 @@ pub mod protocol;
 pub mod node;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod partitioned;
-#[cfg(any(test, feature = "testing"))]
+#[cfg(any(test, feature = "simulation"))]
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod testing;
 #[doc(hidden)]

@@ -198,7 +198,7 @@ pub mod protocol_wire {
         Assembler, FRAME_BYTES_MAX, MESSAGE_BYTES_MAX, PROTOCOL, PROTOCOL_VERSION, UNFINISHED_MAX, WireError,
         compressed, encode, is_data, is_frame, kind, name, name_of,
     };
-    #[cfg(feature = "testing")]
+    #[cfg(feature = "simulation")]
     pub use crate::protocol::wire::codec::{frame_around, frame_around_compressed};
 }
 

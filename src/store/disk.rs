@@ -19,7 +19,7 @@ pub struct SharedReader(Arc<ArcSwapOption<Source>>);
 
 enum Source {
     Engine(Reader),
-    #[cfg(feature = "testing")]
+    #[cfg(feature = "simulation")]
     Image(Box<crate::storage::memory::Tables>),
 }
 
@@ -35,7 +35,7 @@ impl SharedReader {
     }
 
     /// Reads from the image of a disk in memory.
-    #[cfg(feature = "testing")]
+    #[cfg(feature = "simulation")]
     pub fn set_image(&self, image: crate::storage::memory::Tables) {
         self.0.store(Some(Arc::new(Source::Image(Box::new(image)))));
     }
@@ -51,7 +51,7 @@ impl SharedReader {
         };
         Ok(match &**reader {
             Source::Engine(reader) => reader.snapshot(read)?,
-            #[cfg(feature = "testing")]
+            #[cfg(feature = "simulation")]
             Source::Image(image) => read(&**image)?,
         })
     }

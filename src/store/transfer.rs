@@ -50,7 +50,7 @@ impl Store {
     }
 
     /// The unexpired versions of the keys with a prefix, read in small pages.
-    #[cfg(feature = "testing")]
+    #[cfg(feature = "simulation")]
     #[doc(hidden)]
     pub async fn export(&self, prefix: &[u8]) -> Result<Vec<Entry>, StoreError> {
         const PAGE_ENTRIES_MAX: usize = 32;

@@ -55,7 +55,7 @@ impl Changes {
 
 impl Store {
     /// Asks once for the changes of at most `keys_max` keys, as a request over HTTP does. Also returns the next cursor.
-    #[cfg(feature = "testing")]
+    #[cfg(feature = "simulation")]
     #[doc(hidden)]
     pub async fn changes_once(
         &self,

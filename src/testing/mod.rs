@@ -6,13 +6,18 @@
 
 #[cfg(test)]
 pub mod arbitrary;
+#[cfg(any(test, feature = "testing"))]
 pub mod cluster;
 mod copies;
 #[doc(hidden)]
 pub mod golden;
+#[cfg(any(test, feature = "testing"))]
 mod notation;
 pub mod partitions;
+#[cfg(any(test, feature = "testing"))]
 pub mod transcript;
 
+#[cfg(any(test, feature = "testing"))]
 pub use cluster::Cluster;
+#[cfg(any(test, feature = "testing"))]
 pub use transcript::transcript;

@@ -1,16 +1,20 @@
 //! The node that a machine runs: with or without placement rules.
 
+use std::any::Any;
+use std::marker::PhantomData;
+use std::time::Duration;
+
 use reknit::model::{Instant, NodeId, Now};
 use reknit::node::{Flushed, Input, Node, StateMachine};
 use reknit::partitioned::{PartitionedNode, PlacementSettings};
 use reknit::storage::memory::Memory;
-use reknit::storage::{Storage, StorageError};
+use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::harness::NodeStart;
 use crate::disks::SimEngine;
 
 /// A store that knows whether all its writes are durable.
-pub(crate) trait SimStore: Storage {
+pub(crate) trait SimStore: Storage + Any + Send {
     fn has_unpersisted(&self) -> bool;
 }
 
@@ -26,23 +30,69 @@ impl SimStore for SimEngine {
     }
 }
 
-/// A running node.
-pub(crate) enum AnyNode<S> {
-    Whole(Box<Node<S>>),
-    Partitioned(Box<PartitionedNode<S>>),
+/// The store of either world. With one type for both, the compiler builds the generic node half as often.
+struct AnyStore(Box<dyn SimStore>);
+
+impl Read for AnyStore {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.0.get(table, key)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        range: Range<'_>,
+        limit: usize,
+        reverse: bool,
+    ) -> Result<Vec<RawRow>, StorageError> {
+        self.0.scan(table, range, limit, reverse)
+    }
 }
+
+#[warn(clippy::missing_trait_methods, reason = "a default would hide the method of the real store")]
+impl Storage for AnyStore {
+    fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
+        self.0.apply(batch)
+    }
+
+    fn persist(&mut self) -> Result<Duration, StorageError> {
+        self.0.persist()
+    }
+
+    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
+        self.0.prefetch(table, keys);
+    }
+
+    fn has_space(&self) -> bool {
+        self.0.has_space()
+    }
+
+    fn regain_space(&mut self) -> Result<bool, StorageError> {
+        self.0.regain_space()
+    }
+}
+
+/// A running node on a store of the type `S`.
+pub(crate) struct AnyNode<S>(EitherNode, PhantomData<S>);
+
+enum EitherNode {
+    Whole(Box<Node<AnyStore>>),
+    Partitioned(Box<PartitionedNode<AnyStore>>),
+}
+
+const OWN_STORE: &str = "the node was opened with such a store";
 
 /// Evaluates an expression for either kind of node.
 macro_rules! either {
     ($any:expr, $node:ident => $call:expr) => {
         match $any {
-            AnyNode::Whole($node) => $call,
-            AnyNode::Partitioned($node) => $call,
+            EitherNode::Whole($node) => $call,
+            EitherNode::Partitioned($node) => $call,
         }
     };
 }
 
-impl<S: Storage> AnyNode<S> {
+impl<S: SimStore> AnyNode<S> {
     /// Starts a node from its disk. It has partitions if it has `placement`.
     pub fn open(
         store: S,
@@ -51,56 +101,60 @@ impl<S: Storage> AnyNode<S> {
         now: Now,
     ) -> Result<AnyNode<S>, StorageError> {
         let NodeStart { settings, rng, .. } = start;
+        let store = AnyStore(Box::new(store));
         let Some(placement) = placement else {
-            return Ok(AnyNode::Whole(Box::new(Node::open(store, settings, rng, now)?)));
+            return Ok(AnyNode(
+                EitherNode::Whole(Box::new(Node::open(store, settings, rng, now)?)),
+                PhantomData,
+            ));
         };
         let mut node = PartitionedNode::open(store, settings, placement, rng, now)?;
         node.report_all_events();
-        Ok(AnyNode::Partitioned(Box::new(node)))
+        Ok(AnyNode(EitherNode::Partitioned(Box::new(node)), PhantomData))
     }
 
     pub fn store(&self) -> &S {
-        either!(self, node => node.store())
+        <dyn Any>::downcast_ref(&*either!(&self.0, node => node.store()).0).expect(OWN_STORE)
     }
 
     pub fn store_mut(&mut self) -> &mut S {
-        either!(self, node => node.store_mut())
+        <dyn Any>::downcast_mut(&mut *either!(&mut self.0, node => node.store_mut()).0).expect(OWN_STORE)
     }
 
     /// Stops the node as a crash would.
     pub fn into_store(self) -> S {
-        either!(self, node => node.into_store())
+        *Box::<dyn Any>::downcast(either!(self.0, node => node.into_store()).0).expect(OWN_STORE)
     }
 }
 
 impl<S: SimStore> StateMachine for AnyNode<S> {
     fn id(&self) -> &NodeId {
-        either!(self, node => node.id())
+        either!(&self.0, node => node.id())
     }
 
     fn draw(&mut self) -> u64 {
-        either!(self, node => node.draw())
+        either!(&mut self.0, node => node.draw())
     }
 
     fn prefetch(&self, inputs: &[Input]) {
-        either!(self, node => node.prefetch(inputs));
+        either!(&self.0, node => node.prefetch(inputs));
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
-        either!(self, node => node.handle(now, input))
+        either!(&mut self.0, node => node.handle(now, input))
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
-        let flushed = either!(self, node => node.flush(now))?;
+        let flushed = either!(&mut self.0, node => node.flush(now))?;
         assert!(!self.store().has_unpersisted(), "a turn is durable before its outputs leave");
         Ok(flushed)
     }
 
     fn next_wakeup(&self) -> Option<Instant> {
-        either!(self, node => node.next_wakeup())
+        either!(&self.0, node => node.next_wakeup())
     }
 
     fn start_disk_full(&mut self, now: Now, until: Instant) {
-        either!(self, node => node.start_disk_full(now, until));
+        either!(&mut self.0, node => node.start_disk_full(now, until));
     }
 }

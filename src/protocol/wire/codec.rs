@@ -153,7 +153,7 @@ fn frame(kind: u8, flags: u8, head: &[u8], payload: &[u8]) -> Bytes {
 }
 
 /// Wraps any payload in a valid frame, so that tools can test the decoder.
-#[cfg(feature = "testing")]
+#[cfg(feature = "simulation")]
 pub fn frame_around(kind: u8, payload: &[u8]) -> Bytes {
     frame(kind, 0, &[], payload)
 }
@@ -171,7 +171,7 @@ pub fn compressed(frame: &Bytes) -> Bytes {
 }
 
 /// Like [`frame_around`], but marks the payload as compressed, whether it is or not.
-#[cfg(feature = "testing")]
+#[cfg(feature = "simulation")]
 pub fn frame_around_compressed(kind: u8, payload: &[u8]) -> Bytes {
     frame(kind, FLAG_ZSTD, &[], payload)
 }
