@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Records golden data with the program of a release. Needs the program `zstd`.
 
-Usage: tests/golden/make.py FORMAT COMMAND...      for example: tests/golden/make.py 3 target/debug/reknit serve
+Usage: tests/golden/make.py FORMAT[-RELEASE] COMMAND...      for example: tests/golden/make.py 3 target/debug/reknit serve
 """
 
 import atexit
@@ -195,8 +195,8 @@ def pair(command: list[str], work: Path, folder: Path, flags: list[str]) -> None
 def main() -> None:
     if len(sys.argv) < 3:
         sys.exit(__doc__)
-    number, command = int(sys.argv[1]), sys.argv[2:]
-    folder = Path(__file__).parent / f"format-{number}"
+    number, command = int(sys.argv[1].split("-")[0]), sys.argv[2:]
+    folder = Path(__file__).parent / f"format-{sys.argv[1]}"
     shutil.rmtree(folder, ignore_errors=True)
     flags = ["--policies", ",".join(POLICIES + ["counter/=counter"] * (number > 1))]
     with tempfile.TemporaryDirectory() as work:

@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 7] = [
+const NODES: [&str; 9] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -17,6 +17,8 @@ const NODES: [&str; 7] = [
     "format-3/partitioned",
     "format-4/alone",
     "format-4/partitioned",
+    "format-4-aa30ea3/alone",
+    "format-4-aa30ea3/partitioned",
 ];
 
 fn expected(node: &str) -> Json {
