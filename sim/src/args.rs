@@ -275,6 +275,7 @@ Simulates a cluster with faults and checks its promises. The same seed gives the
   just sim seeds=0..1000                   a sweep: every seed from 0 to 999
   just sim seeds=0..50 scenario=smoke      a scenario with many seeds
   just sim scenarios [FOLDER or FILE …]    all scenarios, or these, in both worlds; also takes seeds= and world=
+  just sim searches [WORD]                 all crash points of the storage, and the tests of large clusters
   just sim seed=7 shrink                   a random run; if it fails, also a small scenario with the same failure
 
 Words, in any order, also as --word value or --word=value:

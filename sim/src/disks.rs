@@ -155,19 +155,16 @@ impl SimDisk {
 
 impl DiskImage {
     /// A disk with this file of a store, and without a log.
-    #[cfg(test)]
     pub(crate) fn of_store(store: Vec<u8>) -> DiskImage {
         DiskImage { store: Some(store), ..DiskImage::default() }
     }
 
     /// The size of the file of the store in bytes.
-    #[cfg(test)]
     pub(crate) fn store_bytes(&self) -> usize {
         self.store.as_ref().map_or(0, Vec::len)
     }
 
     /// Whether the file of the store has exactly these bytes.
-    #[cfg(test)]
     pub(crate) fn has_store(&self, store: &[u8]) -> bool {
         self.store.as_deref() == Some(store)
     }

@@ -32,6 +32,7 @@ pub mod random;
 pub mod report;
 pub mod run;
 pub mod scenario;
+pub mod searches;
 pub mod shrink;
 pub mod sweep;
 pub mod trace;

@@ -35,17 +35,14 @@ const COULD_NOT_RUN: u8 = 2;
 const INTERRUPTED: u8 = 130;
 
 fn main() -> ExitCode {
-    if std::env::args().nth(1).as_deref() == Some("members") {
-        return measure_members();
-    }
-    if std::env::args().nth(1).as_deref() == Some("partitions") {
-        return play_partitions();
-    }
-    if std::env::args().nth(1).as_deref() == Some("scenarios") {
-        let played = suite::play(std::env::args().skip(2));
-        return finish(played.and_then(|(report, has_passed)| print(&report).map(|_| exit_code(has_passed))));
-    }
-    execute(std::env::args().skip(1))
+    let played = match std::env::args().nth(1).as_deref() {
+        Some("members") => return measure_members(),
+        Some("partitions") => return play_partitions(),
+        Some("scenarios") => suite::play(std::env::args().skip(2)),
+        Some("searches") => reknit_sim::searches::run(&Vec::from_iter(std::env::args().skip(2)).join(" ")),
+        _ => return execute(std::env::args().skip(1)),
+    };
+    finish(played.and_then(|(report, has_passed)| print(&report).map(|_| exit_code(has_passed))))
 }
 
 fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {

@@ -13,7 +13,8 @@ fn output_of(words: &[&str]) -> String {
 
 #[test]
 fn two_processes_have_equal_output_for_equal_seeds() {
-    for words in [["seeds=0..4", "world=fast", "json"], ["seeds=0..1", "world=full", "json"]] {
+    // `.ci/run determinism` compares many random runs.
+    for words in [["seeds=7..8", "world=fast", "json"], ["scenario=rejoin_stale", "world=full", "json"]] {
         let (one, other) = (output_of(&words), output_of(&words));
 
         assert!(one.contains("trace_hash"), "{one}");

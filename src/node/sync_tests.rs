@@ -19,9 +19,7 @@ fn key(text: &str) -> Key {
 /// A cluster whose nodes all have `k/1` to `k/600`.
 fn filled(names: &str) -> Cluster {
     let mut cluster = Cluster::new(names, 11);
-    for n in 1..=600 {
-        cluster.put('a', &format!("k/{n}"), &n.to_string());
-    }
+    cluster.put_numbers('a', "k", 1..=600);
     cluster.settle();
     cluster
 }
@@ -172,9 +170,7 @@ fn an_interrupted_session_continues_without_repeating_work() {
         settings.timing.sync_interval = Duration::from_secs(1);
         settings.timing.throttle_delay = Duration::from_millis(5);
     });
-    for n in 0..2 * LOST {
-        cluster.put('a', &format!("k/{n}"), &n.to_string());
-    }
+    cluster.put_numbers('a', "k", 0..2 * LOST);
     cluster.settle();
     cluster.crash('a');
     cluster.start('a');
@@ -326,13 +322,9 @@ fn a_read_of_a_corrupt_record_does_not_wait_for_the_scrub() {
 /// steps.
 fn joined_by_an_empty_node() -> Cluster {
     let mut cluster = Cluster::new("a b", 11);
-    for n in 1..=400 {
-        cluster.put('a', &format!("old/{n}"), "long ago");
-    }
+    cluster.put_numbers('a', "old", 1..=400);
     cluster.run(Duration::from_secs(60));
-    for n in 1..=100 {
-        cluster.put('b', &format!("new/{n}"), "lately");
-    }
+    cluster.put_numbers('b', "new", 1..=100);
     cluster.settle();
     cluster.tune(|settings| {
         settings.stream_credit = 2048;
@@ -367,7 +359,7 @@ fn a_bootstrap_receives_recent_versions_first_and_serves_early() {
     let mut cluster = joined_by_an_empty_node();
     cluster.run(Duration::from_millis(200));
     assert_eq!(cluster.put('c', "mine", "x"), Reply::Refused(Refusal::Mode(Mode::Syncing)));
-    assert_eq!(cluster.get('c', "old/399"), "long ago", "a miss is asked elsewhere");
+    assert_eq!(cluster.get('c', "old/399"), "399", "a miss is asked elsewhere");
 
     for _ in 0..3000 {
         if mode(&mut cluster, 'c') == Mode::Normal {
@@ -377,7 +369,7 @@ fn a_bootstrap_receives_recent_versions_first_and_serves_early() {
     }
     let held = cluster.row_count('c', Table::Records);
     assert!((100..300).contains(&held), "it serves with {held} of 500");
-    assert_eq!(cluster.get('c', "old/398"), "long ago");
+    assert_eq!(cluster.get('c', "old/398"), "398");
     assert!(matches!(cluster.put('c', "mine", "x"), Reply::Written { .. }));
 
     cluster.settle();
@@ -482,8 +474,8 @@ proptest! {
         meanwhile in vec(1_u16..260, 0..20),
     ) {
         let mut cluster = Cluster::new("a b c", seed);
-        for n in 1..200 {
-            cluster.put(if n % 3 == 0 { 'b' } else { 'a' }, &format!("k/{n}"), &n.to_string());
+        for (at, is_third) in [('a', false), ('b', true)] {
+            cluster.put_numbers(at, "k", (1..200).filter(|n| (n % 3 == 0) == is_third));
         }
         cluster.settle();
         for n in &deleted {

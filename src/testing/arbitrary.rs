@@ -394,3 +394,13 @@ fn meet() -> impl Strategy<Value = Message> {
         },
     )
 }
+
+/// A frame of zstd with this many zeros, built without reading them all. RFC 8878 calls its blocks RLE.
+pub fn compressed_zeros(bytes: usize) -> Vec<u8> {
+    const BLOCK: usize = 128 << 10;
+    let head = [&b"\x28\xB5\x2F\xFD\x80\x38"[..], &(bytes as u32).to_le_bytes()].concat();
+    let block = |start: usize| {
+        (((bytes - start).min(BLOCK) << 3 | 2 | usize::from(bytes - start <= BLOCK)) as u32).to_le_bytes()
+    };
+    head.into_iter().chain((0..bytes).step_by(BLOCK).flat_map(block)).collect()
+}

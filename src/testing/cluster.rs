@@ -153,18 +153,25 @@ impl Cluster {
 
     /// Writes a value through a node.
     pub fn put(&mut self, at: char, key: &str, value: &str) -> Reply {
-        self.ask(
-            at,
-            Request::Put {
-                key: Key::from_path(key).expect("a test's key"),
-                value: value.as_bytes().to_vec().into(),
-                content_type: "text/plain".into(),
-                ttl: None,
-                condition: Condition::None,
-                ack: Ack::Local,
-                timeout: Duration::from_secs(1),
-            },
-        )
+        self.ask(at, put(key, value))
+    }
+
+    /// Writes the keys `PREFIX/N` with the values N in one turn. Debug builds recount a chunk after each turn.
+    #[cfg(test)]
+    pub(crate) fn put_numbers(&mut self, at: char, prefix: &str, numbers: impl Iterator<Item = usize>) {
+        let first = self.requests + 1;
+        let inputs = numbers.map(|n| {
+            self.requests += 1;
+            Input::Request {
+                id: RequestId(self.requests),
+                request: put(&format!("{prefix}/{n}"), &n.to_string()),
+            }
+        });
+        let inputs = inputs.collect();
+        self.turn(at, inputs);
+        for id in first..=self.requests {
+            assert!(matches!(self.replies.remove(&RequestId(id)), Some(Reply::Written { .. })));
+        }
     }
 
     /// Deletes a key through a node.
@@ -334,6 +341,18 @@ fn id(name: char) -> NodeId {
 
 fn address(name: char) -> Address {
     Address::new(&format!("{name}:7000")).expect("a letter is a host")
+}
+
+fn put(key: &str, value: &str) -> Request {
+    Request::Put {
+        key: Key::from_path(key).expect("a test's key"),
+        value: value.as_bytes().to_vec().into(),
+        content_type: "text/plain".into(),
+        ttl: None,
+        condition: Condition::None,
+        ack: Ack::Local,
+        timeout: Duration::from_secs(1),
+    }
 }
 
 fn only_letter(name: &str) -> char {

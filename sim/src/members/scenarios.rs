@@ -517,7 +517,8 @@ macro_rules! scenarios {
             $(
                 #[test]
                 fn $name() {
-                    (0..10).for_each(super::$name);
+                    // `sim searches` plays ten seeds.
+                    super::$name(0);
                 }
             )*
         }

@@ -9,10 +9,17 @@ use super::*;
 
 const SEEDS: u64 = 300;
 
+/// The random run of a seed. All tests share one draw.
+fn drawn(seed: u64) -> Scenario {
+    static RUNS: std::sync::LazyLock<Vec<Scenario>> =
+        std::sync::LazyLock::new(|| (0..SEEDS).map(random_run).collect());
+    RUNS[seed as usize].clone()
+}
+
 #[test]
 fn every_run_formats_and_parses_back_to_an_equal_scenario() {
     for seed in 0..SEEDS {
-        let run = random_run(seed);
+        let run = drawn(seed);
         let yaml = to_yaml(&run);
         let read = parse("plan.yaml", &yaml).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         assert_eq!(read, run, "seed {seed}");
@@ -23,7 +30,7 @@ fn every_run_formats_and_parses_back_to_an_equal_scenario() {
 fn every_run_is_in_time_order_and_has_possible_steps_only() {
     let all = Faults { disk_loss: true, membership: true };
     for seed in 0..SEEDS {
-        for run in [random_run(seed), random_run_with(seed, all)] {
+        for run in [drawn(seed), random_run_with(seed, all)] {
             assert!(run.timeline.is_sorted_by_key(|timed| timed.at), "seed {seed}");
             assert!(run.end() <= RUN_TIME, "seed {seed}");
             let mut power = PowerStates::of(&run);
@@ -36,8 +43,8 @@ fn every_run_is_in_time_order_and_has_possible_steps_only() {
 
 #[test]
 fn a_seed_always_gives_the_same_run() {
-    assert!((0..SEEDS).all(|seed| random_run(seed) == random_run(seed)));
-    let runs: BTreeSet<String> = (0..SEEDS).map(|seed| to_yaml(&random_run(seed))).collect();
+    assert!((0..SEEDS).all(|seed| drawn(seed) == random_run(seed)));
+    let runs: BTreeSet<String> = (0..SEEDS).map(|seed| to_yaml(&drawn(seed))).collect();
     assert_eq!(runs.len(), SEEDS as usize);
 }
 
@@ -45,7 +52,7 @@ fn a_seed_always_gives_the_same_run() {
 fn every_value_is_put_under_one_key_only() {
     for seed in 0..SEEDS {
         let mut values = BTreeMap::new();
-        for timed in random_run(seed).timeline {
+        for timed in drawn(seed).timeline {
             if let Step::Put { key, value, .. } = timed.step
                 // Counters hold numbers.
                 && !key.starts_with(b"c/")
@@ -165,7 +172,7 @@ fn every_kind_of_fault_occurs_often_enough() {
     let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
     let mut calm = 0;
     for seed in 0..SEEDS {
-        let run = random_run(seed);
+        let run = drawn(seed);
         calm += u64::from(!run.timeline.iter().any(|timed| kind(&timed.step).is_some()));
         features(&run).into_iter().for_each(|feature| *counts.entry(feature).or_default() += 1);
     }
@@ -241,7 +248,7 @@ fn with_all_faults_enabled_disks_and_members_change() {
 fn clients_write_often_and_concurrently() {
     let (mut races, mut deletes, mut puts) = (0, 0, 0);
     for seed in 0..SEEDS {
-        let run = random_run(seed);
+        let run = drawn(seed);
         let writes: Vec<_> = run
             .timeline
             .iter()

@@ -47,7 +47,8 @@ fn open_alone(frame: Bytes) -> Result<Option<Message>, WireError> {
 /// A push that is encoded into several frames.
 fn large(seed: u8, bytes: usize) -> Message {
     let mut entry = golden_entry();
-    entry.version.value = (0..bytes).map(|at| seed.wrapping_add(at as u8)).collect::<Vec<u8>>().into();
+    let period: Vec<u8> = (0..=u8::MAX).map(|at| seed.wrapping_add(at)).collect();
+    entry.version.value = Bytes::from(period.repeat(bytes.div_ceil(period.len()))).slice(..bytes);
     Message::Push(Push { entries: vec![entry] })
 }
 
@@ -196,7 +197,7 @@ fn frames_of_another_protocol_are_rejected_with_the_reason() {
 #[test]
 fn a_compressed_frame_cannot_expand_beyond_the_frame_size() {
     // One gibibyte of zeros. One frame declares this true size, the other one declares the largest permitted size.
-    let bomb = zstd::bulk::compress(&vec![0; 1 << 30], 19).unwrap();
+    let bomb = arbitrary::compressed_zeros(1 << 30);
     let forge = |size: u32, packed: &[u8]| {
         let payload = [&size.to_le_bytes(), packed].concat();
         forge(PROTOCOL_VERSION, CODEC_BINCODE_FIXED, FLAG_ZSTD, 4, &payload)

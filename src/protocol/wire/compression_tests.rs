@@ -9,7 +9,7 @@ const BYTES_MAX: usize = 64 * 1024;
 
 /// A small zstd frame that expands to this many zeros.
 fn bomb(bytes: usize) -> Vec<u8> {
-    zstd::bulk::compress(&vec![0; bytes], 19).unwrap()
+    crate::testing::arbitrary::compressed_zeros(bytes)
 }
 
 fn saying(size: u32, packed: &[u8]) -> Vec<u8> {
@@ -47,6 +47,10 @@ fn a_payload_that_compresses_badly_is_not_compressed() {
 
 #[test]
 fn a_decompression_bomb_is_rejected() {
+    assert!(
+        zstd::bulk::decompress(&bomb(300_000), 300_000).unwrap() == vec![0; 300_000],
+        "it is a valid frame"
+    );
     let gigabyte = bomb(1 << 30);
     assert!(gigabyte.len() < BYTES_MAX, "it fits a frame: {} bytes", gigabyte.len());
 
