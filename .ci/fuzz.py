@@ -38,7 +38,7 @@ def nightly() -> str | None:
 
 
 def build(cargo: list[str], targets: list[str], options: list[str], environment: dict[str, str]) -> None:
-    command = [*cargo, "build", "--quiet", "--locked", "--manifest-path", "fuzz/Cargo.toml", "--profile", "fuzz", *options]
+    command = [*cargo, "build", "--quiet", "--locked", "-p", "reknit-fuzz", *options]
     if all(target in CORE_SECONDS for target in targets):
         command.append("--no-default-features")
     if subprocess.run(command, cwd=ROOT, env=os.environ | environment, check=False).returncode != 0:
@@ -46,8 +46,10 @@ def build(cargo: list[str], targets: list[str], options: list[str], environment:
 
 
 def build_replay(targets: list[str]) -> Path:
-    build(["cargo"], targets, ["--target-dir", "target", "--bin", "replay"], {})
-    return ROOT / "target/fuzz/replay"
+    # With the simulator's profile and features, the targets of the core use its build of the library.
+    profile = "checked" if all(target in CORE_SECONDS for target in targets) else "fuzz"
+    build(["cargo"], targets, ["--profile", profile, "-p", "reknit-sim", "--target-dir", "target", "--bin", "replay"], {})
+    return ROOT / "target" / profile / "replay"
 
 
 def build_libfuzzer(targets: list[str]) -> Path:
@@ -56,7 +58,7 @@ def build_libfuzzer(targets: list[str]) -> Path:
     run = ["rustup", "run", toolchain]
     host = subprocess.check_output([*run, "rustc", "--print", "host-tuple"], text=True).strip()
     # With --target, the flags do not apply to build scripts, which could not be linked with them.
-    options = ["--target-dir", "target/libfuzzer", "--target", host, "--features", "libfuzzer"]
+    options = ["--profile", "fuzz", "--target-dir", "target/libfuzzer", "--target", host, "--features", "libfuzzer"]
     build([*run, "cargo"], targets, options + [f"--bin={name}" for name in targets], {"RUSTFLAGS": " ".join(RUSTFLAGS)})
     return ROOT / "target/libfuzzer" / host / "fuzz"
 

@@ -14,17 +14,30 @@ jobs:
   run:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: tests, parts: lint tests programs clients operations }
+          - { name: simulator, parts: simulator determinism random regressions scenarios searches fuzz pages }
     steps:
       - uses: actions/checkout@v4
       - name: Install nightly Rust, for libFuzzer
         run: rustup toolchain install nightly --profile minimal
-      - run: .ci/run
+      - name: Install micromamba, for the programs from conda-forge
+        uses: mamba-org/setup-micromamba@v2
+      - name: Cache the compiled dependencies
+        uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.name }}
+          cache-on-failure: true
+      - run: .ci/run ${{ matrix.parts }}
       - name: Keep the inputs and runs that failed
         if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: failures
+          name: failures-${{ matrix.name }}
           path: |
             fuzz/artifacts
             target/sim
@@ -44,6 +57,8 @@ jobs:
           fetch-depth: 0
       - name: Install nightly Rust, for libFuzzer
         run: rustup toolchain install nightly --profile minimal
+      - name: Install micromamba, for the programs from conda-forge
+        uses: mamba-org/setup-micromamba@v2
       - run: .ci/nightly ${{ matrix.part }}
       - name: Keep the inputs and runs that failed
         if: failure()
