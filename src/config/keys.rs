@@ -91,6 +91,14 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.redis_max_clients.to_string()),
     },
     ConfigKey {
+        name: "redis_split_transactions",
+        about: "With placement rules, let a MULTI of single-key commands span nodes; it is then atomic only on each node [default: false]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.redis_split_transactions = yes),
+        show: |config| Some(config.redis_split_transactions.to_string()),
+    },
+    ConfigKey {
         name: "advertise_address",
         about: "host:port at which peers can connect to this node [default: bind_address and port]",
         list: false,

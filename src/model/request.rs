@@ -651,3 +651,9 @@ pub enum Refusal {
     #[error("increment or decrement would overflow")]
     Overflow,
 }
+
+impl Refusal {
+    /// The text of [`Refusal::Policy`] for atomic steps whose keys lie on different nodes.
+    pub(crate) const KEYS_APART: &str =
+        "no reachable node holds all of these keys, so they cannot be changed atomically";
+}

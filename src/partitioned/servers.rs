@@ -40,10 +40,7 @@ impl<S: Storage> PartitionedNode<S> {
                 let is_served =
                     |(id, nodes): (&PartitionId, &Vec<NodeId>)| self.serves(*id) || !nodes.is_empty();
                 let text = match common.first() {
-                    None if partitions.iter().zip(&serving).all(is_served) => {
-                        "no reachable node holds all of these keys, so they cannot be changed atomically"
-                            .to_owned()
-                    }
+                    None if partitions.iter().zip(&serving).all(is_served) => Refusal::KEYS_APART.to_owned(),
                     Some(node) if !is_understood => {
                         format!("atomic steps are forwarded from cluster level 2 on; send them to {node}")
                     }

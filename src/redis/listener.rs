@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::{self, ConnectionBudget};
 use super::session::RedisService;
-use super::shared::RedisShared;
+use super::shared::{RedisSettings, RedisShared};
 use crate::driver::tokio_world::Tls;
 use crate::store::Store;
 
@@ -47,9 +47,25 @@ pub async fn serve(
     connections_max: usize,
     shutdown: CancellationToken,
 ) {
+    serve_with(listener, store.into(), tls, connections_max, RedisSettings::default(), shutdown).await;
+}
+
+/// Like [`serve`], with other settings.
+pub(crate) async fn serve_with(
+    listener: TcpListener,
+    store: Store,
+    tls: Option<Tls>,
+    connections_max: usize,
+    settings: RedisSettings,
+    shutdown: CancellationToken,
+) {
     let listens = listener.local_addr().ok().map(|address| (address.port(), connections_max));
-    let service =
-        RedisService(Arc::new(RedisShared::new(store.into(), getrandom::u64().unwrap_or_default(), listens)));
+    let service = RedisService(Arc::new(RedisShared::new(
+        store,
+        getrandom::u64().unwrap_or_default(),
+        listens,
+        settings,
+    )));
     let budget = ConnectionBudget::default();
     let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
     let mut relay = pin!(async {

@@ -46,13 +46,17 @@ mod script_cache;
 mod scripts;
 mod session;
 mod shared;
+mod split;
 mod strings;
 mod subscriptions;
 
 #[cfg(feature = "server")]
 pub use listener::serve;
+#[cfg(feature = "server")]
+pub(crate) use listener::serve_with;
 pub use reply::RedisReply;
 pub use session::{RedisService, RedisSession};
+pub(crate) use shared::RedisSettings;
 
 #[cfg(test)]
 mod connection_tests;

@@ -11,7 +11,7 @@ use super::call::CallEffects;
 use super::catalogue::CommandKind;
 use super::clients::{ClientCounters, ClientEvent};
 use super::job::{JobOutcome, RedisJob};
-use super::reply::{RedisReply, ReplyError};
+use super::reply::RedisReply;
 use super::rights::ClientRights;
 use super::shared::RedisShared;
 use super::strings::sum_reply;
@@ -149,7 +149,7 @@ impl<'a> Pipeline<'a> {
                     Box::pin(store.commit(pending)).await.map(|outcome| (outcome.reply, outcome.effects))
                 }
             };
-            let reply = result.map_err(ReplyError::from).map(|(reply, effects)| {
+            let reply = result.map_err(|error| self.shared.refusal(error)).map(|(reply, effects)| {
                 self.apply(effects);
                 reply
             });

@@ -14,9 +14,9 @@ use super::job::{RedisCommand, RedisJob};
 use super::listing::DatabaseListing;
 use super::pipeline::{JobClient, Pipeline};
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
-use super::shared::RedisShared;
+use super::shared::{RedisSettings, RedisShared};
 use super::subscriptions::Subscriptions;
-use super::{describe, info, relay};
+use super::{describe, info, relay, split};
 use crate::model::{Instant, Key, Refusal};
 use crate::store::{AwaitedWrites, Cause, KeyMark, Store};
 
@@ -36,7 +36,11 @@ pub struct RedisService(pub(super) Arc<RedisShared>);
 impl RedisService {
     /// Serves a store. `seed` decides all random choices.
     pub fn new(store: Store, seed: u64) -> RedisService {
-        RedisService(Arc::new(RedisShared::new(store, seed, None)))
+        RedisService::with(store, seed, RedisSettings::default())
+    }
+
+    pub(crate) fn with(store: Store, seed: u64, settings: RedisSettings) -> RedisService {
+        RedisService(Arc::new(RedisShared::new(store, seed, None, settings)))
     }
 
     /// A new client. On a node without tokens, it has all rights.
@@ -413,14 +417,27 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let for_session =
             commands.iter().enumerate().filter(|(_, command)| command.spec.function().is_none());
         let for_session: Vec<_> = for_session.map(|(place, command)| (place, command.clone())).collect();
+        let may_split = self.shared.settings.splits_transactions
+            && self.shared.store.is_partitioned()
+            && watched.is_empty();
+        let pieces: Option<Vec<_>> =
+            may_split.then(|| commands.iter().map(split::by_key).collect()).flatten();
         let job = RedisJob::Exec { commands, watched };
-        if for_session.is_empty() && !selects {
+        if for_session.is_empty() && !selects && pieces.is_none() {
             return self.send(job).await;
         }
         self.finish().await;
         let (mut reply, database) = match self.pipeline.run(job, self.state.client()).await {
             Ok(outcome) => outcome,
-            Err(error) => return self.reply(Err(error.into())),
+            Err(error) => {
+                let reply = match pieces.filter(|_| error.is_for_keys_apart()) {
+                    Some(pieces) => {
+                        split::run(self.shared, &mut self.pipeline, self.state.client(), pieces).await
+                    }
+                    None => Err(self.shared.refusal(error)),
+                };
+                return self.reply(reply);
+            }
         };
         self.state.database = database;
         let mut further = Vec::new();
@@ -457,12 +474,8 @@ impl<S: ReplySink> SessionRun<'_, S> {
             },
         }
         let step = if let KeyPlaces::Range { step, .. } = command.spec.keys { step } else { 1 };
-        let (mut sum, mut other) = (0, None);
-        let mut add = |reply| match reply {
-            RedisReply::Integer(deleted) => sum += deleted,
-            _ if matches!(other, Some(RedisReply::Error(_))) => {}
-            reply => other = Some(reply),
-        };
+        let mut joined = RedisReply::Null;
+        let mut add = |reply| joined = split::join(std::mem::replace(&mut joined, RedisReply::Null), reply);
         for part in command.words[1..].chunks(step * if is_placed { 1 } else { PART_KEYS }) {
             let part = RedisCommand { spec: command.spec, words: [&command.words[..1], part].concat() };
             self.pipeline.send(RedisJob::Single(part), client, &mut add).await;
@@ -471,7 +484,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             }
         }
         self.pipeline.finish(&mut add).await;
-        Ok(other.unwrap_or(RedisReply::Integer(sum)))
+        Ok(joined)
     }
 
     /// Runs a command that has no part in a pipeline.

@@ -1,7 +1,8 @@
 //! The state that all clients of a node share.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, Once};
+use std::time::Duration;
 
 use bytes::Bytes;
 use rand::{Rng, SeedableRng};
@@ -19,8 +20,36 @@ use crate::store::{KeyCensus, Store, StoreError};
 /// Channels or patterns with their numbers of subscribers; `None` if there are too many.
 pub(super) type TopicCounts = Option<Vec<(Bytes, u64)>>;
 
+/// The settings of the Redis protocol.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct RedisSettings {
+    /// Whether a transaction across nodes may run as one transaction for each node.
+    pub splits_transactions: bool,
+    #[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts have these limits"))]
+    pub scripts: ScriptLimits,
+}
+
+/// The limits of the scripts of one transaction.
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts have these limits"))]
+pub(crate) struct ScriptLimits {
+    /// Instructions, and comparisons of patterns.
+    pub steps_max: u64,
+    /// The time for these steps. One instruction can copy a long string.
+    pub time_max: Duration,
+}
+
+impl Default for ScriptLimits {
+    fn default() -> ScriptLimits {
+        ScriptLimits { steps_max: 50_000_000, time_max: Duration::from_secs(1) }
+    }
+}
+
 pub(super) struct RedisShared {
     pub store: Store,
+    pub settings: RedisSettings,
+    /// Logs the first refusal of keys that no single node holds.
+    pub apart_warning: Once,
     /// Names this process in `INFO`.
     pub run_id: String,
     pub started: Instant,
@@ -58,12 +87,19 @@ impl<T> Locked<T> {
 }
 
 impl RedisShared {
-    pub fn new(store: Store, seed: u64, listener: Option<(u16, usize)>) -> RedisShared {
+    pub fn new(
+        store: Store,
+        seed: u64,
+        listener: Option<(u16, usize)>,
+        settings: RedisSettings,
+    ) -> RedisShared {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         RedisShared {
             run_id: (0..5).map(|_| format!("{:08x}", rng.next_u32())).collect(),
             started: store.uptime(),
             listener,
+            settings,
+            apart_warning: Once::new(),
             clients: Locked::default(),
             scans: Locked(Mutex::new(ScanCursors::new(rng.next_u32()))),
             channels: Locked::default(),
@@ -79,6 +115,19 @@ impl RedisShared {
 
     pub fn draw(&self) -> u64 {
         self.rng.lock().next_u64()
+    }
+
+    /// The reply for a failed transaction. It names the setting that may help, and so does the log, because some clients hide
+    /// such errors.
+    pub fn refusal(&self, error: StoreError) -> ReplyError {
+        if !error.is_for_keys_apart() {
+            return error.into();
+        }
+        let text = format!(
+            "only a MULTI of single-key commands without WATCH can span nodes, with `redis_split_transactions`; {error}"
+        );
+        self.apart_warning.call_once(|| tracing::warn!(event = "transaction-across-nodes", "{text}"));
+        ReplyError(format!("ERR {text}"))
     }
 
     /// The key with a name, if the client has a right to it.

@@ -50,7 +50,9 @@ impl Client {
 }
 
 pub(super) fn service(bed: &Bed) -> RedisService {
-    RedisService::new(bed.state.store.clone(), 1)
+    // Without optimization, steps are slow.
+    let scripts = shared::ScriptLimits { steps_max: 2_000_000, time_max: Duration::from_secs(20) };
+    RedisService::with(bed.state.store.clone(), 1, RedisSettings { scripts, ..RedisSettings::default() })
 }
 
 /// Runs commands without a connection. The replies have the form of [`Client::ask`].

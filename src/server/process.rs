@@ -115,13 +115,9 @@ impl NodeProcess {
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let redis = redis_listener.map(|listener| {
-            let serving = redis::serve(
-                listener,
-                store.clone(),
-                tls.clone(),
-                redis_limit(config, &limits),
-                stop.clone(),
-            );
+            let (clients, settings) = (redis_limit(config, &limits), redis_settings(config));
+            let serving =
+                redis::serve_with(listener, store.clone(), tls.clone(), clients, settings, stop.clone());
             let (store, stop) = (store.clone(), stop.clone());
             async move {
                 stop.run_until_cancelled(store.first_contact()).await;
@@ -251,6 +247,10 @@ fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
         );
     }
     ConnectionLimits { connections_max, ..defaults }
+}
+
+fn redis_settings(config: &Config) -> redis::RedisSettings {
+    redis::RedisSettings { splits_transactions: config.redis_split_transactions, ..Default::default() }
 }
 
 /// The number of Redis clients for which files are left. With very few files, they share those of the HTTP clients.

@@ -18,6 +18,7 @@ mod feed;
 mod first_contact;
 mod history;
 mod key_edit;
+mod key_groups;
 mod lagging;
 mod level;
 mod level_watch;

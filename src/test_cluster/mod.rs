@@ -216,4 +216,6 @@ mod placement_tests;
 #[cfg(test)]
 mod redis_tests;
 #[cfg(test)]
+mod split_tests;
+#[cfg(test)]
 mod tests;

@@ -1,23 +1,20 @@
 //! The limits of a script. The node does nothing else while a script runs.
 
 use std::cell::{Cell, RefCell};
-use std::time::Duration;
 
 use crate::model::Instant;
+use crate::redis::shared::ScriptLimits;
 use crate::store::Store;
 
 /// Maximum memory of an interpreter, and maximum size of a text that is built for it.
 pub(super) const MEMORY_BYTES_MAX: usize = 64 << 20;
 /// Maximum nesting of tables in replies, JSON and MessagePack.
 pub(super) const DEPTH_MAX: usize = 100;
-/// Maximum number of steps of the scripts of one transaction: instructions, and comparisons of patterns.
-const STEPS_MAX: u64 = if cfg!(test) { 2_000_000 } else { 50_000_000 };
-/// Maximum time for these steps. One instruction can copy a long string.
-const TIME_MAX: Duration = Duration::from_secs(if cfg!(test) { 20 } else { 1 });
 const MEMORY: &str = "64 MiB of memory";
 
 #[derive(Default)]
 pub(super) struct ScriptBudget {
+    limits: Cell<ScriptLimits>,
     steps: Cell<u64>,
     /// The clock and the deadline, while a script runs.
     timer: RefCell<Option<(Store, Instant)>>,
@@ -26,10 +23,11 @@ pub(super) struct ScriptBudget {
 }
 
 impl ScriptBudget {
-    pub fn begin(&self, store: Store, steps: u64, began: Instant) {
+    pub fn begin(&self, store: Store, limits: ScriptLimits, steps: u64, began: Instant) {
+        self.limits.set(limits);
         self.steps.set(steps);
         self.exceeded.set(None);
-        self.timer.replace(Some((store, began + TIME_MAX)));
+        self.timer.replace(Some((store, began + limits.time_max)));
     }
 
     /// The steps so far, and the limit that was exceeded.
@@ -43,7 +41,7 @@ impl ScriptBudget {
         self.steps.set(self.steps.get().saturating_add(steps));
         match self.exceeded.get() {
             Some(limit) => Err(self.exceed(limit)),
-            None if self.steps.get() > STEPS_MAX => Err(self.exceed("50 million steps")),
+            None if self.steps.get() > self.limits.get().steps_max => Err(self.exceed("50 million steps")),
             None => Ok(()),
         }
     }

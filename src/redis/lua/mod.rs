@@ -66,7 +66,7 @@ pub(super) fn run(call: &mut CommandCall<'_, '_>, script: &LuaScript<'_>) -> Rep
         let function = interpreter.compile(script.id, script.source)?;
         let (store, budget) = (&call.shared.store, &interpreter.budget);
         let (steps, began) = call.script_use.unwrap_or_else(|| (0, store.uptime()));
-        budget.begin(store.clone(), steps, began);
+        budget.begin(store.clone(), call.shared.settings.scripts, steps, began);
         let result = interpreter.call(call, &function, script).map_err(|error| budget.describe(&error));
         let (steps, exceeded) = budget.end();
         call.script_use = Some((steps, began));

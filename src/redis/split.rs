@@ -1,0 +1,60 @@
+//! Runs a transaction whose keys lie on several nodes as one transaction for each node: `redis_split_transactions`.
+
+use std::collections::BTreeMap;
+
+use super::catalogue::KeyPlaces;
+use super::job::{RedisCommand, RedisJob};
+use super::pipeline::{JobClient, Pipeline};
+use super::reply::{RedisReply, ReplyResult};
+use super::shared::RedisShared;
+
+/// The commands for single keys that together do what this command does. `None` if there are none.
+pub(super) fn by_key(command: &RedisCommand) -> Option<Vec<RedisCommand>> {
+    let RedisCommand { spec, words } = command;
+    let KeyPlaces::Range { step, .. } = spec.keys else { return None };
+    if !matches!(spec.name, "del" | "exists" | "mget" | "mset" | "touch" | "unlink") {
+        // `MOVE` has a second key in another database.
+        return (spec.key_names(words).count() == 1 && spec.name != "move").then(|| vec![command.clone()]);
+    }
+    let piece =
+        |own: &[_]| (own.len() == step).then(|| RedisCommand { spec, words: [&words[..1], own].concat() });
+    words[1..].chunks(step).map(piece).collect()
+}
+
+/// The reply to a command, from the replies to two of its pieces. The first error counts.
+pub(super) fn join(one: RedisReply, other: RedisReply) -> RedisReply {
+    match (one, other) {
+        (RedisReply::Integer(one), RedisReply::Integer(other)) => RedisReply::Integer(one + other),
+        (RedisReply::Array(mut one), RedisReply::Array(other)) => {
+            one.extend(other);
+            RedisReply::Array(one)
+        }
+        (reply @ RedisReply::Error(_), _) | (_, reply) => reply,
+    }
+}
+
+/// Runs the pieces of each command. The failure of a node is the reply to each command that has a piece there.
+pub(super) async fn run(
+    shared: &RedisShared,
+    pipeline: &mut Pipeline<'_>,
+    client: JobClient<'_>,
+    commands: Vec<Vec<RedisCommand>>,
+) -> ReplyResult {
+    let pieces: Vec<&RedisCommand> = commands.iter().flatten().collect();
+    let keys = pieces.iter().map(|piece| shared.key(client.rights, client.database, &piece.words[1]));
+    let keys = keys.collect::<Result<Vec<_>, _>>()?;
+    let mut replies = BTreeMap::new();
+    for group in shared.store.group_by_node(&keys).await? {
+        let commands = group.iter().map(|place| pieces[*place].clone()).collect();
+        let own = match pipeline.run(RedisJob::Exec { commands, watched: BTreeMap::new() }, client).await {
+            Ok((RedisReply::Array(own), _)) => own,
+            Ok((other, _)) => unreachable!("a transaction without watched keys has answered {other}"),
+            Err(error) => vec![Err(error.into()).into(); group.len()],
+        };
+        replies.extend(group.into_iter().zip(own));
+    }
+    let mut replies = replies.into_values();
+    Ok(RedisReply::Array(
+        commands.iter().filter_map(|own| replies.by_ref().take(own.len()).reduce(join)).collect(),
+    ))
+}
