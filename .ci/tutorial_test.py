@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""Runs the commands of docs/tutorial.md, and compares their output. Usage: .ci/tutorial_test.py REKNIT
+
+Each host is a folder, a shell and a loopback address. Shell functions stand in for systemctl, scp and the groups.
+"""
+
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+PAGE = Path(__file__).resolve().parent.parent / "docs/tutorial.md"
+FOLDERS = {"a": "127.0.0.1", "b": "127.0.0.2", "c": "127.0.0.3", "you": "you"}
+STAND_INS = """
+groupadd() { :; }
+chgrp() { ls "${@:2}" >/dev/null; }
+scp() { local to=${!#}; to=${to#root@}; cp "${@:1:$#-1}" "../${to/://}"; }
+systemctl() {
+    case $1 in
+    enable | start) reknit serve etc/reknit/node.yaml --data-dir data >>log 2>&1 & ;;
+    kill) kill -KILL $! ;;
+    stop) wait ;;
+    esac
+}
+"""
+END = "-- exit code "
+# A reader repeats these commands until the nodes have met.
+REPEATABLE = re.compile(r" (status|get|ls)\b")
+
+
+def steps(text):
+    """The hosts, the command and the expected output of each prompt."""
+    for block in re.findall(r"(?s)```console\n(.*?)```", text):
+        for hosts, command, output in re.findall(r"(?m)^([\w,]+)\$ (.*\n(?:> .*\n)*)((?:(?![\w,]+\$ ).*\n)*)", block):
+            yield hosts.split(","), command.replace("\n> ", "\n"), output.strip()
+
+
+def run(shell, command):
+    print(f"{{ {command}}} </dev/null; printf '\\n{END}%s\\n' $?", file=shell.stdin, flush=True)
+    output = ""
+    for line in shell.stdout:
+        if line.startswith(END):
+            return int(line.removeprefix(END)), output.strip()
+        output += line
+    return -1, output
+
+
+def check(shell, command, expected):
+    pattern, deadline = ".*".join(map(re.escape, (expected or "…").split("…"))), time.monotonic() + 60
+    while True:
+        code, output = run(shell, command)
+        if code == 0 and re.fullmatch(pattern, output, re.DOTALL):
+            return
+        if not REPEATABLE.search(command) or time.monotonic() > deadline:
+            sys.exit(f"FAILED with code {code}: {command}{output}\nexpected: {expected}\nagain: {' '.join(sys.argv)}")
+        time.sleep(0.3)
+
+
+def main():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = str(server.getsockname()[1])
+    text = PAGE.read_text().replace("10.0.0.", "127.0.0.").replace("8080", port).replace("/etc/", "etc/")
+    environment = {"PATH": f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"}
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    shells, all_steps = {}, list(steps(text))
+    assert len(all_steps) == len(re.findall(r"(?m)^[\w,]+\$ ", text)) > 20
+    with tempfile.TemporaryDirectory() as work:
+        try:
+            for host, name in FOLDERS.items():
+                Path(work, name, "etc/reknit").mkdir(parents=True)
+                shells[host] = subprocess.Popen("bash", cwd=Path(work, name), env=environment, start_new_session=True, **pipes)
+                check(shells[host], STAND_INS, "")
+            for hosts, command, expected in all_steps:
+                for host in hosts:
+                    check(shells[host], command, expected)
+        finally:
+            for shell in shells.values():
+                os.killpg(shell.pid, signal.SIGKILL)
+    print(f"the {len(all_steps)} commands of the tutorial work")
+
+
+if __name__ == "__main__":
+    main()
