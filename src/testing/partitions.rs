@@ -12,8 +12,8 @@ use rand_chacha::ChaCha8Rng;
 
 use super::copies;
 use crate::model::{
-    Ack, Address, Condition, Entry, Instant, Key, NodeId, Now, PartitionId, Placement, PlacementRule,
-    Policies, ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
+    Ack, Address, Condition, Entry, Instant, Key, NodeId, Now, PartitionId, PlacementRule, Policies,
+    ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
 };
 use crate::node::{Event, Input, Level, Output, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
@@ -138,7 +138,7 @@ impl PartitionedCluster {
     /// A rule is invalid.
     pub fn with_rules(names: &str, seed: u64, rules: Vec<PlacementRule>) -> PartitionedCluster {
         let mut cluster = PartitionedCluster::new(seed);
-        let placement = Placement::new(rules).expect("the rules are valid");
+        let placement = crate::model::Placement::new(rules).expect("the rules are valid");
         for name in names.split(' ') {
             let own = PlacementSettings {
                 placement: placement.clone(),
