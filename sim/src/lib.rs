@@ -21,6 +21,7 @@ pub mod disks;
 pub mod crash_points;
 mod file_damage;
 pub mod oracle;
+mod referee;
 pub mod links;
 pub mod members;
 pub mod mutants;

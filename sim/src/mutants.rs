@@ -93,6 +93,8 @@ pub enum HuntingGround {
     Storage,
     /// Random runs of nodes that hold only some partitions.
     Partitions,
+    /// Tiny runs, without the help of any written scenario.
+    Tiny,
 }
 
 /// The mutant with this id.

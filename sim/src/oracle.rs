@@ -39,6 +39,7 @@ use crate::check::orphans::OrphanChecker;
 use crate::check::promises::{CONV, LOG};
 use crate::check::siblings::{self, SiblingChecker};
 use crate::check::{Finding, Site, Violation};
+use crate::referee::shares::JudgedShares;
 use tally::{CountedEvent, Tally};
 
 /// Identifies one client operation of a run.
@@ -80,6 +81,7 @@ pub struct Oracle {
     /// have no order, so only their convergence is judged.
     unordered: BTreeSet<KeyNo>,
     tally: Tally,
+    shares: JudgedShares,
     /// The latest timestamp, in milliseconds, of any version that can be garbage-collected. A node that
     /// garbage-collects the version remembers its timestamp as the GC watermark of a whole group of keys.
     latest_collectable: u64,

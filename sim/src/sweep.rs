@@ -16,6 +16,7 @@ use crate::check::promises;
 use crate::check::violation::Violation;
 use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
+use crate::referee::shares;
 use crate::run::{self, RunError, RunOptions};
 use crate::scenario::Scenario;
 
@@ -235,7 +236,9 @@ impl Sweep {
         let mut lines: Vec<String> = self.failures.iter().map(FailureGroup::text).collect();
         let (first, end) = self.seeds;
         if end.saturating_sub(first) >= SEEDS_FOR_COVERAGE {
-            lines.push(table("events", &self.counts));
+            let mut events = self.counts.clone();
+            let judged = shares::take_table(&mut events);
+            lines.extend([table("events", &events), judged]);
             lines.push(table("largest messages and database tables, in bytes", &self.largest));
             lines.extend(never_happened(self.counts.iter().map(|(name, count)| (name.as_str(), *count))));
         }

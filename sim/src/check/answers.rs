@@ -178,6 +178,12 @@ impl JudgedCall<'_> {
         }
     }
 
+    /// Whether most keys of an answer had one right state.
+    pub fn knows_most_of(&self, shown: &Shown) -> bool {
+        let steady = shown.keys.keys().filter(|key| self.steady_row(key).is_some()).count();
+        self.censuses.is_some() && shown.is_complete && steady * 2 >= shown.keys.len()
+    }
+
     /// Checks that only keys arrive that were asked for, and that a listing is in order.
     fn judge_delivery(&self, shown: &Shown) -> Option<Finding> {
         if let Some((key, _)) = shown.delivered.iter().find(|(key, _)| !self.scope.contains(key)) {

@@ -9,6 +9,7 @@ use reknit::model::{Ack, Key, Reply, Request, Stamp};
 
 use super::Finding;
 use super::promises::MAJ;
+use crate::referee::shares::JudgedShares;
 
 /// The majority writes and reads of a run, on keys under the default conflict policy.
 #[derive(Debug, Default)]
@@ -25,6 +26,7 @@ pub struct MajorityChecker {
     open_reads: BTreeMap<u64, (Key, Stamp)>,
     /// Keys that may have no value at the end.
     may_be_gone: BTreeSet<Key>,
+    pub(crate) shares: JudgedShares,
 }
 
 impl MajorityChecker {
@@ -50,10 +52,15 @@ impl MajorityChecker {
         self.is_over = true;
     }
 
+    fn is_formed(&self) -> bool {
+        self.founders == 1 && self.counted.len() >= self.size
+    }
+
     /// A client sends a request.
     pub fn invoked(&mut self, op: u64, request: &Request) {
         match request {
             Request::Read { key, asked: Ack::Majority, .. } => {
+                self.shares.add("majority_reads", !self.is_over && self.is_formed());
                 if let Some(stamp) = self.acked.get(key) {
                     self.open_reads.insert(op, (key.clone(), *stamp));
                 }
@@ -73,8 +80,7 @@ impl MajorityChecker {
     /// A node replies. Judges the reply to a majority read.
     pub fn answered(&mut self, op: u64, reply: &Reply) -> Option<Finding> {
         if let (Some(key), Reply::Written { id, .. }) = (self.open_writes.remove(&op), reply) {
-            let is_formed = self.founders == 1 && self.counted.len() >= self.size;
-            if is_formed && !self.is_over {
+            if self.is_formed() && !self.is_over {
                 let latest = self.acked.entry(key).or_default();
                 *latest = id.stamp.max(*latest);
             }

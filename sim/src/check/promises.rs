@@ -21,7 +21,11 @@ promises! {
     NORES = "NORES": "a deleted value is visible again";
     NOINV = "NOINV": "a version exists that no client wrote under that key";
     DOT = "DOT": "one dot names two writes";
-    VOTE = "VOTE": "a timestamp collision has more vote results than its writers can have requested";
+    VOTE = "VOTE": "a timestamp collision was not won by the value that most members had first, or its votes never end";
+    ANSWER = "ANSWER": "a value, a sum or the outcome of a condition does not follow from the node's row, or the node acted on a row that it could not know";
+    SEEN = "SEEN": "a node told a peer that it has seen a version, but holds neither that version nor a later one";
+    READY = "READY": "a node passed a health check before it had what its reachable peers had at its start";
+    WRITABLE = "WRITABLE": "a node still refused writes of its own keys after 40 seconds without a peer";
     HIST = "HIST": "a transaction is lost, hidden or in the wrong generation, or a fork was not closed";
     SIB = "SIB": "a sibling is lost, back after its replacement, or replaced by a write that had not seen it";
     COUNT = "COUNT": "a counter does not have the sum of its increments";

@@ -111,7 +111,7 @@ fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<K
 fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
     let scenario = match mutant.hunt {
         HuntingGround::Membership | HuntingGround::Storage => return None,
-        HuntingGround::Runs => kill.scenario.as_deref(),
+        HuntingGround::Runs | HuntingGround::Tiny => kill.scenario.as_deref(),
         HuntingGround::Partitions => kill.scenario.as_deref().or(Some(RANDOM_PLACEMENT)),
     };
     let words = [format!("seed={}", kill.seed), "world=fast".to_owned()];

@@ -462,6 +462,14 @@ impl Groups {
         all
     }
 
+    /// Adds the numbers of judged and excused cases to the counts of a run.
+    pub fn count_shares_in(&self, counts: &mut BTreeMap<String, u64>) {
+        for Group { oracle, .. } in &self.groups {
+            oracle.shares.count_in(counts);
+            oracle.majorities.shares.count_in(counts);
+        }
+    }
+
     /// See [`Oracle::counts`].
     pub fn counts(&self) -> BTreeMap<&'static str, u64> {
         let mut counts = BTreeMap::from([

@@ -15,6 +15,15 @@ use crate::check::{Site, clock, dot, durability, no_resurrection, version_order}
 impl Oracle {
     /// A node replies to a client. Ignores replies after [`Oracle::lost`] and those with an unknown id.
     pub fn answered(&mut self, at: Duration, op: OpId, reply: &Reply) {
+        if matches!(reply, Reply::Written { .. } | Reply::Value(_) | Reply::Siblings { .. }) {
+            let plain = self
+                .ops
+                .get(&op)
+                .filter(|op| !self.unordered.contains(&op.key))
+                .map(|op| op.durability_epoch);
+            let epoch = plain.or(self.multi_version_writes.get(&op).map(|write| write.durability_epoch));
+            self.shares.add("order_of_replies", epoch == Some(self.durability_epoch));
+        }
         if self.cells.answered(op.0, reply) {
             self.latest_collectable = self.latest_collectable.max(self.cells.latest().millis);
             return;

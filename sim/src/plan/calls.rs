@@ -14,6 +14,11 @@ use crate::scenario::{Scenario, Step, Timed};
 
 /// Minimum and maximum number of calls at random times.
 const CALLS: (u64, u64) = (20, 50);
+/// Number of Redis transactions, scripts and deletes.
+const REDIS_CALLS: usize = 10;
+/// Writes a key unless it exists, and deletes it otherwise.
+pub(super) const TOGGLE_SCRIPT: &str =
+    "return redis.call('SET',KEYS[1],ARGV[1],'NX')or(redis.call('DEL',KEYS[1]))";
 /// Number and size of the values in a run with large listings. Together they exceed a message.
 const LARGE_VALUES: (usize, usize) = (5, 280_000);
 /// The prefixes of listings and watches. Only calls write keys under `t/` and `u/`.
@@ -41,6 +46,10 @@ pub fn draw(seed: u64, scenario: &Scenario) -> Vec<Timed> {
             Step::Join(node) => draw.after_start(*at, node),
             _ => {}
         }
+    }
+    for _ in 0..REDIS_CALLS {
+        let at = draw.rng.between(Duration::from_millis(300), RUN_TIME);
+        draw.redis(at);
     }
     // Deletes at the first level leave no evidence. Once small bounds have retired its origin, an import may restore a deleted value.
     let is_held = scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Downgrade(_)));
@@ -120,6 +129,19 @@ impl CallDraw<'_> {
         let mut operations = self.group(1, None);
         operations.push(ApplyPart { key, action: PartAction::Add(amount), guard: None });
         CallKind::Apply(operations)
+    }
+
+    fn redis(&mut self, at: Duration) {
+        let (key, value, other) = (format!("u/{}", self.rng.number(1, 3)), self.value(), self.value());
+        let commands: &[&[&str]] = match self.rng.number(0, 3) {
+            0 => &[&["MULTI"], &["GETSET", &key, &value], &["SET", "u/4", &other, "NX"], &["EXEC"]],
+            1 => &[&["WATCH", &key], &["MULTI"], &["SET", &key, &value], &["DEL", "u/4"], &["EXEC"]],
+            2 => &[&["EVAL", TOGGLE_SCRIPT, "1", &key, &value]],
+            _ => &[&["DEL", &key]],
+        };
+        let commands = commands.iter().map(|words| words.iter().map(ToString::to_string).collect()).collect();
+        let node = self.node(at);
+        self.add(at, &node, CallKind::Redis(commands));
     }
 
     /// Reads a key that several clients change, and writes it and others on a condition, maybe at another node.

@@ -12,8 +12,10 @@ mod dense;
 mod faults;
 pub mod kinds;
 mod materialise;
+mod modes;
 mod placement;
 mod surroundings;
+mod tiny;
 
 use std::time::Duration;
 
@@ -35,11 +37,14 @@ pub const RUN_TIME: Duration = Duration::from_secs(60);
 pub const RANDOM_PLACEMENT: &str = "random-placement";
 /// Stands for the runs of [`dense`] in the same way.
 const RANDOM_DENSE: &str = "random-dense";
+/// Stands for the runs of [`tiny`].
+pub(crate) const RANDOM_TINY: &str = "random-tiny";
 
 /// The function that draws the random runs of this name. Returns `None` for any other name, such as that of a scenario.
 pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
     match name {
         RANDOM_PLACEMENT => Some(random_run_with_placement),
+        RANDOM_TINY => Some(tiny::tiny_run),
         RANDOM_DENSE => Some(dense::dense_run),
         _ => None,
     }
@@ -94,6 +99,7 @@ pub fn random_run_with(seed: u64, faults: Faults) -> Scenario {
     scenario.timeline.extend(operations);
     scenario.timeline.sort_by_key(|timed| timed.at);
     scenario.timeline.extend(calls::draw(seed, &scenario));
+    scenario.timeline.extend(modes::draw(seed, &scenario));
     scenario.timeline.sort_by_key(|timed| timed.at);
     scenario
 }

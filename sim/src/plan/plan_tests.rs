@@ -94,6 +94,7 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::Slow(..) => "slow",
         Step::Corrupt(..) => "corrupt",
         Step::Configure(..) => "configure",
+        Step::Mode { .. } => "mode",
         Step::Upgrade(_) => "upgrade",
         Step::Downgrade(_) => "downgrade",
         Step::SetBandwidth(_) => "set bandwidth",

@@ -310,6 +310,13 @@ pub enum Step {
         /// Whether their member tables already contain each other.
         are_acquainted: bool,
     },
+    /// `mode N read-only`, `mode N normal`: the operator's mode of N, now and at later starts.
+    Mode {
+        /// The node.
+        node: String,
+        /// Whether it refuses writes.
+        is_read_only: bool,
+    },
 }
 
 /// The moment within a turn at which a node fails.

@@ -131,6 +131,7 @@ impl PowerStates {
             | Step::Configure(..)
             | Step::Upgrade(_)
             | Step::Downgrade(_)
+            | Step::Mode { .. }
             | Step::StopWorkload => Ok(()),
         }
     }

@@ -308,6 +308,19 @@ pub const VERBS: &[Verb] = &[
         },
     },
     Verb {
+        word: "mode",
+        forms: &["mode N read-only", "mode N normal"],
+        meaning: "sets whether N refuses the writes of clients, at once and for its later starts",
+        examples: &["mode b read-only", "mode b normal"],
+        read: |_, line| {
+            let (node, word) = (line.node()?, line.take("'read-only' or 'normal'")?);
+            if !word.is("read-only") && !word.is("normal") {
+                return Err(word.unknown("mode", ["read-only", "normal"]));
+            }
+            Ok(vec![Step::Mode { node, is_read_only: word.is("read-only") }])
+        },
+    },
+    Verb {
         word: "downgrade",
         forms: &["downgrade N"],
         meaning: "lets N run a release that knows only cluster level 1, and restarts N if it runs. A node that has \

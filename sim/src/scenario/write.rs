@@ -228,6 +228,9 @@ impl fmt::Display for Step {
             Step::Pause(node) => write!(f, "pause {node}"),
             Step::Resume(node) => write!(f, "resume {node}"),
             Step::Wipe(node) => write!(f, "wipe {node}"),
+            Step::Mode { node, is_read_only } => {
+                write!(f, "mode {node} {}", if *is_read_only { "read-only" } else { "normal" })
+            }
             Step::Upgrade(node) => write!(f, "upgrade {node}"),
             Step::Downgrade(node) => write!(f, "downgrade {node}"),
             Step::Placement(step) => step.fmt(f),

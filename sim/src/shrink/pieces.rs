@@ -100,9 +100,12 @@ impl Kind {
             Step::Pause(_) | Step::Resume(_) => Some(Kind::Pauses),
             Step::Skew(..) | Step::Jump(..) | Step::Freeze(_) | Step::Thaw(_) => Some(Kind::Clocks),
             Step::Wipe(_) | Step::Backup(_) | Step::Restore(_) | Step::Clone { .. } => Some(Kind::Disks),
-            Step::Join(_) | Step::Leave(_) | Step::Remove(_) | Step::Upgrade(_) | Step::Downgrade(_) => {
-                Some(Kind::Members)
-            }
+            Step::Join(_)
+            | Step::Leave(_)
+            | Step::Remove(_)
+            | Step::Upgrade(_)
+            | Step::Downgrade(_)
+            | Step::Mode { .. } => Some(Kind::Members),
         }
     }
 }
@@ -172,6 +175,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Copy { .. }
             | Step::Upgrade(_)
             | Step::Downgrade(_)
+            | Step::Mode { .. }
             | Step::Join(_)
             | Step::Leave(_)
             | Step::Remove(_) => {
@@ -296,6 +300,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Backup(node)
         | Step::Upgrade(node)
         | Step::Downgrade(node)
+        | Step::Mode { node, .. }
         | Step::Restore(node)
         | Step::Join(node)
         | Step::Leave(node)

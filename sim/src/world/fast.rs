@@ -293,7 +293,8 @@ impl FastWorld {
         if let Some(past) = start.past.take() {
             store.apply(past).and_then(|()| store.persist()).expect("a disk in memory does not fail");
         }
-        match catch_panic(|| AnyNode::open(store, start, harness.placement_of(node), now)) {
+        match catch_panic(|| AnyNode::open(store, start, harness.placement_of(node), harness.tap(node), now))
+        {
             Ok(Ok(mut opened)) => {
                 machine.message_number = opened.draw();
                 machine.node = Some(opened);
@@ -321,6 +322,7 @@ impl FastWorld {
             let Some(key) = self.machines[node].flip_bit(key, &mut rng) else { continue };
             let key = Key::new(key).expect("only keys have records");
             let (records, others) = (self.machines[node].dump(), self.dumps_without(node));
+            harness.show_corruption(node, &key, &records, &self.machines[node].member_names());
             harness.record_corrupted(self.at, node, &key, &records, others);
         }
     }

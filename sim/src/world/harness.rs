@@ -16,6 +16,7 @@ mod observations;
 mod partitions;
 mod phases;
 mod progress;
+mod refereeing;
 mod script;
 mod steps;
 
@@ -35,6 +36,7 @@ use crate::check::{Finding, Phase, Site, Violation, promises};
 use crate::links::SimLinks;
 use crate::oracle::VIOLATIONS_MAX;
 use crate::oracle::groups::Groups;
+use crate::referee::SharedReferee;
 use crate::scenario::{OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
 use monitors::{
@@ -76,6 +78,7 @@ pub struct Harness {
     details: Option<DetailMonitor>,
     partitions: PartitionMonitors,
     oracle: Groups,
+    referee: SharedReferee,
     version_names: VersionNames,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
@@ -126,6 +129,7 @@ impl Harness {
             sizes: Sizes::new(scenario.end()),
             partitions: PartitionMonitors::default(),
             oracle,
+            referee: SharedReferee::new(scenario.config.policies.clone()),
             version_names: VersionNames::default(),
             violations: Vec::new(),
             converged_after: None,
@@ -236,10 +240,13 @@ impl Harness {
             ("requests_unreachable", self.clients.unreachable),
         ];
         let counts = own.into_iter().chain(self.oracle.counts());
+        let mut counts = counts.map(|(name, count)| (name.to_owned(), count)).collect();
+        self.referee.lock().shares.count_in(&mut counts);
+        self.oracle.count_shares_in(&mut counts);
         Ok(RunResult {
             is_complete: matches!(self.progress, RunState::Over) && !self.has_node_failed,
             converged_after: self.converged_after,
-            counts: counts.map(|(name, count)| (name.to_owned(), count)).collect(),
+            counts,
             largest: self.sizes.largest(),
             events: self.trace.events(),
             trace_hash: self.trace.finish()?,

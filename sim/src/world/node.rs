@@ -12,6 +12,7 @@ use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::harness::NodeStart;
 use crate::disks::SimEngine;
+use crate::referee::tap::TurnTap;
 
 /// A store that knows whether all its writes are durable.
 pub(crate) trait SimStore: Storage + Any + Send {
@@ -31,7 +32,7 @@ impl SimStore for SimEngine {
 }
 
 /// The store of either world. With one type for both, the compiler builds the generic node half as often.
-struct AnyStore(Box<dyn SimStore>);
+struct AnyStore(Box<dyn SimStore>, Option<TurnTap>);
 
 impl Read for AnyStore {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
@@ -52,7 +53,10 @@ impl Read for AnyStore {
 #[warn(clippy::missing_trait_methods, reason = "a default would hide the method of the real store")]
 impl Storage for AnyStore {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
-        self.0.apply(batch)
+        match &self.1 {
+            Some(tap) => tap.apply(&mut *self.0, batch),
+            None => self.0.apply(batch),
+        }
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
@@ -98,19 +102,27 @@ impl<S: SimStore> AnyNode<S> {
         store: S,
         start: NodeStart,
         placement: Option<PlacementSettings>,
+        tap: Option<TurnTap>,
         now: Now,
     ) -> Result<AnyNode<S>, StorageError> {
         let NodeStart { settings, rng, .. } = start;
-        let store = AnyStore(Box::new(store));
-        let Some(placement) = placement else {
-            return Ok(AnyNode(
-                EitherNode::Whole(Box::new(Node::open(store, settings, rng, now)?)),
-                PhantomData,
-            ));
+        let store = AnyStore(Box::new(store), None);
+        let mut node = match placement {
+            None => EitherNode::Whole(Box::new(Node::open(store, settings, rng, now)?)),
+            Some(placement) => {
+                let mut node = PartitionedNode::open(store, settings, placement, rng, now)?;
+                node.report_all_events();
+                EitherNode::Partitioned(Box::new(node))
+            }
         };
-        let mut node = PartitionedNode::open(store, settings, placement, rng, now)?;
-        node.report_all_events();
-        Ok(AnyNode(EitherNode::Partitioned(Box::new(node)), PhantomData))
+        let store = either!(&mut node, node => node.store_mut());
+        tap.iter().try_for_each(|tap| tap.opened(store))?;
+        store.1 = tap;
+        Ok(AnyNode(node, PhantomData))
+    }
+
+    fn tap(&self) -> Option<&TurnTap> {
+        either!(&self.0, node => node.store()).1.as_ref()
     }
 
     pub fn store(&self) -> &S {
@@ -141,12 +153,19 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
+        let input = match self.tap() {
+            Some(tap) => tap.input(input),
+            None => input,
+        };
         either!(&mut self.0, node => node.handle(now, input))
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
         let flushed = either!(&mut self.0, node => node.flush(now))?;
         assert!(!self.store().has_unpersisted(), "a turn is durable before its outputs leave");
+        if let Some(tap) = self.tap() {
+            tap.flushed(now, self.store(), &flushed.outputs);
+        }
         Ok(flushed)
     }
 

@@ -72,7 +72,8 @@ impl Process {
         world.state().machines[node].reader = Some(store.engine().reader());
         world.disk_opened(node);
         let placement = world.state().harness.placement_of(node);
-        let mut running = AnyNode::open(store, start, placement, clock.now())?;
+        let tap = world.state().harness.tap(node);
+        let mut running = AnyNode::open(store, start, placement, tap, clock.now())?;
         let mut observer = OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new() };
         run_observed(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
     }

@@ -207,6 +207,7 @@ impl Harness {
     /// A turn of a node is durable.
     pub(super) fn wake_watches(&mut self, at: Duration, node: usize) {
         self.invoke_planned(at);
+        self.report_rulings(at);
         if let Some(process) = self.calls.processes.get(&node) {
             process.notifier.turn_persisted(self.now(node, at), &[]);
         }

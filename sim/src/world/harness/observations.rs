@@ -251,6 +251,7 @@ impl Harness {
             self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
         }
         self.note_for_calls(node, replica, event.name);
+        self.show_event(event.name);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),
             _ => Cow::Owned(format!("partition {replica}: {}", event.text)),
@@ -381,6 +382,9 @@ impl Harness {
         self.membership.views.reset();
         self.trace.record(at, Some(node), &TraceEvent::Crash { boundary: boundary_name(boundary) });
         self.lose_requests(at, node);
+        if self.nodes[node].copy.is_none() {
+            self.referee.lock().found(node, remaining);
+        }
         self.show_records(at, node, remaining);
         self.partitions.has_dropped = self.oracle.dumped(at, &self.nodes[node].name, remaining);
     }
@@ -402,6 +406,11 @@ impl Harness {
     /// The disk of a node now holds `records`. `others` contains the records of all other disks, each with the number
     /// of its node.
     pub fn disk_replaced(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
+        self.referee.lock().disk_replaced(node, records);
+        self.disk_changed(at, node, records, others);
+    }
+
+    fn disk_changed(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
         self.nodes[node].was_disk_replaced = true;
         self.nodes[node].is_bootstrapping = records.is_filling;
         self.disturb_calls();
@@ -432,7 +441,7 @@ impl Harness {
         others: Vec<(usize, Dump)>,
     ) {
         self.oracle.record_corrupted(&self.nodes[node].name, key);
-        self.disk_replaced(at, node, records, others);
+        self.disk_changed(at, node, records, others);
     }
 
     /// A node panicked, or stopped because of an error that no fault explains. The run ends.

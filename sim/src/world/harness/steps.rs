@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Key, NodeId, Policy, Request};
+use reknit::model::{ClusterLevel, Key, Mode, NodeId, Policy, Request};
 use reknit::node::settings::Timing;
 use reknit_actor_sim::parts::faults::{ClockStep, LinkStep};
 
@@ -95,6 +95,7 @@ impl Harness {
                 let node = self.record_disk_action(at, node, "configure");
                 configure(&mut self.nodes[node].settings.timing, *setting);
             }
+            Step::Mode { node, is_read_only } => self.set_mode(at, self.number(node), *is_read_only),
             Step::Upgrade(node) => self.change_release(at, self.number(node), ClusterLevel::LATEST),
             Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::FIRST),
             Step::Skew(node, millis) => self.change_clock(at, node, ClockStep::Skew(*millis)),
@@ -148,6 +149,12 @@ impl Harness {
             let request = ClientRequest::operator("remove", Request::Remove { id, force: false });
             self.send_request(at, node, ClientRequest { removes: Some(removed), ..request });
         }
+    }
+
+    fn set_mode(&mut self, at: Duration, node: usize, is_read_only: bool) {
+        let mode = if is_read_only { Mode::ReadOnly } else { Mode::Normal };
+        self.nodes[node].settings.mode = mode;
+        self.send_request(at, node, ClientRequest::operator("mode", Request::SetMode { mode }));
     }
 
     fn order_crash(&mut self, name: &str, boundary: Boundary) {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::StoreErrorKind;
-use reknit::model::{Key, PartitionId, Version};
+use reknit::model::{Dot, Key, PartitionId, Version};
 
 use crate::calls::WorldDisks;
 use crate::check::answers::{AtomicGroup, CallAnswer, GuardedKey, JudgedCall, Shown};
@@ -61,6 +61,8 @@ pub(super) struct CallStart {
     owed: BTreeMap<Key, Vec<Version>>,
     guards: Vec<GuardedKey>,
     slowest_clock: u64,
+    /// The keys that Redis commands delete, with their values at the node.
+    doomed: Vec<(Key, Vec<Dot>)>,
     /// Number of atomic groups whose calls had ended.
     groups: usize,
 }
@@ -147,6 +149,9 @@ impl Harness {
             scope,
             census,
             owed,
+            doomed: deleted_by(&open.call.kind)
+                .map(|key| (key.clone(), self.referee.lock().values_at(open.node, &key)))
+                .collect(),
             guards: self.guards(&open.call.kind),
             slowest_clock,
             groups,
@@ -238,7 +243,9 @@ impl Harness {
         disks: &dyn WorldDisks,
     ) -> Option<Finding> {
         let facts = &self.calls.facts;
-        let is_calm = start.epoch == facts.epoch && (open.is_final || facts.resyncing.is_empty());
+        let may_answer = |(node, _): &(usize, PartitionId)| *node == open.node || start.census.has_others();
+        let is_calm =
+            start.epoch == facts.epoch && (open.is_final || !facts.resyncing.iter().any(may_answer));
         let is_still_owed = |key| facts.owed.get(&open.node).is_some_and(|rows| rows.contains_key(key));
         let is_calm = is_calm && start.owed.keys().all(is_still_owed);
         let after = is_calm.then(|| self.take_census(open.node, &start.scope, disks));
@@ -255,8 +262,19 @@ impl Harness {
             slowest_clock: Some(start.slowest_clock).filter(|_| !is_clock_set),
             is_final: open.is_final,
         };
+        if let CallAnswer::Keys(shown) = answer {
+            let kind = if matches!(open.call.kind, CallKind::Read(_)) { "reads" } else { "listings" };
+            self.referee.lock().shares.add(kind, call.knows_most_of(shown));
+        }
         call.judge(answer).or_else(|| match (answer, &open.call.kind) {
             (CallAnswer::Keys(listing), CallKind::List { .. }) => self.judge_groups(open, start, listing),
+            (CallAnswer::Done(reply), CallKind::Redis(_)) if reply.ends_with("PONG") => {
+                self.judge_readiness(at, open.node)
+            }
+            (CallAnswer::Done(reply), CallKind::Redis(_)) if reply.parse::<u64>().is_ok() && is_calm => start
+                .doomed
+                .iter()
+                .find_map(|(key, before)| self.referee.lock().deleted(open.node, key, before)),
             _ => None,
         })
     }
@@ -304,7 +322,9 @@ fn leaves_value(step: &Step, wanted: &[u8]) -> Option<bool> {
                     ["FLUSH", "EVAL", "SWAP"].iter().any(|start| name.to_uppercase().starts_with(start))
                 };
                 let may_write = |words: &Vec<String>| {
-                    words.first().is_some_and(is_wide) || words.iter().any(|word| word.as_bytes() == wanted)
+                    let names_keys = words.get(1).is_some_and(|script| script.contains("KEYS["));
+                    words.first().is_some_and(is_wide) && !names_keys
+                        || words.iter().any(|word| word.as_bytes() == wanted)
                 };
                 commands.iter().any(may_write).then_some(false)
             }
@@ -317,6 +337,17 @@ fn leaves_value(step: &Step, wanted: &[u8]) -> Option<bool> {
         },
         _ => None,
     }
+}
+
+/// The keys of a call that is one `DEL` or `UNLINK`.
+fn deleted_by(kind: &CallKind) -> impl Iterator<Item = Key> {
+    let keys = match kind {
+        CallKind::Redis(commands) if commands.len() == 1 && matches!(&*commands[0][0], "DEL" | "UNLINK") => {
+            &commands[0][1..]
+        }
+        _ => &[],
+    };
+    keys.iter().filter_map(|key| Key::new(key.clone().into_bytes()).ok())
 }
 
 fn scope_of(kind: &CallKind) -> CallScope {

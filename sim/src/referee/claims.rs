@@ -1,0 +1,76 @@
+//! SEEN, READY and NORES: what a node says about its data as a whole is true of its disk.
+
+use std::collections::BTreeSet;
+
+use reknit::model::{Dot, DotSet, Key, PartitionId};
+
+use super::state::Referee;
+use crate::check::Finding;
+use crate::check::promises::{NORES, READY, SEEN};
+
+impl Referee {
+    /// A replica ends a stream with these dots. It must hold each of these versions or a later one, or have removed it.
+    pub(super) fn vouched(
+        &mut self,
+        node: usize,
+        replica: PartitionId,
+        seen: &DotSet,
+        is_excused: impl Fn(&Key) -> bool,
+    ) {
+        let rules = &self.processes[&node].rules;
+        // Retired origins have no ranges, and say nothing about late writes.
+        let is_named = |dot: &Dot| dot.origin.generation() >= seen.retired().below && seen.contains(*dot);
+        for (key, ledger) in self.keys.iter().filter(|(key, _)| rules.partition_of(key.as_bytes()) == replica)
+        {
+            let mut held = ledger.disks.values().flat_map(|disk| &disk.dots);
+            if let Some(dot) =
+                held.find(|dot| is_named(dot) && ledger.misses(node, **dot)).filter(|_| !is_excused(key))
+            {
+                let text =
+                    format!("told a peer that it has seen {dot}, but holds neither that nor a later version");
+                self.findings.push((node, Finding::of_key(SEEN, key, text)));
+            }
+        }
+    }
+
+    /// A node passes a health check. It has been able to reach `peers` ever since its start.
+    pub fn ready(&mut self, node: usize, peers: &BTreeSet<usize>) -> Option<Finding> {
+        self.shares.add("health_checks", !peers.is_empty());
+        let is_missed = |(peer, key, dot): &&(usize, Key, Dot)| {
+            let ledger = &self.keys[key];
+            peers.contains(peer)
+                && ledger.disks.get(peer).is_some_and(|disk| disk.has_sound(*dot))
+                && ledger.misses(node, *dot)
+                && ledger.disks.get(&node).is_none_or(|disk| disk.corrupt.is_empty())
+        };
+        let (_, key, dot) = self.processes.get(&node)?.backlog.iter().find(is_missed)?;
+        Some(Finding::of_key(
+            READY,
+            key,
+            format!("is ready without {dot}, which a reachable peer had at its start"),
+        ))
+    }
+
+    /// The values of a key on a disk, also expired ones: another node may have renewed them.
+    pub fn values_at(&self, node: usize, key: &Key) -> Vec<Dot> {
+        let ledger = self.keys.get(key).filter(|_| !self.policies.of(key).keeps_concurrent());
+        let row =
+            ledger.into_iter().flat_map(|ledger| ledger.dots(node).iter().map(|dot| ledger.version(*dot)));
+        row.filter(|version| !version.tombstone).map(|version| version.dot).collect()
+    }
+
+    /// A node has confirmed a delete of a key of which it held these values. It must have written one.
+    pub fn deleted(&self, node: usize, key: &Key, before: &[Dot]) -> Option<Finding> {
+        let ledger = self.keys.get(key)?;
+        let kept = before.iter().find(|dot| ledger.dots(node).contains(dot))?;
+        // The node may have forwarded the delete, even to one that never had the key.
+        let is_elsewhere = self.processes[&node].rules.number_of_key(key.as_bytes()).is_some()
+            && (ledger
+                .versions
+                .values()
+                .any(|known| known.version.tombstone && known.born > ledger.versions[kept].born));
+        (!is_elsewhere).then(|| {
+            Finding::of_key(NORES, key, format!("a delete left {kept}, which a renewal can bring back"))
+        })
+    }
+}

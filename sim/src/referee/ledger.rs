@@ -1,0 +1,138 @@
+//! The history of one key: its versions, and the disks that have held them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use reknit::model::{Causality, Dot, Stamp, Version};
+
+#[derive(Debug, Default)]
+pub(super) struct KeyLedger {
+    pub versions: BTreeMap<Dot, LedgerVersion>,
+    /// By node.
+    pub disks: BTreeMap<usize, DiskRow>,
+    /// The latest version that a node has removed without a successor: by garbage collection, a resync or a handoff.
+    pub removed: Option<Stamp>,
+    /// The last moment at which a record was corrupted or a version imported; 0 for never.
+    pub upset_at: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct LedgerVersion {
+    pub version: Version,
+    /// The moment at which it first reached a disk.
+    pub born: u64,
+    /// The row on that disk before.
+    pub base: RowMoment,
+    /// The amount, if a client was told that this is its increment.
+    pub added: Option<i64>,
+    /// Whether a node with a corrupt record may have searched all members for it in vain.
+    pub may_be_lost: bool,
+}
+
+/// A row at one moment.
+#[derive(Clone, Debug, Default)]
+pub(super) struct RowMoment {
+    pub dots: Vec<Dot>,
+    /// A version that the node must not overlook, although its disk lacks it.
+    pub missing: Option<Dot>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct DiskRow {
+    pub dots: Vec<Dot>,
+    /// The versions of a corrupt record that have not returned.
+    pub corrupt: Vec<Dot>,
+    /// A value that all other disks had when this one began empty.
+    pub owed: Option<Dot>,
+    /// For each timestamp, the version that arrived first.
+    pub first: BTreeMap<Stamp, Dot>,
+    /// The siblings that a write has replaced here. A new dot does not change this name.
+    pub replaced: BTreeSet<(Stamp, Bytes)>,
+}
+
+impl DiskRow {
+    pub fn has_sound(&self, dot: Dot) -> bool {
+        self.dots.contains(&dot) && !self.corrupt.contains(&dot)
+    }
+}
+
+impl KeyLedger {
+    pub fn version(&self, dot: Dot) -> &Version {
+        &self.versions[&dot].version
+    }
+
+    pub fn dots(&self, node: usize) -> &[Dot] {
+        self.disks.get(&node).map_or(&[], |disk| &disk.dots)
+    }
+
+    /// Whether a node holds a version or one that can have replaced it, or may have removed such a one.
+    pub fn accounts_for(&self, node: usize, dot: Dot) -> bool {
+        let stamp = self.version(dot).stamp;
+        let is_later = |held: &Dot| self.disks[&node].has_sound(*held) && self.version(*held).stamp >= stamp;
+        self.removed >= Some(stamp) || self.dots(node).iter().any(is_later)
+    }
+
+    /// Whether a node lacks a version that it could get from another disk.
+    pub fn misses(&self, node: usize, dot: Dot) -> bool {
+        !self.accounts_for(node, dot)
+            && !self.versions[&dot].may_be_lost
+            && self.disks.values().any(|disk| disk.has_sound(dot))
+    }
+
+    /// The row of a node. It owes values only if it `is_copy`.
+    pub fn moment(&self, node: usize, is_copy: bool) -> RowMoment {
+        let Some(disk) = self.disks.get(&node) else { return RowMoment::default() };
+        let owed = disk.owed.filter(|_| is_copy && disk.dots.is_empty());
+        let missing = disk.corrupt.iter().copied().chain(owed).find(|dot| self.misses(node, *dot));
+        RowMoment { dots: disk.dots.clone(), missing }
+    }
+
+    /// A disk now has these versions. Returns a sibling that is back after its replacement.
+    pub fn store(&mut self, node: usize, row: &[Version], base: &RowMoment, moment: u64) -> Option<Dot> {
+        let disk = self.disks.entry(node).or_default();
+        let name = |version: &Version| (version.stamp, version.value.clone());
+        let new: Vec<&Version> = row.iter().filter(|version| !disk.dots.contains(&version.dot)).collect();
+        let dots: Vec<Dot> = row.iter().map(|version| version.dot).collect();
+        for gone in disk.dots.iter().filter(|dot| !dots.contains(dot) && !disk.corrupt.contains(dot)) {
+            let gone = &self.versions[gone].version;
+            if new.is_empty() {
+                self.removed = self.removed.max(Some(gone.stamp));
+            } else if matches!(gone.causality, Causality::Replaces(_))
+                && is_lasting(gone)
+                && new.iter().all(|version| version.stamp > gone.stamp)
+            {
+                disk.replaced.insert(name(gone));
+            }
+        }
+        disk.corrupt.retain(|dot| !dots.contains(dot));
+        disk.dots = dots;
+        for version in &new {
+            disk.first.entry(version.stamp).or_insert(version.dot);
+            self.versions.entry(version.dot).or_insert_with(|| LedgerVersion {
+                version: (*version).clone(),
+                born: moment,
+                base: base.clone(),
+                added: None,
+                may_be_lost: false,
+            });
+        }
+        new.into_iter().find(|version| disk.replaced.contains(&name(version))).map(|version| version.dot)
+    }
+
+    /// A record is corrupt. Its node can get versions back from `peers`.
+    pub fn corrupt(&mut self, node: usize, peers: &BTreeSet<usize>, moment: u64) {
+        self.upset_at = moment;
+        let disk = self.disks.entry(node).or_default();
+        disk.corrupt.extend(&disk.dots);
+        disk.replaced.clear();
+        for (dot, known) in &mut self.versions {
+            known.may_be_lost |=
+                !self.disks.iter().any(|(peer, disk)| peers.contains(peer) && disk.has_sound(*dot));
+        }
+    }
+}
+
+/// Whether a version is a value without a deadline.
+pub(super) fn is_lasting(version: &Version) -> bool {
+    !version.tombstone && version.expires_at.is_none()
+}

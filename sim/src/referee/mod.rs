@@ -1,0 +1,20 @@
+//! The referee: a model that knows the right answer.
+//!
+//! It sees each request at the node that carries it out, and each change of a row on any disk. From these it computes what
+//! docs/promises.md allows. It uses the node's data types and its decoder of rows, but none of its rules or states.
+//!
+//! An excuse covers one answer, or the versions that existed at a fault. [`shares`] counts the answers that were judged.
+
+mod answers;
+mod claims;
+mod ledger;
+mod meaning;
+pub(crate) mod shares;
+mod state;
+pub(crate) mod tap;
+mod votes;
+
+pub(crate) use state::SharedReferee;
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,177 @@
+//! The knowledge of the referee, and the faults that change it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use reknit::model::{Condition, Dot, Instant, Key, Placement, Policies, Request, Version, WallTime};
+
+use super::ledger::{KeyLedger, RowMoment, is_lasting};
+use super::shares::JudgedShares;
+use crate::check::promises::SIB;
+use crate::check::{Dump, Finding};
+
+/// The referee of a run. The harness and all nodes report to it.
+#[derive(Clone, Debug)]
+pub(crate) struct SharedReferee(Arc<Mutex<Referee>>);
+
+#[derive(Debug, Default)]
+pub(crate) struct Referee {
+    pub(super) policies: Policies,
+    pub(super) keys: BTreeMap<Key, KeyLedger>,
+    /// The last process of each node that has run.
+    pub(super) processes: BTreeMap<usize, WatchedProcess>,
+    /// Counts the changes of rows and the faults.
+    pub(super) moment: u64,
+    /// The last moment at which a disk was replaced, or a member or a replica came or went.
+    pub(super) upset_at: u64,
+    /// No hybrid clock is later than this.
+    pub(super) latest: WallTime,
+    /// Each with its node. The harness takes them after each turn.
+    pub findings: Vec<(usize, Finding)>,
+    pub shares: JudgedShares,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct WatchedProcess {
+    pub rules: Placement,
+    pub open: BTreeMap<RequestName, OpenRequest>,
+    /// Whether the first version on its disk came from a peer. `None` before that version.
+    pub is_copy: Option<bool>,
+    /// The versions that the other nodes held at its start, each with its holder.
+    pub backlog: Vec<(usize, Key, Dot)>,
+    /// The time since which it has run without a message.
+    pub alone_since: Instant,
+    pub last_turn: Instant,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum RequestName {
+    Client(u64),
+    Forwarded(u64),
+}
+
+#[derive(Debug)]
+pub(super) struct OpenRequest {
+    pub request: Request,
+    pub began: Instant,
+    /// The earliest time on the node's clock since then.
+    pub wall: WallTime,
+    /// One for each atomic step. Other requests have one part.
+    pub parts: Vec<RequestPart>,
+}
+
+#[derive(Debug)]
+pub(super) struct RequestPart {
+    pub key: Key,
+    pub condition: Condition,
+    /// The part as a request of its own, if it writes.
+    pub write: Option<Request>,
+    /// All states of the row since the request arrived.
+    pub rows: Vec<RowMoment>,
+}
+
+impl SharedReferee {
+    pub fn new(policies: Policies) -> SharedReferee {
+        SharedReferee(Arc::new(Mutex::new(Referee { policies, ..Referee::default() })))
+    }
+
+    pub fn lock(&self) -> MutexGuard<'_, Referee> {
+        self.0.lock().expect("no panic with the lock held")
+    }
+}
+
+impl Referee {
+    /// A process has opened its disk.
+    pub(super) fn started(&mut self, node: usize, rules: Placement, disk: &Dump) {
+        let before = self.processes.remove(&node);
+        if before.as_ref().is_none_or(|before| before.rules != rules) {
+            self.upset();
+        }
+        self.found(node, disk);
+        let is_copy = before.and_then(|before| before.is_copy).filter(|_| !disk.seen.is_empty());
+        let mut backlog = Vec::new();
+        for (key, ledger) in &mut self.keys {
+            let is_unplaced = rules.number_of_key(key.as_bytes()).is_none();
+            let is_served = disk.replica(rules.partition_of(key.as_bytes())).is_some_and(|it| it.is_serving);
+            for (peer, _) in
+                self.processes.iter().filter(|(_, peer)| peer.rules == rules && (is_unplaced || is_served))
+            {
+                backlog.extend(ledger.dots(*peer).last().map(|dot| (*peer, key.clone(), *dot)));
+            }
+            if disk.seen.is_empty() && is_unplaced {
+                let is_everywhere =
+                    |dot: &Dot| self.processes.keys().all(|peer| ledger.dots(*peer) == [*dot]);
+                let owed = ledger.versions.keys().copied().find(is_everywhere);
+                ledger.disks.entry(node).or_default().owed =
+                    owed.filter(|dot| is_lasting(ledger.version(*dot)));
+            }
+        }
+        self.processes.insert(node, WatchedProcess { rules, is_copy, backlog, ..WatchedProcess::default() });
+    }
+
+    /// A disk has this content after a crash. Its last turn may have become durable without any output.
+    pub fn found(&mut self, node: usize, disk: &Dump) {
+        let disk = disk.with_partitions();
+        let held = self.keys.iter().filter(|(_, ledger)| !ledger.dots(node).is_empty()).map(|(key, _)| key);
+        for key in held.chain(disk.keys()).cloned().collect::<BTreeSet<Key>>() {
+            self.stored(node, &key, disk.get(&key).map_or(&[], Vec::as_slice));
+        }
+    }
+
+    /// A node has changed a row.
+    pub(super) fn stored(&mut self, node: usize, key: &Key, row: &[Version]) {
+        self.moment += 1;
+        let ledger = self.keys.entry(key.clone()).or_default();
+        let mut process = self.processes.get_mut(&node);
+        if let (Some(process), Some(first)) = (&mut process, row.first())
+            && process.rules.number_of_key(key.as_bytes()).is_none()
+        {
+            process.is_copy.get_or_insert(ledger.versions.contains_key(&first.dot));
+        }
+        let is_copy = process.as_ref().is_some_and(|process| process.is_copy == Some(true));
+        if let Some(back) = ledger.store(node, row, &ledger.moment(node, false), self.moment) {
+            let text = format!("holds a sibling again, as {back}, which a write had replaced on this disk");
+            self.findings.push((node, Finding::of_key(SIB, key, text)));
+        }
+        self.latest = row.iter().map(|version| WallTime(version.stamp.millis)).fold(self.latest, Ord::max);
+        let parts = process
+            .into_iter()
+            .flat_map(|process| process.open.values_mut())
+            .flat_map(|open| &mut open.parts);
+        parts.filter(|part| part.key == *key).for_each(|part| part.rows.push(ledger.moment(node, is_copy)));
+    }
+
+    /// A disk was wiped, restored or cloned.
+    pub fn disk_replaced(&mut self, node: usize, disk: &Dump) {
+        for ledger in self.keys.values_mut() {
+            ledger.disks.remove(&node);
+        }
+        self.found(node, disk);
+        self.upset();
+    }
+
+    /// A record was corrupted at a node that knows these members.
+    pub fn corrupted(&mut self, node: usize, key: &Key, mut peers: BTreeSet<usize>) {
+        self.moment += 1;
+        let rules = |node: &usize| self.processes.get(node).map(|process| &process.rules);
+        peers.retain(|peer| rules(peer) == rules(&node));
+        self.keys.entry(key.clone()).or_default().corrupt(node, &peers, self.moment);
+    }
+
+    /// A disk, a member or a replica has come or gone. A node that searches for a version may now ask the wrong peers.
+    pub fn upset(&mut self) {
+        self.member_met();
+        for ledger in self.keys.values_mut() {
+            ledger.disks.values_mut().for_each(|disk| disk.owed = None);
+            if ledger.upset_at > 0 {
+                ledger.versions.values_mut().for_each(|known| known.may_be_lost = true);
+            }
+        }
+    }
+
+    /// The voters that a node knows have changed, or it may have forgotten its ballots.
+    pub fn member_met(&mut self) {
+        self.moment += 1;
+        self.upset_at = self.moment;
+    }
+}

@@ -1,0 +1,166 @@
+//! Notes the inputs and the writes of a turn, and shows them to the referee once they are durable.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+
+use reknit::model::{Key, Now, PartitionId, Placement, Request, Version};
+use reknit::node::{Input, Output};
+use reknit::protocol::Message;
+use reknit::protocol::wire::message::StepEnd;
+use reknit::storage::partition::{PartitionReader, place};
+use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
+
+use super::state::{Referee, RequestName, SharedReferee};
+use crate::check::dump::dump;
+
+/// A process without a turn for this long was paused.
+const TURN_GAP_MAX: Duration = Duration::from_secs(3);
+
+/// Watches one process.
+#[derive(Clone)]
+pub(crate) struct TurnTap {
+    referee: SharedReferee,
+    node: usize,
+    rules: Placement,
+    notes: Arc<Mutex<Vec<TurnNote>>>,
+}
+
+enum TurnNote {
+    Heard,
+    Asked(RequestName, Request),
+    Stored(Key, Vec<Version>),
+}
+
+impl TurnTap {
+    pub fn new(referee: SharedReferee, node: usize, rules: Placement) -> TurnTap {
+        TurnTap { referee, node, rules, notes: Arc::default() }
+    }
+
+    /// The process has opened its disk.
+    pub fn opened(&self, disk: &impl Read) -> Result<(), StorageError> {
+        self.referee.lock().started(self.node, self.rules.clone(), &dump(disk)?);
+        Ok(())
+    }
+
+    /// Notes an input, and returns it.
+    pub fn input(&self, input: Input) -> Input {
+        match input {
+            Input::Request { id, request: Request::Procedure(procedure) } => {
+                let tap = self.clone();
+                let note = move |plan: &Request| {
+                    tap.notes().push(TurnNote::Asked(RequestName::Client(id.0), plan.clone()))
+                };
+                return Input::Request { id, request: Request::Procedure(procedure.inspect(note)) };
+            }
+            Input::Request { id, ref request } => {
+                self.notes().push(TurnNote::Asked(RequestName::Client(id.0), request.clone()))
+            }
+            Input::Message { message: Message::ForwardedRequest(ref sent), .. } => {
+                self.notes()
+                    .push(TurnNote::Asked(RequestName::Forwarded(sent.number), (*sent.request).clone()));
+            }
+            Input::Message { .. } => self.notes().push(TurnNote::Heard),
+            Input::Tick => {}
+        }
+        input
+    }
+
+    /// Applies a batch, and notes the rows that it changes.
+    pub fn apply(&self, store: &mut (impl Storage + ?Sized), batch: Batch) -> Result<(), StorageError> {
+        let keys: Vec<Key> =
+            batch.iter().filter_map(|change| self.key_in(change.table, change.key)).collect();
+        store.apply(batch)?;
+        for key in keys {
+            let record =
+                rows::record(&PartitionReader::new(store, self.rules.partition_of(key.as_bytes())), &key)?;
+            self.notes().push(TurnNote::Stored(key, record.row().unwrap_or_default().versions));
+        }
+        Ok(())
+    }
+
+    /// The key whose record has this place.
+    fn key_in(&self, table: Table, row: &[u8]) -> Option<Key> {
+        let key = match table {
+            Table::Records => row,
+            Table::Partitions => {
+                let key = row.get(place(PartitionId::UNPLACED, Table::Records, &[]).len()..)?;
+                Some(key).filter(|key| place(self.rules.partition_of(key), Table::Records, key) == row)?
+            }
+            _ => return None,
+        };
+        Key::try_from(bytes::Bytes::copy_from_slice(key)).ok()
+    }
+
+    /// A turn is durable.
+    pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
+        let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
+        referee.latest = referee.latest.max(now.wall);
+        let process = referee.processes.entry(self.node).or_default();
+        let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
+        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard)) {
+            process.alone_since = now.mono;
+        }
+        process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
+        let mut changed = Vec::new();
+        for note in notes {
+            match note {
+                TurnNote::Heard => {}
+                TurnNote::Asked(name, request) => referee.asked(self.node, now, name, request),
+                TurnNote::Stored(key, row) => {
+                    referee.stored(self.node, &key, &row);
+                    changed.push(key);
+                }
+            }
+        }
+        // A node cannot know of damage before it reads the record. That may have been later in this turn.
+        let is_unnoticed = |key: &Key| {
+            let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));
+            changed.contains(key)
+                || matches!(replica.get(Table::Records, key.as_bytes()), Ok(Some(_)))
+                    && rows::record(&replica, key).is_ok_and(|record| !record.is_sound())
+        };
+        for output in outputs {
+            match output {
+                Output::Reply { id, reply } => referee.answered(self.node, RequestName::Client(id.0), reply),
+                Output::Send { message, .. } => {
+                    self.sent(&mut referee, PartitionId::UNPLACED, message, &is_unnoticed)
+                }
+                Output::Event(_) | Output::Stop => {}
+            }
+        }
+    }
+
+    fn sent(
+        &self,
+        referee: &mut Referee,
+        replica: PartitionId,
+        message: &Message,
+        is_unnoticed: &dyn Fn(&Key) -> bool,
+    ) {
+        match message {
+            Message::Bundle(all) => all.iter().for_each(|one| self.sent(referee, replica, one, is_unnoticed)),
+            Message::Partition(inner) => self.sent(referee, inner.partition, &inner.message, is_unnoticed),
+            Message::Data(inner) => self.sent(referee, replica, &inner.data, is_unnoticed),
+            Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
+                referee.vouched(self.node, replica, seen, is_unnoticed);
+            }
+            // The receiver's reply is judged, and REPLY checks that the client gets it.
+            Message::ForwardedRequest(sent) => {
+                referee
+                    .processes
+                    .entry(self.node)
+                    .or_default()
+                    .open
+                    .retain(|_, open| open.request != *sent.request);
+            }
+            Message::ForwardedReply(sent) => {
+                referee.answered(self.node, RequestName::Forwarded(sent.number), &sent.reply)
+            }
+            _ => {}
+        }
+    }
+
+    fn notes(&self) -> MutexGuard<'_, Vec<TurnNote>> {
+        self.notes.lock().expect("no panic with the lock held")
+    }
+}

@@ -1,0 +1,94 @@
+//! Tells the [referee](crate::referee) about faults and calls, and reports its findings.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use reknit::model::Key;
+use reknit::node::settings::CollisionRule;
+
+use super::Harness;
+use crate::check::{Dump, Finding, Phase, Site};
+use crate::referee::tap::TurnTap;
+use crate::scenario::Step;
+
+impl Harness {
+    /// Watches a process that starts now, unless it belongs to another cluster.
+    pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
+        let rules = self.nodes[node].placement.placement.clone();
+        self.nodes[node].copy.is_none().then(|| TurnTap::new(self.referee.clone(), node, rules))
+    }
+
+    /// A record was corrupted on a disk that names these members.
+    pub(crate) fn show_corruption(
+        &mut self,
+        node: usize,
+        key: &Key,
+        disk: &Dump,
+        members: &BTreeSet<String>,
+    ) {
+        let partition =
+            disk.placed.as_ref().map(|placed| placed.rules.placement.partition_of(key.as_bytes()));
+        let members = partition.and_then(|id| disk.replica(id)).map_or(members, |replica| &replica.members);
+        let peers = members.iter().filter_map(|name| self.node_called(name));
+        self.referee.lock().corrupted(node, key, peers.collect());
+    }
+
+    pub(super) fn show_event(&mut self, event: &str) {
+        match event {
+            "member-left" | "member-forgotten" | "forgotten-returned" | "partition-gaining"
+            | "partition-lost" => {
+                self.referee.lock().upset();
+            }
+            "member-joined" | "level-raised" => self.referee.lock().member_met(),
+            _ => {}
+        }
+    }
+
+    pub(super) fn report_rulings(&mut self, at: Duration) {
+        let findings = std::mem::take(&mut self.referee.lock().findings);
+        findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
+    }
+
+    pub(super) fn judge_votes(&mut self, at: Duration, phase: Phase) {
+        if phase == Phase::Quiet && self.scenario.config.collision != Some(CollisionRule::Oldest) {
+            let findings = self.referee.lock().judge_votes(&self.judged_nodes());
+            findings.into_iter().for_each(|finding| self.report(at, Site::Phase(phase), None, finding));
+        }
+    }
+
+    /// A node has answered `PING`. Its peers count as reachable if no fault has happened since its start, or still lasts.
+    pub(super) fn judge_readiness(&self, at: Duration, node: usize) -> Option<Finding> {
+        let since = self.nodes[node].started_at;
+        let is_calm =
+            self.scenario.timeline.iter().take_while(|timed| timed.at <= at).all(|timed| match timed.step {
+                Step::Put { .. }
+                | Step::Delete { .. }
+                | Step::Change { .. }
+                | Step::Get { .. }
+                | Step::Call { .. }
+                | Step::Expect(_) => true,
+                Step::SetLoss(_)
+                | Step::SetDelay(_)
+                | Step::SetBandwidth(_)
+                | Step::Clog(_)
+                | Step::Slow(..)
+                | Step::Downgrade(_) => false,
+                _ => timed.at <= since,
+            });
+        let is_whole = |peer: &usize| {
+            self.is_on(*peer)
+                && !self.nodes[*peer].is_paused
+                && !self.links.is_cut(node, *peer)
+                && !self.links.is_cut(*peer, node)
+        };
+        let is_reliable = is_calm && self.links.counts.lost == 0;
+        self.referee.lock().ready(
+            node,
+            &self
+                .judged_nodes()
+                .into_iter()
+                .filter(|peer| is_reliable && *peer != node && is_whole(peer))
+                .collect(),
+        )
+    }
+}
