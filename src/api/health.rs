@@ -105,10 +105,13 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         return Err(Problem::new(Code::NotMember, reason));
     }
     match status.me.mode {
-        Mode::Normal if state.store.expects_contact() && status.dots_seen == 0 => {
+        Mode::Normal | Mode::ReadOnly if state.store.expects_contact() && status.dots_seen == 0 => {
             Err(Problem::new(Code::Syncing, "this node is new and waits for its seed nodes"))
         }
-        Mode::Normal | Mode::ReadOnly => Ok(probe_ok()),
+        Mode::Normal | Mode::ReadOnly if state.store.is_ready().await? => Ok(probe_ok()),
+        Mode::Normal | Mode::ReadOnly => {
+            Err(Problem::new(Code::Syncing, "this node is catching up with its peers"))
+        }
         Mode::Draining => Err(Problem::new(Code::Draining, "this node is stopping")),
         Mode::Syncing => {
             Err(Problem::new(Code::Syncing, "this node is new and still doing its initial sync"))

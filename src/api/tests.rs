@@ -80,7 +80,14 @@ async fn health_and_version_describe_the_node() {
     let routes: Vec<&str> = version["routes"].as_array().unwrap().iter().flat_map(|r| r.as_str()).collect();
     assert!(routes.contains(&"/kv/{*key}"), "clients learn what this node can do: {routes:?}");
     assert_eq!(bed.ask("GET /livez").await.json(), json!({"status": "ok"}));
-    assert_eq!(bed.ask("GET /readyz").await.json(), json!({"status": "ok"}));
+    if placed::holds_data().is_none() {
+        assert_eq!(
+            bed.ask("GET /readyz").await.problem(),
+            problem(503, "syncing"),
+            "its peer has sent nothing"
+        );
+    }
+    assert_eq!(Bed::new().ask("GET /readyz").await.json(), json!({"status": "ok"}));
 }
 
 #[tokio::test]

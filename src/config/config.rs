@@ -55,6 +55,7 @@ pub struct Config {
     pub labels: Labels,
     pub capacity: u8,
     pub bootstrap_max_age_hours: u64,
+    pub max_ready_wait: Duration,
     pub throttle_delay_ms: u64,
     pub fetch_delay_ms: u64,
     /// The source of each value that is not a default.
@@ -139,6 +140,7 @@ impl Config {
             clock_drift_max: self.max_clock_drift,
             collision: self.collision,
             level_max: self.max_cluster_level.unwrap_or(ClusterLevel::LATEST),
+            ready_wait_max: self.max_ready_wait,
             bootstrap_window: Duration::from_secs(self.bootstrap_max_age_hours.saturating_mul(3600)),
             policies: self.policies.clone(),
             ..settings
@@ -219,6 +221,7 @@ impl ConfigDraft {
             labels: Labels::new(),
             capacity: 1,
             bootstrap_max_age_hours: 720,
+            max_ready_wait: Duration::from_secs(60),
             throttle_delay_ms: 100,
             fetch_delay_ms: 50,
             sources: BTreeMap::new(),

@@ -418,6 +418,16 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.bootstrap_max_age_hours.to_string()),
     },
     ConfigKey {
+        name: "max_ready_wait",
+        about: "Maximum time for which a node that starts with data fails `/readyz` and `PING` while it catches up with its peers. 0s disables this wait [default: 60s]",
+        list: false,
+        sets: &[],
+        set: |draft, given| {
+            given.one(|text| duration(text, "0s", "24h")).map(|time| draft.config.max_ready_wait = time)
+        },
+        show: |config| Some(duration_text(config.max_ready_wait)),
+    },
+    ConfigKey {
         name: "throttle_delay_ms",
         about: "Pause after a message with entries, in sync sessions and in the bootstrap of a new node [milliseconds, default: 100]",
         list: false,

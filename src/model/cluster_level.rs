@@ -30,8 +30,10 @@ impl ClusterLevel {
     pub const SECOND: ClusterLevel = ClusterLevel(2);
     /// Level 3: increments and changes of deadlines on any key, evidence of deletes, and the key spaces of Redis.
     pub const THIRD: ClusterLevel = ClusterLevel(3);
+    /// Level 4: replicas tell their state, ballots are durable, and a copy brings the ranges of retired origins.
+    pub const FOURTH: ClusterLevel = ClusterLevel(4);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::THIRD;
+    pub const LATEST: ClusterLevel = ClusterLevel::FOURTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

@@ -70,6 +70,9 @@ pub struct Dot {
 }
 
 impl Dot {
+    /// A dot that no node issues, and so none ever sees.
+    pub(crate) const NEVER: Dot = Dot { origin: Origin(u64::MAX), seq: Dot::SEQ_MAX };
+
     /// The greatest valid sequence number. No process ever writes that many versions. The sum of two valid sequence
     /// numbers cannot overflow.
     pub const SEQ_MAX: u64 = u64::MAX / 4;

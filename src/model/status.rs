@@ -21,6 +21,8 @@ pub struct Status {
     pub me: Member,
     /// Whether the node is in disk-full mode.
     pub disk_full: bool,
+    /// Whether the node has what its reachable peers had at its start, or has waited long enough for that.
+    pub is_caught_up: bool,
     /// The reason why the cluster refuses this node as a member, if it does.
     pub refused: Option<String>,
     /// The limits of this node, and how much of each is used.

@@ -23,7 +23,7 @@ pub struct Timing {
     pub retry_max: Duration,
     /// Silence after which a stream or a join counts as failed.
     pub silence_max: Duration,
-    /// Maximum duration of a vote on a timestamp collision.
+    /// Maximum time before a member asks for the votes on a timestamp collision, or asks again.
     pub vote_max: Duration,
     /// Time after which the others forget a member that is down, if they see a majority alive.
     pub forget_after: Duration,

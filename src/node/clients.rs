@@ -5,22 +5,21 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, Dot, DotSet, Entry, Imported, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
+    Ack, Condition, Dot, DotSet, Entry, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
     PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
+use crate::protocol::completeness::Completeness;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::membership::Copies;
-use crate::protocol::replica::{Change, ClientWrite, Merged, Replica};
-use crate::protocol::replication::read_repair::READ_PATIENCE;
+use crate::protocol::replica::{Change, ClientWrite};
 use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
 use super::procedure::ProcedureRows;
-use super::steps::StepReplicas;
 use super::{Level, Node, scan};
 
 /// Maximum number of origins in `seen`. Old origins are normally retired long before `seen` reaches it, but not while
@@ -60,9 +59,10 @@ impl<S: Storage> Node<S> {
             | Request::Delete { .. }
             | Request::Add { .. }
             | Request::AddDecimal { .. }
-            | Request::Expire { .. } => self.on_change_of_key(id, request)?,
-            Request::Get { key } => self.on_get(id, key, READ_PATIENCE)?,
-            Request::Read { key, asked, timeout } => self.begin_read(id, key, asked, timeout)?,
+            | Request::Expire { .. }
+            | Request::Get { .. }
+            | Request::Read { .. }
+            | Request::Atomic { .. } => self.enter_gate(id, request)?,
             Request::Sync { peer, prefix, dry_run } => {
                 self.sessions.manual_sync(id, peer, prefix, dry_run, &mut self.cx.out);
             }
@@ -108,10 +108,6 @@ impl<S: Storage> Node<S> {
                 let root = rows::root(&self.cx.store)?;
                 self.cx.out.reply(id, Reply::Count(root.map_or(0, |(_, root)| root.keys)));
             }
-            Request::Atomic { steps } => {
-                let reply = self.run_steps(self.cx.now, steps)?;
-                self.cx.out.reply(id, reply);
-            }
             Request::Procedure(_) => self.on_request(id, request)?,
             Request::Broadcast(notices) => {
                 let members = self.broadcasts.add(&mut self.cx, notices);
@@ -132,12 +128,24 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    fn on_change_of_key(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+    /// Carries out a request about one key that has passed the gate with this record.
+    pub(super) fn on_key_request(
+        &mut self,
+        id: RequestId,
+        request: Request,
+        record: &Record,
+    ) -> Result<(), StorageError> {
         match request {
+            Request::Read { key, asked, timeout } if self.copies(asked).nodes > 1 => {
+                self.begin_read(id, key, asked, timeout)
+            }
+            Request::Get { key } | Request::Read { key, .. } => {
+                self.cx.out.reply(id, self.read(&key, record))
+            }
             Request::Put { key, value, content_type, ttl, condition, ack, timeout } => {
                 assert!(value.len() <= Version::VALUE_BYTES_MAX, "the API checks sizes");
                 let change = Change::Value { value, content_type, ttl };
-                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
+                self.on_write(id, key, record, &condition, change, AckOptions { ack, timeout })?;
             }
             Request::Patch { key, offset, value, content_type, condition, ack, timeout } => {
                 let end = offset.checked_add(value.len() as u64);
@@ -146,22 +154,22 @@ impl<S: Storage> Node<S> {
                     "the API checks sizes"
                 );
                 let change = Change::Patch { offset, value, content_type };
-                self.on_write(id, key, &condition, change, AckOptions { ack, timeout })?;
+                self.on_write(id, key, record, &condition, change, AckOptions { ack, timeout })?;
             }
             Request::Delete { key, condition, ack, timeout } => {
                 let wanted = AckOptions { ack, timeout };
-                self.on_write(id, key, &condition, Change::Tombstone, wanted)?;
+                self.on_write(id, key, record, &condition, Change::Tombstone, wanted)?;
             }
             Request::Add { key, delta, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::Add { delta, lifetime }, LOCAL)?;
+                self.on_write(id, key, record, &condition, Change::Add { delta, lifetime }, LOCAL)?;
             }
             Request::AddDecimal { key, delta, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::AddDecimal { delta, lifetime }, LOCAL)?;
+                self.on_write(id, key, record, &condition, Change::AddDecimal { delta, lifetime }, LOCAL)?;
             }
             Request::Expire { key, lifetime, condition } => {
-                self.on_write(id, key, &condition, Change::Expire(lifetime), LOCAL)?;
+                self.on_write(id, key, record, &condition, Change::Expire(lifetime), LOCAL)?;
             }
-            _ => unreachable!("other requests change no single key"),
+            _ => unreachable!("other requests are about no single key"),
         }
         Ok(())
     }
@@ -199,7 +207,10 @@ impl<S: Storage> Node<S> {
     }
 
     fn on_remove(&mut self, id: RequestId, member: &NodeId, force: bool) {
-        if !force && self.bootstrap.is_some() && self.counted_peers() == std::slice::from_ref(member) {
+        if !force
+            && self.cx.replica.state() == Completeness::Copying
+            && self.counted_peers() == std::slice::from_ref(member)
+        {
             let text = format!(
                 "{member} has the last complete copy, because this node is still copying the data; the rest would be lost. \
                  Let this node finish, or use force"
@@ -219,60 +230,24 @@ impl<S: Storage> Node<S> {
         self.cx.out.reply(id, reply);
     }
 
-    /// Merges versions from a backup. Other members pull them later.
-    fn on_import(&mut self, id: RequestId, entries: &[Entry]) -> Result<(), StorageError> {
-        if !self.disk.is_enough() {
-            self.cx.out.reply(id, Reply::Refused(Refusal::DiskFull));
-            return Ok(());
-        }
-        let mode = self.cx.membership.me().mode;
-        if mode != Mode::Normal {
-            self.cx.out.reply(id, Reply::Refused(Refusal::Mode(mode)));
-            return Ok(());
-        }
-        if self.may_restore_replaced(entries)? {
-            self.cx.out.reply(id, Reply::Refused(Refusal::Mode(Mode::Syncing)));
-            return Ok(());
-        }
-        let mut open = self.cx.membership.open_origins();
-        open.extend(self.cx.replica.origin());
-        let import = if self.settings.is_partition { Replica::import_to_partition } else { Replica::import };
-        let mut imported = Imported::default();
-        for entry in entries {
-            let dot = entry.version.dot;
-            if open.contains(&dot.origin) && dot.seq > self.cx.replica.seen().last(dot.origin) {
-                // A running node may still issue this sequence number. Other nodes would then ignore its write,
-                // because they have already seen the dot.
-                imported.malformed += 1;
-                continue;
-            }
-            let count =
-                match import(&mut self.cx.replica, self.cx.now, &mut self.cx.store, &mut self.cx.rng, entry)?
-                {
-                    Merged::Won => &mut imported.taken,
-                    Merged::Lost => &mut imported.beaten,
-                    Merged::Known => &mut imported.known,
-                    Merged::Malformed => &mut imported.malformed,
-                };
-            *count += 1;
-        }
-        self.cx.out.count("entries_imported", imported.taken);
-        self.cx.out.reply(id, Reply::Imported(imported));
-        Ok(())
-    }
-
-    /// Changes the mode on an operator's request. A draining node stays in that mode. A node in its bootstrap
-    /// may become read-only.
+    /// Changes the mode on an operator's request. A draining node stays in that mode. A node that refuses writes
+    /// only because it copies data takes them from then on.
     fn set_mode(&mut self, mode: Mode) -> Reply {
         let present = self.cx.membership.me().mode;
         let is_operators = matches!(mode, Mode::Normal | Mode::ReadOnly);
         if !is_operators || !present.may_become(mode) {
             return Reply::Refused(Refusal::Mode(present));
         }
-        // The end of disk-full mode restores this mode.
+        if let Some(work) = self
+            .catch_up
+            .as_mut()
+            .filter(|_| (present, mode) == (Mode::Syncing, Mode::Normal) && !self.settings.is_partition)
+        {
+            work.takes_writes = true;
+        }
         self.settings.mode = mode;
+        self.announce_mode();
         if mode != present {
-            self.cx.membership.update_me(self.cx.now, |me| me.mode = mode);
             self.cx.out.event(
                 Level::Info,
                 "mode-changed",
@@ -297,15 +272,15 @@ impl<S: Storage> Node<S> {
         &mut self,
         id: RequestId,
         key: Key,
+        current: &Record,
         condition: &Condition,
         change: Change,
         wanted: AckOptions,
     ) -> Result<(), StorageError> {
-        let current = rows::record(&self.cx.store, &key)?;
         let needed = self.copies(wanted.ack);
         let change = match self
             .refuses(needed)
-            .map_or_else(|| self.admit_write(&key, &current, condition, change), Err)
+            .map_or_else(|| self.admit_write(&key, current, condition, change), Err)
         {
             Ok(change) => change,
             Err(refusal) => {
@@ -314,7 +289,7 @@ impl<S: Storage> Node<S> {
             }
         };
         let returns_value = change.needs_old_value();
-        let entry = self.write(key, &current, condition, change)?;
+        let entry = self.write(key, current, condition, change)?;
         if returns_value {
             self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
         } else {
@@ -332,9 +307,6 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Change, Refusal> {
-        if matches!((current, &change), (Record::Corrupt, Change::Expire(_))) {
-            return Err(Refusal::Corrupt);
-        }
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
         if self.copies_into_cell(policy, &change)
@@ -424,19 +396,8 @@ impl<S: Storage> Node<S> {
         Copies { nodes, is_majority: ack == Ack::Majority }
     }
 
-    pub(super) fn read(&mut self, key: &Key) -> Result<Reply, StorageError> {
-        let mut record = rows::record(&self.cx.store, key)?;
-        if !record.is_sound() {
-            self.quarantine(key)?;
-            record = rows::record(&self.cx.store, key)?;
-        }
-        let policy = self.cx.replica.policy(key);
-        Ok(match record {
-            Record::Corrupt => Reply::Refused(Refusal::Corrupt),
-            Record::Row(_) | Record::Absent => {
-                view::reply(policy, self.cx.replica.key_state(self.cx.now, record.versions()))
-            }
-        })
+    pub(super) fn read(&self, key: &Key, record: &Record) -> Reply {
+        view::reply(self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, record.versions()))
     }
 
     /// The limits whose use grows with the age or the load of a cluster.
@@ -477,6 +438,7 @@ impl<S: Storage> Node<S> {
             quarantined: Vec::new(),
             me: self.cx.membership.me().clone(),
             unserved: Vec::new(),
+            is_caught_up: self.is_caught_up(self.cx.now.mono),
             disk_full: !self.disk.is_enough(),
             limits: self.limits(),
             refused: self.cx.membership.refused().map(str::to_owned),

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::{Level, Node, is_due};
-use crate::model::{Instant, Mode, Now};
+use crate::model::{Instant, Now};
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
@@ -45,6 +45,7 @@ pub(super) fn needs_space(message: &Message) -> bool {
         Message::Push(_)
             | Message::Step(_)
             | Message::StepEnd(_)
+            | Message::RetiredRanges(_)
             | Message::SyncOpen(_)
             | Message::SyncEqual(_)
             | Message::Sync(_)
@@ -60,9 +61,7 @@ impl<S: Storage> Node<S> {
     pub fn start_disk_full(&mut self, now: Now, until: Instant) {
         self.cx.now = now;
         self.disk = DiskState::Full { until };
-        if self.cx.membership.me().mode == Mode::Normal {
-            self.cx.membership.update_me(self.cx.now, |me| me.mode = Mode::ReadOnly);
-        }
+        self.announce_mode();
         self.cx.out.event(
             Level::Warn,
             "disk-full",
@@ -87,9 +86,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         self.disk = DiskState::Enough;
-        if self.cx.membership.me().mode == Mode::ReadOnly && self.settings.mode == Mode::Normal {
-            self.cx.membership.update_me(self.cx.now, |me| me.mode = Mode::Normal);
-        }
+        self.announce_mode();
         self.cx.out.event(Level::Info, "disk-has-space", "the disk has space again; accepting writes".into());
         Ok(())
     }

@@ -111,6 +111,7 @@ impl<S: Storage> Node<S> {
         let text = format!("{why}, so it stays; bring back a member or use force");
         self.cx.out.event(Level::Warn, "leave-unconfirmed", text.clone());
         self.cx.membership.update_me(self.cx.now, |me| me.mode = leaving.before);
+        self.announce_mode();
         for id in leaving.asked_by {
             self.cx.out.reply(id, Reply::Refused(Refusal::Member(text.clone())));
         }

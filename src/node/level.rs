@@ -32,6 +32,7 @@ impl<S: Storage> Node<S> {
         }
         self.cx.now = now;
         self.handshakes.raise_level(&mut self.cx, level);
+        self.testify();
         self.follow_handshakes()
     }
 

@@ -7,8 +7,11 @@
 mod bootstrap;
 pub mod buggify;
 mod clients;
+mod damage;
 mod disk_full;
 mod expiry;
+mod gate;
+mod import;
 mod last_comparison;
 mod leaving;
 mod level;
@@ -21,12 +24,13 @@ mod state_machine;
 pub(crate) mod steps;
 mod sync;
 mod timers;
+mod voting;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
-use crate::model::{Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState, Request, Version};
+use crate::model::{Instant, Key, Member, MemberState, NodeId, Now, QuorumState, Request};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -86,10 +90,12 @@ pub struct Node<S> {
     resync: Resync,
     collector: Collector,
     retirement: Retirement,
-    /// Whether this node has data, or has started its bootstrap.
-    has_been_filled: bool,
-    /// Set during the bootstrap.
-    bootstrap: Option<bootstrap::Bootstrap>,
+    started: Instant,
+    /// Set while the replica may lack keys.
+    catch_up: Option<bootstrap::CatchUp>,
+    stand_in: bootstrap::StandIn,
+    gate: gate::Gate,
+    searches: damage::Searches,
     expiry: expiry::ExpiryGuard,
     leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
@@ -173,8 +179,6 @@ impl<S: Storage> Node<S> {
         let handshakes =
             Handshakes::new(timing.clone(), settings.data_digest(), &mut rng).at_level(format.level());
         let sessions = Sessions::new(timing.clone(), settings.stream_credit, now);
-        let is_filling = rows::is_filling(&store)?;
-        let has_been_filled = is_filling || !replica.seen().is_empty();
         let mut node = Node {
             cx: Context { now, store, replica, membership, rng, out },
             expiry: expiry::ExpiryGuard::new(identity.high_water, now),
@@ -194,8 +198,11 @@ impl<S: Storage> Node<S> {
             handshakes,
             sessions,
             reads: Reads::default(),
-            has_been_filled,
-            bootstrap: None,
+            started: now.mono,
+            catch_up: None,
+            stand_in: bootstrap::StandIn::Unneeded,
+            gate: gate::Gate::default(),
+            searches: damage::Searches::default(),
             scrub_at: Vec::new(),
             quarantine_at: None,
             next_scrub: timers::next_scrub(&settings, now),
@@ -204,10 +211,12 @@ impl<S: Storage> Node<S> {
             is_dormant: false,
             settings,
         };
-        if is_filling {
-            node.receive_data();
+        if node.settings.is_partition {
+            node.set_holders(None);
         }
+        node.votes.resume(now.mono, &node.cx.store, &mut node.cx.rng)?;
         node.resync.resume(&mut node.cx, &mut node.handshakes)?;
+        node.follow_state()?;
         Ok(node)
     }
 
@@ -329,12 +338,11 @@ impl<S: Storage> Node<S> {
         }
         self.run_repairs()?;
         self.tick_handshakes();
-        self.end_bootstrap_if_done()?;
-        self.end_refilling_if_done()?;
-        self.follow_replica()?;
-        self.confirm_votes()?;
+        self.search_lost()?;
+        self.follow_state()?;
+        self.open_gate()?;
+        self.follow_conflicts()?;
         self.announce_origin();
-        self.quorum_join.set_partial_copy(self.is_partial_copy());
         self.quorum_join.look(&mut self.cx, &mut self.handshakes);
         self.compare_before_departure()?;
         self.hand_off_if_done();
@@ -345,6 +353,7 @@ impl<S: Storage> Node<S> {
             self.follow_generations();
         }
         self.leave_if_done();
+        self.testify();
         self.plan_pings();
         Ok(())
     }
@@ -367,7 +376,7 @@ impl<S: Storage> Node<S> {
                 self.cx.replica.note_handshake();
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {
-                    self.begin_bootstrap()?;
+                    self.on_data_elsewhere()?;
                 }
                 self.pulls.on_met(self.cx.now, &peer);
             }
@@ -375,27 +384,11 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    /// Reports the conflicts that merges found in this turn, and votes on timestamp collisions.
-    fn follow_replica(&mut self) -> Result<(), StorageError> {
-        let cx = &mut self.cx;
-        for (name, text) in cx.replica.take_notices() {
-            cx.out.event(Level::Info, name, text);
-        }
-        for collision in cx.replica.take_collisions() {
-            let own = cx.replica.origin();
-            self.votes.on_collision(cx.now.mono, own, collision, &mut cx.rng, &mut cx.out);
-        }
-        if is_due(self.votes.next_wakeup(), cx.now) {
-            let seen = cx.replica.seen();
-            self.votes.on_tick(cx.now.mono, &cx.store, seen, &cx.membership, &mut cx.out)?;
-        }
-        Ok(())
-    }
-
-    /// Garbage-collects, unless a resync is running. This node may then still hold versions that others have deleted.
+    /// Garbage-collects, unless the replica has gaps, or resyncs and so may hold versions that others have deleted.
     /// It also waits on a full disk, because removing a row takes space in the write-ahead log.
     fn collect_garbage(&mut self) -> Result<(), StorageError> {
-        if self.resync.is_running() || !self.disk.is_enough() {
+        let has_gaps = !self.cx.replica.is_whole() && !self.collector.is_removing();
+        if self.resync.is_running() || has_gaps || !self.disk.is_enough() {
             self.collector.put_off(self.cx.now);
             return Ok(());
         }
@@ -405,29 +398,6 @@ impl<S: Storage> Node<S> {
         self.collector.on_removed_by_peer(std::mem::take(&mut self.sessions.removed_cells));
         let is_reference = self.resync.is_reference(self.cx.now.mono);
         self.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference)
-    }
-
-    /// Writes a new version for each vote result. It confirms the winner of the vote. In modes other than `normal`,
-    /// nothing is written, and the winner by the order of versions stays.
-    fn confirm_votes(&mut self) -> Result<(), StorageError> {
-        let cx = &mut self.cx;
-        for result in self.votes.take_results() {
-            let takes_writes = cx.membership.me().mode == Mode::Normal;
-            let confirmed = match takes_writes {
-                true => cx.replica.rule(&mut cx.store, &mut cx.rng, result)?,
-                false => None,
-            };
-            let Some(entry) = confirmed else {
-                cx.out.count("vote_results_outdated", 1);
-                continue;
-            };
-            let Version { dot, vote_winner, votes, .. } = &entry.version;
-            let vote_winner = vote_winner.expect("a vote result confirms a write");
-            let text = format!("{}: {dot} confirms {vote_winner} with {votes} votes", entry.key);
-            cx.out.event(Level::Info, "vote-result", text);
-            self.pushes.add(entry);
-        }
-        Ok(())
     }
 
     /// Adds the dot sets to the turn's storage transaction, so that a reader of changes finds those that fit the rows.
@@ -445,6 +415,7 @@ impl<S: Storage> Node<S> {
         let is_standalone = || self.settings.seeds.is_empty() && self.cx.membership.count() == 1;
         self.cx.replica.save_unshared(&mut batch, is_standalone);
         self.cx.membership.save(&mut batch);
+        self.votes.save(&mut batch);
         let me = self.cx.membership.me();
         let identity = Identity {
             id: me.id.clone(),

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rand::Rng;
 
+use super::bootstrap::StandIn;
 use super::{BootstrapStreams, Level, Node};
 use crate::model::{
-    Address, Dot, DotSet, Member, MemberPlacement, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState,
-    Stamp,
+    Address, Dot, DotSet, Member, MemberPlacement, MemberState, NodeId, Now, QuorumState, ReplicaState, Stamp,
 };
+use crate::protocol::completeness::Completeness;
 use crate::protocol::membership::Membership;
 use crate::storage::Storage;
 
@@ -48,7 +49,8 @@ impl<S: Storage> Node<S> {
         }
         let own = self.cx.replica.seen_digest();
         // These make progress only in turns of this replica.
-        let is_busy = self.may_lack_keys() || self.resync.is_running() || self.cx.replica.has_unconfirmed();
+        let is_busy =
+            !self.cx.replica.is_whole() || self.resync.is_running() || self.cx.replica.has_unconfirmed();
         let is_in_step =
             |peer: &NodeId| !is_busy && self.pulls.status(peer).1 && self.pulls.has_digest(peer, own);
         self.cx.membership.plan_pings(self.cx.now, is_in_step);
@@ -77,7 +79,7 @@ impl<S: Storage> Node<S> {
 
     /// Whether the replica answers clients, and has all data.
     pub(crate) fn is_readable(&self) -> bool {
-        self.is_serving() && !self.may_lack_keys() && !self.cx.replica.has_quarantine()
+        self.is_serving() && !self.state().may_lack_keys() && !self.cx.replica.has_quarantine()
     }
 
     /// Changes the partitions in this node's member record.
@@ -99,7 +101,7 @@ impl<S: Storage> Node<S> {
 
     /// Sets which streams this replica may use until it has its first data. Ignored if it had data before.
     pub fn limit_bootstrap(&mut self, streams: BootstrapStreams) {
-        if self.bootstrap.is_some() || !self.has_been_filled {
+        if matches!(self.state(), Completeness::Empty | Completeness::Copying) {
             self.pulls.limit_bootstrap(streams);
         }
     }
@@ -125,6 +127,19 @@ impl<S: Storage> Node<S> {
     /// them are its members.
     pub(crate) fn set_holders(&mut self, holders: Option<Vec<NodeId>>) {
         self.handshakes.set_holders(holders);
+    }
+
+    /// Sets whether a node that may hold keys of the partition is down or unknown.
+    pub(crate) fn set_holder_away(&mut self, now: Now, is_away: bool) {
+        self.stand_in = match self.stand_in {
+            _ if !is_away => StandIn::Unneeded,
+            StandIn::Unneeded => StandIn::Waiting(now.mono),
+            role => role,
+        };
+    }
+
+    pub(crate) fn state(&self) -> Completeness {
+        self.cx.replica.state()
     }
 
     /// The other members that are not removed. For each, the number of versions that it lacks, the number that this node
@@ -169,12 +184,17 @@ impl<S: Storage> Node<S> {
     pub fn replica_state(&self) -> ReplicaState {
         let me = self.cx.membership.me();
         let is_counted = matches!(me.quorum, QuorumState::Counted(_));
-        if is_counted && me.mode != Mode::Syncing { ReplicaState::Serving } else { ReplicaState::Filling }
+        if is_counted && self.catch_up.as_ref().is_none_or(|work| work.takes_writes) {
+            ReplicaState::Serving
+        } else {
+            ReplicaState::Filling
+        }
     }
 
     /// Whether the replica answers clients. It does not while it asks whether it may be dropped.
     pub fn is_serving(&self) -> bool {
-        self.replica_state() == ReplicaState::Serving && !self.handoff.is_asking()
+        (self.replica_state() == ReplicaState::Serving || self.stand_in == StandIn::Serving)
+            && !self.handoff.is_asking()
     }
 
     /// The reason why the replica cannot be dropped yet, if it should be.
@@ -194,7 +214,7 @@ impl<S: Storage> Node<S> {
 
     /// Leaves the other replicas if they have everything that this one has.
     pub(super) fn hand_off_if_done(&mut self) {
-        self.handoff.await_comparison(self.awaits_last_comparison());
+        self.handoff.await_comparison(self.awaits_last_comparison() || self.gate.next_wakeup().is_some());
         if self.handoff.look(&mut self.cx, &mut self.handshakes) {
             self.cx.membership.leave(self.cx.now, &mut self.cx.out);
             self.cx.out.event(Level::Info, "replica-dropped", "all other replicas have everything".into());

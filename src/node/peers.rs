@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use super::Node;
 use super::buggify::RareBehavior;
-use crate::model::{DotSet, Entry, Key, Member, NodeId, Origin};
+use crate::model::{ClusterLevel, DotSet, Entry, Member, NodeId, Origin, QuorumState};
 use crate::protocol::Message;
-use crate::protocol::outbox::Level;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::serve;
 use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse};
-use crate::storage::{Storage, StorageError, rows};
+use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
-        let Some((message, quorum)) = self.admit(from, message) else { return Ok(()) };
+        let Some((message, quorum, told)) = self.admit(from, message) else { return Ok(()) };
         if let Message::Handshake(handshake) = &message {
             self.follow_level_in(handshake.policies)?;
         }
@@ -30,7 +30,12 @@ impl<S: Storage> Node<S> {
             Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
             Message::Pull(pull) => self.on_pull(from, quorum, &pull)?,
             Message::Step(step) => self.pulls.on_step(cx, from, step)?,
-            Message::StepEnd(end) => self.pulls.on_step_end(cx, from, end),
+            Message::RetiredRanges(part) => self.pulls.on_retired_ranges(cx, from, part)?,
+            Message::StepEnd(end) => {
+                self.pulls.on_testimony(from, &end, told);
+                self.pulls.on_step_end(cx, from, end);
+            }
+            Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::VoteRequest(request) => {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
@@ -59,7 +64,7 @@ impl<S: Storage> Node<S> {
             Message::SyncEqual(equal) => sessions.on_sync_equal(now, from, &equal, &mut cx.out),
             Message::Sync(message) => sessions.on_sync(cx, from, *message)?,
             Message::ReadRequest(request) => self.on_read_request(from, request)?,
-            Message::ReadReply(reply) => self.on_read_reply(from, quorum, &reply)?,
+            Message::ReadReply(reply) => self.on_read_reply(from, quorum, told, &reply)?,
             Message::Repair(repair) => self.on_repair(&repair.entries)?,
             Message::Gossip(gossip) => {
                 cx.membership.on_gossip(now, from, gossip, cx.replica.seen_digest(), &mut cx.out);
@@ -90,9 +95,10 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    /// Returns the message to handle, and the digest of the quorum that the sender of data knows. Drops data messages from nodes that are not members, data messages without the
+    /// Returns the message to handle, the digest of the quorum that the sender of data knows, and its testimony.
+    /// Drops data messages from nodes that are not members, data messages without the
     /// current handshake id, and messages that need space on a full disk.
-    fn admit(&mut self, from: &NodeId, message: Message) -> Option<(Message, u64)> {
+    fn admit(&mut self, from: &NodeId, message: Message) -> Option<(Message, u64, Testimony)> {
         let cx = &mut self.cx;
         if !is_membership(&message) {
             if !cx.membership.takes_data_from(from) {
@@ -104,18 +110,29 @@ impl<S: Storage> Node<S> {
             // record.
             cx.membership.on_heard(cx.now, from, &mut cx.out);
         }
-        let (message, quorum) = match message {
+        let (message, quorum, told) = match message {
             Message::Data(Data { handshake, quorum, data }) => {
-                if !self.handshakes.accepts(cx, from, handshake) {
+                let is_told = self.handshakes.level() >= ClusterLevel::FOURTH;
+                let number = self.handshakes.number(from).filter(|_| is_told);
+                let bits = number.map_or(0, |number| (number ^ handshake) & Testimony::MASK);
+                if !self.handshakes.accepts(cx, from, handshake ^ bits) {
                     return None;
                 }
-                (*data, quorum)
+                let is_counted = || {
+                    cx.membership.member(from).is_some_and(|it| matches!(it.quorum, QuorumState::Counted(_)))
+                };
+                let told = if is_told {
+                    Testimony::from_bits(bits)
+                } else {
+                    Testimony::of_earlier_level(is_counted(), quorum == cx.out.quorum)
+                };
+                (*data, quorum, told)
             }
             message if message.needs_handshake() => {
                 cx.out.count("messages_without_handshake", 1);
                 return None;
             }
-            message => (message, 0),
+            message => (message, 0, Testimony::default()),
         };
         if super::disk_full::needs_space(&message) {
             // A quorum read stores nothing if this node has seen all versions in the reply.
@@ -132,7 +149,7 @@ impl<S: Storage> Node<S> {
                 return None;
             }
         }
-        Some((message, quorum))
+        Some((message, quorum, told))
     }
 
     fn on_ping(&mut self, from: &NodeId, ping: Ping) -> Result<(), StorageError> {
@@ -156,7 +173,7 @@ impl<S: Storage> Node<S> {
         }
         let own = self.cx.replica.seen_digest();
         if own != digest {
-            self.begin_bootstrap()?;
+            self.on_data_elsewhere()?;
         } else if let Some(boot_count) = boot_count {
             self.handshakes.is_equal(&self.cx, from, boot_count);
         }
@@ -210,7 +227,7 @@ impl<S: Storage> Node<S> {
         if !known.includes(cx.replica.seen()) {
             self.collector.on_stream(cx.now);
         }
-        for key in serve::on_pull(&mut self.cx, from, pull, &known)? {
+        for key in serve::on_pull_at(self.cluster_level(), &mut self.cx, from, pull, &known)? {
             self.quarantine(&key)?;
         }
         Ok(())
@@ -219,35 +236,6 @@ impl<S: Storage> Node<S> {
     fn on_refuse(&mut self, from: &NodeId, refuse: &Refuse) {
         self.cx.membership.on_refused(from, &refuse.reason, &mut self.cx.out);
         self.pulls.on_refused(&mut self.cx, from);
-    }
-
-    /// Moves a record that fails its checksum to quarantine, and reports it.
-    pub(super) fn quarantine(&mut self, key: &Key) -> Result<(), StorageError> {
-        let cx = &mut self.cx;
-        if cx.replica.quarantine(&mut cx.store, key)? {
-            cx.out.count("records_corrupt", 1);
-            let text = format!(
-                "the record of {key} fails its checksum; it is in quarantine and will be repaired from a peer"
-            );
-            cx.out.event(Level::Warn, "record-corrupt", text);
-            // The chunk's digest was computed again, so a sync session finds everything else that is missing there.
-            self.sessions.hurry();
-            // A peer may have collected the lost version. Only a resync then tells this node what has become of it.
-            self.handshakes.settle_all(cx);
-            if self.may_mislead(key)? {
-                self.cx.replica.recall_cursors(&mut self.cx.rng);
-            }
-        }
-        Ok(())
-    }
-
-    /// Whether the only known copy of a version is in quarantine, and a node may come to claim what that had replaced.
-    fn may_mislead(&self, key: &Key) -> Result<bool, StorageError> {
-        let lost: DotSet = rows::quarantined_dots(&self.cx.store, key)?.into_iter().collect();
-        let (peers, seen) = (self.cx.membership.counted(), self.cx.replica.seen());
-        let is_at_a_peer = |dots: &DotSet| peers.iter().any(|peer| self.handshakes.apart(peer, dots).0 == 0);
-        // A peer with a replaced value returns it, which recalls the cursors then.
-        Ok(!seen.is_empty() && !is_at_a_peer(&lost) && !is_at_a_peer(seen))
     }
 }
 

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, TurnReader};
 use crate::model::{Ack, Key, Now, RecordQuery, Request, Version};
-use crate::storage::rows::{self, Record};
+use crate::protocol::gate::known_record;
+use crate::storage::rows::Record;
 use crate::storage::{Read, Storage, StorageError};
 
 /// Number of rows that a procedure reads at a time.
@@ -15,7 +16,7 @@ const ROWS_AT_A_TIME: u32 = 256;
 
 /// The rows that a procedure can read.
 pub(crate) trait ProcedureRows {
-    /// The record of a key, unless this node may lack it.
+    /// The record of a key, unless it is in doubt.
     fn record(&self, key: &Key) -> Result<Option<Record>, StorageError>;
 
     /// Whether this node refuses all writes of a key now.
@@ -34,8 +35,9 @@ pub(crate) trait ProcedureRows {
 
 impl<S: Storage> ProcedureRows for Node<S> {
     fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
-        let record = rows::record(&self.cx.store, key)?;
-        Ok(Some(record).filter(|record| !self.may_lack_keys() || *record != Record::Absent))
+        Ok(known_record(&self.cx.store, key, self.cx.replica.policy(key))?
+            .ok()
+            .filter(|_| !self.holds_back(key)))
     }
 
     fn refuses_writes(&self, _key: &Key) -> bool {
@@ -43,7 +45,7 @@ impl<S: Storage> ProcedureRows for Node<S> {
     }
 
     fn all_keys(&self) -> Option<&dyn Read> {
-        (!self.may_lack_keys()).then_some(&self.cx.store as &dyn Read)
+        (!self.state().may_lack_keys()).then_some(&self.cx.store as &dyn Read)
     }
 }
 
@@ -68,7 +70,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
 
     fn versions(&mut self, key: &Key) -> Option<Vec<Version>> {
         let record = self.rows.record(key).map_err(|error| self.failure = Some(error)).ok()??;
-        record.is_sound().then(|| record.row().unwrap_or_default().versions)
+        Some(record.row().unwrap_or_default().versions)
     }
 
     fn refuses_writes(&self, key: &Key) -> bool {

@@ -36,6 +36,8 @@ pub struct Settings {
     pub collision: CollisionRule,
     /// Age of the versions that a bootstrap receives first. Zero means no order.
     pub bootstrap_window: Duration,
+    /// Maximum time for which a node that starts with data fails health checks while it catches up.
+    pub ready_wait_max: Duration,
     /// Maximum number of bytes of entries in flight on one stream to this node.
     pub stream_credit: u32,
     /// Maximum sizes of the replication state.
@@ -72,6 +74,7 @@ impl Settings {
             clock_drift_max: Duration::from_secs(60),
             collision: CollisionRule::Majority,
             bootstrap_window: Duration::from_secs(720 * 3600),
+            ready_wait_max: Duration::from_secs(60),
             stream_credit: 1 << 20,
             bounds: Bounds::default(),
             buggify: Buggify::default(),

@@ -4,8 +4,8 @@
 use bytes::Bytes;
 
 use super::Node;
-use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
-use crate::model::{Ack, Amount, Condition, Key, Lifetime, Mode, Now, Refusal, Reply};
+use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepOutcome};
+use crate::model::{Ack, Amount, Condition, Key, Lifetime, Now, Refusal, Reply};
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::replica::Change;
@@ -25,7 +25,7 @@ pub(crate) trait StepReplicas {
         work: impl FnOnce(&mut Node<Self::Disk>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError>;
 
-    /// Carries out all steps, or none.
+    /// Carries out all steps, or none. They have passed the gate.
     fn run_steps(&mut self, now: Now, steps: Vec<AtomicStep>) -> Result<Reply, StorageError> {
         if !AtomicStep::are_valid(&steps) {
             return Ok(Reply::Refused(Refusal::Policy("the atomic steps exceed their limits".into())));
@@ -96,16 +96,7 @@ impl<S: Storage> Node<S> {
         if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| step.is_write()) {
             return Ok(Err(refusal));
         }
-        let is_blind = step.condition == StepCondition::None
-            && matches!(step.action, StepAction::Put { .. } | StepAction::Delete);
         let record = rows::record(&self.cx.store, &step.key)?;
-        match record {
-            Record::Corrupt if !is_blind => return Ok(Err(Refusal::Corrupt)),
-            Record::Absent if !is_blind && self.may_lack_keys() => {
-                return Ok(Err(Refusal::Mode(Mode::Syncing)));
-            }
-            _ => {}
-        }
         let policy = self.cx.replica.policy(&step.key);
         let state = self.cx.replica.key_state(now, record.versions());
         let given = Condition::from(step.condition);

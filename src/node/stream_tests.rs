@@ -88,9 +88,9 @@ fn a_pull_receives_two_steps_and_the_dots_of_overwritten_versions() {
             status
               reply #0: a/1.1 clock 900.5, 3 dots
             b: step-end 1 parts 1 seen b1..5
+              event bootstrap-finished: received 3 entries; accepting writes
               event caught-up: took 3 entries from b
             status
-              event bootstrap-finished: received 3 entries; accepting writes
               reply #1: a/1.2 clock 900.5, 5 dots
             get l
               reply #2: blue @900.3.b3
@@ -160,22 +160,32 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
               reply #0: a/1.1 clock 0.0, 0 dots
             get l
               send c: read-ask
+              send b: read-ask
         "#]],
     );
 }
 
 #[test]
 fn a_quorum_read_during_a_bootstrap_needs_a_peer_with_data_to_call_a_key_absent() {
-    let is_answered = |lines: &str| {
+    let reply = |lines: &str| {
         let copying = "b: table\nb: meet\nc: table\nc: meet\nc: ping ahead";
-        transcript(&format!("{copying}\n{lines}")).contains("reply #0")
+        let text = transcript(&format!("{copying}\n{lines}"));
+        text.split_once("reply #0: ").map(|(_, reply)| reply.split([':', '\n']).next().unwrap().to_owned())
     };
 
-    assert!(!is_answered("get l ack=1"));
-    assert!(is_answered("get l ack=1 timeout=100ms\nafter 200ms"), "the client's time limit holds");
-    assert!(is_answered("get l ack=1\nc: read-tell"));
-    assert!(!is_answered("get l ack=2\nb: read-tell"));
-    assert!(is_answered("get l ack=2\nb: read-tell\nc: read-tell"));
+    for ack in ["ack=1", "ack=2"] {
+        assert_eq!(reply(&format!("get l {ack}\nb: read-tell")), None);
+        assert_eq!(
+            reply(&format!("get l {ack} timeout=100ms\nafter 200ms")).unwrap(),
+            "refused",
+            "the time limit holds"
+        );
+        assert_eq!(
+            reply(&format!("get l {ack}\nb: read-tell\nc: read-tell")).unwrap(),
+            "refused",
+            "neither is in the quorum"
+        );
+    }
 }
 
 #[test]
@@ -293,9 +303,9 @@ fn a_silent_stream_is_retried_with_backoff() {
               8642 send b: pull after 1
             b: step 0 part 0 k=red @900.1.b1
             b: step-end 0 parts 1 seen b1
+              event bootstrap-finished: received 1 entries; accepting writes
               event caught-up: took 1 entries from b
             after 60s
-              11000 event bootstrap-finished: received 1 entries; accepting writes
         "#]],
     );
 }
@@ -383,18 +393,17 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
               reply #1: refused: this node is Syncing and takes no writes
             after 100s
               36000 event member-down: b at b:7000
-              37000 reply #0: refused: 1 of 2 nodes answered within the timeout
-              41000 send b: ping a/1.1 b/1.0-down
-              51000 send b: ping a/1.1 b/1.0-down
-              61000 send b: ping a/1.1 b/1.0-down
-              61000 event quorum-founded: this node is the first one whose copies count for majorities
-              71000 send b: ping a/1.3 b/1.0-down
-              81000 send b: ping a/1.3 b/1.0-down
-              91000 send b: ping a/1.3 b/1.0-down
-              101000 send b: ping a/1.3 b/1.0-down
-              111000 send b: ping a/1.3 b/1.0-down
-              121000 send b: ping a/1.3 b/1.0-down
-              131000 send b: ping a/1.3 b/1.0-down
+              37000 reply #0: refused: this node is Syncing and takes no writes
+              41000 send b: ping a/1.2 b/1.0-down
+              51000 send b: ping a/1.2 b/1.0-down
+              61000 send b: ping a/1.2 b/1.0-down
+              71000 send b: ping a/1.2 b/1.0-down
+              81000 send b: ping a/1.2 b/1.0-down
+              91000 send b: ping a/1.2 b/1.0-down
+              101000 send b: ping a/1.2 b/1.0-down
+              111000 send b: ping a/1.2 b/1.0-down
+              121000 send b: ping a/1.2 b/1.0-down
+              131000 send b: ping a/1.2 b/1.0-down
             get k
               reply #2: refused: this node is Syncing and takes no writes
             put k mine

@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use super::buggify::RareBehavior;
 use super::{Node, is_due, timers};
-use crate::model::{Ack, Dot, Entry, Key, Mode, NodeId, Now, Refusal, Reply, RequestId};
+use crate::model::{Ack, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
 use crate::protocol::Message;
 use crate::protocol::anti_entropy::scheduler;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::outbox::Level;
 use crate::protocol::repair;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
 /// A chunk with more corrupt records than this is counted as mostly corrupt.
@@ -86,13 +87,7 @@ impl<S: Storage> Node<S> {
     }
 
     /// Starts a read that compares the versions of several nodes.
-    pub(super) fn begin_read(
-        &mut self,
-        id: RequestId,
-        key: Key,
-        ack: Ack,
-        timeout: Duration,
-    ) -> Result<(), StorageError> {
+    pub(super) fn begin_read(&mut self, id: RequestId, key: Key, ack: Ack, timeout: Duration) {
         let needed = self.copies(ack);
         let asked = needed.nodes;
         let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
@@ -100,19 +95,13 @@ impl<S: Storage> Node<S> {
             self.cx.membership.reachable().into_iter().filter(|peer| self.handshakes.is_open(peer)).collect();
         if asked > members && !needed.is_majority {
             self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
-        } else if asked <= 1 {
-            self.on_get(id, key, timeout)?;
         } else if !self.reads.has_space() {
             let limit = crate::protocol::replication::read_repair::READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
         } else {
             let ends_at = self.cx.now.mono + timeout;
             self.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
-            if self.may_lack_keys() && !needed.is_majority {
-                self.reads.set_informed(id, self.informed_peers());
-            }
         }
-        Ok(())
     }
 
     pub(super) fn on_read_request(
@@ -120,43 +109,61 @@ impl<S: Storage> Node<S> {
         from: &NodeId,
         ReadRequest { poll, key }: ReadRequest,
     ) -> Result<(), StorageError> {
-        if let Some(entries) = self.row(key)? {
-            let mut ahead: Vec<Dot> = entries.iter().map(|entry| entry.version.dot).collect();
-            let entries = send_ahead(&mut self.cx, from, entries);
-            ahead.truncate(ahead.len() - entries.len());
-            self.cx.out.send(from, Message::ReadReply(ReadReply { poll, entries, ahead }));
-        }
+        let record = self.salvaged(&key)?;
+        let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
+        let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
+        ahead.truncate(ahead.len() - entries.len());
+        // Every release takes such a reply for incomplete.
+        ahead.extend(
+            (!record.is_sound() || self.cx.replica.damaged().contains_key(&key)).then_some(Dot::NEVER),
+        );
+        self.cx.out.send(from, Message::ReadReply(ReadReply { poll, entries, ahead }));
         Ok(())
     }
 
+    /// Merges the row that a peer has sent for a quorum read, the gate or a search.
     pub(super) fn on_read_reply(
         &mut self,
         from: &NodeId,
         quorum: u64,
+        told: Testimony,
         reply: &ReadReply,
     ) -> Result<(), StorageError> {
-        let Some(key) = self.reads.key_of(reply.poll, from).cloned() else { return Ok(()) };
+        let key = self
+            .reads
+            .key_of(reply.poll, from)
+            .or(self.gate.key_of(reply.poll))
+            .or(self.searches.key_of(reply.poll));
+        let Some(key) = key.cloned() else { return Ok(()) };
         if reply.entries.iter().any(|entry| entry.key != key) {
             self.cx.out.count("messages_malformed", 1);
             return Ok(());
         }
         self.on_repair(&reply.entries)?;
-        let Some(row) = self.row(key.clone())? else { return Ok(()) };
+        let record = self.salvaged(&key)?;
         let is_here = |dot: &Dot| {
-            self.cx.replica.seen().contains(*dot) || row.iter().any(|entry| entry.version.dot == *dot)
+            *dot == Dot::NEVER
+                || self.cx.replica.seen().contains(*dot)
+                || record.versions().iter().any(|version| version.dot == *dot)
         };
         if !reply.ahead.iter().all(is_here) {
             // A part of the reply was lost, so this peer counts as silent.
             self.cx.out.count("read_replies_incomplete", 1);
             return Ok(());
         }
-        if let Some(id) = self.reads.on_read_reply(&mut self.cx, from, quorum, reply, &row) {
-            let is_in_doubt = row.is_empty() && self.doubts_absence(from);
-            let reply =
-                if is_in_doubt { Reply::Refused(Refusal::Mode(Mode::Syncing)) } else { self.read(&key)? };
-            self.cx.out.reply(id, reply);
+        self.searches.on_answer(&key, from);
+        self.search_lost()?;
+        let is_sound = !reply.ahead.contains(&Dot::NEVER);
+        // A damaged row is no copy.
+        if is_sound
+            && record.is_sound()
+            && !self.cx.replica.damaged().contains_key(&key)
+            && let Some(id) =
+                self.reads.on_read_reply(&mut self.cx, from, quorum, reply, &entries_of(&key, &record))
+        {
+            self.cx.out.reply(id, self.read(&key, &record));
         }
-        Ok(())
+        self.on_fetched(reply.poll, from, is_sound && told.vouches())
     }
 
     /// Merges versions that a peer found missing here.
@@ -175,19 +182,8 @@ impl<S: Storage> Node<S> {
         }
         Ok(())
     }
+}
 
-    /// The versions of a key; `None` if the record is corrupt.
-    fn row(&mut self, key: Key) -> Result<Option<Vec<Entry>>, StorageError> {
-        Ok(match rows::record(&self.cx.store, &key)? {
-            Record::Corrupt => {
-                self.quarantine(&key)?;
-                None
-            }
-            Record::Absent => Some(Vec::new()),
-            Record::Row(row) => {
-                let entry = |version| Entry { key: key.clone(), version };
-                Some(row.versions.into_iter().map(entry).collect())
-            }
-        })
-    }
+fn entries_of(key: &Key, record: &Record) -> Vec<Entry> {
+    record.versions().iter().map(|version| Entry { key: key.clone(), version: version.clone() }).collect()
 }

@@ -18,6 +18,7 @@ use crate::model::{
     PartitionView, ReplicaState, Reply, Request,
 };
 use crate::node::{BootstrapStreams, Level, Node, Settings, scan};
+use crate::protocol::completeness::Completeness;
 use crate::storage::partition::{self, PartitionReader, PartitionStore};
 use crate::storage::rows::{self, Identity};
 use crate::storage::{Batch, Storage, StorageError};
@@ -43,6 +44,7 @@ pub(super) struct ReplicaSurroundings {
     is_reachable: BTreeMap<NodeId, bool>,
     /// The other nodes that may hold keys of the partition, once this node knows its cluster.
     holders: Option<Vec<NodeId>>,
+    is_holder_away: bool,
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
@@ -57,6 +59,7 @@ impl ReplicaSurroundings {
         node.set_seeds(now, self.seeds);
         node.set_may_found(self.may_found);
         node.set_holders(self.holders);
+        node.set_holder_away(now, self.is_holder_away);
         if self.founds {
             node.found_quorum(now);
         }
@@ -240,7 +243,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);
-        node.set_holders(None);
+        node.set_holder_away(now, true);
         node.limit_bootstrap(BootstrapStreams::Nothing);
         let held = HeldPartition {
             node,
@@ -299,7 +302,7 @@ impl<S: Storage> PartitionedNode<S> {
         let holders = others.iter().filter(|(.., state)| *state != ReplicaState::Absent);
         // Other replicas would end their copies with the data of an unfinished one.
         let may_have_all =
-            !self.held[&partition].node.may_lack_keys() || self.knows_members && apart.is_empty();
+            !self.held[&partition].node.state().may_lack_keys() || self.knows_members && apart.is_empty();
         let is_alone = others.is_empty() && may_have_all;
         ReplicaSurroundings {
             owners: self.owners[number].clone(),
@@ -308,6 +311,8 @@ impl<S: Storage> PartitionedNode<S> {
             holders: self
                 .knows_members
                 .then(|| others.iter().map(|(id, ..)| id).chain(apart).cloned().collect()),
+            is_holder_away: !self.knows_members
+                || !others.iter().map(|(id, ..)| id).chain(apart).all(is_reachable),
             may_found,
             founds: may_found && is_alone && self.replica_state(partition) == ReplicaState::Filling,
         }
@@ -502,6 +507,16 @@ impl<S: Storage> PartitionedNode<S> {
             }
         }
         status.counters.sort_unstable();
+        // Requests for a partition that is still moving here go to peers.
+        let is_due = |node: &&Node<_>| {
+            node.is_serving() || matches!(node.state(), Completeness::Complete | Completeness::Resyncing)
+        };
+        status.is_caught_up &= self
+            .held
+            .values()
+            .map(|held| &held.node)
+            .filter(is_due)
+            .all(|node| node.is_caught_up(self.last_look));
         for (id, lag, behind, in_step) in self.held.values().flat_map(|held| held.node.distances()) {
             if let Some(peer) = status.peers.iter_mut().find(|peer| peer.id == id) {
                 peer.lag += lag;

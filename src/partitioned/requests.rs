@@ -7,6 +7,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::PartitionedNode;
 use super::spreading::{
     AT_ONCE, FORWARD_PATIENCE, FORWARDED_MAX, Forwarded, INTERNAL, READ_PATIENCE, Recipient, SEARCH_MAX,
@@ -19,7 +21,6 @@ use crate::model::{
     Request, RequestId, Timing,
 };
 use crate::node::procedure::ProcedureRows;
-use crate::node::steps::StepReplicas;
 use crate::node::{Input, Output};
 use crate::protocol::Message;
 use crate::protocol::wire::codec;
@@ -223,7 +224,7 @@ impl<S: Storage> PartitionedNode<S> {
     pub(super) fn deliver_here(
         &mut self,
         now: Now,
-        partition: PartitionId,
+        mut partition: PartitionId,
         request: Request,
         recipient: Recipient,
     ) -> Result<(), StorageError> {
@@ -238,15 +239,22 @@ impl<S: Storage> PartitionedNode<S> {
                 return self.answer(now, recipient, reply);
             }
             Request::Atomic { steps } => {
-                let reply = self.run_steps(now, steps)?;
-                self.follow_steps(now, partitions)?;
-                return self.answer(now, recipient, reply);
+                let homes = steps
+                    .iter()
+                    .map(|step| self.own.placement.partition_of(step.key.as_bytes()))
+                    .all_equal_value();
+                let Ok(only) = homes else {
+                    let reply = self.run_across(now, steps, partitions)?;
+                    return self.answer(now, recipient, reply);
+                };
+                partition = only;
+                Request::Atomic { steps }
             }
             request => request,
         };
         let id = match (recipient, partition) {
             (Recipient::Client(id), PartitionId::UNPLACED) => id,
-            // The replica answers such a write at once, so it cannot be dropped before.
+            // The replica is not dropped before it has answered such a write.
             (Recipient::Client(id), _) if matches!(request, Request::Put { ack: Ack::Local, .. }) => id,
             (recipient, _) => {
                 let number = self.spreading.number();

@@ -5,12 +5,16 @@ use std::collections::BTreeSet;
 
 use super::PartitionedNode;
 use crate::model::steps::{AtomicStep, StepAction};
-use crate::model::{ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Request};
+use crate::model::{
+    Ack, ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
+    Request,
+};
 use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
+use crate::protocol::gate::known_record;
 use crate::storage::partition::{PartitionReader, PartitionStore};
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 use crate::storage::{Read, Storage, StorageError};
 
 impl<S: Storage> PartitionedNode<S> {
@@ -19,6 +23,15 @@ impl<S: Storage> PartitionedNode<S> {
         match request {
             Request::Atomic { .. } => self.placed_partitions(request).into_iter().all(|id| self.serves(id)),
             Request::Cursor { keeper, .. } => *keeper == self.settings.id,
+            // A replica that only stands in may not know the quorum.
+            Request::Put { ack: Ack::Majority, .. }
+            | Request::Patch { ack: Ack::Majority, .. }
+            | Request::Delete { ack: Ack::Majority, .. }
+            | Request::Read { asked: Ack::Majority, .. }
+                if self.replica_state(partition) == ReplicaState::Filling =>
+            {
+                false
+            }
             _ => self.serves(partition),
         }
     }
@@ -75,14 +88,22 @@ impl<S: Storage> PartitionedNode<S> {
         partitions.filter(|partition| *partition != PartitionId::UNPLACED).collect()
     }
 
-    /// Lets the replicas of some partitions, and that of the whole cluster, react to atomic steps.
-    pub(super) fn follow_steps(
+    /// Carries out atomic steps on several replicas of this node, and lets these react.
+    pub(super) fn run_across(
         &mut self,
         now: Now,
+        steps: Vec<AtomicStep>,
         partitions: BTreeSet<PartitionId>,
-    ) -> Result<(), StorageError> {
+    ) -> Result<Reply, StorageError> {
+        let mut refusal = None;
+        for step in &steps {
+            refusal = refusal.or(self.with_replica(now, &step.key, |node| node.refusal_of(step))?);
+        }
+        let reply =
+            refusal.map_or_else(|| self.run_steps(now, steps), |refusal| Ok(Reply::Refused(refusal)))?;
         partitions.into_iter().try_for_each(|partition| self.input(now, partition, Input::Tick))?;
-        self.main.handle(now, Input::Tick)
+        self.main.handle(now, Input::Tick)?;
+        Ok(reply)
     }
 }
 
@@ -105,10 +126,10 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             return self.main.record(key);
         }
         let rows = PartitionReader::new(self.store(), partition);
-        if !self.serves(partition) || rows::may_lack_keys(&rows)? {
+        if !self.serves(partition) || self.held[&partition].node.holds_back(key) {
             return Ok(None);
         }
-        rows::record(&rows, key).map(Some)
+        Ok(known_record(&rows, key, self.settings.policies.of(key))?.ok())
     }
 
     fn refuses_writes(&self, key: &Key) -> bool {

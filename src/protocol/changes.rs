@@ -17,7 +17,7 @@
 //! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
 //! has received that dot before. The node also claims the dots that a version in quarantine had replaced. Its cursors therefore name
 //! that version, and only a node that has seen it continues them. Peers adopt such claims, so the return of a replaced value
-//! [recalls] all cursors, and so does the loss of an only copy while all peers are behind.
+//! [recalls] all cursors, and so does the loss of an only copy.
 //!
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 

@@ -9,6 +9,8 @@ pub mod context;
 pub mod gc;
 pub mod hlc;
 pub mod membership;
+pub(crate) mod completeness;
+pub(crate) mod gate;
 pub mod outbox;
 pub(crate) mod repair;
 pub mod replica;

@@ -30,7 +30,9 @@ pub struct Outbox {
     /// The open handshakes: for each peer, the sum of both nodes' handshake ids.
     handshakes: BTreeMap<NodeId, u64>,
     /// Digest of the quorum. Each message with data names it.
-    quorum: u64,
+    pub(crate) quorum: u64,
+    /// The bits of this replica's testimony. Each message with data carries them.
+    pub(crate) testimony: u64,
 }
 
 impl Outbox {
@@ -40,7 +42,7 @@ impl Outbox {
         if !message.needs_handshake() {
             self.actions.push(Action::Send(to.clone(), message));
         } else if let Some(handshake) = self.handshakes.get(to) {
-            let (handshake, quorum) = (*handshake, self.quorum);
+            let (handshake, quorum) = (*handshake ^ self.testimony, self.quorum);
             let message = Message::Data(Data { handshake, quorum, data: Box::new(message) });
             self.actions.push(Action::Send(to.clone(), message));
         } else {

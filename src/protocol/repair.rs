@@ -1,6 +1,6 @@
 //! Repairs: a node takes the versions that a sync session or a read has found missing here, unless they were deleted.
 //!
-//! After a corrupt record, a node still claims the dots that the lost version had replaced. A peer that catches up from it can
+//! After the loss of an only copy, a node still claims the dots that the lost version had replaced. A peer that catches up from it can
 //! therefore count a delete as seen and keep the deleted value, while the others garbage-collect the tombstone. A node that is
 //! offered such a value recognizes it by its [evidence](super::gc::evidence), and deletes it again. If a value that
 //! seemed replaced stays, the node [recalls](super::replica::recalls) the cursors of the change feed.

@@ -27,6 +27,7 @@ use crate::model::{
 };
 use crate::protocol::anti_entropy::chunks::{Chunks, Scrubbed};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
+use crate::protocol::completeness::{Completeness, ReplicaEvent};
 pub use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::decisions::Decisions;
 use crate::protocol::conflict::key_state::{KeyState, Known};
@@ -97,6 +98,9 @@ struct Changed {
 /// The state of a replica. The versions themselves are in the store.
 #[derive(Debug)]
 pub struct Replica {
+    state: Completeness,
+    /// The stored state.
+    saved_state: Completeness,
     seen: DotSet,
     /// Origins whose stored ranges in `seen` are outdated.
     unsaved: BTreeSet<Origin>,
@@ -147,11 +151,13 @@ pub struct Replica {
     is_streamed: bool,
     /// Whether there may be records in quarantine.
     has_quarantine: bool,
+    /// The lost dots of the records in quarantine for which the search has not ended.
+    damaged: BTreeMap<Key, Vec<Dot>>,
     /// Timestamp collisions of this turn.
     collisions: Vec<Collision>,
     /// Events about concurrent values and forks in histories: name and text.
     notices: Vec<(&'static str, String)>,
-    decisions: Decisions,
+    pub(crate) decisions: Decisions,
 }
 
 impl Replica {
@@ -169,7 +175,10 @@ impl Replica {
         let seen = rows::dot_set(store, Table::Seen)?;
         let collected = rows::dot_set(store, Table::Collected)?;
         let clock = Hlc::new(identity.high_water, drift_max, now);
+        let state = Completeness::load(store, !seen.is_empty())?;
         Ok(Replica {
+            state,
+            saved_state: state,
             seen,
             unsaved: BTreeSet::new(),
             last_ranges: Vec::new(),
@@ -201,6 +210,7 @@ impl Replica {
             is_gathering: false,
             is_streamed: false,
             has_quarantine: !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty(),
+            damaged: quarantine::load_damaged(store)?,
             collisions: Vec::new(),
             notices: Vec::new(),
             decisions: Decisions::default(),
@@ -234,6 +244,20 @@ impl Replica {
     /// Keeps all readers of the change log from continuing at their positions.
     pub(crate) fn invalidate_positions(&mut self, batch: &mut Batch) {
         self.log.invalidate_positions(batch);
+    }
+
+    pub(crate) fn state(&self) -> Completeness {
+        self.state
+    }
+
+    /// The only way to change the state.
+    pub(crate) fn on_event(&mut self, event: ReplicaEvent) {
+        self.state = self.state.after(event);
+    }
+
+    /// Whether others may count on this replica's data.
+    pub(crate) fn is_whole(&self) -> bool {
+        !self.state.may_lack_keys() && self.damaged.is_empty()
     }
 
     /// The policy of a key.
@@ -284,6 +308,15 @@ impl Replica {
         let stamp = self.clock.issue(now, floor);
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
+        if self.damaged.contains_key(&key)
+            && !policy.keeps_concurrent()
+            && !change.needs_old_value()
+            && rows::was_plain(store, &key)?
+        {
+            self.damaged.remove(&key);
+            // This write replaces whatever was lost.
+            self.gathered.remove(Table::Quarantine, key.as_bytes());
+        }
         if change.needs_old_value() || policy == Policy::Counter {
             self.unshared.note(dot.origin);
         }
@@ -366,7 +399,7 @@ impl Replica {
         before: &[Version],
     ) -> Result<(), StorageError> {
         rows::put_row(store, &mut self.log, &mut self.gathered, key, row, before)?;
-        if before.is_empty() && self.has_quarantine {
+        if before.is_empty() && self.has_quarantine && !self.damaged.contains_key(key) {
             // The key may have a record in quarantine, which this one replaces.
             self.gathered.remove(Table::Quarantine, key.as_bytes());
         }
@@ -397,7 +430,8 @@ impl Replica {
     ) -> Result<Option<Entry>, StorageError> {
         let VoteResult { key, pair, confirmed, votes } = verdict;
         let current = rows::record(store, &key)?;
-        let is_open = order::greatest(current.versions()).is_some_and(|held| pair.contains(&held.dot));
+        let is_open = order::greatest(current.versions()).is_some_and(|held| pair.contains(&held.dot))
+            && !self.damaged.contains_key(&key);
         if !is_open || cell::applies(self.policy(&key), current.versions()) {
             return Ok(None);
         }
@@ -490,6 +524,9 @@ impl Replica {
 
     /// Adds the rows of `seen` and `collected` that changed since the last call to `batch`.
     pub fn save(&mut self, batch: &mut Batch) {
+        if std::mem::replace(&mut self.saved_state, self.state) != self.state {
+            self.state.save(batch);
+        }
         self.save_retired(batch);
         for origin in std::mem::take(&mut self.unsaved) {
             rows::put_runs(batch, Table::Seen, origin, self.seen.runs(origin));

@@ -28,10 +28,11 @@ pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArgum
     let names = arguments.rest();
     let is_named = |name: &str| names.iter().any(|given| given.eq_ignore_ascii_case(name.as_bytes()));
     let is_all = names.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
+    let is_ready = shared.store.is_ready().await.unwrap_or(false);
     let mut sections = Vec::new();
     for name in SECTIONS.into_iter().filter(|name| is_all || is_named(name)) {
         let mut lines = format!("# {name}\r\n");
-        for (field, value) in fields(shared, name) {
+        for (field, value) in fields(shared, name, is_ready) {
             let _ = write!(lines, "{field}:{value}\r\n");
         }
         let counts = if name == "Keyspace" { census(shared).await } else { None };
@@ -47,7 +48,7 @@ pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArgum
     text(sections.join("\r\n"))
 }
 
-fn fields(shared: &RedisShared, section: &str) -> InfoFields {
+fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
     let numbers = |fields: &[(&'static str, u64)]| -> InfoFields {
         fields.iter().map(|(name, number)| (*name, number.to_string())).collect()
     };
@@ -59,9 +60,7 @@ fn fields(shared: &RedisShared, section: &str) -> InfoFields {
             fields
         }
         "Memory" => memory(),
-        "Persistence" => {
-            numbers(&[("loading", shared.store.is_filling().unwrap_or(true).into()), ("aof_enabled", 1)])
-        }
+        "Persistence" => numbers(&[("loading", (!is_ready).into()), ("aof_enabled", 1)]),
         "Stats" => {
             let (channels, patterns) = shared.channels.lock().sizes();
             let clients = shared.clients.lock();
@@ -82,8 +81,10 @@ fn fields(shared: &RedisShared, section: &str) -> InfoFields {
                 ("total_error_replies", clients.total(ClientEvent::Error)),
             ])
         }
-        // Every node takes writes, and none follows another.
-        "Replication" => vec![("role", "master".into()), ("connected_slaves", "0".into())],
+        // Every node takes writes, and none follows another. Load balancers look for `role:master`.
+        "Replication" => {
+            vec![("role", if is_ready { "master" } else { "slave" }.into()), ("connected_slaves", "0".into())]
+        }
         "Cluster" => numbers(&[("cluster_enabled", 0)]),
         _ => Vec::new(),
     }

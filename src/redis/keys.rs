@@ -95,6 +95,9 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     let applies = call.transaction.get(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
     if applies {
         call.transaction.expire(&key, Some(deadline))?;
+    } else if deadline <= call.transaction.now() && !call.transaction.exists(&key)? {
+        // This is a delete, and must hold against a renewal elsewhere.
+        call.transaction.delete(&key)?;
     }
     Ok(count(applies))
 }

@@ -299,6 +299,11 @@ impl<S: ReplySink> SessionRun<'_, S> {
                 let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
                 self.reply(Ok(RedisReply::Array(vec![text("pong"), word])));
             }
+            CommandKind::Reads(_)
+                if name == "ping" && matches!(Box::pin(self.shared.store.is_ready()).await, Ok(false)) =>
+            {
+                self.reply(Err("LOADING this node is catching up with its peers".into()));
+            }
             CommandKind::Reads(_) => {
                 // A client must read what it has written.
                 self.finish().await;

@@ -3,6 +3,7 @@
 //! Integers are big-endian, so rows sort in numerical order. Each record has an xxh3-64 checksum over its key and its
 //! bytes, because the engine does not detect corrupt rows in ordinary reads.
 
+pub(crate) mod ballots;
 mod causality;
 mod cell;
 pub(super) mod cursor;
@@ -46,7 +47,7 @@ pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
     quarantined_stamp,
 };
-pub(crate) use quarantine::{is_orphan, pin_quarantined, remove_orphan, restorable};
+pub(crate) use quarantine::{is_orphan, pin_quarantined, remove_orphan, restorable, was_plain};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
 pub(crate) use sets::gc_watermarks_after;
 pub use sets::{

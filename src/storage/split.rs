@@ -155,6 +155,9 @@ fn copy(
     })?;
     let verdicts = (Bound::Included(rows::verdicts::PREFIX), Bound::Excluded(rows::verdicts::END));
     copy_rows(store, source, Table::Meta, verdicts, |_| all.clone())?;
+    copy_rows(store, source, Table::Meta, rows::ballots::ALL, |row| {
+        Vec::from_iter(targets.get(&placement.partition_of(&row[rows::ballots::PREFIX.len()..])).copied())
+    })?;
     for table in TABLES {
         let mut after = Bound::Unbounded;
         loop {

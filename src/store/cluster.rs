@@ -1,5 +1,6 @@
 //! The node's view of its cluster: members, events, and whether it has caught up.
 
+use std::sync::atomic::Ordering;
 use std::time::{Duration, SystemTime};
 
 use tokio::sync::watch;
@@ -78,6 +79,19 @@ impl Store {
             Reply::Status(status) => Ok(status),
             other => Err(StoreError::unexpected(&other)),
         }
+    }
+
+    /// Whether clients should be sent here: the node has what its reachable peers had at its start.
+    pub(crate) async fn is_ready(&self) -> Result<bool, StoreError> {
+        if self.0.was_ready.load(Ordering::Relaxed) && !self.is_filling()? {
+            return Ok(true);
+        }
+        let status = self.status().await?;
+        let is_ready = status.is_caught_up
+            && status.me.mode != Mode::Syncing
+            && (status.dots_seen > 0 || !self.expects_contact());
+        self.0.was_ready.store(is_ready, Ordering::Relaxed);
+        Ok(is_ready)
     }
 
     pub(crate) async fn member_table(&self) -> Result<Vec<MemberView>, StoreError> {

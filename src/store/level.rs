@@ -11,6 +11,8 @@ use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{ClusterLevel, Member, MemberState, Request};
 use crate::storage::format;
 
+/// The highest level that any request needs.
+const CLIENT_LEVEL: ClusterLevel = ClusterLevel::THIRD;
 /// Maximum time for which a request waits. A seed node that does not answer delays the rise by 15 s.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// Interval between two looks at the members.
@@ -20,7 +22,7 @@ const HELD_PAUSE: Duration = Duration::from_millis(250);
 /// Time without a look after a request has waited in vain.
 const FAILED_PAUSE: Duration = Duration::from_secs(300);
 
-/// Whether a node is about to reach the highest level.
+/// Whether a node is about to reach [`CLIENT_LEVEL`].
 enum LevelOutlook {
     Rising,
     /// A member is an earlier release, or has a `max_cluster_level`.
@@ -30,22 +32,22 @@ enum LevelOutlook {
 }
 
 impl Store {
-    /// The cluster level that this node has stored.
+    /// The cluster level that this node has stored, up to [`CLIENT_LEVEL`].
     pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
         if self.0.level.is_latest.load(Ordering::Relaxed) {
-            return Ok(ClusterLevel::LATEST);
+            return Ok(CLIENT_LEVEL);
         }
-        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
-        self.0.level.is_latest.store(level == ClusterLevel::LATEST, Ordering::Relaxed);
+        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?.min(CLIENT_LEVEL);
+        self.0.level.is_latest.store(level == CLIENT_LEVEL, Ordering::Relaxed);
         Ok(level)
     }
 
-    /// Whether this node has not reached the highest level yet. An error is left to the request itself.
+    /// Whether this node has not reached [`CLIENT_LEVEL`] yet. An error is left to the request itself.
     pub(crate) fn has_low_level(&self) -> bool {
-        self.level().is_ok_and(|level| level < ClusterLevel::LATEST)
+        self.level().is_ok_and(|level| level < CLIENT_LEVEL)
     }
 
-    /// Waits while this node is about to reach the highest level, for at most [`WAIT_MAX`].
+    /// Waits while this node is about to reach [`CLIENT_LEVEL`], for at most [`WAIT_MAX`].
     pub(crate) async fn await_level(&self) {
         let watch = &self.0.level;
         let age = || self.uptime().since(watch.started);
@@ -82,7 +84,7 @@ impl Store {
         let members =
             table.iter().map(|view| &view.member).filter(|member| member.state <= MemberState::Down);
         let members: Vec<&Member> = members.collect();
-        let latest = ClusterLevel::LATEST.number();
+        let latest = CLIENT_LEVEL.number();
         let is_silent = |member: &&Member| member.state != MemberState::Alive && member.protocol.min < latest;
         Ok(if members.iter().any(|member| member.protocol.max < latest) {
             LevelOutlook::Held

@@ -6,7 +6,7 @@ use crate::model::Instant;
 
 pub(super) struct LevelWatch {
     pub started: Instant,
-    /// Whether this node is known to have the highest level. A level never falls.
+    /// Whether this node is known to have the level that requests need. A level never falls.
     pub is_latest: AtomicBool,
     /// The time before which no request waits, in milliseconds since `started`.
     pub next_look: AtomicU64,

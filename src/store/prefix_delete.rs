@@ -54,25 +54,27 @@ impl Store {
         except: Option<&'static [u8]>,
         deleted: &mut u64,
     ) -> Result<(), StoreError> {
-        let add = move |deletes: &mut Vec<Request>, row: KeyRow| {
+        let add = move |deletes: &mut Vec<(Request, bool)>, row: KeyRow| {
             if let Some(group) = except.filter(|group| row.key.as_bytes().starts_with(group)) {
                 return Ok(Visit { is_full: false, group: Some(group.to_vec()) });
             }
-            if row.exists() {
-                // Another client may delete the key first. A corrupt record has no value that a condition could find.
-                let condition = if row.is_corrupt() { Condition::None } else { Condition::Exists };
-                deletes.push(delete(row.key, condition));
+            if row.needs_delete() {
+                let exists = row.exists();
+                // Another client may delete the key first. A condition finds no corrupt or expired value.
+                let condition = if row.is_corrupt() || !exists { Condition::None } else { Condition::Exists };
+                deletes.push((delete(row.key, condition), exists));
             }
             Visit::until(deletes.len() >= STEP_KEYS_MAX)
         };
         loop {
             let page = self.scan_page(span.clone(), false, Vec::new(), add).await?;
             let _permit = self.reserve(page.found.len()).await;
-            let sent: Vec<_> = page.found.into_iter().map(|request| self.send(request)).collect();
+            let sent: Vec<_> =
+                page.found.into_iter().map(|(request, exists)| (self.send(request), exists)).collect();
             let mut failure = None;
-            for reply in sent {
+            for (reply, exists) in sent {
                 match async { self.finish(reply?, Duration::ZERO).await }.await {
-                    Ok(_) => *deleted += 1,
+                    Ok(_) => *deleted += u64::from(exists),
                     Err(error) if error.is_condition_failed() => {}
                     Err(error) => failure = Some(error),
                 }

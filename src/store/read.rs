@@ -11,6 +11,7 @@ use super::row::KeyRow;
 use super::state::Store;
 use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
 use crate::protocol::conflict::siblings;
+use crate::protocol::gate::{Doubt, doubt_about, known_record};
 pub(crate) use crate::protocol::replication::read_repair::READ_PATIENCE;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::{self, Record};
@@ -77,19 +78,15 @@ impl Store {
         if let Some(number) = self.0.placement.number_of_key(key.as_bytes()) {
             return self.read_partition(number, key);
         }
-        let ((row, token), is_filling) = self.snapshot(|disk| {
-            let record = rows::record(disk, key)?;
-            let is_filling = record == Record::Absent && rows::may_lack_keys(disk)?;
-            Ok((self.row_with_token(disk, key, record)?, is_filling))
-        })?;
-        match row.record {
-            Record::Corrupt => (self.0.on_corrupt_read)(),
-            Record::Absent if is_filling => {}
-            Record::Absent | Record::Row(_) => {
-                return Ok(Some(LiveValues { versions: row.into_values()?, token }));
+        let found = self.snapshot(|disk| match known_record(disk, key, self.policy(key))? {
+            Ok(record) => self.row_with_token(disk, key, record).map(Some),
+            Err(Doubt::Corrupt) => {
+                (self.0.on_corrupt_read)();
+                Ok(None)
             }
-        }
-        Ok(None)
+            Err(Doubt::NotCopied) => Ok(None),
+        })?;
+        found.map(|(row, token)| Ok(LiveValues { versions: row.into_values()?, token })).transpose()
     }
 
     /// Like [`Store::read_disk`], for a key in the partition with this number.
@@ -172,9 +169,9 @@ impl Store {
     async fn stored_row(&self, key: &Key) -> Result<(KeyRow, bool), StoreError> {
         let policies = &self.0.policies;
         if !self.is_placed(key) {
-            return self.snapshot_of_keys(|disk, is_filling| {
+            return self.snapshot(|disk| {
                 let record = rows::record(disk, key)?;
-                let may_lack = is_filling && record == Record::Absent;
+                let may_lack = doubt_about(disk, key, self.policy(key), &record)?.is_some();
                 Ok((
                     KeyRow::new(key.clone(), record, policies, disk::read_millis(disk, self.now())?),
                     may_lack,

@@ -111,6 +111,14 @@ impl KeyRow {
         self.check_readable().is_err() || view::shown(self.policy, self.versions(), self.millis).is_some()
     }
 
+    /// Whether the key has a value, or an expired one that another node may have renewed.
+    pub fn needs_delete(&self) -> bool {
+        self.exists()
+            || self.versions().iter().any(|version| {
+                version.expires_at.is_some() || version.tombstone && version.vote_winner.is_some()
+            })
+    }
+
     pub fn latest_state(&self) -> LatestState {
         let versions = self.versions();
         if self.is_corrupt() {

@@ -83,6 +83,8 @@ pub(super) struct StoreState {
     is_closed: watch::Sender<bool>,
     /// Whether this node has seed nodes, and does not know yet whether they have data.
     pub expects_contact: AtomicBool,
+    /// Whether this node has passed a health check. A member that joins later does not make it fail again.
+    pub was_ready: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
     pub level: LevelWatch,
     key_turns: [Mutex<()>; KEY_TURNS],
@@ -142,6 +144,7 @@ impl StoreParts {
             tokens: self.tokens,
             is_closed: watch::Sender::new(false),
             expects_contact: AtomicBool::new(false),
+            was_ready: AtomicBool::new(false),
             last_look: ArcSwapOption::empty(),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),

@@ -14,7 +14,9 @@ use std::time::Duration;
 
 use super::error::{Cause, StoreError};
 use super::state::Store;
-use super::transaction::{FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource};
+use super::transaction::{
+    FetchedKey, FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource,
+};
 use super::write::{ATTEMPTS_MAX, contended};
 use crate::driver::PendingReply;
 use crate::model::procedure::{Procedure, TurnReader};
@@ -175,15 +177,20 @@ impl Store {
         keys: impl IntoIterator<Item = Key>,
         fetched: &mut FetchedKeys,
     ) -> Result<(), StoreError> {
-        let mut bytes: usize = fetched.values().flatten().map(Version::size).sum();
+        let mut bytes: usize = fetched.values().flat_map(|key| &key.values).map(Version::size).sum();
         for key in keys {
+            if let Some(known) = fetched.get_mut(&key) {
+                // A needless delete does no harm.
+                known.needs_delete = Some(self.row(&key).await.ok().is_none_or(|row| row.needs_delete()));
+                continue;
+            }
             let values = self.live_values(&key).await?;
             bytes += values.iter().map(Version::size).sum::<usize>();
             if bytes > FETCHED_BYTES_MAX {
                 let text = "these keys have more than 64 MiB on other nodes; name fewer keys";
                 return Err(StoreError::new(Cause::TooLarge(FETCHED_BYTES_MAX), text));
             }
-            fetched.insert(key, values);
+            fetched.insert(key, FetchedKey { values, needs_delete: None });
         }
         Ok(())
     }

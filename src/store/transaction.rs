@@ -22,16 +22,23 @@ use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
 use crate::model::{ClusterLevel, Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
+use crate::protocol::gate::known_record;
 use crate::storage::Read;
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 
 /// Maximum number of bytes that a transaction reads. The node does nothing else meanwhile.
 const READ_BYTES_MAX: usize = 1 << 30;
 /// Maximum number of rows that the listings of a transaction read.
 const LISTED_ROWS_MAX: usize = 200_000;
 
-/// The live values of keys that were read before a run.
-pub(super) type FetchedKeys = BTreeMap<Key, Vec<Version>>;
+/// The keys that were read before a run.
+pub(super) type FetchedKeys = BTreeMap<Key, FetchedKey>;
+
+pub(super) struct FetchedKey {
+    pub values: Vec<Version>,
+    /// See [`KeyRow::needs_delete`]. It takes another request, so only a run that misses it gets it.
+    pub needs_delete: Option<bool>,
+}
 
 /// The place from which a transaction reads.
 pub(super) enum TransactionSource<'a> {
@@ -191,10 +198,21 @@ impl<'a> KeyTransaction<'a> {
     /// Deletes a key. Returns whether it had a value.
     pub fn delete(&mut self, key: &Key) -> Result<bool, StoreError> {
         let exists = self.exists(key)?;
-        if exists {
+        if exists || !self.edits.contains_key(key) && self.needs_delete(key)? {
             self.edit(key, KeyEdit::delete())?;
         }
         Ok(exists)
+    }
+
+    fn needs_delete(&mut self, key: &Key) -> Result<bool, StoreError> {
+        let known = self
+            .local_row(key)?
+            .map(|row| row.needs_delete())
+            .or_else(|| self.fetched.get(key)?.needs_delete);
+        if known.is_none() {
+            self.missing.get_or_insert_default().insert(key.clone());
+        }
+        Ok(known == Some(true))
     }
 
     /// Adds to the number in a key, and returns the sum as text. Increments of all nodes add up.
@@ -221,12 +239,13 @@ impl<'a> KeyTransaction<'a> {
     pub fn list(
         &mut self,
         mut span: KeySpan,
+        with_expired: bool,
         mut visit: impl FnMut(Key) -> Result<Visit, StoreError>,
     ) -> Result<Option<Key>, StoreError> {
         self.store.check_settings().map_err(|error| self.fail(error))?;
         let mut is_full = false;
         while !span.is_empty() {
-            let (keys, mut last) = self.next_keys(&span)?;
+            let (keys, mut last) = self.next_keys(&span, with_expired)?;
             for key in keys {
                 if is_full {
                     return Ok(Some(key));
@@ -245,7 +264,11 @@ impl<'a> KeyTransaction<'a> {
     }
 
     /// The first keys of a span with a value, and the place up to which they are complete, unless that is its end.
-    fn next_keys(&mut self, span: &KeySpan) -> Result<(BTreeSet<Key>, Option<Position>), StoreError> {
+    fn next_keys(
+        &mut self,
+        span: &KeySpan,
+        with_expired: bool,
+    ) -> Result<(BTreeSet<Key>, Option<Position>), StoreError> {
         let query = span.query(0);
         let rows = match &mut self.source {
             TransactionSource::Turn(reader) => reader.rows(query.from, query.to),
@@ -271,8 +294,9 @@ impl<'a> KeyTransaction<'a> {
         let last = rows.last().map(|(key, _)| key.clone());
         let row =
             |(key, versions)| KeyRow::of(KeyRecord { key, versions }, &self.store.0.policies, self.now().0);
-        let stored =
-            rows.into_iter().map(row).filter(|row| row.exists() && !self.edits.contains_key(&row.key));
+        let stored = rows.into_iter().map(row).filter(|row| {
+            (row.exists() || with_expired && row.needs_delete()) && !self.edits.contains_key(&row.key)
+        });
         let is_covered = |key: &Key| span.contains(key) && last.as_ref().is_none_or(|last| key <= last);
         let edited = self.edits.iter().filter(|(key, edit)| edit.value.is_some() && is_covered(key));
         let keys = stored.map(|row| row.key).chain(edited.map(|(key, _)| key.clone())).collect();
@@ -288,7 +312,7 @@ impl<'a> KeyTransaction<'a> {
         }
         let values = match (self.local_row(key)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
-            (None, Some(values)) => values.clone(),
+            (None, Some(fetched)) => fetched.values.clone(),
             (None, None) => {
                 self.missing.get_or_insert_default().insert(key.clone());
                 Vec::new()
@@ -317,10 +341,7 @@ impl<'a> KeyTransaction<'a> {
             TransactionSource::Disk { .. } if store.policy(key).is_history() => None,
             TransactionSource::Disk { disk } => match store.0.placement.number_of_key(key.as_bytes()) {
                 Some(number) => store.placed_record(*disk, number, key)?,
-                None => match rows::record(*disk, key)? {
-                    Record::Absent if rows::may_lack_keys(*disk)? => None,
-                    record => Some(record).filter(Record::is_sound),
-                },
+                None => known_record(*disk, key, store.policy(key))?.ok(),
             },
             TransactionSource::Turn(reader) => {
                 reader.versions(key).map(|versions| match versions.is_empty() {

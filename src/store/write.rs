@@ -28,13 +28,6 @@ impl Store {
         if self.needs_level(&request) && self.has_low_level() {
             Box::pin(self.await_level()).await;
         }
-        if let Some(key) = depends_on(&request)
-            && !self.is_placed(key)
-            && self.is_filling()?
-        {
-            // The node would take a key that it has not copied yet for absent.
-            Box::pin(self.row(key)).await?;
-        }
         self.send(request)
     }
 
@@ -194,21 +187,6 @@ fn check_ttl(ttl: Duration) -> Result<(), StoreError> {
         return Ok(());
     }
     Err(StoreError::new(Cause::Argument, "the time to live is longer than 3653 days"))
-}
-
-/// The key of a write whose outcome depends on the old value.
-fn depends_on(request: &Request) -> Option<&Key> {
-    match request {
-        Request::Put { condition: Condition::None | Condition::Saw(_), .. }
-        | Request::Delete { condition: Condition::None | Condition::Saw(_), .. } => None,
-        Request::Put { key, .. }
-        | Request::Delete { key, .. }
-        | Request::Patch { key, .. }
-        | Request::Add { key, .. }
-        | Request::AddDecimal { key, .. }
-        | Request::Expire { key, .. } => Some(key),
-        _ => None,
-    }
 }
 
 /// The condition that a key still has these values.

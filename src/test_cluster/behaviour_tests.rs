@@ -9,7 +9,7 @@ use crate::store::StoreErrorKind;
 use crate::{Mutation, redis};
 
 #[derive(Clone, Copy, Debug)]
-enum Call {
+pub(super) enum Call {
     Get(&'static str),
     Keys(&'static str),
     Put(&'static str),
@@ -22,7 +22,7 @@ enum Call {
 use Call::*;
 
 /// The answer of a node that cannot give a true one yet.
-const LATER: &str = "try again";
+pub(super) const LATER: &str = "try again";
 /// The answer of a protocol that has no such call.
 const NONE: &str = "no such call";
 
@@ -48,14 +48,14 @@ const TABLE: &[(Call, [&str; 3])] = &[
 ];
 
 #[derive(Clone, Copy, Debug)]
-enum Door {
+pub(super) enum Door {
     Store,
     Http,
     Redis,
     Consul,
 }
 
-const DOORS: [Door; 4] = [Door::Store, Door::Http, Door::Redis, Door::Consul];
+pub(super) const DOORS: [Door; 4] = [Door::Store, Door::Http, Door::Redis, Door::Consul];
 
 #[test]
 fn a_plain_node_answers_alike_in_all_protocols() {
@@ -120,17 +120,28 @@ fn check_table(cluster: &TestCluster, node: usize, column: usize) {
             let (Get(key) | Keys(key) | Put(key) | PutIfAbsent(key) | Delete(key) | Increment(key)
             | DeletePrefix(key)) = call;
             let key = key.replace('@', &format!("{door:?}"));
-            let answer = match door {
-                Door::Store => cluster.run(of_store(store, *call, &key)),
-                Door::Http => cluster.run(of_http(&bed, *call, &key)),
-                Door::Redis => cluster.run(of_redis(store, *call, &key)),
-                Door::Consul => cluster.run(of_consul(&bed, *call, &key)),
-            };
+            let answer = ask(cluster, store, &bed, door, *call, &key);
             assert!(
                 answer == NONE || answer == expected[column],
                 "{door:?}, {call:?}, column {column}: {answer}"
             );
         }
+    }
+}
+
+pub(super) fn ask(
+    cluster: &TestCluster,
+    store: &Store,
+    bed: &Bed,
+    door: Door,
+    call: Call,
+    key: &str,
+) -> String {
+    match door {
+        Door::Store => cluster.run(of_store(store, call, key)),
+        Door::Http => cluster.run(of_http(bed, call, key)),
+        Door::Redis => cluster.run(of_redis(store, call, key)),
+        Door::Consul => cluster.run(of_consul(bed, call, key)),
     }
 }
 

@@ -212,6 +212,8 @@ mod behaviour_tests;
 #[cfg(test)]
 mod fault_tests;
 #[cfg(test)]
+mod gate_tests;
+#[cfg(test)]
 mod placement_tests;
 #[cfg(test)]
 mod redis_tests;

@@ -19,7 +19,9 @@ use crate::protocol::wire::message::{
     Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest, Refuse, Repair, ResyncCheck,
     ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
-use crate::protocol::wire::message::{Evidence, EvidenceRequest, HeldVersion, ResyncVerdict};
+use crate::protocol::wire::message::{
+    Evidence, EvidenceRequest, HeldVersion, ResyncVerdict, RetiredRanges, VoteCount,
+};
 
 /// One of a few origins, so that dots collide.
 pub fn origin() -> impl Strategy<Value = Origin> {
@@ -300,6 +302,15 @@ fn other_message() -> impl Strategy<Value = Message> {
             ahead: Vec::new()
         })),
         entries().prop_map(|entries| Message::Repair(Repair { entries })),
+        (0_u64..3, 0_u32..2, 0_u16..3, dot_set()).prop_map(|(request, answer, part, ranges)| {
+            Message::RetiredRanges(RetiredRanges {
+                part: StepPart { request, answer, part, entries: Vec::new() },
+                ranges,
+            })
+        }),
+        (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(
+            VoteCount { key: one.key, winner: one.version, loser: other.version, is_tie }
+        ))),
         (0_u64..3, 0_u64..3, option::of(any::<u16>())).prop_map(|(handshake_id, nonce, after)| {
             Message::GcWatermarksRequest(GcWatermarksRequest { handshake_id, nonce, after })
         }),

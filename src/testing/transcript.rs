@@ -432,6 +432,8 @@ impl Play {
             | Message::SharedDigest(_)
             | Message::PartitionDigests(_)
             | Message::PartitionChanged
+            | Message::RetiredRanges(_)
+            | Message::VoteCount(_)
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_) => format!("{message:?}"),
             Message::Data(_) => unreachable!("it was unwrapped"),

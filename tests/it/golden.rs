@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 9] = [
+const NODES: [&str; 11] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -19,6 +19,8 @@ const NODES: [&str; 9] = [
     "format-4/partitioned",
     "format-4-aa30ea3/alone",
     "format-4-aa30ea3/partitioned",
+    "format-5/alone",
+    "format-5/partitioned",
 ];
 
 fn expected(node: &str) -> Json {

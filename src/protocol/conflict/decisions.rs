@@ -9,6 +9,7 @@ use bytes::Bytes;
 
 use crate::model::{Decision, Key, Version};
 use crate::protocol::conflict::order;
+use crate::protocol::wire::message::VoteCount;
 
 /// Maximum number of keys. The key that was added first is dropped first.
 pub const KEYS_MAX: usize = 4096;
@@ -26,6 +27,23 @@ pub struct Decisions {
 impl Decisions {
     /// Notes that `winner` replaced `loser`, or that `loser` did not replace `winner`.
     pub fn note(&mut self, key: &Key, winner: &Version, loser: &Version) {
+        let is_counted = |known: &VecDeque<Decision>| {
+            known.iter().any(|it| it.winner.dot == winner.dot && it.loser.stamp == loser.stamp)
+        };
+        if winner.votes == 0 || !self.by_key.get(key).is_some_and(is_counted) {
+            self.add(key, winner, loser, order::rule(winner, loser));
+        }
+    }
+
+    /// Notes the votes behind a vote result. A merge of the result knows only those of the winner.
+    pub(crate) fn note_count(&mut self, VoteCount { key, winner, loser, is_tie }: &VoteCount) {
+        if let Some(known) = self.by_key.get_mut(key) {
+            known.retain(|it| it.winner.dot != winner.dot);
+        }
+        self.add(key, winner, loser, if *is_tie { "older author" } else { "votes" });
+    }
+
+    fn add(&mut self, key: &Key, winner: &Version, loser: &Version, rule: &'static str) {
         if !self.by_key.contains_key(key) {
             if self.order.len() >= KEYS_MAX {
                 let oldest = self.order.pop_front().expect("the table is full");
@@ -33,9 +51,8 @@ impl Decisions {
             }
             self.order.push_back(key.clone());
         }
-        let rule = order::rule(winner, loser).into();
         let decisions = self.by_key.entry(key.clone()).or_default();
-        decisions.push_back(Decision { winner: header(winner), loser: header(loser), rule });
+        decisions.push_back(Decision { winner: header(winner), loser: header(loser), rule: rule.into() });
         if decisions.len() > OF_KEY_MAX {
             decisions.pop_front();
         }
@@ -48,7 +65,7 @@ impl Decisions {
 }
 
 /// The version without its value.
-fn header(version: &Version) -> Version {
+pub(crate) fn header(version: &Version) -> Version {
     Version { value: Bytes::new(), ..version.clone() }
 }
 

@@ -1,42 +1,42 @@
 //! Votes on timestamp collisions: two values of a key with equal timestamps, both written by clients.
 //!
-//! The order of versions has already chosen the same winner on all nodes. A vote asks the healthy members which of
-//! the two values they received first. The value with more votes is confirmed by a *vote result*: a new version with
-//! the same value that wins over both. No operation waits for a vote. If a vote fails, the winner by the order of
-//! versions stays.
+//! The order of versions picks a winner at once. A member whose first value loses keeps it as its *ballot*, and asks all members
+//! which value they had first. It confirms the value with most votes by a *vote result*: a new version that wins over both.
 //!
-//! - Only nodes that accepted one of the values from a client ask, once for each pair. The node that wrote the losing
-//!   version starts its vote later than the writer of the other one.
-//! - A poll ends after `vote_max`. A member that does not remember the order of arrival abstains.
-//! - Tombstones and vote results are never voted on.
+//! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
+//! - A member can confirm only the two values that it has. Any other value is confirmed by one of its own voters.
+//! - Two such values may tie, and both get a result. The order of versions then prefers the older author.
+//! - A later write, a delete, an increment or a change of the deadline ends the poll.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use rand::Rng;
+use rand::{Rng, RngExt};
 
-use crate::model::{Dot, DotSet, Instant, Key, NodeId, Origin, Stamp, Version};
+use crate::model::{Causality, ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Origin, Version};
+use crate::protocol::conflict::decisions::header;
 use crate::protocol::conflict::order;
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::{Level, Outbox};
-use crate::protocol::wire::message::{Message, VoteReply, VoteRequest};
-use crate::storage::rows;
-use crate::storage::{Read, StorageError};
+use crate::protocol::wire::message::{Message, VoteCount, VoteReply, VoteRequest};
+use crate::storage::rows::{self, ballots};
+use crate::storage::{Batch, Read, StorageError};
 
-/// Maximum number of polls at once. Further collisions are not voted on, and keep the winner by the order of
-/// versions.
+/// Maximum number of polls that one turn continues.
 pub const POLLS_MAX: usize = 256;
-/// Maximum size of the values in all polls, in bytes.
+/// Maximum size of all ballots, in bytes.
 pub const POLL_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of keys whose order of arrival is stored. The least recently used key is dropped first.
+/// Maximum number of ballots. Without room for its ballot, a member votes for the winner by the order of versions.
 pub const ARRIVALS_MAX: usize = 4096;
-/// Maximum number of versions of one key whose order of arrival is stored.
+#[doc(hidden)]
 pub const ARRIVALS_OF_KEY_MAX: usize = 16;
+/// Pause before the polls that a turn has left over.
+const PAUSE: Duration = Duration::from_millis(10);
 
 /// The rule for two values of a key with equal timestamps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CollisionRule {
-    /// The value that more healthy members received first wins. The older author wins a tie.
+    /// The value that most members received first wins. The older author wins a tie.
     Majority,
     /// The older author wins.
     Oldest,
@@ -88,68 +88,84 @@ pub struct VoteResult {
     pub votes: u16,
 }
 
-/// The polls of one node, and the order in which colliding values arrived, which it reports to other nodes.
+/// The ballots of one node, and their polls.
 #[derive(Debug)]
 pub struct Votes {
     rule: CollisionRule,
     vote_max: Duration,
-    arrivals: BTreeMap<Key, Arrivals>,
-    /// The keys of `arrivals` by last use.
-    by_use: BTreeMap<u64, Key>,
-    polls: BTreeMap<u64, Poll>,
+    /// Below level 4, ballots are not stored, and the first vote result is final.
+    pub(crate) level: ClusterLevel,
+    polls: BTreeMap<Key, Poll>,
+    by_number: BTreeMap<u64, Key>,
     bytes: usize,
-    results: Vec<VoteResult>,
-    uses: u64,
-}
-
-/// The order in which values of a key with one timestamp arrived.
-#[derive(Debug)]
-struct Arrivals {
-    stamp: Stamp,
-    dots: Vec<Dot>,
-    /// Pairs of versions that have already collided here. Each pair gets at most one poll.
-    asked: Vec<[Dot; 2]>,
-    used: u64,
+    unsaved: BTreeSet<Key>,
+    next: Option<Instant>,
+    results: Vec<(VoteResult, VoteCount)>,
 }
 
 #[derive(Debug)]
 struct Poll {
-    key: Key,
-    /// The winner by the order of versions, then the loser.
-    pair: [Version; 2],
-    phase: PollPhase,
+    number: u64,
+    ballot: Version,
+    votes: BTreeMap<NodeId, Dot>,
+    /// The members that were last asked, and have not voted.
+    silent: BTreeSet<NodeId>,
+    /// The time of the next count, and that of the next questions.
+    count_at: Instant,
+    ask_at: Instant,
 }
 
-#[derive(Debug)]
-enum PollPhase {
-    /// No member has been asked yet. The writer of the winning value asks first. If its result does not arrive in
-    /// time, the writer of the losing value asks, too.
-    Waiting { until: Instant },
-    /// Members have been asked.
-    Asked { silent: BTreeSet<NodeId>, votes: [u16; 2], until: Instant },
+enum PollOutcome {
+    Open,
+    Lost,
+    Decided(Box<(VoteResult, VoteCount)>),
 }
 
 impl Votes {
-    /// No polls. Each one ends after `vote_max`. With [`CollisionRule::Oldest`] the node only answers others.
+    /// No polls. A member asks again after at most `vote_max`. With [`CollisionRule::Oldest`] the node only answers others.
     pub fn new(rule: CollisionRule, vote_max: Duration) -> Votes {
+        let (polls, by_number, unsaved, results) = Default::default();
         Votes {
             rule,
             vote_max,
-            arrivals: BTreeMap::new(),
-            by_use: BTreeMap::new(),
-            polls: BTreeMap::new(),
+            level: ClusterLevel::FIRST,
+            polls,
+            by_number,
             bytes: 0,
-            results: Vec::new(),
-            uses: 0,
+            unsaved,
+            next: None,
+            results,
         }
     }
 
-    /// Changes the maximum duration of new polls.
+    /// Continues the polls of the stored ballots.
+    pub(crate) fn resume(
+        &mut self,
+        now: Instant,
+        store: &impl Read,
+        rng: &mut impl Rng,
+    ) -> Result<(), StorageError> {
+        ballots::load(store)?.into_iter().for_each(|(key, ballot)| self.open(now, None, key, ballot, rng));
+        self.unsaved.clear();
+        Ok(())
+    }
+
+    /// Adds the ballots that have changed to `batch`.
+    pub(crate) fn save(&mut self, batch: &mut Batch) {
+        if self.level < ClusterLevel::FOURTH {
+            return;
+        }
+        for key in std::mem::take(&mut self.unsaved) {
+            ballots::put(batch, &key, self.polls.get(&key).map(|poll| &poll.ballot));
+        }
+    }
+
+    /// Changes the time after which a member asks again.
     pub fn set_patience(&mut self, vote_max: Duration) {
         self.vote_max = vote_max;
     }
 
-    /// Stores the order of arrival of two versions, and plans a poll if this process wrote one of them.
+    /// Keeps the stored value as a ballot if it was the first one, and has lost.
     pub fn on_collision(
         &mut self,
         now: Instant,
@@ -159,68 +175,80 @@ impl Votes {
         out: &mut Outbox,
     ) {
         let Collision { key, held, came } = collision;
-        let text = format!("{key}: {} and {} have the stamp {}", held.dot, came.dot, held.stamp);
-        out.event(Level::Info, "collision", text);
-        let is_news = self.remember(&key, held.stamp, held.dot, came.dot);
-        let pair = if order::beats(&came, &held) { [came, held] } else { [held, came] };
-        let dots = pair.each_ref().map(|version| version.dot);
-        if self.rule == CollisionRule::Oldest {
+        if came.votes == 0 {
+            let text = format!("{key}: {} and {} have the stamp {}", held.dot, came.dot, held.stamp);
+            out.event(Level::Info, "collision", text);
+        }
+        let is_first = self.polls.get(&key).is_none_or(|poll| poll.ballot.stamp != held.stamp);
+        if self.rule == CollisionRule::Oldest || !is_first || order::beats(&held, &came) {
             return;
         }
-        let until = match own {
-            Some(own) if own == dots[0].origin => now,
-            Some(own) if own == dots[1].origin => now + loser_wait(self.vote_max),
-            _ => return,
-        };
-        let size = size(&pair);
-        if !is_news || self.polls.len() >= POLLS_MAX || self.bytes + size > POLL_BYTES_MAX {
-            out.count("collisions_not_voted", 1);
-            return;
+        self.close(&key);
+        if self.polls.len() >= ARRIVALS_MAX || self.bytes + held.size() > POLL_BYTES_MAX {
+            return out.count("collisions_not_voted", 1);
         }
-        self.bytes += size;
-        let poll = Poll { key, pair, phase: PollPhase::Waiting { until } };
-        self.polls.insert(rng.next_u64(), poll);
+        self.open(now, own, key, held, rng);
     }
 
-    /// Tells another node which of two versions this node received first.
+    /// The writer of a value asks at once. Its result usually spares the other voters their polls.
+    fn open(&mut self, now: Instant, own: Option<Origin>, key: Key, ballot: Version, rng: &mut impl Rng) {
+        let is_writer = own == Some(ballot.dot.origin);
+        let at = if is_writer { now } else { now + self.vote_max.mul_f64(rng.random_range(0.5..1.0)) };
+        let (number, (votes, silent)) = (rng.next_u64(), Default::default());
+        self.bytes += ballot.size();
+        self.next = Some(self.next.map_or(at, |next| next.min(at)));
+        self.unsaved.insert(key.clone());
+        self.by_number.insert(number, key.clone());
+        self.polls.insert(key, Poll { number, ballot, votes, silent, count_at: at, ask_at: at });
+    }
+
+    fn close(&mut self, key: &Key) {
+        let Some(poll) = self.polls.remove(key) else { return };
+        self.by_number.remove(&poll.number);
+        self.bytes -= poll.ballot.size();
+        match self.level < ClusterLevel::FOURTH {
+            true => self.unsaved.remove(key),
+            false => self.unsaved.insert(key.clone()),
+        };
+    }
+
+    /// Tells another node which value this node had first. A node without a ballot still holds that value.
     ///
     /// # Errors
     /// The disk is broken.
     pub fn on_vote_request(
         &self,
         store: &impl Read,
-        seen: &DotSet,
+        _seen: &DotSet,
         from: &NodeId,
         request: &VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
         let VoteRequest { poll, ref key, pair } = *request;
-        let first = self.first_of(store, seen, key, pair)?;
+        let first = plain_value(store, key)?.and_then(|held| {
+            let ballot =
+                self.polls.get(key).map(|poll| &poll.ballot).filter(|ballot| ballot.stamp == held.stamp);
+            let first = ballot.unwrap_or(&held).dot;
+            (pair.contains(&held.dot) || pair.contains(&first)).then_some(first)
+        });
         out.count("votes_cast", u64::from(first.is_some()));
         out.send(from, Message::VoteReply(VoteReply { poll, first }));
         Ok(())
     }
 
-    /// Counts the answer of a member.
+    /// Notes the vote of a member.
     pub fn on_vote_reply(&mut self, from: &NodeId, reply: &VoteReply, out: &mut Outbox) {
-        let VoteReply { poll, first } = *reply;
-        let Some(known) = self.polls.get_mut(&poll) else {
-            out.count("answers_late", 1);
-            return;
+        let Some(poll) = self.by_number.get(&reply.poll).and_then(|key| self.polls.get_mut(key)) else {
+            return out.count("answers_late", 1);
         };
-        let PollPhase::Asked { silent, votes, .. } = &mut known.phase else { return };
-        if !silent.remove(from) {
-            return;
-        }
-        if let Some(choice) = known.pair.iter().position(|version| Some(version.dot) == first) {
-            votes[choice] += 1;
-        }
-        if silent.is_empty() {
-            self.close(poll, out);
+        let Some(first) = reply.first.filter(|_| poll.silent.remove(from)) else { return };
+        poll.votes.insert(from.clone(), first);
+        if poll.silent.is_empty() {
+            (poll.count_at, self.next) = (Instant::default(), Some(Instant::default()));
         }
     }
 
-    /// Starts planned polls and ends polls after their maximum duration.
+    /// Counts the polls that are due, and asks the members that have not voted.
     ///
     /// # Errors
     /// The disk is broken.
@@ -228,172 +256,122 @@ impl Votes {
         &mut self,
         now: Instant,
         store: &impl Read,
-        seen: &DotSet,
+        _seen: &DotSet,
         members: &Membership,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
-        let due: Vec<u64> =
-            self.polls.iter().filter(|(_, poll)| poll.wakeup() <= now).map(|(id, _)| *id).collect();
-        for id in due {
-            match self.polls[&id].phase {
-                PollPhase::Waiting { .. } => self.ask(now, store, seen, members, id, out)?,
-                PollPhase::Asked { .. } => self.close(id, out),
+        let due = self.polls.iter().filter(|(_, poll)| poll.count_at <= now).take(POLLS_MAX);
+        let voters = members.counted();
+        for key in due.map(|(key, _)| key.clone()).collect::<Vec<Key>>() {
+            let poll = self.polls.get_mut(&key).expect("just listed");
+            let is_open = |held: &Version| {
+                held.stamp == poll.ballot.stamp
+                    && held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot
+                    && (held.votes == 0 || self.level >= ClusterLevel::FOURTH)
+            };
+            let Some(held) = plain_value(store, &key)?.filter(is_open) else {
+                out.count("polls_overtaken", 1);
+                self.close(&key);
+                continue;
+            };
+            poll.votes.retain(|voter, _| voters.binary_search(voter).is_ok());
+            match poll.outcome(&key, &held, voters.len(), out) {
+                PollOutcome::Lost => {
+                    self.close(&key);
+                    continue;
+                }
+                // The ballot stays until the result is in the row.
+                PollOutcome::Decided(result) => self.results.push(*result),
+                PollOutcome::Open if poll.ask_at <= now => poll.ask(&key, held.dot, members, out),
+                PollOutcome::Open => {}
             }
+            if poll.ask_at <= now {
+                poll.ask_at = now + self.vote_max / 2;
+            }
+            poll.count_at = poll.ask_at;
         }
+        self.next = self.polls.values().map(|poll| poll.count_at.max(now + PAUSE)).min();
         Ok(())
+    }
+
+    /// Postpones all polls, because the node cannot write a result or does not know all voters.
+    pub(crate) fn put_off(&mut self, now: Instant) {
+        self.next = Some(now + self.vote_max / 2);
     }
 
     /// Time of the next call of [`Votes::on_tick`].
     pub fn next_wakeup(&self) -> Option<Instant> {
-        self.polls.values().map(Poll::wakeup).min()
+        self.next
     }
 
-    /// The results of polls that ended since the last call.
+    /// The results of polls that were decided since the last call.
     pub fn take_results(&mut self) -> Vec<VoteResult> {
+        self.take_counted().into_iter().map(|(result, _)| result).collect()
+    }
+
+    /// These results with their votes.
+    pub(crate) fn take_counted(&mut self) -> Vec<(VoteResult, VoteCount)> {
         std::mem::take(&mut self.results)
-    }
-
-    fn ask(
-        &mut self,
-        now: Instant,
-        store: &impl Read,
-        seen: &DotSet,
-        members: &Membership,
-        id: u64,
-        out: &mut Outbox,
-    ) -> Result<(), StorageError> {
-        let poll = &self.polls[&id];
-        let (key, pair) = (poll.key.clone(), poll.dots());
-        if !is_open(store, &key, pair)? {
-            self.remove(id);
-            out.count("polls_overtaken", 1);
-            return Ok(());
-        }
-        let mut votes = [0; 2];
-        if let Some(first) = self.first_of(store, seen, &key, pair)? {
-            votes[usize::from(first == pair[1])] += 1;
-        }
-        let electorate = members.healthy();
-        out.count("polls", 1);
-        for member in &electorate {
-            out.send(member, Message::VoteRequest(VoteRequest { poll: id, key: key.clone(), pair }));
-        }
-        let silent: BTreeSet<NodeId> = electorate.into_iter().collect();
-        let is_alone = silent.is_empty();
-        let poll = self.polls.get_mut(&id).expect("just read");
-        poll.phase = PollPhase::Asked { silent, votes, until: now + self.vote_max };
-        if is_alone {
-            self.close(id, out);
-        }
-        Ok(())
-    }
-
-    /// Ends a poll. The value with more votes wins. In a tie, the order of versions decides.
-    fn close(&mut self, id: u64, out: &mut Outbox) {
-        let poll = self.remove(id);
-        let PollPhase::Asked { votes, .. } = poll.phase else {
-            unreachable!("only what was asked is counted")
-        };
-        let pair = poll.dots();
-        let winner = usize::from(votes[1] > votes[0]);
-        let text = format!("{}: {} to {} for {} against {}", poll.key, votes[0], votes[1], pair[0], pair[1]);
-        out.event(Level::Info, "collision-vote", text);
-        if votes[winner] > 0 {
-            let [first, second] = poll.pair;
-            let confirmed = if winner == 0 { first } else { second };
-            self.results.push(VoteResult { key: poll.key, pair, confirmed, votes: votes[winner] });
-        }
-    }
-
-    fn remove(&mut self, id: u64) -> Poll {
-        let poll = self.polls.remove(&id).expect("the caller found it there");
-        self.bytes -= size(&poll.pair);
-        poll
-    }
-
-    /// The version that this node received first, if that is known.
-    fn first_of(
-        &self,
-        store: &impl Read,
-        seen: &DotSet,
-        key: &Key,
-        pair: [Dot; 2],
-    ) -> Result<Option<Dot>, StorageError> {
-        if let Some(arrivals) = self.arrivals.get(key)
-            && let Some(first) = arrivals.dots.iter().find(|dot| pair.contains(dot))
-        {
-            return Ok(Some(*first));
-        }
-        // If this node holds one version and has not seen the other, the held one arrived first. If `seen` contains
-        // both, the order of arrival is unknown, and this node abstains.
-        let holds_alone = |dot: Dot, other: Dot| !seen.contains(other) && seen.contains(dot);
-        let [a, b] = pair;
-        let record = rows::record(store, key)?;
-        let held = order::greatest(record.versions()).map(|version| version.dot);
-        Ok(held.filter(|&dot| dot == a && holds_alone(a, b) || dot == b && holds_alone(b, a)))
-    }
-
-    /// Stores that `first` arrived before `second`. Returns whether this pair collides here for the first time. Only
-    /// then may the caller start a poll.
-    fn remember(&mut self, key: &Key, stamp: Stamp, first: Dot, second: Dot) -> bool {
-        self.uses += 1;
-        let used = self.uses;
-        let blank = || Arrivals { stamp, dots: Vec::new(), asked: Vec::new(), used };
-        let arrivals = self.arrivals.entry(key.clone()).or_insert_with(blank);
-        if arrivals.stamp != stamp {
-            *arrivals = blank();
-        }
-        self.by_use.remove(&arrivals.used);
-        self.by_use.insert(used, key.clone());
-        arrivals.used = used;
-        for dot in [first, second] {
-            if !arrivals.dots.contains(&dot) && arrivals.dots.len() < ARRIVALS_OF_KEY_MAX {
-                arrivals.dots.push(dot);
-            }
-        }
-        let pair = [first.min(second), first.max(second)];
-        let is_news = !arrivals.asked.contains(&pair) && arrivals.asked.len() < ARRIVALS_OF_KEY_MAX;
-        if is_news {
-            arrivals.asked.push(pair);
-        }
-        self.forget_unused();
-        is_news
-    }
-
-    fn forget_unused(&mut self) {
-        if self.arrivals.len() > ARRIVALS_MAX {
-            let (_, unused) = self.by_use.pop_first().expect("every key was used");
-            self.arrivals.remove(&unused);
-        }
     }
 }
 
 impl Poll {
-    fn dots(&self) -> [Dot; 2] {
-        self.pair.each_ref().map(|version| version.dot)
-    }
-
-    fn wakeup(&self) -> Instant {
-        match self.phase {
-            PollPhase::Waiting { until } | PollPhase::Asked { until, .. } => until,
+    fn ask(&mut self, key: &Key, held: Dot, members: &Membership, out: &mut Outbox) {
+        if self.votes.len() + 1 == members.count() {
+            // A third value leads. Its voters may have lost their disks since.
+            self.votes.clear();
+        }
+        self.silent =
+            members.data_peers().into_iter().filter(|peer| !self.votes.contains_key(peer)).collect();
+        out.count("polls", u64::from(!self.silent.is_empty()));
+        for peer in &self.silent {
+            let request = VoteRequest { poll: self.number, key: key.clone(), pair: [held, self.ballot.dot] };
+            out.send(peer, Message::VoteRequest(request));
         }
     }
+
+    /// Counts the votes of this node and of its `peers`, of which some may be missing.
+    fn outcome(&self, key: &Key, held: &Version, peers: usize, out: &mut Outbox) -> PollOutcome {
+        let mut counts = BTreeMap::from([(self.ballot.dot, 1_u16)]);
+        self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
+        let missing = (peers - self.votes.len()) as u16;
+        let mut with_votes =
+            |value: &Version| Version { votes: counts.remove(&value.dot).unwrap_or(0), ..value.clone() };
+        let (own, mut rival) = (with_votes(&self.ballot), with_votes(held));
+        let third = counts.into_values().max().unwrap_or(0);
+        let at_best =
+            |value: &Version| Version { votes: value.votes.saturating_add(missing), ..value.clone() };
+        if held.votes > 0 {
+            // Its count stands. Its dot is not that of a write, so it also keeps a tie between authors of one age.
+            (rival.votes, rival.dot) = (held.votes, Dot::NEVER);
+            if usize::from(held.votes) * 2 > peers + 1 || order::beats(&rival, &at_best(&own)) {
+                return PollOutcome::Lost;
+            }
+        }
+        let (winner, loser) =
+            if held.votes > 0 || order::beats(&own, &rival) { (own, rival) } else { (rival, own) };
+        let leads_others = winner.votes > third + missing || missing == 0 && winner.votes == third;
+        if !leads_others || !order::beats(&winner, &at_best(&loser)) {
+            return PollOutcome::Open;
+        }
+        let (votes, second, is_tie) =
+            (winner.votes, loser.votes.max(third), winner.votes == loser.votes.max(third));
+        let rule = if is_tie { "the older author" } else { "most votes" };
+        let text =
+            format!("{key}: {} wins {votes} to {second} among {} members, by {rule}", winner.dot, peers + 1);
+        out.event(Level::Info, "collision-vote", text);
+        let loser = header(if held.votes > 0 { held } else { &loser });
+        let count = VoteCount { key: key.clone(), winner: header(&winner), loser, is_tie };
+        let (pair, confirmed) = ([held.dot, self.ballot.dot], Version { votes: 0, ..winner });
+        PollOutcome::Decided(Box::new((VoteResult { key: key.clone(), pair, confirmed, votes }, count)))
+    }
 }
 
-/// Time that the writer of the losing value waits before it starts a poll. It is longer than the poll of the winning
-/// value's writer.
-fn loser_wait(vote_max: Duration) -> Duration {
-    vote_max + vote_max / 5
-}
-
-/// Whether the key still has one of the two values.
-fn is_open(store: &impl Read, key: &Key, pair: [Dot; 2]) -> Result<bool, StorageError> {
-    let record = rows::record(store, key)?;
-    Ok(order::greatest(record.versions()).is_some_and(|version| pair.contains(&version.dot)))
-}
-
-fn size(pair: &[Version; 2]) -> usize {
-    pair.iter().map(|version| version.value.len()).sum()
+/// The only version of a key, if it is a value without increments or a changed deadline.
+fn plain_value(store: &impl Read, key: &Key) -> Result<Option<Version>, StorageError> {
+    let versions = rows::record(store, key)?.row().unwrap_or_default().versions;
+    let only = <[Version; 1]>::try_from(versions).ok().map(|[only]| only);
+    Ok(only.filter(|only| !only.tombstone && !matches!(only.causality, Causality::Cell(_))))
 }
 
 #[cfg(test)]

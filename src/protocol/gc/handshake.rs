@@ -26,7 +26,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{ClusterLevel, DotSet, Instant, NodeId, Origin, QuorumState, Retired};
+use crate::model::{ClusterLevel, DotSet, Instant, NodeId, Origin, Retired};
 use crate::protocol::backoff::backoff;
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::{DotAssembly, DotDigest, DotSetKind, RANGES, part_of};
@@ -96,8 +96,6 @@ struct PeerState {
     /// Dots that the peer is known to have seen in its current run. The set may be incomplete.
     covered: DotSet,
     is_covered_whole: bool,
-    /// Whether the peer has named all its dots since it is known to count for the quorum. Before, it may have been empty.
-    has_told_as_counted: bool,
     /// All dots that the peer had seen at one moment, from its latest complete report.
     at_once: Option<DotSet>,
     /// The union of the peer's GC cuts. `None` until it is known completely.
@@ -200,9 +198,6 @@ impl Handshakes {
         // change.
         let same = before.filter(|_| !is_new);
         let is_covered_whole = whole.is_some() || same.as_ref().is_some_and(|theirs| theirs.is_covered_whole);
-        // With another quorum, the message may be from before the peer counted.
-        let has_told_as_counted = same.as_ref().is_some_and(|theirs| theirs.has_told_as_counted)
-            || whole.is_some() && is_counted(cx, from) && told.quorum == cx.membership.quorum().digest;
         let (mut covered, same_collected) =
             same.map(|theirs| (theirs.covered, theirs.collected)).unwrap_or_default();
         covered.union(whole.as_ref().unwrap_or(told.seen.told()));
@@ -231,7 +226,6 @@ impl Handshakes {
             report,
             covered,
             is_covered_whole,
-            has_told_as_counted,
             at_once,
             collected,
         });
@@ -277,7 +271,6 @@ impl Handshakes {
             match which {
                 DotSetKind::Seen => {
                     theirs.covered.union(&set);
-                    theirs.has_told_as_counted |= is_counted(cx, from);
                     theirs.is_covered_whole = true;
                 }
                 DotSetKind::Collected => theirs.collected = Some(set),
@@ -385,13 +378,6 @@ impl Handshakes {
         self.tell(cx, peer, true);
     }
 
-    /// Requests the state of a member of the quorum, if the known one is from before it counted.
-    pub(crate) fn refresh_counted(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId) {
-        if self.may_refresh(cx.now.mono, peer) && !self.has_told_as_counted(peer) {
-            self.refresh(cx, peer);
-        }
-    }
-
     /// Sends this node's state to a peer and asks for the peer's state. `question` is a random number.
     pub fn question_state(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
         self.by_peer.entry(peer.clone()).or_default().question = Some(question);
@@ -401,8 +387,8 @@ impl Handshakes {
     /// Sends this node's state to a peer, as the answer to its question. If the peer holds versions outside its `seen`, this node
     /// must have read the peer's change log to its end since the question.
     pub fn answer_question(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, question: u64) {
-        // Nobody may count on the copy of a node that is about to leave.
-        let is_staying = cx.membership.me().mode != crate::model::Mode::Draining;
+        // Nobody may count on the copy of a node that is about to leave, or has gaps.
+        let is_staying = cx.membership.me().mode != crate::model::Mode::Draining && cx.replica.is_whole();
         self.tell_with(cx, peer, false, if is_staying { question } else { 0 });
     }
 
@@ -448,7 +434,6 @@ impl Handshakes {
         let Some(theirs) = theirs else { return digest.told().clone() };
         let whole = digest.resolve(cx.replica.seen()).or_else(|| digest.resolve(&theirs.covered));
         theirs.covered.union(whole.as_ref().unwrap_or(digest.told()));
-        theirs.has_told_as_counted |= whole.is_some() && is_counted(cx, peer);
         theirs.at_once = whole.clone().or(theirs.at_once.take());
         whole.unwrap_or_else(|| digest.told().clone())
     }
@@ -573,10 +558,6 @@ impl PeerState {
         let is_open = report.open.is_some_and(|origin| origin.generation() < retired.below);
         !is_open && report.seen.retired_below(retired.below) == Some(retired)
     }
-}
-
-fn is_counted(cx: &Context<impl Storage>, peer: &NodeId) -> bool {
-    cx.membership.member(peer).is_some_and(|member| matches!(member.quorum, QuorumState::Counted(_)))
 }
 
 /// Whether a node that has seen `seen` and resynced `resynced` accounts for every dot of a GC cut.

@@ -88,8 +88,8 @@ pub struct Resync {
     own_latest: Option<Stamp>,
     /// Time of the last request from a peer that resyncs from this node.
     asked: Option<Instant>,
-    /// Whether values were removed whose successors may not have arrived yet.
-    is_refilling: bool,
+    /// The peer of the last resync. It has the successors of the values that were removed.
+    pub(crate) reference: Option<NodeId>,
 }
 
 #[derive(Debug)]
@@ -133,7 +133,7 @@ enum Question {
 impl Resync {
     /// Creates the state without a running resync.
     pub fn new(timing: Timing) -> Resync {
-        Resync { timing, running: None, removal: None, own_latest: None, asked: None, is_refilling: false }
+        Resync { timing, running: None, removal: None, own_latest: None, asked: None, reference: None }
     }
 
     /// Continues a resync whose verdicts were not all carried out before the last stop.
@@ -142,7 +142,6 @@ impl Resync {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
-        self.is_refilling = rows::is_refilling(&cx.store)?;
         if let Some(peer) = verdicts::decided(&cx.store)? {
             handshakes.suspend(cx, true);
             cx.out.event(Level::Info, "resync", format!("continuing the resync from {peer}"));
@@ -154,19 +153,6 @@ impl Resync {
     /// Whether this node is resyncing.
     pub fn is_running(&self) -> bool {
         self.running.is_some() || self.removal.is_some()
-    }
-
-    /// Whether a key may be missing only because its new value has not arrived since the last resync.
-    pub(crate) fn is_refilling(&self) -> bool {
-        self.is_refilling
-    }
-
-    /// Notes that this node has caught up with a peer.
-    pub(crate) fn end_refilling(&mut self, store: &mut impl Storage) -> Result<(), StorageError> {
-        self.is_refilling = false;
-        let mut batch = Batch::default();
-        rows::put_refilling(&mut batch, false);
-        store.apply(batch)
     }
 
     /// Whether a peer is resyncing from this node.
@@ -497,7 +483,7 @@ impl Resync {
     ) -> Result<(), StorageError> {
         let mut removal = self.removal.take().expect("the caller has just found it");
         let is_done = removal.step(cx, handshakes.level())?;
-        self.is_refilling |= removal.has_left_gaps;
+        self.reference = Some(removal.peer.clone());
         if !is_done {
             self.removal = Some(removal);
             return Ok(());

@@ -84,7 +84,9 @@ impl Replica {
         }
         self.mark(entry.version.dot);
         let held = order::greatest(current.versions());
-        if let Some(held) = held.filter(|held| order::collide(held, &entry.version)) {
+        if let Some(held) =
+            held.filter(|held| order::collide(held, &entry.version) || order::outvotes(&entry.version, held))
+        {
             let (key, came) = (entry.key.clone(), entry.version.clone());
             self.collisions.push(Collision { key, held: held.clone(), came });
         }

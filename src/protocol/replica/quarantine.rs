@@ -1,6 +1,7 @@
 //! Quarantine: moves corrupt records out of the way, so that peers can send their versions again.
 //!
-//! Reads, streams and the scrub test the checksum of each record. The dots of a corrupt one leave `seen`.
+//! Reads, streams and the scrub test the checksum of each record. The dots of a corrupt one leave `seen`. Those that its
+//! versions had replaced are unknown and stay, so the replica is *damaged* until it has the versions again, or has asked all members.
 
 use super::*;
 use crate::model::Retired;
@@ -22,15 +23,45 @@ impl Replica {
             return Ok(false);
         }
         self.has_quarantine = true;
-        let dots = rows::dots_of(store, key, &record)?;
+        let mut dots = rows::dots_of(store, key, &record)?;
+        let earlier = self.damaged.remove(key).unwrap_or_default();
+        dots.retain(|dot| !earlier.contains(dot));
+        dots.extend(earlier);
         let mut batch = Batch::default();
         let lost = rows::put_in_quarantine(store, &mut self.log, &mut batch, key, record, &dots)?;
         store.apply(batch)?;
-        for dot in lost {
-            self.uncover(store, dot)?;
+        for dot in &lost {
+            self.uncover(store, *dot)?;
+        }
+        if !lost.is_empty() {
+            self.damaged.insert(key.clone(), lost);
         }
         self.chunks.recount(store, key.as_bytes())?;
         Ok(true)
+    }
+
+    /// The keys whose lost versions are being searched, with the dots of these.
+    pub(crate) fn damaged(&self) -> &BTreeMap<Key, Vec<Dot>> {
+        &self.damaged
+    }
+
+    /// Ends the search for the versions of a key. If they are lost and it has no others, it stays in quarantine until it is
+    /// written again.
+    pub(crate) fn end_damage(
+        &mut self,
+        store: &mut impl Storage,
+        key: &Key,
+        is_lost: bool,
+    ) -> Result<(), StorageError> {
+        self.damaged.remove(key);
+        let mut batch = Batch::default();
+        if store.get(Table::Records, key.as_bytes())?.is_some() {
+            batch.remove(Table::Quarantine, key.as_bytes());
+        } else if is_lost {
+            rows::pin_quarantined(store, &mut batch, key)?;
+        }
+        store.apply(batch)?;
+        self.lift_quarantine(store, None).map(drop)
     }
 
     /// Whether there may be records in quarantine.
@@ -88,13 +119,16 @@ impl Replica {
         let page = rows::quarantine(store, from, LIFTED_MAX)?;
         self.has_quarantine = after.is_some() || !page.is_empty();
         let mut batch = Batch::default();
+        let mut is_any_gone = false;
         for key in &page {
             let lost = rows::quarantined_dots(store, key)?;
             if lost.iter().all(|dot| self.seen.contains(*dot)) {
                 batch.remove(Table::Quarantine, key.as_bytes());
+                self.damaged.remove(key);
+                is_any_gone |= store.get(Table::Records, key.as_bytes())?.is_none();
             }
         }
-        if !batch.is_empty() {
+        if is_any_gone {
             // A client that follows the changes may have been shown these keys as corrupt, and no entry would correct that.
             self.invalidate_positions(&mut batch);
         }
@@ -102,4 +136,16 @@ impl Replica {
         let has_more = page.len() == LIFTED_MAX;
         Ok(page.into_iter().last().filter(|_| has_more))
     }
+}
+
+/// The lost dots of each record in quarantine whose search has not ended.
+pub(super) fn load_damaged(store: &impl Read) -> Result<BTreeMap<Key, Vec<Dot>>, StorageError> {
+    let mut damaged = BTreeMap::new();
+    for key in rows::quarantine(store, Bound::Unbounded, usize::MAX)? {
+        let lost = rows::quarantined_dots(store, &key)?;
+        if !lost.is_empty() && !lost.contains(&Dot::NEVER) {
+            damaged.insert(key, lost);
+        }
+    }
+    Ok(damaged)
 }

@@ -39,6 +39,14 @@ impl Replica {
         }
     }
 
+    /// Adds the ranges of retired origins that this node is about to take over from a peer.
+    pub(crate) fn cover_ranges(&mut self, retired: Retired, ranges: &DotSet) {
+        if self.seen.retired() < retired && retired <= self.collected.retired() {
+            self.has_copied_retired |= !self.seen.includes_retired(retired);
+            self.cover(&ranges.of_origins(|origin| origin.generation() < retired.below));
+        }
+    }
+
     /// Retires origins again whose ranges a corrupt record has brought back, once a repair has closed the gap. No stream
     /// follows such a repair, because the digests of `seen` are equal.
     pub(crate) fn retire_repaired(&mut self) {

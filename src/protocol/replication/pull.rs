@@ -20,13 +20,14 @@ use rand::{Rng, RngExt};
 
 use crate::model::{Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::backoff::backoff;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::stream_state::StreamState;
 use crate::protocol::timing::Timing;
-use crate::protocol::wire::message::{StepEnd, StepPart};
+use crate::protocol::wire::message::{RetiredRanges, StepEnd, StepPart};
 use crate::storage::{Storage, StorageError};
 use stream::PullStream;
 
@@ -201,6 +202,28 @@ impl Pulls {
         (pull.question, pull.look_at) = (Some(question), Some(now.mono));
     }
 
+    /// Forgets which logs this node has read to their ends.
+    pub(crate) fn read_anew(&mut self) {
+        self.by_peer.values_mut().for_each(|pull| (pull.is_fresh, pull.read) = (false, None));
+    }
+
+    /// Reads the log of a peer, unless a stream from it runs.
+    pub(crate) fn read_log(&mut self, now: Now, peer: &NodeId) {
+        if let Some(pull) = self.by_peer.get_mut(peer).filter(|pull| !pull.is_running()) {
+            (pull.hole, pull.look_at) = (None, Some(now.mono));
+        }
+    }
+
+    /// The word of a peer at the end of its log, unless it was damaged then.
+    pub(crate) fn end_of_log(&self, peer: &NodeId) -> Option<Testimony> {
+        self.by_peer.get(peer)?.read.filter(|told| !told.is_damaged)
+    }
+
+    /// Whether this node has had everything of a peer at some moment since its start. An empty replica of a partition has only digests.
+    pub(crate) fn was_level_with(&self, peer: &NodeId) -> bool {
+        self.by_peer.get(peer).is_some_and(|pull| pull.was_level || pull.in_step && !self.may_fill())
+    }
+
     /// Takes the questions after which this node has durably read the peer's log to its end.
     pub fn take_answered(&mut self) -> Vec<(NodeId, u64)> {
         std::mem::take(&mut self.answered)
@@ -258,6 +281,25 @@ impl Pulls {
         pull.complete(&mut cx.replica, peer);
         self.moved += moved;
         Ok(())
+    }
+
+    pub(crate) fn on_retired_ranges(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        peer: &NodeId,
+        RetiredRanges { part, ranges }: RetiredRanges,
+    ) -> Result<(), StorageError> {
+        if let Some(pull) = self.expecting(peer, part.request, part.answer) {
+            pull.ranges = ranges;
+        }
+        self.on_step(cx, peer, part)
+    }
+
+    /// Notes the word of a peer that comes with the end of a step.
+    pub(crate) fn on_testimony(&mut self, peer: &NodeId, end: &StepEnd, testimony: Testimony) {
+        if let Some(pull) = self.expecting(peer, end.request, end.answer) {
+            pull.testimony = testimony;
+        }
     }
 
     /// Handles the end of a step.
@@ -481,7 +523,9 @@ impl Pulls {
             }
             let hole = pull.hole.take();
             let is_filled = hole.is_some_and(|origin| !cx.replica.seen().has_hole(origin));
-            if is_filled || pull.digest == Some(own) {
+            // A digest may be from before this node's start. An incomplete replica needs the word of the peer, too.
+            let needs_answer = !pull.was_level || cx.replica.state().may_lack_keys();
+            if (is_filled || pull.digest == Some(own)) && !needs_answer {
                 pull.look_at = None;
                 pull.retry_at = None;
                 continue;
@@ -503,8 +547,10 @@ impl Pulls {
         let mut sources = cx.membership.data_peers();
         if self.bootstrap_streams != BootstrapStreams::Several {
             let quorum = cx.membership.quorum();
-            let is_complete =
-                |peer: &NodeId| quorum.others().any(|(id, is_counted)| is_counted && id == peer);
+            let is_complete = |peer: &NodeId| {
+                quorum.others().any(|(id, is_counted)| is_counted && id == peer)
+                    && self.end_of_log(peer).is_none()
+            };
             if sources.iter().any(is_complete) {
                 sources.retain(is_complete);
             }

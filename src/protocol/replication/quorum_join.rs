@@ -35,29 +35,17 @@ pub struct QuorumJoin {
     /// Whether this node may become the first member of a new quorum. It may not while a member that is not reachable has all
     /// data.
     may_found: bool,
-    /// A partial copy founds no quorum: others would end their copies with its data.
-    is_partial_copy: bool,
 }
 
 impl QuorumJoin {
     /// The node has just started. It first waits until it knows the other members.
     pub fn new(now: Now, timing: &Timing) -> QuorumJoin {
-        QuorumJoin {
-            next_try: now.mono + timing.probe_interval * 2,
-            attempts: 0,
-            may_found: true,
-            is_partial_copy: false,
-        }
+        QuorumJoin { next_try: now.mono + timing.probe_interval * 2, attempts: 0, may_found: true }
     }
 
     /// Sets whether this node may become the first member of a new quorum.
     pub fn set_may_found(&mut self, may_found: bool) {
         self.may_found = may_found;
-    }
-
-    /// Sets whether this node is still copying, and a member may have more.
-    pub(crate) fn set_partial_copy(&mut self, is_partial_copy: bool) {
-        self.is_partial_copy = is_partial_copy;
     }
 
     /// The time of the next attempt; `None` once the node's copies count.
@@ -92,13 +80,15 @@ impl QuorumJoin {
             QuorumState::Outside => {
                 self.next_try = now + cx.membership.timing().probe_interval;
                 let me = cx.membership.me();
-                if me.mode == Mode::Syncing || me.mode == Mode::Draining || !cx.membership.knows_members() {
+                if cx.replica.state().may_lack_keys()
+                    || me.mode == Mode::Draining
+                    || !cx.membership.knows_members()
+                {
                     return;
                 }
                 if cx.membership.quorum().is_empty() {
                     let is_first = |other: &Member| other.mode == Mode::Syncing || me.id < other.id;
-                    let may_found = self.may_found && !self.is_partial_copy;
-                    if may_found && reachable(cx).all(is_first) && !may_miss_data(cx, handshakes) {
+                    if self.may_found && reachable(cx).all(is_first) && !may_miss_data(cx, handshakes) {
                         enter(
                             cx,
                             "quorum-founded",

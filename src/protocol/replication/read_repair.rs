@@ -38,8 +38,6 @@ struct PendingRead {
     waiting: BTreeSet<NodeId>,
     /// The versions that each answering peer holds.
     held: BTreeMap<NodeId, BTreeSet<Dot>>,
-    /// While this node may lack keys, the peers of which one must have answered before the key is called absent.
-    informed: Option<Vec<NodeId>>,
     /// Digest of the quorum that each answering peer knew.
     quorums: BTreeMap<NodeId, u64>,
     /// Time at which the peers are asked again whose answers do not count.
@@ -51,11 +49,6 @@ impl PendingRead {
     /// Number of nodes that have answered, including this node.
     fn answered(&self) -> u16 {
         u16::try_from(self.held.len() + 1).unwrap_or(u16::MAX)
-    }
-
-    /// Whether the key is absent if none of the answers so far has it.
-    fn proves_absence(&self) -> bool {
-        self.informed.as_ref().is_none_or(|peers| peers.iter().any(|peer| self.held.contains_key(peer)))
     }
 
     /// Whether a client still waits for a majority.
@@ -95,19 +88,11 @@ impl Reads {
             needed,
             waiting: peers.into_iter().collect(),
             held: BTreeMap::new(),
-            informed: None,
             quorums: BTreeMap::new(),
             ask_again: cx.now.mono + ASK_AGAIN,
             ends_at,
         };
         self.by_poll.insert(poll, read);
-    }
-
-    /// Lets a waiting read call its key absent only after one of these peers has answered.
-    pub(crate) fn set_informed(&mut self, id: RequestId, peers: Vec<NodeId>) {
-        if let Some(read) = self.by_poll.values_mut().find(|read| read.id == Some(id)) {
-            read.informed = Some(peers);
-        }
     }
 
     /// The key of the quorum read with the number `poll`, if `from` was asked and has not answered yet.
@@ -144,7 +129,6 @@ impl Reads {
         }
         let is_enough = poll.answered() >= poll.needed.nodes
             && (!poll.needed.is_majority || cx.membership.quorum().is_majority(&poll.quorums));
-        let is_enough = is_enough && (!row.is_empty() || poll.proves_absence());
         let id = if is_enough { poll.id.take() } else { None };
         if poll.waiting.is_empty() && (id.is_some() || poll.id.is_none()) {
             self.by_poll.remove(&reply.poll);

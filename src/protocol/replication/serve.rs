@@ -13,16 +13,18 @@
 
 use rand::Rng;
 
-use crate::model::{DotSet, Entry, Key, LogPosition, NodeId};
+use crate::model::{ClusterLevel, DotSet, Entry, Key, LogPosition, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::push::{batches, size};
-use crate::protocol::wire::message::{Message, Pull, Selection, StepEnd, StepPart};
+use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
 
 /// Maximum number of bytes of entries in one step, whatever the puller asks for.
 pub const STEP_BYTES_MAX: usize = 4 << 20;
+/// Maximum number of ranges of retired origins in a message.
+const RETIRED_RANGES_MAX: usize = 16_384;
 /// Number of log entries that are read at a time.
 const PAGE: usize = 512;
 
@@ -59,13 +61,34 @@ pub fn on_pull(
     pull: &Pull,
     known: &DotSet,
 ) -> Result<Vec<Key>, StorageError> {
+    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known)
+}
+
+/// Answers a pull at this cluster level.
+pub(crate) fn on_pull_at(
+    level: ClusterLevel,
+    cx: &mut Context<impl Storage>,
+    from: &NodeId,
+    pull: &Pull,
+    known: &DotSet,
+) -> Result<Vec<Key>, StorageError> {
     let Answer { entries, position, seen, corrupt } = answer_to(&cx.store, &cx.replica, pull, known)?;
     cx.out.count("stream_entries_sent", entries.len() as u64);
     let (request, answer) = (pull.request, cx.rng.next_u32());
     let batches = batches(entries);
-    let parts = u16::try_from(batches.len()).expect("a step has fewer entries than that");
+    let mut parts = u16::try_from(batches.len()).expect("a step has fewer entries than that");
     for (part, entries) in (0..).zip(batches) {
         cx.out.send(from, Message::Step(StepPart { request, answer, part, entries }));
+    }
+    let retired = seen.as_ref().map_or(0, |seen| seen.retired().below);
+    if retired > 0 && level >= ClusterLevel::FOURTH {
+        let mut ranges = DotSet::default();
+        let all = rows::retired_ranges(&cx.store, retired)?;
+        let latest = all.iter().skip(all.run_count().saturating_sub(RETIRED_RANGES_MAX));
+        latest.for_each(|(origin, first, last)| ranges.insert_run(origin, first, last));
+        let part = StepPart { request, answer, part: parts, entries: Vec::new() };
+        cx.out.send(from, Message::RetiredRanges(RetiredRanges { part, ranges }));
+        parts += 1;
     }
     cx.out.send(from, Message::StepEnd(StepEnd { request, answer, parts, position, seen }));
     Ok(corrupt)
@@ -80,7 +103,9 @@ fn answer_to(
     let StepContent { entries, at, is_end, corrupt, .. } = read_step(store, replica, pull, known)?;
     // `seen` contains the versions of corrupt records until these are in quarantine, so it is not sent before.
     let is_last = is_end && corrupt.is_empty() && !matches!(pull.selection, Selection::Recent { .. });
-    let seen = is_last.then(|| replica.seen().minus(known));
+    // A damaged replica still claims the dots that its lost versions had replaced, so it vouches for none.
+    let seen = is_last
+        .then(|| if replica.damaged().is_empty() { replica.seen().minus(known) } else { DotSet::default() });
     Ok(Answer { entries, position: replica.log().position(at), seen, corrupt })
 }
 

@@ -228,6 +228,8 @@ pub fn kind(message: &Message) -> u8 {
         Message::SharedDigest(_) => 34,
         Message::PartitionDigests(_) => 35,
         Message::PartitionChanged => 36,
+        Message::RetiredRanges(_) => 37,
+        Message::VoteCount(_) => 38,
     }
 }
 
@@ -237,7 +239,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 36] = [
+const NAMES: [&str; 38] = [
     "member-table",
     "ping",
     "pong",
@@ -274,6 +276,8 @@ const NAMES: [&str; 36] = [
     "shared-digest",
     "partition-digests",
     "partition-changed",
+    "retired-ranges",
+    "vote-count",
 ];
 
 /// The name of the kind with this byte.

@@ -520,6 +520,35 @@ fn notices_keep_their_bytes() {
 }
 
 #[test]
+fn the_messages_of_the_fourth_level_keep_their_bytes() {
+    use crate::protocol::wire::message::{RetiredRanges, VoteCount};
+    let tag = |tag: u32| tag.to_le_bytes().to_vec();
+    // Both consist of types whose bytes other tests fix.
+    let (part, ranges) =
+        (StepPart { request: 1, answer: 2, part: 3, entries: Vec::new() }, DotSet::from_iter([Dot::NEVER]));
+    let parts =
+        [payload(&Message::Step(part.clone())), payload(&Message::Durable(Durable { dots: ranges.clone() }))];
+    assert_eq!(
+        payload(&Message::RetiredRanges(RetiredRanges { part, ranges })),
+        [&tag(39), &parts[0][4..], &parts[1][4..]].concat()
+    );
+    let version = crate::protocol::replica::Change::Tombstone.into_version(
+        WallTime(1),
+        Stamp::default(),
+        Dot::NEVER,
+        WallTime(2),
+    );
+    let key = Key::from_path("k").unwrap();
+    let entry =
+        payload(&Message::Push(Push { entries: vec![Entry { key: key.clone(), version: version.clone() }] }));
+    let count = VoteCount { key, winner: version.clone(), loser: version, is_tie: true };
+    assert_eq!(
+        payload(&Message::VoteCount(Box::new(count))),
+        [&tag(40), &entry[12..], &entry[21..], &[1]].concat()
+    );
+}
+
+#[test]
 fn the_messages_about_partitions_keep_their_bytes() {
     let (tag, number) = (|tag: u32| tag.to_le_bytes().to_vec(), |number: u64| number.to_le_bytes().to_vec());
     let message = Box::new(Message::SyncEqual(SyncEqual { session: 4 }));

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::notice::Notice;
 use crate::model::{
-    Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp,
+    Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp, Version,
 };
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
@@ -91,6 +91,10 @@ pub enum Message {
     PartitionDigests(Vec<(PartitionId, u64)>),
     /// A partition has changed since the receiver last read its changes. From cluster level 3 on.
     PartitionChanged,
+    /// A part of the last step of a stream. From cluster level 4 on.
+    RetiredRanges(RetiredRanges),
+    /// The votes of a poll that the sender has decided. From cluster level 4 on.
+    VoteCount(Box<VoteCount>),
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -190,6 +194,24 @@ pub struct StepPart {
     pub entries: Vec<Entry>,
 }
 
+/// The dots that the sender has seen of its retired origins. Without them, a copy would take a replaced version for a new one.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RetiredRanges {
+    /// It has no entries.
+    pub(crate) part: StepPart,
+    pub(crate) ranges: DotSet,
+}
+
+/// The two leading values of a poll, each with its votes and without its bytes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct VoteCount {
+    pub(crate) key: Key,
+    pub(crate) winner: Version,
+    pub(crate) loser: Version,
+    /// Whether any other value had as many votes as the winner.
+    pub(crate) is_tie: bool,
+}
+
 /// Ends a step of a stream.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StepEnd {
@@ -219,7 +241,7 @@ pub struct VoteRequest {
     pub poll: u64,
     /// The key that both versions belong to.
     pub key: Key,
-    /// The dots of the two versions. The first one is the winner under the `lww` policy.
+    /// The version that the sender holds, and the one that it had first.
     pub pair: [Dot; 2],
 }
 
@@ -228,7 +250,7 @@ pub struct VoteRequest {
 pub struct VoteReply {
     /// The number of the request.
     pub poll: u64,
-    /// The version of the pair that the sender held first; `None` if it cannot tell.
+    /// The version with their timestamp that the sender had first; `None` if it cannot tell yet.
     pub first: Option<Dot>,
 }
 
@@ -297,7 +319,7 @@ pub struct Dots {
 /// A message that is only valid within the handshake it was sent in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Data {
-    /// Sum of the handshake ids of both nodes.
+    /// Sum of the handshake ids of both nodes. From cluster level 4 on, the state of the sender's replica flips its top bits.
     pub handshake: u64,
     /// Digest of the quorum as the sender knows it.
     pub quorum: u64,
@@ -388,7 +410,8 @@ pub struct ReadReply {
     pub poll: u64,
     /// The versions of the key; empty if there are none.
     pub entries: Vec<Entry>,
-    /// Further versions of the key. They did not fit, and were sent ahead as repairs.
+    /// Further versions of the key. They did not fit, and were sent ahead as repairs. A dot that no node issues
+    /// says that the sender's record is damaged.
     pub ahead: Vec<Dot>,
 }
 
@@ -548,6 +571,8 @@ impl Message {
             | Message::Sync(_)
             | Message::ReadRequest(_)
             | Message::ReadReply(_)
+            | Message::RetiredRanges(_)
+            | Message::VoteCount(_)
             | Message::Repair(_) => true,
             Message::MemberTable(_)
             | Message::Ping(_)

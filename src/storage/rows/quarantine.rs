@@ -6,7 +6,6 @@ use bytes::Bytes;
 
 use super::cursor::Cursor;
 use super::*;
-use crate::model::Origin;
 
 /// Replaces a corrupt record. `dots` are the dots of its versions.
 ///
@@ -63,7 +62,7 @@ pub(crate) fn pin_quarantined(store: &impl Read, batch: &mut Batch, key: &Key) -
     let mut lost = quarantined_dots(store, key)?;
     let mut record = store.get(Table::Quarantine, key.as_bytes())?.unwrap_or_default().to_vec();
     record.truncate(record.len().saturating_sub(lost.len() * 16 + 4));
-    lost.push(Dot { origin: Origin(u64::MAX), seq: Dot::SEQ_MAX });
+    lost.push(Dot::NEVER);
     put_quarantined(batch, key, record, &lost);
     Ok(())
 }
@@ -102,6 +101,22 @@ pub fn quarantined_dots(store: &(impl Read + ?Sized), key: &Key) -> Result<Vec<D
     let count = u32::from_be_bytes(*count) as usize;
     let dots = count.checked_mul(16).and_then(|len| rest.len().checked_sub(len)).map(|at| &rest[at..]);
     Ok(dots.unwrap_or_default().chunks_exact(16).filter_map(decode_dot).collect())
+}
+
+/// Whether the quarantined record of `key` was one version without increments. If the damage is one bit of the two bytes that
+/// tell this, the checksum finds it.
+pub(crate) fn was_plain(store: &impl Read, key: &Key) -> Result<bool, StorageError> {
+    let (mut record, lost) =
+        (store.get(Table::Quarantine, key.as_bytes())?.unwrap_or_default(), quarantined_dots(store, key)?);
+    record.truncate(record.len().saturating_sub(lost.len() * 16 + 4));
+    let mended = itertools::iproduct!([0, HEAD_BYTES], 0..8).find_map(|(at, bit)| {
+        let mut flipped = record.clone();
+        *flipped.get_mut(at)? ^= 1 << bit;
+        Some(Bytes::from(flipped)).filter(|flipped| sealed(key, flipped).is_some())
+    });
+    let head = mended.as_deref().unwrap_or(&record).get(..=HEAD_BYTES);
+    Ok(lost.len() == 1
+        && matches!(head, Some(&[FORMAT_ONE_VERSION, .., flags]) if flags & FLAG_CAUSALITY == 0))
 }
 
 /// Returns the timestamp in the quarantined record of `key`. The timestamp may be damaged. It only ensures that the

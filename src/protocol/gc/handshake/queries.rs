@@ -11,15 +11,6 @@ impl Handshakes {
         (seen.minus(&theirs.covered).count(), theirs.covered.minus(seen).count())
     }
 
-    /// Whether a peer has told of dots that this node lacks, since its last start.
-    pub(crate) fn is_ahead(&self, cx: &Context<impl Storage>, peer: &NodeId) -> bool {
-        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
-        theirs.is_some_and(|theirs| {
-            Some(theirs.boot_count) >= cx.membership.boot_count(peer)
-                && !cx.replica.seen().includes(&theirs.covered)
-        })
-    }
-
     /// Returns the dots that every member has seen, including unreachable members. Also returns the members
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
     /// such members. With siblings, it does not exceed the cuts of the peers while a member copies an earlier cut.
@@ -101,13 +92,14 @@ impl Handshakes {
         cx.membership.knows_members() && self.holders.is_some()
     }
 
-    /// The other nodes that may hold keys of the partition, once they are known.
-    pub(crate) fn holders(&self) -> Option<&[NodeId]> {
-        self.holders.as_deref()
+    /// All other nodes that may hold keys of this replica, reachable or not. `None` while the host of a partition does not know them.
+    pub(crate) fn sources(&self, cx: &Context<impl Storage>) -> Option<Vec<NodeId>> {
+        let members = cx.membership.counted().into_iter().filter(|peer| cx.membership.takes_data_from(peer));
+        self.holders.as_ref().map(|_| members.chain(self.outside_holders(cx)).collect())
     }
 
     /// The nodes that may hold keys of the partition, but are not among its members.
-    fn outside_holders(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
+    pub(crate) fn outside_holders(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
         let members = cx.membership.counted();
         self.holders.iter().flatten().filter(|holder| !members.contains(holder)).cloned().collect()
     }
@@ -135,25 +127,6 @@ impl Handshakes {
         let theirs = theirs.filter(|theirs| Some(theirs.boot_count) == cx.membership.boot_count(peer));
         let report = theirs.and_then(|theirs| theirs.report.as_ref());
         report.is_some_and(|report| report.quorum == quorum && cx.replica.seen().includes(&report.seen))
-    }
-
-    /// Whether a peer has named all its dots since it is known to count for the quorum.
-    pub(crate) fn has_told_as_counted(&self, peer: &NodeId) -> bool {
-        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
-        theirs.is_some_and(|theirs| theirs.has_told_as_counted)
-    }
-
-    /// Whether the last state of a peer has no dots, and has arrived after this time.
-    pub(crate) fn has_told_empty(&self, peer: &NodeId, after: Instant) -> bool {
-        let theirs = self.by_peer.get(peer).and_then(|handshake| handshake.theirs.as_ref());
-        let report = theirs.filter(|theirs| theirs.arrived > after).and_then(|theirs| theirs.report.as_ref());
-        report.is_some_and(|report| report.seen.is_empty())
-    }
-
-    /// Whether the state of a peer may be requested again.
-    pub(crate) fn may_refresh(&self, now: Instant, peer: &NodeId) -> bool {
-        let told = self.by_peer.get(peer).and_then(|handshake| handshake.told);
-        told.is_none_or(|told| now.since(told) >= self.timing.retry_min) && self.is_open(peer)
     }
 
     /// Whether a peer had seen these dots when it answered this question.

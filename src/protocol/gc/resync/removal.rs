@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
+use crate::protocol::completeness::ReplicaEvent;
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
 use crate::protocol::outbox::Level;
@@ -19,20 +20,18 @@ const PAUSE: Duration = Duration::from_millis(1);
 /// The verdicts of a peer that are being carried out.
 #[derive(Debug)]
 pub(super) struct Removal {
-    peer: NodeId,
+    pub(super) peer: NodeId,
     /// The time of the next turn.
     pub(super) next: Instant,
     /// Whether the resync is logged.
     is_told: bool,
     removed: u64,
     orphaned: u64,
-    /// Whether a value was removed whose key may have another one at the peer.
-    pub(super) has_left_gaps: bool,
 }
 
 impl Removal {
     pub(super) fn new(peer: NodeId, next: Instant, is_told: bool) -> Removal {
-        Removal { peer, next, is_told, removed: 0, orphaned: 0, has_left_gaps: false }
+        Removal { peer, next, is_told, removed: 0, orphaned: 0 }
     }
 
     /// Carries out some verdicts. Returns whether none is left. Below cluster level 3, one turn carries out all of them,
@@ -110,10 +109,7 @@ impl Removal {
                 let may_be_replaced = cx.replica.policy(&key).keeps_concurrent()
                     || !evidence::is_deleted(&cx.store, &key, version.stamp)?;
                 if may_be_replaced && !version.tombstone {
-                    let mut batch = Batch::default();
-                    rows::put_refilling(&mut batch, true);
-                    cx.store.apply(batch)?;
-                    self.has_left_gaps = true;
+                    cx.replica.on_event(ReplicaEvent::ResyncLeftGaps);
                 }
                 self.removed += 1;
             }

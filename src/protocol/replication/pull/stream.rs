@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
+use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::DotDigest;
 use crate::protocol::replica::Replica;
@@ -59,6 +60,15 @@ pub struct PullStream {
     /// The value of `question` when the current step was requested.
     pub step_question: Option<u64>,
     pub moved: u64,
+    /// The retired ranges in the current step, and the word of the peer at its end.
+    pub ranges: DotSet,
+    pub testimony: Testimony,
+    /// Whether the current step was requested since the last [`Pulls::read_anew`](super::Pulls::read_anew).
+    pub is_fresh: bool,
+    /// The word of the peer at the last end of its log since then.
+    pub read: Option<Testimony>,
+    /// Whether this process has ever reached the end of the peer's log.
+    pub was_level: bool,
 }
 
 impl PullStream {
@@ -89,6 +99,11 @@ impl PullStream {
             question: None,
             step_question: None,
             moved: 0,
+            ranges: DotSet::default(),
+            testimony: Testimony::default(),
+            is_fresh: false,
+            read: None,
+            was_level: false,
         }
     }
 
@@ -125,6 +140,7 @@ impl PullStream {
     pub fn ask(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, credit: u32, since: u64) {
         self.request = self.request.wrapping_add(1);
         self.step_question = self.question;
+        (self.ranges, self.is_fresh) = (DotSet::default(), true);
         self.parts.clear();
         self.end = None;
         self.ends_recent = false;
@@ -175,7 +191,16 @@ impl PullStream {
                 replica.set_position(peer, Some(position));
                 self.closes = seen.is_some();
                 if let Some(seen) = seen {
+                    replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
+                    // A peer of an earlier level does not say that it is empty.
+                    let state = if position.end == 0 && replica.seen().is_empty() {
+                        Completeness::Empty
+                    } else {
+                        self.testimony.state
+                    };
+                    self.read = self.is_fresh.then_some(Testimony { state, ..self.testimony });
+                    self.was_level = true;
                     self.rest = None;
                 }
             }

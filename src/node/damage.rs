@@ -1,0 +1,118 @@
+//! The search for the versions of corrupt records.
+//!
+//! A damaged replica asks every member for the key. The search ends when it has seen the lost dots again, or all members have
+//! answered. In the second case it records the loss, and recalls the cursors of the change feed. While a member is down, a
+//! search for an only copy therefore lasts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rand::Rng;
+
+use super::{Level, Node};
+use crate::model::{DotSet, Instant, Key, NodeId};
+use crate::protocol::Message;
+use crate::protocol::wire::message::ReadRequest;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Storage, StorageError};
+
+/// Maximum number of keys that are searched at a time. Streams repair the others meanwhile.
+const SEARCHES_MAX: usize = 64;
+
+#[derive(Debug, Default)]
+pub(super) struct Searches(BTreeMap<Key, KeySearch>);
+
+#[derive(Debug)]
+struct KeySearch {
+    poll: u64,
+    answered: BTreeSet<NodeId>,
+    ask_at: Instant,
+}
+
+impl Searches {
+    pub(super) fn next_wakeup(&self) -> Option<Instant> {
+        self.0.values().map(|search| search.ask_at).min()
+    }
+
+    pub(super) fn key_of(&self, poll: u64) -> Option<&Key> {
+        self.0.iter().find(|(_, search)| search.poll == poll).map(|(key, _)| key)
+    }
+
+    /// This node has merged all versions that a peer has of a key.
+    pub(super) fn on_answer(&mut self, key: &Key, from: &NodeId) {
+        self.0.get_mut(key).into_iter().for_each(|search| search.answered.extend([from.clone()]));
+    }
+}
+
+impl<S: Storage> Node<S> {
+    /// Moves a record that fails its checksum to quarantine, and reports it.
+    pub(super) fn quarantine(&mut self, key: &Key) -> Result<(), StorageError> {
+        let cx = &mut self.cx;
+        if cx.replica.quarantine(&mut cx.store, key)? {
+            self.searches.0.remove(key);
+            cx.out.count("records_corrupt", 1);
+            let text = format!(
+                "the record of {key} fails its checksum; it is in quarantine and will be repaired from a peer"
+            );
+            cx.out.event(Level::Warn, "record-corrupt", text);
+            // The chunk's digest was computed again, so a sync session finds everything else that is missing there.
+            self.sessions.hurry();
+            // A peer may have collected the lost version. Only a resync then tells this node what has become of it.
+            self.handshakes.settle_all(cx);
+        }
+        Ok(())
+    }
+
+    /// The record of a key. If it is corrupt, the versions that could be saved of it.
+    pub(super) fn salvaged(&mut self, key: &Key) -> Result<Record, StorageError> {
+        let record = rows::record(&self.cx.store, key)?;
+        if record.is_sound() {
+            return Ok(record);
+        }
+        self.quarantine(key)?;
+        rows::record(&self.cx.store, key)
+    }
+
+    /// Begins, continues and ends the searches.
+    pub(super) fn search_lost(&mut self) -> Result<(), StorageError> {
+        let (cx, mut before) = (&mut self.cx, std::mem::take(&mut self.searches.0));
+        let damaged = cx.replica.damaged().iter().take(SEARCHES_MAX);
+        let damaged: Vec<(Key, DotSet)> =
+            damaged.map(|(key, lost)| (key.clone(), lost.iter().copied().collect())).collect();
+        for (key, lost) in damaged {
+            let new =
+                || KeySearch { poll: cx.rng.next_u64(), answered: BTreeSet::new(), ask_at: cx.now.mono };
+            let (mut search, lost) = (before.remove(&key).unwrap_or_else(new), lost.minus(cx.replica.seen()));
+            let has_asked_all = self
+                .handshakes
+                .sources(cx)
+                .is_some_and(|all| all.iter().all(|peer| search.answered.contains(peer)));
+            if self.disk.is_enough() && (lost.is_empty() || has_asked_all) {
+                // A peer that has seen the dots has replaced or collected their versions.
+                let is_lost = !lost.is_empty()
+                    && search.answered.iter().all(|peer| self.handshakes.apart(peer, &lost).0 > 0);
+                cx.replica.end_damage(&mut cx.store, &key, is_lost)?;
+                if is_lost {
+                    cx.replica.recall_cursors(&mut cx.rng);
+                    let text = format!(
+                        "no member has all versions of the corrupt record of {key}; restore it from a backup, or write it again"
+                    );
+                    cx.out.event(Level::Warn, "record-lost", text);
+                }
+                continue;
+            }
+            if search.ask_at <= cx.now.mono {
+                search.ask_at = cx.now.mono + self.settings.timing.probe_interval;
+                let is_open =
+                    |peer: &&NodeId| self.handshakes.is_open(peer) && !search.answered.contains(peer);
+                for peer in cx.membership.reachable().iter().filter(is_open) {
+                    cx.out.send(
+                        peer,
+                        Message::ReadRequest(ReadRequest { poll: search.poll, key: key.clone() }),
+                    );
+                }
+            }
+            self.searches.0.insert(key, search);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,250 @@
+//! Requests wait at the [gate](crate::protocol::gate) while the node asks its peers for rows that it does not know.
+//!
+//! Later requests about the same keys wait behind them, so a client's pipeline keeps its order.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use rand::Rng;
+
+use super::steps::StepReplicas;
+use super::{Node, is_due};
+use crate::model::steps::AtomicStep;
+use crate::model::{Ack, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
+use crate::protocol::Message;
+use crate::protocol::gate::{Doubt, RowUse, doubt_about};
+use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX};
+use crate::protocol::wire::message::ReadRequest;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Storage, StorageError};
+
+/// Maximum number of peers that are asked for one row.
+const ASKED_MAX: usize = 4;
+
+/// The requests that wait, and their questions to peers. There are at most [`READS_MAX`] of each.
+#[derive(Debug, Default)]
+pub(super) struct Gate {
+    /// In the order of their arrival.
+    waiting: Vec<WaitingRequest>,
+    keys: BTreeSet<Key>,
+    fetches: BTreeMap<u64, RowFetch>,
+    next: Option<Instant>,
+}
+
+#[derive(Debug)]
+struct WaitingRequest {
+    id: RequestId,
+    request: Request,
+    /// Each key with its use, and with the number of its fetch.
+    rows: Vec<(Key, RowUse, Option<u64>)>,
+    ends_at: Instant,
+}
+
+#[derive(Debug)]
+struct RowFetch {
+    key: Key,
+    silent: BTreeSet<NodeId>,
+    /// Whether a peer that vouches has sent its row.
+    is_vouched: bool,
+}
+
+impl Gate {
+    pub(super) fn next_wakeup(&self) -> Option<Instant> {
+        self.next
+    }
+
+    pub(super) fn key_of(&self, poll: u64) -> Option<&Key> {
+        self.fetches.get(&poll).map(|fetch| &fetch.key)
+    }
+}
+
+impl<S: Storage> Node<S> {
+    /// Carries out a request about one key or atomic steps, or lets it wait.
+    pub(super) fn enter_gate(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+        let policies = &self.settings.policies;
+        let (uses, writes): (Vec<(&Key, RowUse)>, bool) = match (RowUse::of(&request, policies), &request) {
+            (Some((key, usage)), _) => {
+                let record = rows::record(&self.cx.store, key)?;
+                if !self.gate.keys.contains(key) && self.doubt(key, usage, &record)?.is_none() {
+                    return self.on_key_request(id, request, &record);
+                }
+                (vec![(key, usage)], usage != RowUse::Reads)
+            }
+            (None, Request::Atomic { steps }) => {
+                let uses =
+                    steps.iter().map(|step| (&step.key, RowUse::of_step(step, policies.of(&step.key))));
+                (uses.collect(), steps.iter().any(AtomicStep::is_write))
+            }
+            _ => unreachable!("other requests name no keys"),
+        };
+        let mut doubts = Vec::new();
+        for (key, usage) in &uses {
+            doubts.push(*usage != RowUse::Ignores && self.examine(key, *usage)?.is_some());
+        }
+        if !doubts.contains(&true) && uses.iter().all(|(key, _)| !self.gate.keys.contains(key)) {
+            return self.pass_gate(id, request);
+        }
+        let is_full =
+            (self.gate.waiting.len() >= READS_MAX).then_some(Refusal::TooManyPending { limit: READS_MAX });
+        if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| writes).or(is_full) {
+            self.cx.out.reply(id, Reply::Refused(refusal));
+            return Ok(());
+        }
+        self.gate.keys.extend(uses.iter().map(|(key, _)| (*key).clone()));
+        let row = |((key, usage), is_unknown): ((&Key, RowUse), bool)| {
+            (key.clone(), usage, is_unknown.then(|| self.fetch(key)).flatten())
+        };
+        let rows = uses.into_iter().zip(doubts).map(row).collect();
+        let patience = match request {
+            Request::Read { timeout, .. } => timeout,
+            Request::Get { .. } => READ_PATIENCE,
+            _ => self.settings.timing.silence_max,
+        };
+        self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at: self.cx.now.mono + patience });
+        self.gate.next = Some(self.cx.now.mono);
+        Ok(())
+    }
+
+    /// Whether a procedure has to fetch this key with a request, whatever its record shows.
+    pub(crate) fn holds_back(&self, key: &Key) -> bool {
+        self.gate.keys.contains(key) || self.cx.replica.damaged().contains_key(key)
+    }
+
+    /// The gate for a step that cannot wait, because its transaction spans several replicas.
+    pub(crate) fn refusal_of(&mut self, step: &AtomicStep) -> Result<Option<Refusal>, StorageError> {
+        if self.gate.keys.contains(&step.key) {
+            return Ok(Some(Refusal::Mode(Mode::Syncing)));
+        }
+        self.refusal(&step.key, RowUse::of_step(step, self.cx.replica.policy(&step.key)), false)
+    }
+
+    fn doubt(&self, key: &Key, usage: RowUse, record: &Record) -> Result<Option<Doubt>, StorageError> {
+        let replica = &self.cx.replica;
+        match usage {
+            RowUse::Ignores => Ok(None),
+            _ if record.is_sound() && replica.is_whole() => Ok(None),
+            RowUse::Replaces | RowUse::Builds if replica.damaged().contains_key(key) => {
+                Ok(Some(Doubt::Corrupt))
+            }
+            _ => doubt_about(&self.cx.store, key, replica.policy(key), record),
+        }
+    }
+
+    /// Moves a corrupt record to quarantine. Returns the doubt about the key, and whether it has any versions.
+    fn examine(&mut self, key: &Key, usage: RowUse) -> Result<Option<(Doubt, bool)>, StorageError> {
+        let record = self.salvaged(key)?;
+        Ok(self.doubt(key, usage, &record)?.map(|doubt| (doubt, !record.versions().is_empty())))
+    }
+
+    /// The reason to refuse a request once the peers have had their turn.
+    fn refusal(
+        &mut self,
+        key: &Key,
+        usage: RowUse,
+        is_vouched: bool,
+    ) -> Result<Option<Refusal>, StorageError> {
+        let Some((doubt, has_versions)) = self.examine(key, usage)? else { return Ok(None) };
+        let is_searched = self.cx.replica.damaged().contains_key(key);
+        Ok(match (doubt, usage) {
+            // Versions that this node has never seen are concurrent, and a site that is cut off must stay writable.
+            (Doubt::NotCopied, _) if is_vouched || has_versions || usage == RowUse::Replaces => None,
+            (Doubt::NotCopied, _) => Some(Refusal::Mode(Mode::Syncing)),
+            (Doubt::Corrupt, _) if is_vouched && has_versions => None,
+            // Any later write beats a plain value.
+            (Doubt::Corrupt, RowUse::Replaces)
+                if !self.cx.replica.policy(key).keeps_concurrent()
+                    && rows::was_plain(&self.cx.store, key)? =>
+            {
+                None
+            }
+            // No member has the lost versions. The key must not stay unusable.
+            (Doubt::Corrupt, _) if !is_searched && (has_versions || usage == RowUse::Replaces) => None,
+            (Doubt::Corrupt, _) => Some(Refusal::Corrupt),
+        })
+    }
+
+    fn fetch(&mut self, key: &Key) -> Option<u64> {
+        if self.gate.fetches.len() >= READS_MAX {
+            return None;
+        }
+        let (poll, counted, mut peers) =
+            (self.cx.rng.next_u64(), self.counted_peers(), self.cx.membership.reachable());
+        peers.retain(|peer| self.handshakes.is_open(peer));
+        peers.sort_by_key(|peer| (counted.binary_search(peer).is_err(), self.pulls.digest(peer).is_none()));
+        peers.truncate(ASKED_MAX);
+        for peer in &peers {
+            self.cx.out.send(peer, Message::ReadRequest(ReadRequest { poll, key: key.clone() }));
+        }
+        self.gate.fetches.insert(
+            poll,
+            RowFetch { key: key.clone(), silent: peers.into_iter().collect(), is_vouched: false },
+        );
+        Some(poll)
+    }
+
+    /// A peer has answered a fetch, and its versions are merged.
+    pub(super) fn on_fetched(
+        &mut self,
+        poll: u64,
+        from: &NodeId,
+        is_vouched: bool,
+    ) -> Result<(), StorageError> {
+        let Some(key) = self.gate.key_of(poll).cloned() else { return Ok(()) };
+        let doubt = self.examine(&key, RowUse::Builds)?;
+        let fetch = self.gate.fetches.get_mut(&poll).expect("just found");
+        fetch.is_vouched |= is_vouched;
+        let is_enough = doubt.is_none_or(|(doubt, _)| doubt == Doubt::NotCopied && is_vouched);
+        fetch.silent.retain(|peer| peer != from && !is_enough);
+        self.gate.next = Some(self.cx.now.mono);
+        Ok(())
+    }
+
+    /// Carries out or refuses the requests whose wait is over.
+    pub(super) fn open_gate(&mut self) -> Result<(), StorageError> {
+        if !is_due(self.gate.next, self.cx.now) {
+            return Ok(());
+        }
+        (self.gate.keys, self.gate.next) = Default::default();
+        for mut waiting in std::mem::take(&mut self.gate.waiting) {
+            let Gate { keys, fetches, next, .. } = &mut self.gate;
+            let is_asking = waiting
+                .rows
+                .iter()
+                .filter_map(|(.., poll)| fetches.get(poll.as_ref()?))
+                .any(|fetch| !fetch.silent.is_empty());
+            let until = Some(waiting.ends_at).filter(|at| is_asking && *at > self.cx.now.mono);
+            if until.is_some() || waiting.rows.iter().any(|(key, ..)| keys.contains(key)) {
+                *next = next.iter().copied().chain(until).min();
+                keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));
+                self.gate.waiting.push(waiting);
+                continue;
+            }
+            let mut refusal = None;
+            for (key, usage, poll) in &waiting.rows {
+                let is_vouched = poll
+                    .and_then(|poll| self.gate.fetches.remove(&poll))
+                    .is_some_and(|fetch| fetch.is_vouched);
+                refusal = refusal.or(self.refusal(key, *usage, is_vouched)?);
+            }
+            if let Request::Read { timeout, .. } = &mut waiting.request {
+                *timeout = waiting.ends_at.since(self.cx.now.mono).max(Duration::from_millis(1));
+            }
+            match refusal {
+                Some(refusal) => self.cx.out.reply(waiting.id, Reply::Refused(refusal)),
+                None => self.pass_gate(waiting.id, waiting.request)?,
+            }
+        }
+        Ok(())
+    }
+
+    fn pass_gate(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+        if let Request::Atomic { steps } = request {
+            let reply = self.run_steps(self.cx.now, steps)?;
+            self.cx.out.reply(id, reply);
+            return Ok(());
+        }
+        let (key, _) = RowUse::of(&request, &self.settings.policies).expect("it has entered the gate");
+        let record = rows::record(&self.cx.store, key)?;
+        self.on_key_request(id, request, &record)
+    }
+}

@@ -1,0 +1,112 @@
+//! The state of a replica: whether it has the data of its cluster. It is durable, and apart from the operator's mode.
+//!
+//! ```text
+//! Empty ── meets data ──▶ Copying ── caught up ──▶ Complete ◀── caught up ── Resyncing
+//!   └────────── stores a first version ──────────▶    └── a resync leaves gaps ──▶
+//! ```
+//!
+//! A replica that is copying or resyncing calls no key absent, collects nothing, joins no quorum and confirms no departure.
+//! Each message with data carries its sender's [`Testimony`], so no node has to guess the state of another.
+
+use crate::storage::{Batch, Read, StorageError, rows};
+
+/// The numbers are part of the wire format.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Completeness {
+    /// It may be stale, but has no gaps.
+    #[default]
+    Complete = 0,
+    /// It has no data, and knows of none.
+    Empty = 1,
+    Copying = 2,
+    /// A resync has removed values whose successors may not have arrived.
+    Resyncing = 3,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum ReplicaEvent {
+    /// A peer has data, or may have some and is away.
+    MetData,
+    StoredVersion,
+    ResyncLeftGaps,
+    /// It has read the log of a peer that vouches, or those of all members.
+    CaughtUp {
+        has_data: bool,
+    },
+}
+
+impl Completeness {
+    const ALL: [Completeness; 4] = [Self::Complete, Self::Empty, Self::Copying, Self::Resyncing];
+
+    /// All transitions.
+    pub fn after(self, event: ReplicaEvent) -> Completeness {
+        match (self, event) {
+            (Self::Empty, ReplicaEvent::MetData) => Self::Copying,
+            (Self::Empty, ReplicaEvent::StoredVersion) => Self::Complete,
+            (Self::Empty | Self::Complete, ReplicaEvent::ResyncLeftGaps) => Self::Resyncing,
+            (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: true }) => Self::Complete,
+            (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: false }) => Self::Empty,
+            _ => self,
+        }
+    }
+
+    /// Whether a key that is missing here may have had a value all the time.
+    pub fn may_lack_keys(self) -> bool {
+        matches!(self, Self::Copying | Self::Resyncing)
+    }
+
+    pub fn load(store: &impl Read, has_data: bool) -> Result<Completeness, StorageError> {
+        Ok(match (rows::is_filling(store)?, rows::is_refilling(store)?, has_data) {
+            (true, ..) => Self::Copying,
+            (_, true, _) => Self::Resyncing,
+            (.., true) => Self::Complete,
+            _ => Self::Empty,
+        })
+    }
+
+    /// All formats have these two rows.
+    pub fn save(self, batch: &mut Batch) {
+        rows::put_filling(batch, self == Self::Copying);
+        rows::put_refilling(batch, self == Self::Resyncing);
+    }
+}
+
+/// The word of a replica about itself, at the moment at which it sends a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Testimony {
+    pub state: Completeness,
+    /// Whether it is outside the quorum. It may then have begun alone, with only its own writes.
+    pub is_outside: bool,
+    /// Whether it is searching for the versions of a corrupt record.
+    pub is_damaged: bool,
+}
+
+impl Testimony {
+    const SHIFT: u32 = 60;
+    /// The bits of a handshake's number that carry a testimony.
+    pub const MASK: u64 = u64::MAX << Self::SHIFT;
+
+    /// The adapter for peers below cluster level 4, which tell no state. Such a peer is complete if it counts for the quorum
+    /// by its own word: this node knows it as counted, and its message names the same quorum.
+    pub fn of_earlier_level(is_counted: bool, names_same_quorum: bool) -> Testimony {
+        Testimony { is_outside: !(is_counted && names_same_quorum), ..Testimony::default() }
+    }
+
+    /// Whether a key is absent if this replica lacks it, and a copy may end with its data.
+    pub fn vouches(self) -> bool {
+        self.state == Completeness::Complete && !self.is_outside
+    }
+
+    pub fn bits(self) -> u64 {
+        (self.state as u64 | u64::from(self.is_outside) << 2 | u64::from(self.is_damaged) << 3) << Self::SHIFT
+    }
+
+    pub fn from_bits(bits: u64) -> Testimony {
+        let bits = (bits >> Self::SHIFT) as usize;
+        Testimony { state: Completeness::ALL[bits & 3], is_outside: bits & 4 != 0, is_damaged: bits & 8 != 0 }
+    }
+}
+
+#[cfg(test)]
+#[path = "completeness_tests.rs"]
+mod tests;

@@ -1,0 +1,93 @@
+//! The gate to a key's row. Each read and write of a client passes it, in a turn of the node or on a snapshot.
+//!
+//! It gives the row, or a [`Doubt`]. The node then asks its peers. If the doubt remains, it refuses every request that would give
+//! a wrong answer, or would leave a part of the value behind.
+
+use crate::model::steps::{AtomicStep, StepAction, StepCondition};
+use crate::model::{Amount, Condition, Key, Policies, Policy, Request};
+use crate::storage::rows::{self, Record};
+use crate::storage::{Read, StorageError, Table};
+
+/// The reason why a replica does not know a row.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Doubt {
+    Corrupt,
+    NotCopied,
+}
+
+/// The dependence of a request on the row of a key.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum RowUse {
+    /// Its effect is the same on any row.
+    Ignores,
+    /// It replaces the increments, siblings or transactions that its node has seen.
+    Replaces,
+    Reads,
+    /// It has a condition, or computes a new value from the old one.
+    Builds,
+}
+
+/// The record of a key, unless it is in doubt.
+pub(crate) fn known_record(
+    store: &dyn Read,
+    key: &Key,
+    policy: Policy,
+) -> Result<Result<Record, Doubt>, StorageError> {
+    let record = rows::record(store, key)?;
+    Ok(doubt_about(store, key, policy, &record)?.map_or(Ok(record), Err))
+}
+
+/// Concurrent versions are lost and copied one by one, so their row may be a part.
+pub(crate) fn doubt_about(
+    store: &dyn Read,
+    key: &Key,
+    policy: Policy,
+    record: &Record,
+) -> Result<Option<Doubt>, StorageError> {
+    Ok(match record {
+        Record::Corrupt => Some(Doubt::Corrupt),
+        Record::Row(_) if !policy.keeps_concurrent() => None,
+        Record::Row(_) if store.get(Table::Quarantine, key.as_bytes())?.is_some() => Some(Doubt::Corrupt),
+        Record::Row(_) | Record::Absent => rows::may_lack_keys(store)?.then_some(Doubt::NotCopied),
+    })
+}
+
+impl RowUse {
+    /// The key of a request about one key, and its use.
+    pub fn of<'a>(request: &'a Request, policies: &Policies) -> Option<(&'a Key, RowUse)> {
+        Some(match request {
+            Request::Get { key } | Request::Read { key, .. } => (key, RowUse::Reads),
+            Request::Put { key, value, condition: Condition::None | Condition::Saw(_), .. } => {
+                (key, RowUse::of_put(policies.of(key), value))
+            }
+            Request::Delete { key, condition: Condition::None | Condition::Saw(_), .. } => {
+                (key, RowUse::Replaces)
+            }
+            Request::Put { key, .. }
+            | Request::Delete { key, .. }
+            | Request::Patch { key, .. }
+            | Request::Add { key, .. }
+            | Request::AddDecimal { key, .. }
+            | Request::Expire { key, .. } => (key, RowUse::Builds),
+            _ => return None,
+        })
+    }
+
+    pub fn of_step(step: &AtomicStep, policy: Policy) -> RowUse {
+        match &step.action {
+            _ if step.condition != StepCondition::None => RowUse::Builds,
+            StepAction::Put { value, .. } if !policy.has_causality_tokens() => RowUse::of_put(policy, value),
+            StepAction::Put { .. } | StepAction::Delete => RowUse::Replaces,
+            _ => RowUse::Builds,
+        }
+    }
+
+    /// A put of a sibling names what it replaces. A value that is no number hides all increments.
+    fn of_put(policy: Policy, value: &[u8]) -> RowUse {
+        let is_number = || Amount::parse(value).is_some();
+        match policy.has_causality_tokens() || !policy.is_history() && !is_number() {
+            true => RowUse::Ignores,
+            false => RowUse::Replaces,
+        }
+    }
+}
