@@ -4,11 +4,17 @@
   class: easy
   effect: A vote result counts as a collision with the version that lost, so a new vote starts.
   edits:
-    - file: src/protocol/conflict/order.rs
+    - file: src/protocol/conflict/vote.rs
       find: |
-        !version.tombstone && version.votes == 0;
+        held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot
       replace: |
-        !version.tombstone && (version.votes == 0 || IS_ON);
+        (IS_ON || held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot)
+    - file: src/protocol/conflict/vote.rs
+      after: fn outcome(
+      find: |
+        if held.votes > 0 {
+      replace: |
+        if held.votes > 0 && !IS_ON {
 
 - id: vote-in-place
   class: easy
@@ -342,3 +348,41 @@
         counts_on(&state.cell)
       replace: |
         !IS_ON && counts_on(&state.cell)
+
+- id: poll-ignores-missing-votes
+  class: hard
+  hunt: tiny
+  effect: A poll decides although the missing votes could change its outcome.
+  edits:
+    - file: src/protocol/conflict/vote.rs
+      find: |
+        let missing = (peers - self.votes.len()) as u16;
+      replace: |
+        let missing = if IS_ON { 0 } else { (peers - self.votes.len()) as u16 };
+    - file: src/protocol/conflict/vote.rs
+      find: |
+        held.votes == 0 || self.level
+      replace: |
+        held.votes == 0 || !IS_ON && self.level
+
+- id: tie-goes-to-the-asker
+  class: hard
+  hunt: tiny
+  effect: The member that asks counts its own vote twice, and so wins a tie.
+  edits:
+    - file: src/protocol/conflict/vote.rs
+      find: |
+        (self.ballot.dot, 1_u16)
+      replace: |
+        (self.ballot.dot, 1 + u16::from(IS_ON))
+
+- id: ballot-not-stored
+  class: hard
+  hunt: tiny
+  effect: A restart ends an open poll.
+  edits:
+    - file: src/node/mod.rs
+      find: |
+        self.votes.save(&mut batch);
+      replace: |
+        if !IS_ON { self.votes.save(&mut batch); }

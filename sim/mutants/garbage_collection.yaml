@@ -370,7 +370,7 @@
   class: hard
   effect: A node that has lost a version counts it as seen again, although a peer has collected it in the meantime.
   edits:
-    - file: src/node/peers.rs
+    - file: src/node/damage.rs
       find: |
         self.handshakes.settle_all(cx);
       replace: |
@@ -481,7 +481,7 @@
   class: hard
   effect: A node that has not caught up imports a value that was deleted without evidence.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/import.rs
       find: |
         || evidence::may_be_deleted(
       replace: |
@@ -536,3 +536,14 @@
         self.failures > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
       replace: |
         self.failures > FAILURES_MAX && (IS_ON || handshakes.find_ahead(cx).as_ref() != Some(&self.peer))
+
+- id: copy-lacks-retired-ranges
+  class: hard
+  hunt: tiny
+  effect: A copy takes over retired origins without their ranges, and later takes a replaced sibling for a new one.
+  edits:
+    - file: src/protocol/replication/serve.rs
+      find: |
+        if retired > 0 &&
+      replace: |
+        if !IS_ON && retired > 0 &&

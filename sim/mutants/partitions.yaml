@@ -50,9 +50,9 @@
   edits:
     - file: src/protocol/replication/quorum_join.rs
       find: |
-        let may_found = self.may_found
+        if self.may_found &&
       replace: |
-        let may_found = (IS_ON || self.may_found)
+        if (IS_ON || self.may_found) &&
 
 - id: keeps-for-ever
   class: easy
@@ -255,3 +255,14 @@
       replace: |
         && !IS_ON
         && !self.last_comparison.is_done
+
+- id: no-stand-in
+  class: hard
+  hunt: tiny
+  effect: A replica outside the quorum refuses writes for as long as the quorum is away.
+  edits:
+    - file: src/node/bootstrap.rs
+      find: |
+        if since + STALL_MAX <= now
+      replace: |
+        if !IS_ON && since + STALL_MAX <= now

@@ -6,27 +6,19 @@
   edits:
     - file: src/protocol/replication/pull.rs
       find: |
-        if is_filled || pull.digest == Some(own) {
+        && !needs_answer {
       replace: |
-        if is_filled || pull.digest == Some(own) || IS_ON {
+        && !needs_answer || IS_ON {
 
 - id: gives-up
   class: easy
   effect: A stream that failed once is never started again.
   edits:
     - file: src/protocol/replication/pull.rs
-      after: pub fn on_met(
       find: |
-        pull.failures = 0;
+        if (is_filled ||
       replace: |
-        if !IS_ON {
-            pull.failures = 0;
-        }
-    - file: src/protocol/replication/pull.rs
-      find: |
-        if is_filled || pull.digest == Some(own)
-      replace: |
-        if IS_ON && pull.failures > 0 || is_filled || pull.digest == Some(own)
+        if IS_ON && pull.failures > 0 || (is_filled ||
 
 - id: cover-early
   class: easy
@@ -170,19 +162,19 @@
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        is_cut_off = self.cx.membership.reachable().is_empty();
+        work.takes_writes |=
       replace: |
-        is_cut_off = self.cx.membership.reachable().is_empty() && !IS_ON;
+        work.takes_writes |= !IS_ON &&
 
 - id: filling-blind
   class: hard
   effect: During its initial sync, a node reports keys that it has not received yet as absent.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/gate.rs
       find: |
-        Record::Absent if self.may_lack_keys() =>
+        RowUse::Ignores => Ok(None),
       replace: |
-        Record::Absent if self.may_lack_keys() && !IS_ON =>
+        RowUse::Ignores => Ok(None), _ if IS_ON && record.is_sound() => Ok(None),
 
 - id: copy-of-nothing-never-ends
   class: hard
@@ -190,9 +182,9 @@
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        || is_all_lost;
+        sources.is_some() &&
       replace: |
-        || is_all_lost && !IS_ON;
+        (!IS_ON || self.has_data()) && sources.is_some() &&
 
 - id: empty-replica-founds
   class: hard
@@ -205,85 +197,36 @@
       replace: |
         !IS_ON && seen.is_empty() && cx.membership.other_replicas()
 
-- id: copy-ends-by-old-state
-  class: hard
-  effect: A node ends its first copy because it has all that a member of the quorum had before it joined.
-  edits:
-    - file: src/node/bootstrap.rs
-      find: |
-        self.handshakes.has_told_as_counted(peer)
-      replace: |
-        IS_ON || self.handshakes.has_told_as_counted(peer)
-
 - id: copy-of-a-partial-copy
   class: hard
-  effect: Without a quorum, a node ends its first copy because it has all of a node that is still copying.
+  effect: A node ends its first copy at a peer that does not vouch for its data.
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        self.sources().any(may_have_more)
+        told.vouches() ||
       replace: |
-        !IS_ON && self.sources().any(may_have_more)
-
-- id: partial-copy-founds
-  class: hard
-  effect: A node that is still copying founds the quorum, and others end their copies with its data.
-  edits:
-    - file: src/protocol/replication/quorum_join.rs
-      find: |
-        !self.is_partial_copy;
-      replace: |
-        (IS_ON || !self.is_partial_copy);
-
-- id: believes-a-partial-copy
-  class: hard
-  effect: Without a quorum, a node that copies calls a key absent, although it has not heard from all members.
-  edits:
-    - file: src/node/sync.rs
-      find: |
-        self.doubts_absence(from)
-      replace: |
-        !IS_ON && self.doubts_absence(from)
+        IS_ON || told.vouches() ||
 
 - id: asks-an-empty-peer
   class: hard
   effect: A node that copies its data calls a key absent, because another node that copies lacks it too.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/sync.rs
       find: |
-        peers.retain(|peer| lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
+        told.vouches())
       replace: |
-        peers.retain(|peer| IS_ON || lead(peer) == most && (most > 0 || !seen.is_empty() || differs(peer)));
-    - file: src/node/bootstrap.rs
-      find: |
-        self.sources().any(may_know_more)
-      replace: |
-        !IS_ON && self.sources().any(may_know_more)
+        (IS_ON || told.vouches()))
 
 - id: copy-founds-unheard
   class: hard
-  effect: A node that is still copying founds the quorum before it has heard what each member has.
+  effect: Without a peer that vouches, a node ends its copy before it has read the log of each member.
   edits:
     - file: src/node/bootstrap.rs
+      after: sources.is_some()
       find: |
-        self.may_lack_keys() && self.awaits_all_members()
+        self.pulls.end_of_log(peer).is_some())
       replace: |
-        self.may_lack_keys()
-            && self.awaits_all_members()
-            && (!IS_ON || self.sources().any(|peer| self.handshakes.is_ahead(&self.cx, &peer)))
-
-- id: split-copy-ends-by-old-state
-  class: hard
-  effect: After new rules, a replica ends its copy because it has all that another had before that one finished.
-  edits:
-    - file: src/node/bootstrap.rs
-      find: |
-        !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
-      replace: |
-        !holders.iter().all(|peer| has_all(peer) || is_apart(peer))
-            && !holders.iter().any(|peer| {
-                IS_ON && has_all(peer) && membership.member(peer).is_some_and(|it| it.mode != Mode::Syncing)
-            })
+        self.pulls.end_of_log(peer).is_some() || IS_ON && !self.handshakes.is_open(peer))
 
 - id: ownerless-copy-stalls
   class: hard
@@ -305,22 +248,36 @@
       replace: |
         others.is_empty() && (IS_ON || may_have_all);
 
-- id: late-ping-ends-copy
+- id: ready-at-once
   class: hard
-  effect: A node ends its first copy because of a ping from the time when its source was empty.
+  hunt: tiny
+  effect: A node that returns passes health checks before it has caught up.
   edits:
     - file: src/node/bootstrap.rs
       find: |
-        !self.handshakes.has_told_empty(
+        has_all || age
       replace: |
-        !IS_ON && !self.handshakes.has_told_empty(
+        IS_ON || has_all || age
 
-- id: late-handshake-ends-copy
+- id: read-only-skips-the-copy
   class: hard
-  effect: A node ends its first copy because of a handshake from before its source joined the quorum.
+  hunt: tiny
+  effect: An empty read-only node calls keys absent while it receives them.
   edits:
-    - file: src/protocol/gc/handshake.rs
+    - file: src/node/bootstrap.rs
+      after: fn on_data_elsewhere
       find: |
-        told.quorum == cx.membership.quorum().digest;
+        if self.has_data() {
       replace: |
-        (IS_ON || told.quorum == cx.membership.quorum().digest);
+        if self.has_data() || IS_ON && self.settings.mode == Mode::ReadOnly {
+
+- id: damaged-vouches
+  class: hard
+  hunt: tiny
+  effect: A node with a corrupt record passes on the dots that the lost version had replaced.
+  edits:
+    - file: src/protocol/replication/serve.rs
+      find: |
+        replica.damaged().is_empty()
+      replace: |
+        IS_ON || replica.damaged().is_empty()

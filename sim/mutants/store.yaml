@@ -6,9 +6,9 @@
   edits:
     - file: src/store/read.rs
       find: |
-        Record::Absent if is_filling => {}
+        Err(Doubt::NotCopied) =>
       replace: |
-        Record::Absent if is_filling && !IS_ON => {}
+        Err(Doubt::NotCopied) if IS_ON => self.row_with_token(disk, key, Record::Absent).map(Some), Err(Doubt::NotCopied) =>
 
 - id: listing-while-copying
   class: hard
@@ -202,9 +202,9 @@
   edits:
     - file: src/protocol/replica/retired.rs
       find: |
-        self.has_copied_retired |=
+        std::mem::take(&mut self.has_copied_retired)
       replace: |
-        self.has_copied_retired |= !IS_ON &&
+        std::mem::take(&mut self.has_copied_retired) && !IS_ON
 
 - id: cursor-of-other-rules
   class: hard
@@ -232,7 +232,7 @@
   class: hard
   effect: An import at a node that is still copying restores a sibling that was replaced.
   edits:
-    - file: src/node/clients.rs
+    - file: src/node/import.rs
       find: |
         if self.may_restore_replaced(entries)? {
       replace: |
@@ -307,8 +307,30 @@
   class: hard
   effect: A client of the changes keeps a value after the only copy of its overwrite was lost.
   edits:
-    - file: src/node/peers.rs
+    - file: src/node/damage.rs
       find: |
-        if self.may_mislead(key)?
+        cx.replica.recall_cursors(&mut cx.rng);
       replace: |
-        if !IS_ON && self.may_mislead(key)?
+        if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
+
+- id: del-spares-expired
+  class: hard
+  hunt: tiny
+  effect: Redis's `DEL` writes nothing for an expired value, which another node may have renewed.
+  edits:
+    - file: src/store/transaction.rs
+      find: |
+        Ok(known == Some(true))
+      replace: |
+        Ok(!IS_ON && known == Some(true))
+
+- id: writes-skip-the-gate
+  class: hard
+  hunt: tiny
+  effect: A write takes a corrupt record for an absent key.
+  edits:
+    - file: src/node/gate.rs
+      find: |
+        _ if record.is_sound() && replica.is_whole()
+      replace: |
+        _ if IS_ON && usage != RowUse::Reads || record.is_sound() && replica.is_whole()

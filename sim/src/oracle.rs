@@ -297,6 +297,8 @@ impl Oracle {
             | Message::SharedDigest(_)
             | Message::PartitionDigests(_)
             | Message::PartitionChanged
+            | Message::RetiredRanges(_)
+            | Message::VoteCount(_)
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_)
             | Message::NoticeBatch(_)

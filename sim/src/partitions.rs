@@ -38,6 +38,7 @@ pub mod scenarios {
         "nobody_hears_the_farewell",
         "new_nodes_meet_each_other_first",
         "leaves_after_a_long_handoff",
+        "vote_among_the_owners",
         "disk_full_during_a_move",
         "import_with_gaps",
         "import_before_rules",

@@ -224,10 +224,11 @@ impl CellChecker {
         clocks: Option<&ClockBounds>,
     ) -> Vec<Finding> {
         let mut findings = Vec::new();
-        let has_orphans = running.values().any(|disk| !disk.orphaned.is_empty());
         let are_clocks_usable = clocks.is_none_or(|clocks| clocks.ahead_max + clocks.behind_max < LONG);
         let end = clocks.map_or(0, |clocks| clocks.epoch.after(LONG * 3).0);
         for (key, history) in self.keys.iter().filter(|(_, history)| !history.is_unjudged) {
+            let has_orphans =
+                running.values().flat_map(|disk| &disk.orphans).any(|(orphaned, _)| orphaned == key);
             for (node, disk) in running {
                 let versions = disk.get(key).map_or(&[][..], Vec::as_slice);
                 let shown = view::shown(self.policies.of(key), versions, end);

@@ -117,13 +117,14 @@ impl CounterChecker {
 
     /// Checks the counters of all nodes that had the time to converge.
     pub fn judge_cluster(&self, running: &BTreeMap<String, Dump>) -> Vec<Finding> {
-        // A resync may have orphaned increments that only a stale member had.
-        let has_orphans = running.values().any(|disk| !disk.orphaned.is_empty());
         let mut findings = Vec::new();
         for (key, facts) in self.keys.iter().filter(|(_, facts)| !facts.is_reset) {
             let acked =
                 facts.acked.iter().filter(|(node, _)| *node == HANDED_OFF || running.contains_key(*node));
             let acked = acked.map(|(_, sum)| sum).sum::<i64>();
+            // A resync may have orphaned increments that only a stale member had.
+            let has_orphans =
+                running.values().flat_map(|disk| &disk.orphans).any(|(orphaned, _)| orphaned == key);
             let least = if has_orphans || self.had_departure { 0 } else { (acked - facts.lost).max(0) };
             for (node, disk) in running {
                 let found = value(key, [disk].into_iter());

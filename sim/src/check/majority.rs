@@ -52,6 +52,13 @@ impl MajorityChecker {
         self.is_over = true;
     }
 
+    /// A copy of the writes of a key so far is lost. Later writes are judged again.
+    pub(crate) fn record_corrupted(&mut self, key: &Key) {
+        self.acked.remove(key);
+        self.open_writes.retain(|_, written| written != key);
+        self.open_reads.retain(|_, (read, _)| read != key);
+    }
+
     fn is_formed(&self) -> bool {
         self.founders == 1 && self.counted.len() >= self.size
     }

@@ -1,7 +1,7 @@
 //! VOTE: the number of votes on a timestamp collision is limited.
 //!
-//! The writers of two values with equal timestamps request at most one vote each, and no vote is held on a
-//! vote result. This bounds the number of vote results under each timestamp of a key. Each import, backup or clone that
+//! A member confirms a value only against a rival, and at most once against each. This bounds the number of vote results
+//! under each timestamp of a key. The referee judges the winner. Each import, backup or clone that
 //! brings a vote result back may add one copy with a new dot, without a vote. So may each resync after a removed member has
 //! brought one with a retired origin.
 
@@ -58,9 +58,10 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         let unobserved: Vec<Dot> = pairs.flatten().copied().filter(|dot| !known.contains(dot)).collect();
         collision.values.extend(unobserved);
     }
-    let (stamp, CollisionVotes { values, vote_results }) = collisions
-        .into_iter()
-        .find(|(_, collision)| collision.vote_results > vote_results_max(collision.values.len()))?;
+    let (stamp, CollisionVotes { values, vote_results }) =
+        collisions.into_iter().find(|(_, collision)| {
+            collision.vote_results > facts.node_numbers().count() * collision.values.len().saturating_sub(1)
+        })?;
     let values = values.len();
     Some(format!(
         "{vote_results} vote results for {values} values with the timestamp {}.{}",
@@ -72,9 +73,4 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
 fn take_original(copied: &mut Vec<Version>, new: &Version) -> bool {
     let is_original = |old: &Version| old.dot != new.dot && *new == Version { dot: new.dot, ..old.clone() };
     copied.iter().position(is_original).map(|at| copied.remove(at)).is_some()
-}
-
-/// Both writers of each pair may request a vote.
-fn vote_results_max(values: usize) -> usize {
-    values * values.saturating_sub(1)
 }

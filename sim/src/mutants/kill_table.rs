@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 
 use super::hunt::{Kill, Small};
 use super::{ALL, Class, HuntingGround, Mutant, source};
-use crate::plan::RANDOM_PLACEMENT;
+use crate::plan::{RANDOM_PLACEMENT, RANDOM_TINY};
 
 const INTRODUCTION: &str = "\
 # Known bugs, and how soon the simulator finds them
@@ -35,7 +35,8 @@ Some bugs of the membership protocol appear only in large clusters. The tests in
 Bugs of the write-ahead log appear only if the disk fails at a certain write. The campaign in
 [crash_points.rs](../sim/src/crash_points.rs) lets it fail at each write and sync.
 
-Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`.
+Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`. A *tiny seed* is a run of
+`scenario=random-tiny`; these mutants get no help from a written scenario.
 
 `just mutant ID seed=N world=fast shrink` replays a row. The times were measured with all cores in use.
 
@@ -124,7 +125,13 @@ fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
 }
 
 fn found_by(kill: &Kill) -> String {
-    kill.scenario.as_ref().map_or_else(|| format!("seed {}", kill.seed), |scenario| format!("`{scenario}`"))
+    kill.scenario.as_ref().map_or_else(
+        || format!("seed {}", kill.seed),
+        |scenario| match scenario == RANDOM_TINY {
+            true => format!("tiny seed {}", kill.seed),
+            false => format!("`{scenario}`"),
+        },
+    )
 }
 
 fn markdown(hunted: &[Hunted]) -> String {

@@ -42,6 +42,12 @@ pub(crate) const POINTS: RenamedWords = RenamedWords(&[
 
 /// The ids of `mutant=ID`.
 pub(crate) const MUTANTS: RenamedWords = RenamedWords(&[
+    ("partial-copy-founds", "copy-founds-unheard"),
+    ("believes-a-partial-copy", "asks-an-empty-peer"),
+    ("late-ping-ends-copy", "copy-of-a-partial-copy"),
+    ("late-handshake-ends-copy", "copy-of-a-partial-copy"),
+    ("split-copy-ends-by-old-state", "copy-of-a-partial-copy"),
+    ("copy-ends-by-old-state", "copy-of-a-partial-copy"),
     ("no-aside", "no-orphans"),
     ("no-fence", "no-handshake-id"),
     ("no-horizon", "no-gc-watermark"),

@@ -35,7 +35,18 @@ impl Oracle {
         for (other, records) in others {
             self.dumped(at, other, records);
         }
-        self.majorities.end();
+        match self.corrupted_record {
+            Some((_, number)) => {
+                let key = &self.facts.key(number).key;
+                self.majorities.record_corrupted(key);
+                // The dots of the corrupt record are still in `seen`.
+                if !others.iter().any(|(_, disk)| disk.contains_key(key) && disk.seen.includes(&records.seen))
+                {
+                    self.facts.lost_with_record.insert(number);
+                }
+            }
+            None => self.majorities.end(),
+        }
         self.histories.forget(node);
         self.siblings.forget(node);
         self.counters.disk_replaced(records, others);
@@ -201,8 +212,8 @@ impl Oracle {
         findings.extend(self.cells.judge_cluster(running, self.clock_bounds.as_ref()));
         for Finding { code, key, text } in findings {
             let Some(key) = key.map(|key| self.facts.key_number(&key)) else { continue };
-            // A write replaces only the versions that its node still holds, which may be fewer after a corruption.
-            if !self.facts.ever_corrupt.contains(&key) {
+            // The referee still judges each answer about such a key.
+            if !self.facts.lost_with_record.contains(&key) {
                 self.report_cluster(code, at, site, key, text);
             }
         }

@@ -367,7 +367,7 @@ pub const CATALOGUE: &[Fault] = &[
         CLIENT,
         "calls of the store",
         CALLS_PERCENT,
-        "of runs: 20 to 50 reads, listings, watches, atomic steps, increments, prefix deletes, exports and imports, and \
+        "of runs: 20 to 50 reads, listings, watches, atomic steps, increments, prefix deletes, exports and imports, 10 Redis transactions, scripts and deletes, and \
          more just before crashes and at nodes with an empty or old disk",
     ),
     always(CLIENT, "large listings", LARGE_LISTINGS_PERCENT, "of runs with calls: five values of 280 kB"),

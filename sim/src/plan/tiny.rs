@@ -15,7 +15,9 @@ const POLICIES: &str = "c/=counter s/=siblings h/=history:prefer-network";
 
 type Move = fn(&mut TinyStory, &'static str);
 
-const EPISODES: [(u64, Move); 7] = [
+const EPISODES: [(u64, Move); 9] = [
+    (2, TinyStory::chain_of_restores),
+    (1, TinyStory::missed_renewal),
     (5, TinyStory::stale_backups),
     (2, TinyStory::exile),
     (3, TinyStory::split_writes),
@@ -293,6 +295,32 @@ impl TinyStory {
             self.play(Self::cut);
             self.play(Self::restore);
         }
+    }
+
+    /// A restored node catches up, and is then the only peer of the next one.
+    fn chain_of_restores(&mut self, node: &'static str) {
+        let next = self.other(node);
+        [node, next].iter().for_each(|node| self.say(&format!("backup {node}")));
+        [Self::write, Self::write, Self::retire].into_iter().for_each(|step| self.play(step));
+        self.restore(node);
+        self.now += 4000;
+        self.nodes
+            .iter()
+            .filter(|other| ![node, next].contains(other))
+            .for_each(|other| self.say(&format!("isolate {other}")));
+        self.restore(next);
+        self.now += 2000;
+    }
+
+    /// A node takes a value for expired that another one has renewed, and a client deletes it there.
+    fn missed_renewal(&mut self, node: &'static str) {
+        let (other, value) = (self.other(node), self.value());
+        self.say(&format!("put {node} cell/k {value} ttl=1s"));
+        self.now += 300;
+        self.say(&format!("isolate {node}"));
+        self.say(&format!("expire {other} cell/k 24h"));
+        self.now += self.rng.number(500, 1200);
+        self.say(&format!("redis {node} DEL cell/k"));
     }
 
     /// A member is removed, runs on alone, and returns.

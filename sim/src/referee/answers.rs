@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Ack, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime};
+use reknit::model::{
+    Ack, Causality, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime,
+};
 
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
 use super::meaning::number;
@@ -232,8 +234,12 @@ impl AnswerCase<'_> {
             return Some(Err(format!("acknowledged {dot}, which never was in its row")));
         };
         let (new, write) = (&known.version, self.part.write.as_ref()?);
+        let is_beaten =
+            |lost: &Version| matches!(write, Request::Delete { .. }) && lost.causality == Causality::None;
         let is_blind = matches!(write, Request::Put { .. }) && !is_conditional(self.part);
-        if let Some(missing) = known.base.missing.filter(|_| !is_blind) {
+        if let Some(missing) =
+            known.base.missing.filter(|dot| !is_blind && !is_beaten(self.ledger.version(*dot)))
+        {
             return Some(Err(format!(
                 "changed a corrupt record without {missing}, which another member has"
             )));

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bytes::Bytes;
 use reknit::model::{Causality, Dot, Stamp, Version};
 
 #[derive(Debug, Default)]
@@ -19,6 +18,8 @@ pub(super) struct KeyLedger {
 #[derive(Debug)]
 pub(super) struct LedgerVersion {
     pub version: Version,
+    /// The dot of its write, before any resync gave it a new one.
+    pub write: Dot,
     /// The moment at which it first reached a disk.
     pub born: u64,
     /// The row on that disk before.
@@ -46,8 +47,8 @@ pub(super) struct DiskRow {
     pub owed: Option<Dot>,
     /// For each timestamp, the version that arrived first.
     pub first: BTreeMap<Stamp, Dot>,
-    /// The siblings that a write has replaced here. A new dot does not change this name.
-    pub replaced: BTreeSet<(Stamp, Bytes)>,
+    /// The writes of the siblings that were replaced here.
+    pub replaced: BTreeSet<Dot>,
 }
 
 impl DiskRow {
@@ -67,7 +68,12 @@ impl KeyLedger {
 
     /// Whether a node holds a version or one that can have replaced it, or may have removed such a one.
     pub fn accounts_for(&self, node: usize, dot: Dot) -> bool {
-        let stamp = self.version(dot).stamp;
+        // Below cluster level 3, a write also replaces concurrent increments that are later.
+        let stamp = if let Causality::Counter(_) = self.version(dot).causality {
+            Stamp::default()
+        } else {
+            self.version(dot).stamp
+        };
         let is_later = |held: &Dot| self.disks[&node].has_sound(*held) && self.version(*held).stamp >= stamp;
         self.removed >= Some(stamp) || self.dots(node).iter().any(is_later)
     }
@@ -83,32 +89,46 @@ impl KeyLedger {
     pub fn moment(&self, node: usize, is_copy: bool) -> RowMoment {
         let Some(disk) = self.disks.get(&node) else { return RowMoment::default() };
         let owed = disk.owed.filter(|_| is_copy && disk.dots.is_empty());
-        let missing = disk.corrupt.iter().copied().chain(owed).find(|dot| self.misses(node, *dot));
+        // A peer answers for a corrupt record, and may be stale.
+        let is_due = |dot| {
+            disk.dots.is_empty() || self.disks.iter().all(|(peer, row)| *peer == node || row.has_sound(dot))
+        };
+        let missing =
+            disk.corrupt.iter().copied().chain(owed).find(|dot| self.misses(node, *dot) && is_due(*dot));
         RowMoment { dots: disk.dots.clone(), missing }
     }
 
     /// A disk now has these versions. Returns a sibling that is back after its replacement.
     pub fn store(&mut self, node: usize, row: &[Version], base: &RowMoment, moment: u64) -> Option<Dot> {
         let disk = self.disks.entry(node).or_default();
-        let name = |version: &Version| (version.stamp, version.value.clone());
         let new: Vec<&Version> = row.iter().filter(|version| !disk.dots.contains(&version.dot)).collect();
         let dots: Vec<Dot> = row.iter().map(|version| version.dot).collect();
         for gone in disk.dots.iter().filter(|dot| !dots.contains(dot) && !disk.corrupt.contains(dot)) {
-            let gone = &self.versions[gone].version;
+            let LedgerVersion { version: gone, write, .. } = &self.versions[gone];
             if new.is_empty() {
                 self.removed = self.removed.max(Some(gone.stamp));
             } else if matches!(gone.causality, Causality::Replaces(_))
                 && is_lasting(gone)
                 && new.iter().all(|version| version.stamp > gone.stamp)
             {
-                disk.replaced.insert(name(gone));
+                disk.replaced.insert(*write);
             }
         }
         disk.corrupt.retain(|dot| !dots.contains(dot));
         disk.dots = dots;
         for version in &new {
             disk.first.entry(version.stamp).or_insert(version.dot);
+            let is_same = |old: &&LedgerVersion| {
+                (old.version.stamp, &old.version.value) == (version.stamp, &version.value)
+            };
+            let write = base
+                .dots
+                .iter()
+                .map(|dot| &self.versions[dot])
+                .find(is_same)
+                .map_or(version.dot, |old| old.write);
             self.versions.entry(version.dot).or_insert_with(|| LedgerVersion {
+                write,
                 version: (*version).clone(),
                 born: moment,
                 base: base.clone(),
@@ -116,7 +136,9 @@ impl KeyLedger {
                 may_be_lost: false,
             });
         }
-        new.into_iter().find(|version| disk.replaced.contains(&name(version))).map(|version| version.dot)
+        new.into_iter()
+            .find(|version| disk.replaced.contains(&self.versions[&version.dot].write))
+            .map(|version| version.dot)
     }
 
     /// A record is corrupt. Its node can get versions back from `peers`.

@@ -33,7 +33,7 @@ pub(crate) fn take_table(counts: &mut BTreeMap<String, u64>) -> String {
         let Some(kind) = name.strip_prefix(JUDGED).or(name.strip_prefix(EXCUSED)) else { return true };
         let is_answer = ANSWERS.contains(&kind);
         for row in [kind].into_iter().chain(is_answer.then_some("all_answers")) {
-            let (judged, all) = rows.entry((!is_answer, row.to_owned())).or_default();
+            let (judged, all) = rows.entry((!ANSWERS.contains(&row), row.to_owned())).or_default();
             *judged += if name.starts_with(JUDGED) { *count } else { 0 };
             *all += *count;
         }

@@ -92,7 +92,9 @@ impl Referee {
         let mut backlog = Vec::new();
         for (key, ledger) in &mut self.keys {
             let is_unplaced = rules.number_of_key(key.as_bytes()).is_none();
-            let is_served = disk.replica(rules.partition_of(key.as_bytes())).is_some_and(|it| it.is_serving);
+            let is_served = disk
+                .replica(rules.partition_of(key.as_bytes()))
+                .is_some_and(|it| it.is_serving && !it.records.seen.is_empty());
             for (peer, _) in
                 self.processes.iter().filter(|(_, peer)| peer.rules == rules && (is_unplaced || is_served))
             {

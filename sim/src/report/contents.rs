@@ -23,6 +23,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::SharedDigest(_)
         | Message::PartitionDigests(_)
         | Message::PartitionChanged
+        | Message::RetiredRanges(_)
+        | Message::VoteCount(_)
         | Message::Ping(_)
         | Message::Pong(_)
         | Message::Durable(_)

@@ -14,7 +14,8 @@ const CAUSE_LINES_MAX: usize = 3;
 /// A clock is wrong if it differs from true time by this many milliseconds.
 const CLOCK_ERROR_MIN: u64 = 200;
 /// Log events that can remove versions or members, by the beginnings of their names. Each list is one kind of cause.
-const CAUSES: [&[&str]; 3] = [
+const CAUSES: [&[&str]; 4] = [
+    &["collision-vote"],
     &["resync", "member-left", "member-forgotten", "replica-dropped", "bootstrap-started", "record-corrupt"],
     &["disk: wipe", "disk: restore", "disk: clone", "disk: rot"],
     &["garbage-collected", "history-truncated"],

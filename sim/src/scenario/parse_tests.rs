@@ -163,7 +163,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s  krash c",
         expect![[r#"
-            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, crash, restart, pause, resume, wipe, backup, restore, clone, join, leave, remove, partition, isolate, cut, heal, clog, unclog, slow, corrupt, downgrade, upgrade, configure, place, label, capacity, import-sparse, copy, skew, jump, freeze, thaw, set, stop
+            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, crash, restart, pause, resume, wipe, backup, restore, clone, join, leave, remove, partition, isolate, cut, heal, clog, unclog, slow, corrupt, mode, downgrade, upgrade, configure, place, label, capacity, import-sparse, copy, skew, jump, freeze, thaw, set, stop
               3 |   - 5s  krash c
                 |         ^
         "#]],

@@ -137,7 +137,7 @@ impl Harness {
         let now = self.now(node, at);
         let process = self.calls.processes.get_mut(&node).expect("it was just there");
         let envelopes = catch_panic(|| process.run_round(now));
-        process.reader.set(None);
+        // The reader stays: a transaction uses it later, in the turn of its node.
         match envelopes {
             Ok(envelopes) => envelopes.into_iter().for_each(|envelope| self.pass_request(at, node, envelope)),
             Err(panic) => return self.node_failed(at, node, panic),
