@@ -399,6 +399,7 @@ impl Harness {
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
         self.oracle.left(&self.nodes[node].name);
+        self.referee.lock().upset();
         self.trace.record(at, Some(node), &TraceEvent::Left);
         self.lose_requests(at, node);
     }
