@@ -1,7 +1,7 @@
 about: >
   a and b lose their disks, and only the slow c has t/5. b has not heard what c has, so it must not found the quorum: a would
   end its copy with the data of b. Found by seed 18700977 of random-dense.
-seed: 1
+seed: 3
 
 cluster:
   nodes: [a, b, c]

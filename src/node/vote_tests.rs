@@ -136,10 +136,12 @@ fn another_voter_asks_only_if_no_result_arrives() {
               event collision: k: 0000000000000063:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: durable b1
             b: ask 8 k b1 d1
-              send b: answer
+              send b: answer c1
             b: ask 9 l b1 c1
               send b: answer
             after 5s
+              5328 send b: ask k b1 c1
+              5328 send c: ask k b1 c1
             c: push k=green @1000.1.c2 joined 3000 votes 2 for c1
               send c: durable c2
             after 20s

@@ -195,7 +195,7 @@ pub fn member() -> impl Strategy<Value = Member> {
 
 /// Any message.
 pub fn message() -> impl Strategy<Value = Message> {
-    prop_oneof![7 => membership_message(), 6 => stream_message(), 15 => other_message()]
+    prop_oneof![7 => membership_message(), 6 => stream_message(), 3 => vote_message(), 14 => other_message()]
 }
 
 fn membership_message() -> impl Strategy<Value = Message> {
@@ -248,9 +248,7 @@ fn stream_message() -> impl Strategy<Value = Message> {
     ]
 }
 
-/// A message of a vote, a handshake, a sync session, a read or a resync.
-fn other_message() -> impl Strategy<Value = Message> {
-    let entries = || vec(entry(), 0..4);
+fn vote_message() -> impl Strategy<Value = Message> {
     prop_oneof![
         (0_u64..3, key(), [dot(), dot()]).prop_map(|(poll, key, pair)| Message::VoteRequest(VoteRequest {
             poll,
@@ -258,6 +256,16 @@ fn other_message() -> impl Strategy<Value = Message> {
             pair
         })),
         (0_u64..3, option::of(dot())).prop_map(|(poll, first)| Message::VoteReply(VoteReply { poll, first })),
+        (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(
+            VoteCount { key: one.key, winner: one.version, loser: other.version, is_tie }
+        ))),
+    ]
+}
+
+/// A message of a handshake, a sync session, a read or a resync.
+fn other_message() -> impl Strategy<Value = Message> {
+    let entries = || vec(entry(), 0..4);
+    prop_oneof![
         meet(),
         (0_u64..3, which(), vec(any::<u64>(), 0..3), any::<u8>()).prop_map(
             |(handshake_id, which, digests, first)| Message::DotsRequest(DotsRequest {
@@ -308,9 +316,6 @@ fn other_message() -> impl Strategy<Value = Message> {
                 ranges,
             })
         }),
-        (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(
-            VoteCount { key: one.key, winner: one.version, loser: other.version, is_tie }
-        ))),
         (0_u64..3, 0_u64..3, option::of(any::<u16>())).prop_map(|(handshake_id, nonce, after)| {
             Message::GcWatermarksRequest(GcWatermarksRequest { handshake_id, nonce, after })
         }),

@@ -208,14 +208,11 @@ impl fmt::Display for Step {
                     (None, _) => write!(f, "expire {node} {key} never"),
                 }
             }
-            Step::Get { node, key, asked } => {
-                write!(f, "get {node} {}", show_key(key))?;
-                match asked {
-                    Ack::Local => Ok(()),
-                    Ack::Nodes(nodes) => write!(f, " read={nodes}"),
-                    Ack::Majority => f.write_str(" read=majority"),
-                }
-            }
+            Step::Get { node, key, asked } => match asked {
+                Ack::Local => write!(f, "get {node} {}", show_key(key)),
+                Ack::Nodes(nodes) => write!(f, "get {node} {} read={nodes}", show_key(key)),
+                Ack::Majority => write!(f, "get {node} {} read=majority", show_key(key)),
+            },
             Step::Call { node, call } => write!(f, "{} {node}{call}", call.kind.verb()),
             Step::Expect(expectation) => write!(f, "expect {expectation}"),
             Step::Crash { node, boundary: Boundary::BetweenTurns } => write!(f, "crash {node}"),
