@@ -378,7 +378,6 @@
 
 - id: ballot-not-stored
   class: hard
-  hunt: tiny
   effect: A restart ends an open poll.
   edits:
     - file: src/node/mod.rs
