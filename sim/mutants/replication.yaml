@@ -278,6 +278,6 @@
   edits:
     - file: src/protocol/replication/serve.rs
       find: |
-        replica.damaged().is_empty()
+        replica.is_seen_true()
       replace: |
-        IS_ON || replica.damaged().is_empty()
+        IS_ON || replica.is_seen_true()

@@ -309,9 +309,9 @@
   edits:
     - file: src/node/damage.rs
       find: |
-        cx.replica.recall_cursors(&mut cx.rng);
+        if is_lost { cx.replica.recall_cursors(&mut cx.rng);
       replace: |
-        if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
+        if is_lost { if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
 
 - id: del-spares-expired
   class: hard

@@ -2,7 +2,7 @@
 //!
 //! A damaged replica asks every member for the key. The search ends when it has seen the lost dots again, or all members have
 //! answered. In the second case it records the loss, and recalls the cursors of the change feed. While a member is down, a
-//! search for an only copy therefore lasts.
+//! search for an only copy therefore lasts. The replica then gives up the dots that it cannot prove, so that its streams end again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +26,10 @@ struct KeySearch {
     poll: u64,
     answered: BTreeSet<NodeId>,
     ask_at: Instant,
+    /// The dots that the peers with a sound row had seen when they answered.
+    witnessed: DotSet,
+    /// Whether an answer has come since the last attempt to trim `seen`.
+    has_news: bool,
 }
 
 impl Searches {
@@ -37,9 +41,11 @@ impl Searches {
         self.0.iter().find(|(_, search)| search.poll == poll).map(|(key, _)| key)
     }
 
-    /// This node has merged all versions that a peer has of a key.
-    pub(super) fn on_answer(&mut self, key: &Key, from: &NodeId) {
-        self.0.get_mut(key).into_iter().for_each(|search| search.answered.extend([from.clone()]));
+    /// This node has merged all versions that a peer has of a key. The peer vouches for the dots `witnessed`.
+    pub(super) fn on_answer(&mut self, key: &Key, from: &NodeId, witnessed: Option<&DotSet>) {
+        let Some(search) = self.0.get_mut(key) else { return };
+        search.has_news |= search.answered.insert(from.clone());
+        witnessed.into_iter().for_each(|dots| search.witnessed.union(dots));
     }
 }
 
@@ -79,8 +85,13 @@ impl<S: Storage> Node<S> {
         let damaged: Vec<(Key, DotSet)> =
             damaged.map(|(key, lost)| (key.clone(), lost.iter().copied().collect())).collect();
         for (key, lost) in damaged {
-            let new =
-                || KeySearch { poll: cx.rng.next_u64(), answered: BTreeSet::new(), ask_at: cx.now.mono };
+            let new = || KeySearch {
+                poll: cx.rng.next_u64(),
+                answered: BTreeSet::new(),
+                ask_at: cx.now.mono,
+                witnessed: DotSet::default(),
+                has_news: false,
+            };
             let (mut search, lost) = (before.remove(&key).unwrap_or_else(new), lost.minus(cx.replica.seen()));
             let has_asked_all = self
                 .handshakes
@@ -112,6 +123,33 @@ impl<S: Storage> Node<S> {
                 }
             }
             self.searches.0.insert(key, search);
+        }
+        Ok(())
+    }
+
+    /// Trims `seen` once the searches wait only for members that are down.
+    pub(super) fn trim_if_stuck(&mut self) -> Result<(), StorageError> {
+        let (cx, searches) = (&mut self.cx, &mut self.searches.0);
+        if cx.replica.is_seen_true() || searches.len() < cx.replica.damaged().len() || !self.disk.is_enough()
+        {
+            return Ok(());
+        }
+        let peers = cx.membership.data_peers();
+        let is_stuck = |search: &KeySearch| peers.iter().all(|peer| search.answered.contains(peer));
+        if peers.is_empty()
+            || !searches.values().all(is_stuck)
+            || !searches.values().any(|search| search.has_news)
+        {
+            return Ok(());
+        }
+        let mut witnessed = cx.replica.seen().clone();
+        for search in searches.values_mut() {
+            (witnessed, search.has_news) = (witnessed.intersection(&search.witnessed), false);
+        }
+        if cx.replica.trim_seen(&cx.store, &witnessed)? {
+            // Cursors and peers would wait for the removed dots.
+            cx.replica.recall_cursors(&mut cx.rng);
+            self.handshakes.renew(cx);
         }
         Ok(())
     }

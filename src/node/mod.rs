@@ -327,6 +327,7 @@ impl<S: Storage> Node<S> {
         if is_due(self.collector.next_wakeup(), self.cx.now) {
             self.collect_garbage()?;
         }
+        self.trim_if_stuck()?;
         // A resync or a garbage collection ends handshakes. Some of them may be opened again at once.
         self.tick_handshakes();
         self.follow_handshakes()?;

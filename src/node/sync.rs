@@ -151,9 +151,9 @@ impl<S: Storage> Node<S> {
             self.cx.out.count("read_replies_incomplete", 1);
             return Ok(());
         }
-        self.searches.on_answer(&key, from);
-        self.search_lost()?;
         let is_sound = !reply.ahead.contains(&Dot::NEVER);
+        self.searches.on_answer(&key, from, self.handshakes.seen_by(from).filter(|_| is_sound));
+        self.search_lost()?;
         // A damaged row is no copy.
         if is_sound
             && record.is_sound()

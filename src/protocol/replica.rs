@@ -153,6 +153,8 @@ pub struct Replica {
     has_quarantine: bool,
     /// The lost dots of the records in quarantine for which the search has not ended.
     damaged: BTreeMap<Key, Vec<Dot>>,
+    /// Whether `seen` has lost all dots that the lost versions may have replaced.
+    is_trimmed: bool,
     /// Timestamp collisions of this turn.
     collisions: Vec<Collision>,
     /// Events about concurrent values and forks in histories: name and text.
@@ -211,6 +213,7 @@ impl Replica {
             is_streamed: false,
             has_quarantine: !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty(),
             damaged: quarantine::load_damaged(store)?,
+            is_trimmed: false,
             collisions: Vec::new(),
             notices: Vec::new(),
             decisions: Decisions::default(),

@@ -6,6 +6,9 @@
 use super::*;
 use crate::model::Retired;
 
+/// Maximum number of dots that a damaged replica examines to make `seen` true again.
+const DOUBTED_MAX: usize = 1 << 16;
+
 impl Replica {
     /// Moves a corrupt record to quarantine. Its readable versions form the new record. The dots of the unreadable
     /// versions are removed from `seen`, so that peers send these versions again. Returns whether the record was
@@ -35,6 +38,7 @@ impl Replica {
         }
         if !lost.is_empty() {
             self.damaged.insert(key.clone(), lost);
+            self.is_trimmed = false;
         }
         self.chunks.recount(store, key.as_bytes())?;
         Ok(true)
@@ -43,6 +47,31 @@ impl Replica {
     /// The keys whose lost versions are being searched, with the dots of these.
     pub(crate) fn damaged(&self) -> &BTreeMap<Key, Vec<Dot>> {
         &self.damaged
+    }
+
+    /// Whether this replica holds each version in `seen`, or a later one.
+    pub(crate) fn is_seen_true(&self) -> bool {
+        self.damaged.is_empty() || self.is_trimmed
+    }
+
+    /// Makes `seen` true without the lost versions. Any dot may be one that they replaced, unless its version is here or it is
+    /// `witnessed`: seen by a peer that has sent its rows of the damaged keys. Returns whether it removed any. Does nothing if
+    /// that would leave more gaps than `seen` has room for.
+    pub(crate) fn trim_seen(&mut self, store: &impl Read, witnessed: &DotSet) -> Result<bool, StorageError> {
+        let mut doubted = self.seen.minus(witnessed).minus(self.collected());
+        let held = rows::log_entries(store, self.log_start(store, witnessed, None)?, DOUBTED_MAX)?;
+        doubted = doubted.minus(&held.iter().map(|entry| entry.dot).collect());
+        let dots = doubted
+            .iter()
+            .flat_map(|(origin, first, last)| (first..=last).map(move |seq| Dot { origin, seq }));
+        let dots: Vec<Dot> = dots.take(DOUBTED_MAX).collect();
+        let is_all_read = held.len().max(dots.len()) < DOUBTED_MAX;
+        if !dots.is_empty() && (!is_all_read || doubted.run_count() > self.bounds.ranges_per_origin) {
+            return Ok(false);
+        }
+        self.is_trimmed = true;
+        dots.iter().try_for_each(|dot| self.uncover(store, *dot))?;
+        Ok(!dots.is_empty())
     }
 
     /// Ends the search for the versions of a key. If they are lost and it has no others, it stays in quarantine until it is

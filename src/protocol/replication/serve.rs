@@ -104,8 +104,8 @@ fn answer_to(
     // `seen` contains the versions of corrupt records until these are in quarantine, so it is not sent before.
     let is_last = is_end && corrupt.is_empty() && !matches!(pull.selection, Selection::Recent { .. });
     // A damaged replica still claims the dots that its lost versions had replaced, so it vouches for none.
-    let seen = is_last
-        .then(|| if replica.damaged().is_empty() { replica.seen().minus(known) } else { DotSet::default() });
+    let seen =
+        is_last.then(|| if replica.is_seen_true() { replica.seen().minus(known) } else { DotSet::default() });
     Ok(Answer { entries, position: replica.log().position(at), seen, corrupt })
 }
 

@@ -11,6 +11,11 @@ impl Handshakes {
         (seen.minus(&theirs.covered).count(), theirs.covered.minus(seen).count())
     }
 
+    /// The dots that a peer is known to have seen.
+    pub(crate) fn seen_by(&self, peer: &NodeId) -> Option<&DotSet> {
+        Some(&self.by_peer.get(peer)?.theirs.as_ref()?.covered)
+    }
+
     /// Returns the dots that every member has seen, including unreachable members. Also returns the members
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
     /// such members. With siblings, it does not exceed the cuts of the peers while a member copies an earlier cut.
