@@ -125,9 +125,9 @@
   edits:
     - file: src/protocol/membership/gossip.rs
       find: |
-        if is_quiet && self.peers.contains_key(from) {
+        if is_quiet && is_next_door && self.peers.contains_key(from) {
       replace: |
-        if is_quiet && self.peers.contains_key(from) && !IS_ON {
+        if is_quiet && is_next_door && self.peers.contains_key(from) && !IS_ON {
 
 - id: unwatched
   class: medium

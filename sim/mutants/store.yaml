@@ -309,7 +309,8 @@
   edits:
     - file: src/node/damage.rs
       find: |
-        if is_lost { cx.replica.recall_cursors(&mut cx.rng);
+        if is_lost {
+                            cx.replica.recall_cursors(&mut cx.rng);
       replace: |
         if is_lost { if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
 

@@ -299,6 +299,8 @@ impl Oracle {
             | Message::PartitionChanged
             | Message::RetiredRanges(_)
             | Message::VoteCount(_)
+            | Message::Renewal(_)
+            | Message::DurableRequest(_)
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_)
             | Message::NoticeBatch(_)

@@ -14,6 +14,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::time::{sleep, timeout};
 
+use super::links::LinkDocument;
 use super::media::{json, whole_body};
 use super::params::Params;
 use super::problem::{Code, Problem};
@@ -65,13 +66,20 @@ pub struct MemberDocument {
     /// The commit of that release, or `unknown`.
     #[serde(skip_serializing_if = "Option::is_none")]
     commit: Option<String>,
+    /// Missing while there is no path to it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    link: Option<LinkDocument>,
 }
 
 /// `GET /members/`
 pub async fn members(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     Params::parse(request.uri().query(), &[])?;
-    let members: Vec<MemberDocument> =
-        state.members().await?.into_iter().map(|view| MemberDocument::of(view, &state)).collect();
+    let peers = state.status().await?.peers;
+    let document = |view: MemberView| {
+        let link = peers.iter().find(|peer| peer.id == view.member.id).and_then(|peer| peer.link.as_ref());
+        MemberDocument { link: link.map(LinkDocument::of), ..MemberDocument::of(view, &state) }
+    };
+    let members: Vec<MemberDocument> = state.members().await?.into_iter().map(document).collect();
     Ok(json(&old_names::http::with_fields(old_names::http::MEMBERS, &members)))
 }
 
@@ -96,6 +104,7 @@ impl MemberDocument {
             protocol: member.protocol,
             version,
             commit,
+            link: None,
         }
     }
 }

@@ -26,6 +26,7 @@ mod history;
 mod idempotency;
 mod kv;
 mod level;
+mod links;
 mod lines;
 mod list;
 mod media;

@@ -173,6 +173,7 @@ fn register_gauge(registry: &mut Registry, name: &'static str, help: &str, value
 }
 
 fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberView]) {
+    super::links::register_links(registry, &status.peers);
     let [lag, behind]: [Family<PeerLabel, Gauge>; 2] = Default::default();
     let age: Family<PeerLabel, Gauge<f64, std::sync::atomic::AtomicU64>> = Family::default();
     for peer in &status.peers {

@@ -11,6 +11,8 @@ use crate::store::SharedSettings;
 
 /// Time for which two members may differ before that needs attention. Normally, members exchange writes much faster.
 const DIVERGENCE_MAX: Duration = Duration::from_secs(15);
+/// A transfer without progress for longer is a problem.
+const STALL_MAX: Duration = Duration::from_secs(60);
 
 /// How well the cluster works.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, JsonSchema, Serialize)]
@@ -163,6 +165,13 @@ impl Findings {
             return self.note(HealthLevel::Degraded, text);
         }
         let Some(peer) = status.peers.iter().find(|peer| peer.id == *id) else { return };
+        if let Some(link) = peer.link.as_ref().filter(|link| link.stalled > STALL_MAX) {
+            let (span, bytes) = (span_text(link.stalled), link.backlog);
+            let text = format!(
+                "the transfer with {id} has not moved for {span}, with {bytes} bytes left; check its link"
+            );
+            return self.note(HealthLevel::Degraded, text);
+        }
         let divergent = Duration::from_millis(peer.divergent_ms);
         if !peer.in_step && divergent > DIVERGENCE_MAX {
             let text = format!(

@@ -32,6 +32,7 @@ fn peer(name: &str, divergent_ms: u64) -> PeerStatus {
         lag: 0,
         behind: divergent_ms / 1000,
         divergent_ms,
+        link: None,
         in_session: false,
         last_session: None,
     }
@@ -133,4 +134,18 @@ fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
     assert_eq!((alone.level, alone.text.as_str()), (HealthLevel::Healthy, "healthy: a single node"));
     assert_eq!(lost.level, HealthLevel::Degraded);
     assert_eq!(lost.problems, ["cannot reach seed node b:1: connection refused"]);
+}
+
+#[test]
+fn a_transfer_without_progress_is_a_problem() {
+    let after = |seconds| {
+        let link = crate::model::LinkStatus {
+            backlog: 7,
+            stalled: Duration::from_secs(seconds),
+            ..Default::default()
+        };
+        verdict([(MemberState::Alive, 0); 2], |status| status.peers[0].link = Some(link))
+    };
+    assert!(after(59).starts_with("healthy"));
+    assert!(after(61).contains("the transfer with b has not moved for 61 s, with 7 bytes left"));
 }

@@ -44,7 +44,14 @@ pub fn explain(client: &HttpClient, output: OutputFormat, key: &Key) -> Result<(
 /// One row per version that a member has, or one row that says `nothing`.
 fn versions_of(client: &HttpClient, member: &Json, key: &Key) -> Result<Vec<Json>, CliFailure> {
     let id = text(member, "id");
-    let mut versions = export_of(&client.at(&text(member, "address"))?, key)?;
+    let (address, client) = (text(member, "address"), client.at(&text(member, "address"))?);
+    // The private address of a site may lead to another node here.
+    let status: Json = serde_json::from_slice(&client.read("/status", &[])?).map_err(not_understood)?;
+    let found = text(&status["node"], "id");
+    if found != id {
+        return Ok(vec![json!({ "member": id, "holds": format!("unknown: {address} belongs to {found}") })]);
+    }
+    let mut versions = export_of(&client, key)?;
     if versions.is_empty() {
         return Ok(vec![json!({ "member": id, "holds": "nothing" })]);
     }

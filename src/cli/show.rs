@@ -32,16 +32,31 @@ pub fn show(
 pub fn members_table(members: &Json) -> Result<(), CliFailure> {
     let rows = members.as_array().ok_or_else(|| ClientError::Answer("expected a list of members".into()))?;
     print_table(
-        &["ID", "ADDRESS", "STATE", "MODE", "JOINED", "LAST SEEN", "VERSION", "COMMIT"],
+        &["ID", "ADDRESS", "STATE", "MODE", "JOINED", "LAST SEEN", "VERSION", "COMMIT", "LINK"],
         rows,
         |row| {
             let time = |name| time_text(row.get(name).and_then(Json::as_u64));
             let mut cells = ["id", "address", "state", "mode"].map(|name| text(row, name)).to_vec();
             cells.extend([time("joined_timestamp"), time("last_seen")]);
             cells.extend(["version", "commit"].map(|name| row[name].as_str().unwrap_or("-").to_owned()));
+            cells.push(row.get("link").map_or_else(|| "-".to_owned(), link_text));
             cells
         },
     )
+}
+
+/// Such as `via hub, 700 ms, 128 kbit/s, 320 kB queued, 20 s left`.
+fn link_text(link: &Json) -> String {
+    let number = |name: &str| link[name].as_u64();
+    let queued = number("backlog_bytes").filter(|bytes| *bytes >= 1000);
+    let parts = [
+        Some(link["via"].as_str().map_or_else(|| "direct".to_owned(), |relay| format!("via {relay}"))),
+        number("round_trip_ms").map(|millis| format!("{millis} ms")),
+        number("bytes_per_second").map(|rate| format!("{} kbit/s", rate / 125)),
+        queued.map(|bytes| format!("{} kB queued", bytes / 1000)),
+        queued.and(number("seconds_left")).map(|seconds| format!("{seconds} s left")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
 }
 
 /// Prints one row per partition.

@@ -12,6 +12,7 @@ use crate::model::{Address, ClusterLevel, Labels, Mode, NodeId, Placement, Polic
 use crate::node::Settings;
 use crate::node::settings::{CollisionRule, Timing};
 use crate::partitioned::PlacementSettings;
+use crate::protocol::link::{can_be_dialled, no_address};
 
 /// The checked configuration of a node. Each field is a key of the file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -30,6 +31,7 @@ pub struct Config {
     pub cluster_secret_file: Option<PathBuf>,
     pub insecure_peers: bool,
     pub peer_compression: bool,
+    pub(crate) metered: bool,
     pub max_cluster_level: Option<ClusterLevel>,
     pub tokens_file: Option<PathBuf>,
     pub insecure_clients: bool,
@@ -150,7 +152,12 @@ impl Config {
     /// Settings that are valid but risky.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
-        if self.bind_address.is_unspecified() && !self.sources.contains_key("advertise_address") {
+        if !can_be_dialled(&self.advertise_address) {
+            warnings.push(
+                "this node only dials out; set advertise_address if other nodes should connect to it"
+                    .to_owned(),
+            );
+        } else if self.bind_address.is_unspecified() && !self.sources.contains_key("advertise_address") {
             warnings.push(format!(
                 "bind_address is {}, but peers get the address {}; set advertise_address so that other hosts can join",
                 self.bind_address, self.advertise_address
@@ -196,6 +203,7 @@ impl ConfigDraft {
             cluster_secret_file: None,
             insecure_peers: false,
             peer_compression: false,
+            metered: false,
             max_cluster_level: None,
             tokens_file: None,
             insecure_clients: false,
@@ -248,7 +256,7 @@ impl ConfigDraft {
         };
         config.advertise_address = match self.advertise_address {
             Some(address) => address,
-            None => own_address(&config)?,
+            None => own_address(&config),
         };
         check(&config)?;
         Ok(config)
@@ -262,19 +270,13 @@ fn host_name() -> Result<NodeId, ConfigError> {
     })
 }
 
-fn own_address(config: &Config) -> Result<Address, ConfigError> {
+fn own_address(config: &Config) -> Address {
     let reachable = match config.bind_address {
         bind if !bind.is_unspecified() => config.listen(),
-        bind if !config.seed_nodes.is_empty() => {
-            return Err(ConfigError::Contradiction(format!(
-                "peers cannot connect to the address {bind} (bind_address); \
-                 set advertise_address, such as 192.168.1.10:{}",
-                config.port
-            )));
-        }
+        _ if !config.seed_nodes.is_empty() => return no_address(&config.node_id, config.port),
         _ => SocketAddr::from((Ipv4Addr::LOCALHOST, config.port)),
     };
-    Ok(Address::new(&reachable.to_string()).expect("a socket address with a port is an address"))
+    Address::new(&reachable.to_string()).expect("a socket address with a port is an address")
 }
 
 fn check(config: &Config) -> Result<(), ConfigError> {

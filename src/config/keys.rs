@@ -152,6 +152,14 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.insecure_peers.to_string()),
     },
     ConfigKey {
+        name: "metered",
+        about: "This site pays for its traffic: it and its peers check on each other rarely [default: false]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.metered = yes),
+        show: |config| Some(config.metered.to_string()),
+    },
+    ConfigKey {
         name: "peer_compression",
         about: "Compress all messages to peers with zstd, not only streams; useful on slow or metered networks [default: false]",
         list: false,

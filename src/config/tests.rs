@@ -315,9 +315,15 @@ fn contradicting_intervals_are_refused_with_their_sources() {
 }
 
 #[test]
-fn a_node_that_listens_on_all_interfaces_and_joins_needs_an_advertised_address() {
-    let error = load("bind_address: 0.0.0.0\nseed_nodes: [127.0.0.1:8081]\n", &[], &[]).unwrap_err();
-    assert!(error.contains("set advertise_address"), "{error}");
+fn a_node_that_listens_on_all_interfaces_and_joins_only_dials_out() {
+    let config = load(
+        "node_id: a\nbind_address: 0.0.0.0\ninsecure_clients: true\nseed_nodes: [127.0.0.1:8081]\n",
+        &[],
+        &[],
+    )
+    .unwrap();
+    assert_eq!(config.advertise_address.as_str(), "a.invalid:8080");
+    assert!(config.warnings()[0].contains("set advertise_address"));
 
     let config = load("bind_address: '::'\ninsecure_clients: true\n", &[], &[]).unwrap();
     assert_eq!(config.advertise_address.as_str(), "127.0.0.1:8080");

@@ -13,8 +13,9 @@ use reknit_actor::parts::{self, Emitted, Turns};
 use tokio::sync::mpsc;
 
 use super::{Clock, LoopEnd, Network, RequestEnvelope};
-use crate::model::{Instant, NodeId, Now, Reply, Request, RequestId};
+use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
 use crate::node::{Event, Input, Level, Output, StateMachine};
+use crate::protocol::link::{LinkFrame, Notary, Switch};
 use crate::protocol::wire::codec::{self, Assembler, WireError};
 use crate::storage::StorageError;
 
@@ -39,6 +40,14 @@ pub trait TurnObserver: Send {
 
     /// The node built a message that the codec refuses. This is a bug.
     fn message_refused(&mut self, _error: &WireError) {}
+
+    /// A message was dropped, because too many wait for its receiver.
+    fn queue_full(&mut self, _to: &Address) {}
+
+    /// The notary for relayed packets, if nodes have certificates.
+    fn notary(&mut self) -> Option<Box<dyn Notary>> {
+        None
+    }
 }
 
 /// An observer that does nothing.
@@ -101,6 +110,9 @@ struct DrivenNode<'a, N> {
     message_number: u64,
     peers: BTreeMap<NodeId, PeerFrames>,
     frames: u64,
+    switch: Option<Switch>,
+    /// The frames of this turn that are for the switch.
+    packets: Vec<(NodeId, Bytes)>,
 }
 
 #[derive(Default)]
@@ -112,7 +124,51 @@ struct PeerFrames {
 
 impl<'a, N: StateMachine> DrivenNode<'a, N> {
     fn new(node: &'a mut N, observer: &'a mut dyn TurnObserver) -> Self {
-        DrivenNode { message_number: node.draw(), node, observer, peers: BTreeMap::new(), frames: 0 }
+        let (message_number, switch) =
+            (node.draw(), node.switch().map(|it| it.with_notary(observer.notary())));
+        DrivenNode {
+            message_number,
+            node,
+            observer,
+            peers: BTreeMap::new(),
+            frames: 0,
+            switch,
+            packets: Vec::new(),
+        }
+    }
+
+    /// Adds the messages from pipes to the inputs, before the requests, and shows the links to the node.
+    fn run_switch(&mut self, now: Now, inputs: &mut Vec<Input>) {
+        let Some(mut switch) = self.switch.take() else { return };
+        let mut messages = Vec::new();
+        for (from, frame) in std::mem::take(&mut self.packets) {
+            match switch.receive(now.mono, &from, frame) {
+                Ok(more) => messages.extend(more),
+                Err(error) => self.report_invalid_frame(&from, &error),
+            }
+        }
+        let requests = inputs.partition_point(|input| !matches!(input, Input::Request { .. }));
+        if inputs[requests..]
+            .iter()
+            .any(|input| matches!(input, Input::Request { request: Request::Drain, .. }))
+        {
+            switch.drain();
+        }
+        inputs.splice(
+            requests..requests,
+            messages.into_iter().map(|(from, message)| Input::Message { from, message }),
+        );
+        self.node.set_links(switch.view(now.mono));
+        self.switch = Some(switch);
+    }
+
+    fn send(&mut self, to: &Address, frames: Vec<Bytes>, network: &mut dyn Network) {
+        let Some(switch) = &mut self.switch else {
+            return frames.into_iter().for_each(|frame| network.send(to, frame));
+        };
+        if !switch.send(to, frames) {
+            self.observer.queue_full(to);
+        }
     }
 
     fn peer(&mut self, id: &NodeId) -> &mut PeerFrames {
@@ -162,6 +218,11 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
     }
 
     fn receive(&mut self, from: NodeId, frame: Bytes) -> Option<Input> {
+        if LinkFrame::of(&frame).is_some() && self.switch.is_some() {
+            self.packets.push((from, frame));
+            return None;
+        }
+        self.switch.iter_mut().for_each(|switch| switch.on_bare(&from));
         match self.peer(&from).assembler.push(frame) {
             Ok(message) => message.map(|message| Input::Message { from, message }),
             Err(error) => {
@@ -171,7 +232,8 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
         }
     }
 
-    fn turn(&mut self, now: Now, inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
+    fn turn(&mut self, now: Now, mut inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
+        self.run_switch(now, &mut inputs);
         self.observer.turn(now, &inputs);
         let flushed = turn(self.node, now, inputs)?;
         debug_assert!(
@@ -190,7 +252,7 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
             Output::Send { to, message } => {
                 self.message_number = self.message_number.wrapping_add(1);
                 match codec::encode(&message, self.message_number) {
-                    Ok(frames) => frames.into_iter().for_each(|frame| network.send(&to, frame)),
+                    Ok(frames) => self.send(&to, frames, network),
                     Err(error) => {
                         self.observer.message_refused(&error);
                         tracing::error!(node = %self.node.id(), %to, event = "message-not-sent", "{error}");
@@ -199,13 +261,21 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
             }
             Output::Reply { id, reply } => return Emitted::Reply(id, reply),
             Output::Event(event) => log(self.node.id(), &event),
-            Output::Stop => return Emitted::Stop,
+            Output::Stop => {
+                self.switch.iter_mut().for_each(Switch::drain);
+                return Emitted::Stop;
+            }
         }
         Emitted::Done
     }
 
+    fn after_outputs(&mut self, clock: &dyn Clock, network: &mut dyn Network) {
+        let frames = self.switch.iter_mut().flat_map(|switch| switch.finish(clock.now().mono));
+        frames.for_each(|(to, frame)| network.send(&to, frame));
+    }
+
     fn next_wakeup(&self) -> Option<Instant> {
-        self.node.next_wakeup()
+        self.node.next_wakeup().into_iter().chain(self.switch.as_ref().and_then(Switch::next_wakeup)).min()
     }
 }
 

@@ -53,7 +53,7 @@ pub use request::{
     RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
 pub use row::Row;
-pub use status::{LimitUse, MemberView, PeerStatus, Status, SyncReport};
+pub use status::{LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
 pub use version::{Entry, Version, VersionId};

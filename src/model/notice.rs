@@ -32,6 +32,8 @@ pub enum Notice {
         /// Channels or patterns with their numbers of subscribers; `None` if they do not fit into a notice.
         counts: Option<Vec<(Bytes, u64)>>,
     },
+    /// The last notice of the process with this boot count, which the node fills in. From cluster level 5 on.
+    Farewell(u64),
 }
 
 /// A selection of subscriptions.
@@ -55,7 +57,7 @@ impl Notice {
                 names.iter().map(|name| name.len() + 16).sum()
             }
             Notice::Question { query: TopicQuery::Matching(pattern), .. } => pattern.len(),
-            Notice::Question { query: TopicQuery::Patterns, .. } => 0,
+            Notice::Question { query: TopicQuery::Patterns, .. } | Notice::Farewell(_) => 0,
             Notice::Answer { counts, .. } => counts.iter().flatten().map(|(name, _)| name.len() + 16).sum(),
         }
     }

@@ -12,15 +12,18 @@ pub(crate) const RELEASE_TEXT: &str = concat!(env!("CARGO_PKG_VERSION"), " (", e
 pub(crate) struct Release {
     pub version: String,
     pub commit: String,
+    /// Whether the node knows the frames of the link layer.
+    #[serde(default)]
+    pub links: bool,
 }
 
 impl Release {
     pub fn own() -> Release {
-        Release { version: env!("CARGO_PKG_VERSION").into(), commit: COMMIT.into() }
+        Release { version: env!("CARGO_PKG_VERSION").into(), commit: COMMIT.into(), links: true }
     }
 
     /// The release of a node that names none.
     pub fn unnamed() -> Release {
-        Release { version: "0.1.0".into(), commit: "unknown".into() }
+        Release { version: "0.1.0".into(), commit: "unknown".into(), links: false }
     }
 }

@@ -1,5 +1,7 @@
 //! The reports of a node about itself and its peers.
 
+use std::time::Duration;
+
 use super::key::Key;
 use super::member::{Member, NodeId};
 use super::time::{Stamp, WallTime};
@@ -91,6 +93,23 @@ pub struct PeerStatus {
     pub in_session: bool,
     /// The result of the last session, and how many milliseconds ago it ended.
     pub last_session: Option<(u64, SyncReport)>,
+    /// The path to the peer, if there is one.
+    pub link: Option<LinkStatus>,
+}
+
+/// The path to a peer, and the transfer on it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct LinkStatus {
+    /// The first relay; `None` for a direct link.
+    pub via: Option<NodeId>,
+    /// The round trip without queues.
+    pub round_trip: Option<Duration>,
+    /// Bytes per second during the last backlog.
+    pub rate: Option<u64>,
+    /// The bytes that are queued in both directions.
+    pub backlog: u64,
+    /// The time for which the backlog has not moved.
+    pub stalled: Duration,
 }
 
 /// How much of a limit is used.

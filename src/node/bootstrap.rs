@@ -11,6 +11,7 @@ use super::Node;
 use crate::model::{ClusterLevel, Instant, MemberState, Mode, NodeId, QuorumState};
 use crate::protocol::completeness::{Completeness, ReplicaEvent, Testimony};
 use crate::protocol::outbox::Level;
+use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::pull::{Filling, Progress};
 use crate::storage::{Storage, StorageError};
 
@@ -102,7 +103,7 @@ impl<S: Storage> Node<S> {
             return;
         }
         let (before, cx) = (std::mem::replace(&mut work.progress, self.pulls.progress()), &mut self.cx);
-        if work.progress.moved > before.moved {
+        if work.progress.moved > before.moved || self.pulls.has_backlog(&cx.out.links) {
             work.stalls_at = Some(cx.now.mono + STALL_MAX);
         }
         if work.stalls_at.take_if(|at| *at <= cx.now.mono).is_some() && self.pulls.may_fill() {
@@ -216,7 +217,8 @@ impl<S: Storage> Node<S> {
         let (age, membership) = (now.since(self.started), &self.cx.membership);
         // The stored member table is old. Members get a moment to show that they are back.
         let is_early = age < self.settings.timing.silence_max;
-        let peers = if is_early { membership.counted() } else { membership.data_peers() };
+        let mut peers = if is_early { membership.counted() } else { membership.data_peers() };
+        peers.retain(|peer| hub_of(&self.cx, peer).is_none());
         if let Some(work) =
             self.catch_up.as_ref().filter(|_| self.cx.replica.state() == Completeness::Copying)
         {

@@ -15,6 +15,7 @@ use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::membership::Copies;
 use crate::protocol::replica::{Change, ClientWrite};
+use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -183,6 +184,9 @@ impl<S: Storage> Node<S> {
         }
         let peers = self.cx.membership.data_peers();
         let members = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
+        for peer in peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 > 0) {
+            self.pushes.ask_for(&mut self.cx, peer, &dots);
+        }
         self.cx.out.reply(id, Reply::Copies { through, members });
     }
 
@@ -415,8 +419,10 @@ impl<S: Storage> Node<S> {
         let view = self.cx.membership.view(Now::default());
         let others = view.iter().map(|view| &view.member).filter(|member| member.id != self.settings.id);
         let peers = others.filter(|member| member.state <= MemberState::Down).map(|member| {
-            let (lag, behind) = self.handshakes.apart(&member.id, self.cx.replica.seen());
-            let (stream, in_step) = self.pulls.status(&member.id);
+            // The hub knows how far the members behind it are.
+            let source = hub_of(&self.cx, &member.id).unwrap_or(&member.id);
+            let (lag, behind) = self.handshakes.apart(source, self.cx.replica.seen());
+            let (stream, in_step) = self.pulls.status(source);
             let (in_session, last) = self.sessions.status(&member.id);
             PeerStatus {
                 id: member.id.clone(),
@@ -425,8 +431,9 @@ impl<S: Storage> Node<S> {
                 seen_hash: self.pulls.digest(&member.id),
                 lag,
                 behind,
-                divergent_ms: millis(self.pulls.divergent_for(self.cx.now, &member.id, lag + behind > 0)),
+                divergent_ms: millis(self.pulls.divergent_for(self.cx.now, source, lag + behind > 0)),
                 in_session,
+                link: self.links().status(&member.id).cloned(),
                 last_session: last
                     .map(|ended| (millis(self.cx.now.mono.since(ended.at)), ended.report.clone())),
             }

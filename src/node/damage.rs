@@ -112,7 +112,8 @@ impl<S: Storage> Node<S> {
                 continue;
             }
             if search.ask_at <= cx.now.mono {
-                search.ask_at = cx.now.mono + self.settings.timing.probe_interval;
+                search.ask_at =
+                    cx.now.mono + self.settings.timing.probe_interval + cx.out.links.patience_with_all();
                 let is_open =
                     |peer: &&NodeId| self.handshakes.is_open(peer) && !search.answered.contains(peer);
                 for peer in cx.membership.reachable().iter().filter(is_open) {

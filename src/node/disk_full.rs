@@ -43,6 +43,7 @@ pub(super) fn needs_space(message: &Message) -> bool {
     matches!(
         message,
         Message::Push(_)
+            | Message::Renewal(_)
             | Message::Step(_)
             | Message::StepEnd(_)
             | Message::RetiredRanges(_)

@@ -98,7 +98,7 @@ impl<S: Storage> Node<S> {
         let patience = match request {
             Request::Read { timeout, .. } => timeout,
             Request::Get { .. } => READ_PATIENCE,
-            _ => self.settings.timing.silence_max,
+            _ => self.settings.timing.silence_max + self.cx.out.links.patience_with_all(),
         };
         self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at: self.cx.now.mono + patience });
         self.gate.next = Some(self.cx.now.mono);

@@ -45,7 +45,7 @@ impl<S: Storage> Node<S> {
         let leaving = self.leaving.get_or_insert_with(|| Leaving {
             asked_by: Vec::new(),
             is_forced: false,
-            at_latest: now.mono + LEAVE_PATIENCE,
+            at_latest: now.mono + LEAVE_PATIENCE + self.cx.out.links.patience_with_all(),
             before,
             question: None,
             next_question: now.mono,

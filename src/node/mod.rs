@@ -40,6 +40,7 @@ use crate::protocol::gc::collector::{self, Collector};
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::resync::Resync;
 use crate::protocol::gc::retirement::Retirement;
+use crate::protocol::link::{LinkView, Linking, Switch};
 use crate::protocol::membership::{Membership, OLD_NAMES_MAX};
 use crate::protocol::outbox::{Action, Outbox};
 pub use crate::protocol::outbox::{Event, Level};
@@ -112,6 +113,15 @@ impl<S: Storage> StateMachine for Node<S> {
         Node::draw(self)
     }
 
+    fn switch(&mut self) -> Option<Switch> {
+        let Settings { id, address, linking, .. } = self.settings.clone();
+        (linking != Linking::Bare).then(|| Switch::new(id, address, linking == Linking::Metered, self.draw()))
+    }
+
+    fn set_links(&mut self, links: LinkView) {
+        self.cx.out.links = links;
+    }
+
     fn prefetch(&self, inputs: &[Input]) {
         let keys = prefetch_puts(inputs);
         if !keys.is_empty() {
@@ -145,6 +155,7 @@ impl<S: Storage> Node<S> {
     pub fn open(mut store: S, settings: Settings, rng: [u8; 32], now: Now) -> Result<Node<S>, StorageError> {
         let mut rng = ChaCha8Rng::from_seed(rng);
         let mut out = Outbox::default();
+        out.links = LinkView::new(settings.linking);
         let format = format::of(&store)?;
         let identity = start_run(&mut store, &settings, format, now, &mut out)?;
         let key = FingerprintKey::new(&settings.cluster_secret);
@@ -252,6 +263,7 @@ impl<S: Storage> Node<S> {
         for (peer, question) in self.pulls.take_answered() {
             self.handshakes.answer_question(&mut self.cx, &peer, question);
         }
+        self.pushes.follow_awaited(self.cx.replica.seen());
         self.pushes.on_persisted(&mut self.cx.out);
         let actions = self.cx.out.take();
         let outputs = actions.into_iter().filter_map(|action| self.output(action)).collect();
@@ -266,6 +278,10 @@ impl<S: Storage> Node<S> {
     /// Draws a random number. Used for names that must differ between runs.
     pub fn draw(&mut self) -> u64 {
         self.cx.rng.next_u64()
+    }
+
+    pub(crate) fn links(&self) -> &LinkView {
+        &self.cx.out.links
     }
 
     /// All counters since the start, by name.
@@ -439,7 +455,7 @@ impl<S: Storage> Node<S> {
     fn output(&self, action: Action) -> Option<Output> {
         Some(match action {
             Action::Send(to, message) => {
-                Output::Send { to: self.cx.membership.address(&to)?.clone(), message }
+                Output::Send { to: self.links().address(self.cx.membership.member(&to)?), message }
             }
             Action::SendTo(to, message) => Output::Send { to, message },
             Action::Reply(id, reply) => Output::Reply { id, reply },

@@ -8,8 +8,8 @@ use crate::model::{ClusterLevel, DotSet, Entry, Member, NodeId, Origin, QuorumSt
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::replica::Merged;
-use crate::protocol::replication::serve;
-use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse};
+use crate::protocol::replication::{hubs, renewals, serve};
+use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse, Renewal};
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
@@ -27,6 +27,8 @@ impl<S: Storage> Node<S> {
             Message::Ping(ping) => self.on_ping(from, ping)?,
             Message::Pong(pong) => self.on_pong(from, pong)?,
             Message::Push(push) => self.on_push(from, &push.entries)?,
+            Message::Renewal(renewal) => self.on_renewal(from, *renewal)?,
+            Message::DurableRequest(dots) => self.on_durable_request(from, dots),
             Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
             Message::Pull(pull) => self.on_pull(from, quorum, &pull)?,
             Message::Step(step) => self.pulls.on_step(cx, from, step)?,
@@ -186,6 +188,14 @@ impl<S: Storage> Node<S> {
         let mut origins: BTreeSet<Origin> = BTreeSet::new();
         let mut theirs = DotSet::default();
         let merged = cx.replica.merge_all(cx.now, &mut cx.store, entries)?;
+        let beyond = hubs::beyond(cx, from);
+        if !beyond.is_empty() {
+            let is_new = |(entry, merged): &(&Entry, &Merged)| {
+                **merged == Merged::Won && cx.replica.seen().contains(entry.version.dot)
+            };
+            let new = entries.iter().zip(&merged).filter(is_new).map(|(entry, _)| entry.clone()).collect();
+            self.pushes.send(cx, &beyond, new);
+        }
         for (entry, merged) in entries.iter().zip(merged) {
             // A malformed entry may have a sequence number out of range.
             if merged != Merged::Malformed {
@@ -209,6 +219,21 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    fn on_renewal(&mut self, from: &NodeId, renewal: Renewal) -> Result<(), StorageError> {
+        match renewals::completed(&self.cx.store, renewal)? {
+            Some(entry) => self.on_push(from, &[entry])?,
+            None => self.pulls.on_news(self.cx.now, from),
+        }
+        Ok(())
+    }
+
+    fn on_durable_request(&mut self, from: &NodeId, dots: DotSet) {
+        if !self.cx.replica.seen().includes(&dots) {
+            self.pulls.on_news(self.cx.now, hubs::hub_of(&self.cx, from).unwrap_or(from));
+        }
+        self.pushes.on_durable_request(from, dots);
+    }
+
     fn on_durable(&mut self, from: &NodeId, quorum: u64, dots: &DotSet) {
         self.handshakes.covers(from, dots);
         self.cx.replica.note_delivered(dots);
@@ -227,7 +252,22 @@ impl<S: Storage> Node<S> {
         if !known.includes(cx.replica.seen()) {
             self.collector.on_stream(cx.now);
         }
-        for key in serve::on_pull_at(self.cluster_level(), &mut self.cx, from, pull, &known)? {
+        if self.pushes.are_under_way(&cx.out, from, &known)
+            || serve::offer_renewals(
+                cx,
+                from,
+                pull,
+                &known,
+                self.pushes.offered.entry(from.clone()).or_default(),
+            )?
+        {
+            self.pushes.on_step(from, Some(cx.now.mono));
+            serve::put_off(cx, from, pull);
+            return Ok(());
+        }
+        let (corrupt, is_last) = serve::on_pull_at(self.cluster_level(), &mut self.cx, from, pull, &known)?;
+        self.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
+        for key in corrupt {
             self.quarantine(&key)?;
         }
         Ok(())

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::buggify::Buggify;
 use crate::model::{Address, Bounds, ClusterLevel, Mode, NodeId, Policies, ProtocolRange};
 pub use crate::protocol::conflict::vote::CollisionRule;
+use crate::protocol::link::Linking;
 pub use crate::protocol::timing::Timing;
 
 /// Settings that were validated when the configuration was read.
@@ -28,6 +29,8 @@ pub struct Settings {
     pub is_partition: bool,
     /// The highest cluster level to which the node rises.
     pub level_max: ClusterLevel,
+    /// Whether messages go through the link layer.
+    pub linking: Linking,
     /// The timers.
     pub timing: Timing,
     /// Maximum accepted lead of a received timestamp over the wall clock.
@@ -70,6 +73,7 @@ impl Settings {
             placement: 0,
             is_partition: false,
             level_max: ClusterLevel::LATEST,
+            linking: Linking::Bare,
             timing: Timing::default(),
             clock_drift_max: Duration::from_secs(60),
             collision: CollisionRule::Majority,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
 use crate::protocol::Message;
+use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::outbox::Event;
 use crate::storage::StorageError;
 
@@ -14,6 +15,14 @@ pub trait StateMachine {
 
     /// Draws a random number. Used for names that must differ between runs.
     fn draw(&mut self) -> u64;
+
+    /// Creates the link layer that the driver must run for this node, if it has one.
+    fn switch(&mut self) -> Option<Switch> {
+        None
+    }
+
+    /// Shows the links at the start of a turn.
+    fn set_links(&mut self, _links: LinkView) {}
 
     /// Announces the next inputs, so that their data can be loaded together. It only affects speed.
     fn prefetch(&self, _inputs: &[Input]) {}

@@ -17,7 +17,8 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Whether replicas may send messages to this address.
     pub(super) fn is_address_of_member(&self, address: &Address) -> bool {
-        self.main.membership().others().any(|member| member.address == *address && is_inside(member))
+        let address = address.as_str().split_once('@').map_or(address.as_str(), |(_, plain)| plain);
+        self.main.membership().others().any(|member| member.address.as_str() == address && is_inside(member))
     }
 
     /// Empties the stored member table of a replica if this node knows no other member, as after a restore. The replica then

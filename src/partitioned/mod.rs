@@ -38,6 +38,7 @@ use crate::model::{
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine, prefetch_puts};
 use crate::protocol::Message;
+use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::wire::message::PartitionMessage;
 use crate::storage::partition::{self, PartitionStore};
 use crate::storage::split::apply_rules;
@@ -272,6 +273,7 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<Option<T>, StorageError> {
         let Some(held) = self.held.get_mut(&partition) else { return Ok(None) };
         held.node.store_mut().give(self.main.store_mut().take());
+        held.node.set_links(self.main.links().clone());
         let result = work(&mut held.node);
         self.main.store_mut().give(held.node.store_mut().take());
         self.touched.insert(partition);
@@ -426,6 +428,14 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
 
     fn draw(&mut self) -> u64 {
         self.main.draw()
+    }
+
+    fn switch(&mut self) -> Option<Switch> {
+        self.main.switch()
+    }
+
+    fn set_links(&mut self, links: LinkView) {
+        self.main.set_links(links);
     }
 
     fn prefetch(&self, inputs: &[Input]) {

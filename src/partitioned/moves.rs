@@ -186,7 +186,9 @@ impl<S: Storage> PartitionedNode<S> {
         let with = holders.chain(members.filter_map(|member| self.if_alike(member)));
         let mut others: Vec<_> = with
             .filter(|(member, _)| member.id != self.settings.id)
-            .map(|(member, placement)| (member.id.clone(), member.address.clone(), placement.replica(number)))
+            .map(|(member, placement)| {
+                (member.id.clone(), self.main.links().address(member), placement.replica(number))
+            })
             .collect();
         others.sort();
         others.dedup();

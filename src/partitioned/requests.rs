@@ -208,6 +208,7 @@ impl<S: Storage> PartitionedNode<S> {
         let forwarded = Forwarded {
             partition,
             asked: None,
+            asked_at: now.mono,
             tried: whole.map(|whole| whole.silent.clone()).unwrap_or_default(),
             refusal: None,
             next: now.mono,
@@ -305,6 +306,7 @@ impl<S: Storage> PartitionedNode<S> {
         };
         if is_write(&forwarded.request)
             && serving.iter().any(is_other)
+            && !self.main.links().is_slow(node)
             && self.links.begin_check(now.mono, node)
         {
             self.main.ping(node);
@@ -329,6 +331,7 @@ impl<S: Storage> PartitionedNode<S> {
             forwarded.next = forwarded.next.min(now.mono + timeout_of(&forwarded.request) + READ_PATIENCE);
         }
         forwarded.asked = Some(node.clone());
+        forwarded.asked_at = now.mono;
         self.spreading.forwarded.insert(number, forwarded);
         Ok(())
     }
@@ -344,8 +347,8 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     pub(super) fn send(&mut self, to: &NodeId, message: Message) {
-        if let Some(address) = self.main.membership().address(to) {
-            self.outputs.push(Output::Send { to: address.clone(), message });
+        if let Some(member) = self.main.membership().member(to) {
+            self.outputs.push(Output::Send { to: self.main.links().address(member), message });
         }
     }
 
@@ -494,6 +497,16 @@ impl<S: Storage> PartitionedNode<S> {
             return Ok(());
         }
         let due = |at: Instant| at <= now.mono;
+        for forwarded in self.spreading.forwarded.values_mut().filter(|it| due(it.next)) {
+            if forwarded
+                .asked
+                .as_ref()
+                .is_some_and(|node| self.main.links().is_under_way(node, forwarded.asked_at))
+            {
+                // The time that the link takes does not count.
+                (forwarded.next, forwarded.ends) = (now.mono + READ_PATIENCE, forwarded.ends + READ_PATIENCE);
+            }
+        }
         let forwarded: Vec<u64> = self
             .spreading
             .forwarded

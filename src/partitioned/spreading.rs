@@ -57,6 +57,7 @@ pub(super) struct Forwarded {
     pub(super) recipient: Recipient,
     /// The node that was asked; `None` while there is none.
     pub(super) asked: Option<NodeId>,
+    pub(super) asked_at: Instant,
     /// Nodes that have refused the request, or did not answer.
     pub(super) tried: BTreeSet<NodeId>,
     /// The last reason for which a node refused the request.

@@ -3,7 +3,7 @@
 //! A node numbers its notices, and keeps them in memory until every member has confirmed them. Each member has one batch
 //! in flight, which is repeated until it is confirmed. If the sender had to drop notices, the receiver reports
 //! [`Notice::Lost`] in their place. Unconfirmed notices end with the process of their sender, and no receiver can tell whether
-//! there were any. So each restart or removal of a member is reported as a loss, too.
+//! there were any. So each restart or removal of a member is reported as a loss, too, unless its last notice was a farewell.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -52,6 +52,7 @@ struct NoticeReceiver {
     confirmed: u64,
     /// Set while a batch is in flight.
     retry_at: Option<Instant>,
+    sent_at: Option<Instant>,
 }
 
 impl Broadcasts {
@@ -64,10 +65,18 @@ impl Broadcasts {
         self.run.get_or_insert_with(|| cx.rng.next_u64());
         let confirmed = self.end();
         for member in members {
-            self.receivers.entry(member).or_insert(NoticeReceiver { confirmed, retry_at: None });
+            self.receivers.entry(member).or_insert(NoticeReceiver {
+                confirmed,
+                retry_at: None,
+                sent_at: None,
+            });
         }
         for notice in notices {
             let notice = match notice {
+                Notice::Farewell(_) if cx.membership.me().protocol.min < ClusterLevel::FIFTH.number() => {
+                    continue;
+                }
+                Notice::Farewell(_) => Notice::Farewell(cx.membership.me().boot_count),
                 notice if notice.size() <= NOTICE_BYTES_MAX => notice,
                 Notice::Published { channel, .. } => Notice::Lost(Some(channel)),
                 Notice::Answer { id, .. } => Notice::Answer { id, counts: None },
@@ -100,7 +109,10 @@ impl Broadcasts {
         let repeated = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
         let lost = (first > known).then_some(Notice::Lost(None));
         for notice in lost.into_iter().chain(notices.into_iter().skip(repeated)) {
+            cx.membership
+                .set_farewell(from, if let Notice::Farewell(boot) = notice { Some(boot) } else { None });
             match (&mut self.received, notice) {
+                (_, Notice::Farewell(_)) => {}
                 (Some(received), notice) => {
                     self.received_bytes += notice.size();
                     received.push(notice);
@@ -124,7 +136,7 @@ impl Broadcasts {
     pub fn on_receipt(&mut self, from: &NodeId, NoticeReceipt { run, next }: NoticeReceipt) {
         let is_valid = self.run == Some(run) && next <= self.end();
         if let Some(receiver) = self.receivers.get_mut(from).filter(|it| is_valid && it.confirmed < next) {
-            *receiver = NoticeReceiver { confirmed: next, retry_at: None };
+            *receiver = NoticeReceiver { confirmed: next, retry_at: None, sent_at: None };
         }
     }
 
@@ -152,7 +164,8 @@ impl Broadcasts {
                 continue;
             }
             receiver.retry_at = reachable.contains(id).then(|| cx.now.mono + RETRY_INTERVAL);
-            if receiver.retry_at.is_some() {
+            if receiver.retry_at.is_some() && !receiver.sent_at.is_some_and(|at| cx.out.links.holds(id, at)) {
+                receiver.sent_at = Some(cx.now.mono);
                 let (confirmed, first, mut bytes) =
                     (receiver.confirmed, receiver.confirmed.max(self.first), 0);
                 let rest = self.unconfirmed.range((first - self.first) as usize..).map(|(_, notice)| notice);

@@ -8,6 +8,7 @@ pub mod conflict;
 pub mod context;
 pub mod gc;
 pub mod hlc;
+pub mod link;
 pub mod membership;
 pub(crate) mod completeness;
 pub(crate) mod gate;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::model::{Address, NodeId, Reply, RequestId};
+use crate::protocol::link::LinkView;
 use crate::protocol::wire::message::{Data, Message};
 
 pub use reknit_actor::{Event, Level};
@@ -33,6 +34,8 @@ pub struct Outbox {
     pub(crate) quorum: u64,
     /// The bits of this replica's testimony. Each message with data carries them.
     pub(crate) testimony: u64,
+    /// The links that the messages will take.
+    pub(crate) links: LinkView,
 }
 
 impl Outbox {

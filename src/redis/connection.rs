@@ -54,6 +54,11 @@ impl ReplySink for BytesMut {
         reply.encode(protocol, self);
     }
 
+    /// Redis only closes the connection. Client libraries subscribe again then, but end on an error.
+    fn add_cause(&mut self, error: RedisReply, _: Protocol) {
+        tracing::info!(event = "subscriber-disconnected", "disconnected a subscriber: {error}");
+    }
+
     fn is_full(&self) -> bool {
         self.len() >= WRITE_BYTES
     }

@@ -67,6 +67,7 @@ fn deliver(shared: &RedisShared, notice: Notice) -> Option<Notice> {
     match notice {
         Notice::Published { channel, message } => channels.publish(&channel, &message),
         Notice::Lost(Some(channel)) => channels.lose(&channel),
+        Notice::Farewell(_) => {}
         Notice::Lost(None) => channels.lose_all(false),
         Notice::Question { id, query } => {
             return Some(Notice::Answer { id, counts: Some(channels.answer(&query)) });

@@ -71,6 +71,11 @@ pub struct RedisSession {
 pub(super) trait ReplySink: Send {
     fn add(&mut self, reply: RedisReply, protocol: Protocol);
 
+    /// A subscriber is disconnected for this reason.
+    fn add_cause(&mut self, error: RedisReply, protocol: Protocol) {
+        self.add(error, protocol);
+    }
+
     /// Whether the replies have to be sent before further commands run.
     fn is_full(&self) -> bool;
 }
@@ -250,9 +255,10 @@ impl SessionState {
             self.subscriptions = None;
         }
         self.is_closing |= error.is_some();
-        for message in messages.into_iter().chain(error.map(|error| Err(error).into())) {
+        for message in messages {
             sink.add(message, self.identity.protocol);
         }
+        error.into_iter().for_each(|error| sink.add_cause(Err(error).into(), self.identity.protocol));
     }
 }
 

@@ -362,7 +362,7 @@ async fn a_subscriber_hears_only_what_its_token_allows() {
     tokens.reload(file.path()).unwrap();
     let mut end = String::new();
     subscriber.0.read_to_string(&mut end).await.unwrap();
-    assert_eq!(end, "-NOAUTH the token was revoked\r\n");
+    assert_eq!(end, "", "as in Redis, only the connection ends");
 }
 
 #[tokio::test]

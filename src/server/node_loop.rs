@@ -14,6 +14,7 @@ use crate::driver::{Clock, DurableNotifier, RequestEnvelope};
 use crate::model::{Now, Placement};
 use crate::node::{Node, Settings, StateMachine};
 use crate::partitioned::PartitionedNode;
+use crate::protocol::link::Linking;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
 use crate::storage::format1::converted_state;
@@ -68,7 +69,9 @@ impl LoopParts {
                 cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
             }
             let disk = engine.reader();
-            let settings = Settings { cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
+            let linking = if config.metered { Linking::Metered } else { Linking::Piped };
+            let settings =
+                Settings { linking, cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node = open(engine, settings, rng(), clock.now())?;
             reader.set(Some(disk));
             Ok(node)

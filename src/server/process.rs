@@ -24,6 +24,7 @@ use crate::driver::tokio_world::{
 };
 use crate::driver::{DurableNotifier, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
+use crate::model::notice::Notice;
 use crate::model::{Request, Version};
 use crate::redis;
 use crate::store::{SharedReader, Store, Tokens};
@@ -163,6 +164,12 @@ impl NodeProcess {
         self.stop.cancel();
         // Ignores a panic of the server task, because the node is stopping anyway.
         let _ = self.serving.await;
+        if ended.is_none() {
+            // Without it, the other members disconnect their subscribers.
+            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.broadcast(vec![Notice::Farewell(0)])).await;
+            // A reply leaves before the frames of its turn, so only the next one shows that they are queued.
+            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.broadcast(Vec::new())).await;
+        }
         self.store.close();
         self.credentials.peers.stop(SHUTDOWN_TIMEOUT).await;
         match ended {

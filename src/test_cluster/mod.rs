@@ -12,6 +12,7 @@ use crate::driver::Clock;
 use crate::model::{Address, NodeId, Reply, Request};
 use crate::node::Settings;
 use crate::partitioned::PlacementSettings;
+use crate::protocol::link::Linking;
 use crate::store::{Store, StoreError};
 use executor::Executor;
 use machine::{MemoryFile, TestMachine};
@@ -83,7 +84,8 @@ impl TestCluster {
         let address = |node: usize| Address::new(&format!("node{node}:8080")).expect("it is an address");
         let id = NodeId::new(&format!("node{node}")).expect("it is a name");
         let seeds = (0..node).map(address).collect();
-        let settings = Settings { id, address: address(node), seeds, ..self.settings.clone() };
+        let settings =
+            Settings { id, address: address(node), seeds, linking: Linking::Piped, ..self.settings.clone() };
         let (placement, disk) = (self.placement.clone(), MemoryFile::default());
         self.machines.push(TestMachine { settings, placement, disk, store: None, is_running: false });
         self.restart(node);

@@ -11,6 +11,7 @@ use tokio::sync::Notify;
 use super::executor::{Executor, lock};
 use crate::driver::{Clock, Network};
 use crate::model::{Address, Instant, NodeId};
+use crate::protocol::link::named_address;
 
 /// The links between all nodes. Clones share them.
 #[derive(Clone, Default)]
@@ -20,6 +21,8 @@ pub(super) struct VirtualLinks(Arc<Mutex<LinkTable>>);
 struct LinkTable {
     /// The nodes that are cut off from all others.
     apart: BTreeSet<usize>,
+    /// Two nodes without a link.
+    cut: BTreeSet<usize>,
     inboxes: BTreeMap<Address, FrameInbox>,
     last_frame: u64,
 }
@@ -50,6 +53,11 @@ impl VirtualLinks {
         lock(&self.0).apart = nodes;
     }
 
+    #[cfg(test)]
+    pub fn cut(&self, nodes: [usize; 2]) {
+        lock(&self.0).cut = nodes.into();
+    }
+
     /// Connects a node that has just started. Frames for its earlier process are lost.
     pub fn connect(&self, executor: &Executor, node: usize, id: NodeId, address: Address) -> VirtualSocket {
         let added = Arc::new(Notify::new());
@@ -70,8 +78,12 @@ impl Drop for VirtualSocket {
 impl Network for VirtualSocket {
     fn send(&mut self, to: &Address, frame: Bytes) {
         let arrival = self.executor.now().mono + Duration::from_micros(100 + self.executor.random() % 1900);
-        let LinkTable { apart, inboxes, last_frame } = &mut *lock(&self.links.0);
-        let is_linked = |inbox: &&mut FrameInbox| apart.contains(&inbox.node) == apart.contains(&self.node);
+        let LinkTable { apart, cut, inboxes, last_frame } = &mut *lock(&self.links.0);
+        let is_linked = |inbox: &&mut FrameInbox| {
+            apart.contains(&inbox.node) == apart.contains(&self.node)
+                && !(cut.contains(&inbox.node) && cut.contains(&self.node))
+        };
+        let to = &named_address(to).map_or_else(|| to.clone(), |(_, address)| address);
         let Some(inbox) = inboxes.get_mut(to).filter(is_linked) else { return };
         let last = inbox.last.entry(self.node).or_default();
         *last = arrival.max(*last);

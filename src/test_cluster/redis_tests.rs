@@ -86,6 +86,8 @@ fn messages_reach_other_nodes_in_order_or_their_subscribers_are_disconnected() {
         assert_eq!(messages(&cluster, &mut subscriber), expected);
 
         cluster.partition([1]);
+        // A message that is in its pipe already would still arrive.
+        cluster.advance(Duration::from_secs(20));
         cluster.run(ask_session(&mut client, "PUBLISH news late"));
         cluster.advance(Duration::from_secs(61));
         cluster.heal();
@@ -107,6 +109,60 @@ fn a_subscriber_is_disconnected_if_a_message_ends_with_its_node() {
 
         assert!(messages(&cluster, &mut subscriber)[0].contains("some messages did not reach this node"));
     }
+}
+
+#[test]
+fn a_restart_disturbs_no_subscriber_if_the_farewell_was_the_last_notice() {
+    for (seed, placement) in [(1, ""), (2, "=4x2"), (3, ""), (4, "=4x2")] {
+        let mut cluster = TestCluster::new(seed, 2, &config(&[("placement", placement)]));
+        let mut subscriber = listening(&cluster, 1).connect();
+        cluster.run(ask_session(&mut subscriber, "SUBSCRIBE news"));
+        cluster.run(cluster.store(0).broadcast(vec![crate::model::notice::Notice::Farewell(0)])).unwrap();
+        ask(&cluster, 0, if seed > 2 { "PUBLISH other later" } else { "PING" });
+        cluster.advance(Duration::from_secs(1));
+
+        cluster.restart(0);
+        cluster.settle();
+        ask(&cluster, 0, "PUBLISH news hello");
+
+        assert!(messages(&cluster, &mut subscriber)[0].contains(if seed > 2 {
+            "did not reach"
+        } else {
+            "hello"
+        }));
+    }
+}
+
+#[test]
+fn messages_and_confirmations_cross_a_hub() {
+    for (seed, placement) in [(1, ""), (2, "=4x3"), (3, "")] {
+        let cluster = TestCluster::new(seed, 3, &config(&[("placement", placement)]));
+        let mut subscriber = listening(&cluster, 2).connect();
+        cluster.run(ask_session(&mut subscriber, "SUBSCRIBE news"));
+        cluster.links.cut([1, 2]);
+        cluster.advance(Duration::from_secs(15));
+
+        assert_eq!(
+            ask(&cluster, 1, "SET a 1 | WAIT 2 5000 | PUBLISH news hello"),
+            "+OK :2 :0",
+            "{placement}"
+        );
+
+        assert!(messages(&cluster, &mut subscriber)[0].contains("hello"));
+    }
+}
+
+#[test]
+fn a_node_stays_ready_when_a_peer_behind_a_hub_gets_its_own_link() {
+    let mut cluster = TestCluster::new(1, 3, &config(&[]));
+    cluster.links.cut([1, 2]);
+    cluster.restart(2);
+    cluster.advance(Duration::from_secs(3));
+    cluster.links.cut([0, 0]);
+    cluster.advance(Duration::from_secs(40));
+    let status = cluster.run(cluster.store(2).status()).unwrap();
+    assert!(status.peers.iter().all(|peer| peer.link.as_ref().is_some_and(|link| link.via.is_none())));
+    assert!(status.is_caught_up);
 }
 
 #[test]

@@ -20,7 +20,7 @@ use crate::protocol::wire::message::{
     ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
 use crate::protocol::wire::message::{
-    Evidence, EvidenceRequest, HeldVersion, ResyncVerdict, RetiredRanges, VoteCount,
+    Evidence, EvidenceRequest, HeldVersion, Renewal, ResyncVerdict, RetiredRanges, VoteCount,
 };
 
 /// One of a few origins, so that dots collide.
@@ -256,6 +256,9 @@ fn vote_message() -> impl Strategy<Value = Message> {
             pair
         })),
         (0_u64..3, option::of(dot())).prop_map(|(poll, first)| Message::VoteReply(VoteReply { poll, first })),
+        (entry(), any::<[u8; 32]>())
+            .prop_map(|(entry, hash)| Message::Renewal(Box::new(Renewal { entry, hash }))),
+        dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(
             VoteCount { key: one.key, winner: one.version, loser: other.version, is_tie }
         ))),

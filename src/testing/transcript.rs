@@ -434,6 +434,8 @@ impl Play {
             | Message::PartitionChanged
             | Message::RetiredRanges(_)
             | Message::VoteCount(_)
+            | Message::Renewal(_)
+            | Message::DurableRequest(_)
             | Message::ForwardedRequest(_)
             | Message::ForwardedReply(_) => format!("{message:?}"),
             Message::Data(_) => unreachable!("it was unwrapped"),

@@ -58,7 +58,7 @@ fn the_program_and_its_peers_name_the_release_that_the_documents_list() {
         let (client, version) = (Client::of(&[node.http.port]), node.http.get("/version").json());
         assert_eq!([&version["version"], &version["commit"]], [number, commit]);
         assert_eq!(client.ok(&["--version"]), format!("reknit {number} ({commit})\n"));
-        let names_it = |line: &&str| line.split_whitespace().rev().take(2).eq([commit, number]);
+        let names_it = |line: &&str| line.split_whitespace().skip(6).take(2).eq([number, commit]);
         eventually("both members show it", || client.ok(&["members"]).lines().filter(names_it).count() == 2);
     }
     let level = ClusterLevel::LATEST.number();

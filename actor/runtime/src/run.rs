@@ -81,6 +81,9 @@ pub trait Turns {
     /// Sends a message or logs an event. Returns the other outputs to the loop.
     fn emit(&mut self, output: Self::Output, network: &mut dyn Network) -> Emitted<Self::Reply>;
 
+    /// All outputs of a turn were emitted.
+    fn after_outputs(&mut self, _clock: &dyn Clock, _network: &mut dyn Network) {}
+
     /// The time of the next tick, if no other input comes first.
     fn next_wakeup(&self) -> Option<Instant>;
 }
@@ -128,6 +131,7 @@ pub async fn run<T: Turns>(
         if fails_after.is_some() {
             return Ok(LoopEnd::PowerFailed);
         }
+        actor.after_outputs(clock, network);
         if stop {
             return Ok(LoopEnd::Left);
         }

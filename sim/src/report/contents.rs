@@ -25,6 +25,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::PartitionChanged
         | Message::RetiredRanges(_)
         | Message::VoteCount(_)
+        | Message::Renewal(_)
+        | Message::DurableRequest(_)
         | Message::Ping(_)
         | Message::Pong(_)
         | Message::Durable(_)

@@ -303,7 +303,7 @@ impl Me {
     /// Checks the id, the address and the cluster of a peer. `cluster` is the identity that this node has shown.
     ///
     /// # Errors
-    /// Fails if the peer is this node itself, claims its id or address, or belongs to another cluster.
+    /// Fails if the peer is this node itself, claims its id, or belongs to another cluster.
     pub fn check_peer(
         &self,
         cluster: &ClusterCredentials,
@@ -324,13 +324,6 @@ impl Me {
         if peer.id == self.id {
             let reason = format!("node id {} is taken by the node at {}", self.id, self.address);
             return Err(RefusalReason::IdTaken.refuse(reason));
-        }
-        if peer.address == self.address {
-            let reason = format!(
-                "the address {} already belongs to node {}; set advertise_address",
-                self.address, self.id
-            );
-            return Err(RefusalReason::AddressTaken.refuse(reason));
         }
         if comparison == Comparison::NotJoined {
             let reason = format!("node {} has not reached its seed nodes yet", self.id);

@@ -123,12 +123,11 @@ fn without_a_secret_only_peers_on_this_host_are_accepted() {
 }
 
 #[test]
-fn a_node_refuses_itself_and_nodes_that_claim_its_id_or_address() {
+fn a_node_refuses_itself_and_nodes_that_claim_its_id() {
     let server = me("b", 2, "s");
 
     assert_eq!(refusal_of(&server, &server), (409, "self"));
     assert_eq!(refusal_of(&me("b", 3, "s"), &server), (409, "id-taken"));
-    assert_eq!(refusal_of(&Me { instance: 9, ..me("c", 2, "s") }, &server), (409, "address-taken"));
 }
 
 #[test]

@@ -1,7 +1,11 @@
 //! An established connection: a reader and a writer. An empty frame is a keepalive. A frame that is too long or
 //! invalid ends the connection.
+//!
+//! Once the link layers of both nodes talk, they probe the connection and end it. The fixed limits are for earlier releases.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::sync::{Notify, Semaphore};
@@ -13,11 +17,25 @@ use super::frames::{FrameReader, FrameWriter};
 use super::peer_context::{ConnectionPermit, Inbound, PeerContext};
 use super::registry::WriterAction;
 use crate::model::NodeId;
+use crate::protocol::link::{LinkFrame, close_frame};
 use crate::protocol::wire::codec;
 
 /// Maximum number of bytes per connection that wait for the loop. Beyond it the connection is not read, and
 /// TCP slows down the peer.
 pub const INBOUND_BYTES_MAX: usize = 1 << 20;
+
+/// How many times longer the fixed limits are while the link layer watches a connection.
+const WATCHED_PATIENCE: u32 = 60;
+
+/// Whether the link layer of the peer has sent a frame.
+#[derive(Default)]
+struct Watched(AtomicBool);
+
+impl Watched {
+    fn extended(&self, limit: Duration) -> Duration {
+        if self.0.load(Ordering::Relaxed) { limit * WATCHED_PATIENCE } else { limit }
+    }
+}
 
 /// The two halves of an upgraded connection.
 pub type Frames = (FrameReader, FrameWriter);
@@ -50,12 +68,14 @@ pub async fn serve(
     tracing::info!(node = %shared.me.id, peer = %peer.id, address = %peer.address, dialed_by_me,
         event = "peer-connected", "connected");
 
+    let watched = Watched::default();
     let end = {
-        let reader = read(&shared, reader, &peer.id);
-        let writer = write(&shared, writer, &peer, serial, &wake);
+        let reader = read(&shared, reader, &peer.id, &watched);
+        let writer = write(&shared, writer, &peer, serial, &wake, &watched);
         tokio::pin!(reader, writer);
         tokio::select! {
             biased;
+            () = registered.end.notified() => ConnectionEnd::TimedOut,
             end = &mut reader => {
                 shared.ended(&peer.id, serial);
                 wake.notify_one();
@@ -74,6 +94,11 @@ pub async fn serve(
     shared.ended(&peer.id, serial);
     count_end(&shared, &peer.id, end);
     drop(room);
+    if watched.0.into_inner() && !shared.registry().is_connected(&peer.id) {
+        let room = Arc::new(Semaphore::new(1)).try_acquire_owned().expect("it is new");
+        // Without this hint, the link layer notices the silence.
+        let _ = shared.inbound.try_send(Inbound { from: peer.id, frame: close_frame(), room });
+    }
 }
 
 fn count_end(shared: &PeerContext, peer: &NodeId, end: ConnectionEnd) {
@@ -91,10 +116,15 @@ fn count_end(shared: &PeerContext, peer: &NodeId, end: ConnectionEnd) {
     tracing::info!(node = %shared.me.id, %peer, event = "peer-disconnected", ?end, "disconnected");
 }
 
-async fn read(shared: &PeerContext, mut frames: FrameReader, peer: &NodeId) -> ConnectionEnd {
+async fn read(
+    shared: &PeerContext,
+    mut frames: FrameReader,
+    peer: &NodeId,
+    watched: &Watched,
+) -> ConnectionEnd {
     let budget = Arc::new(Semaphore::new(INBOUND_BYTES_MAX));
     loop {
-        let frame = match timeout(shared.pace.silence_max, frames.next()).await {
+        let frame = match timeout(watched.extended(shared.pace.silence_max), frames.next()).await {
             Err(_) => return ConnectionEnd::TimedOut,
             Ok(Ok(None)) => return ConnectionEnd::Finished,
             Ok(Ok(Some(frame))) if frame.is_empty() => continue,
@@ -107,6 +137,7 @@ async fn read(shared: &PeerContext, mut frames: FrameReader, peer: &NodeId) -> C
         if !codec::is_frame(&frame) {
             return ConnectionEnd::Malformed;
         }
+        watched.0.fetch_or(LinkFrame::of(&frame).is_some(), Ordering::Relaxed);
         let bytes = u32::try_from(frame.len()).expect("a frame is small");
         let room = budget.clone().acquire_many_owned(bytes).await.expect("the budget is never closed");
         shared.counters.one(PeerCounter::FramesIn);
@@ -122,15 +153,26 @@ async fn write(
     peer: &Hello,
     serial: u64,
     wake: &Notify,
+    watched: &Watched,
 ) -> ConnectionEnd {
+    let knows_links = shared.registry().release(&peer.id).is_some_and(|release| release.links);
     loop {
         let next = shared.registry().next(&peer.id, serial);
         let batch = match next {
-            WriterAction::Write(batch) => compressed(shared, batch),
-            WriterAction::Wait => match timeout(shared.pace.keepalive_interval, wake.notified()).await {
-                Ok(()) => continue,
-                Err(_) => vec![Bytes::new()],
-            },
+            WriterAction::Write(mut batch) => {
+                // For an earlier release, such a frame becomes a keepalive.
+                batch
+                    .iter_mut()
+                    .filter(|frame| !knows_links && LinkFrame::of(frame).is_some())
+                    .for_each(Bytes::clear);
+                compressed(shared, batch)
+            }
+            WriterAction::Wait => {
+                match timeout(watched.extended(shared.pace.keepalive_interval), wake.notified()).await {
+                    Ok(()) => continue,
+                    Err(_) => vec![Bytes::new()],
+                }
+            }
             WriterAction::Finish => {
                 return match timeout(shared.pace.write_timeout, frames.close()).await {
                     Ok(Ok(())) => ConnectionEnd::Finished,
@@ -143,7 +185,7 @@ async fn write(
             .counters
             .add(PeerCounter::FramesOut, batch.iter().filter(|frame| !frame.is_empty()).count() as u64);
         shared.counters.add(PeerCounter::BytesOut, batch.iter().map(|frame| frame.len() as u64).sum());
-        match timeout(shared.pace.write_timeout, frames.write(&batch)).await {
+        match timeout(watched.extended(shared.pace.write_timeout), frames.write(&batch)).await {
             Ok(Ok(())) => {}
             Ok(Err(_)) => return ConnectionEnd::Broken,
             Err(_) => return ConnectionEnd::TimedOut,
@@ -154,7 +196,12 @@ async fn write(
 /// Compresses frames on the I/O threads, so that the loop has no extra work. The steps of streams are always compressed: a third
 /// of a small entry is metadata, which hardly differs from that of its neighbours.
 fn compressed(shared: &PeerContext, mut batch: Vec<Bytes>) -> Vec<Bytes> {
-    for frame in batch.iter_mut().filter(|frame| shared.me.compresses || codec::is_step(frame)) {
+    let is_worth_it = |frame: &Bytes| {
+        codec::role(frame) == codec::FrameRole::Step || LinkFrame::of(frame) == Some(LinkFrame::Compressible)
+    };
+    for frame in
+        batch.iter_mut().filter(|frame| shared.me.compresses && !frame.is_empty() || is_worth_it(frame))
+    {
         let smaller = codec::compressed(frame);
         shared.counters.add(PeerCounter::BytesSpared, (frame.len() - smaller.len()) as u64);
         *frame = smaller;

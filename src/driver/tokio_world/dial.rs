@@ -1,7 +1,7 @@
 //! Opens connections to peers: TCP, the HTTP upgrade, and the mutual authentication.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Empty, Limited};
@@ -20,9 +20,8 @@ use super::peer_context::{ConnectionPermit, PeerContext};
 use super::registry::DialFailure;
 use super::tls::{Io, PeerCertificate};
 use crate::model::Address;
+use crate::protocol::link::dialling::{CONNECT_MAX, authentication_max};
 
-/// Maximum time from the name lookup to the end of the authentication.
-pub const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of the response head.
 const ANSWER_BYTES_MAX: usize = 16 * 1024;
 
@@ -52,8 +51,7 @@ pub async fn dial(shared: Arc<PeerContext>, to: Address) {
     let Some(room) = ConnectionPermit::enter(&shared) else {
         return fail(&shared, &to, DialError::Unreachable("too many connections".into()));
     };
-    let attempt = timeout(DIAL_TIMEOUT, connect(&shared, &to)).await;
-    match attempt.unwrap_or_else(|_| Err(DialError::Unreachable("no answer within the timeout".into()))) {
+    match connect(&shared, &to).await {
         Ok((frames, peer)) => {
             shared.registry().dial_succeeded(&to, &peer.address, Instant::now());
             connection::serve(shared, frames, peer, true, room).await;
@@ -94,7 +92,16 @@ fn fail(shared: &PeerContext, to: &Address, error: DialError) {
 }
 
 async fn connect(shared: &Arc<PeerContext>, to: &Address) -> Result<(Frames, Hello), DialError> {
-    let stream = open(shared, to).await?;
+    let (began, late) = (Instant::now(), |_| DialError::Unreachable("no answer within the timeout".into()));
+    let stream = timeout(CONNECT_MAX, open(shared, to)).await.map_err(late)??;
+    timeout(authentication_max(began.elapsed()), secure(shared, to, stream)).await.map_err(late)?
+}
+
+async fn secure(
+    shared: &Arc<PeerContext>,
+    to: &Address,
+    stream: TcpStream,
+) -> Result<(Frames, Hello), DialError> {
     stream.set_nodelay(true)?;
     let Some(tls) = &shared.tls else { return ask_in(shared, to, PeerCertificate::none(), stream).await };
     let stream = tls.connect(to.as_str(), stream).await?;

@@ -11,6 +11,7 @@ pub mod authentication;
 mod queue;
 mod registry;
 pub(crate) mod certificate_defects;
+mod seals;
 pub mod tls;
 mod peer_context;
 mod frames;

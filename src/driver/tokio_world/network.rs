@@ -47,12 +47,7 @@ impl Network for TcpNetwork {
             QueueResult::Wake(connection) => connection.notify_one(),
             QueueResult::Dial(address) => (shared.connect)(shared, address),
             QueueResult::Waits | QueueResult::Own => {}
-            QueueResult::Full => {
-                if shared.counters.first(PeerCounter::DroppedFull) {
-                    tracing::warn!(node = %shared.me.id, address = %to, event = "peer-queue-full",
-                        "dropped frames because the peer reads too slowly");
-                }
-            }
+            QueueResult::Full => shared.report_full_queue(to),
             QueueResult::Unreachable => shared.counters.one(PeerCounter::DroppedUnreachable),
         }
     }

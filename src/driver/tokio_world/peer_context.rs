@@ -13,7 +13,7 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 use super::SystemClock;
 use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
-use super::counters::Counters;
+use super::counters::{Counters, PeerCounter};
 use super::registry::Registry;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
@@ -197,6 +197,13 @@ impl PeerContext {
             "refused",
             format!("no connection with the node at {peer}: {reason} ({code})"),
         );
+    }
+
+    pub(super) fn report_full_queue(&self, to: &Address) {
+        if self.counters.first(PeerCounter::DroppedFull) {
+            tracing::warn!(node = %self.me.id, address = %to, event = "peer-queue-full",
+                "dropped frames because the peer reads too slowly");
+        }
     }
 
     fn report(&self, level: Level, name: &'static str, text: String) {

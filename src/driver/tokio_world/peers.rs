@@ -86,8 +86,12 @@ impl Peers {
         let peer = accepted.peer.clone();
         let certificate = request.extensions().get::<PeerCertificate>().cloned();
         shared.check_certificate(&certificate.unwrap_or(PeerCertificate::none()), &peer.id)?;
-        if shared.registry().is_taken(&peer.address, &peer.id) {
-            let reason = format!("another connected node already has the address {}", peer.address);
+        // Earlier releases know a node by its address.
+        let is_taken =
+            peer.address == shared.me.address || shared.registry().is_taken(&peer.address, &peer.id);
+        if is_taken && !accepted.release.links {
+            let reason =
+                format!("another node already has the address {}; set advertise_address", peer.address);
             return Err(RefusalReason::AddressTaken.refuse(reason));
         }
         let Some(room) = ConnectionPermit::accept(shared, &peer.id) else {

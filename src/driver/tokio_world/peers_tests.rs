@@ -393,7 +393,7 @@ async fn a_removed_secret_ends_its_connections() {
 
     b.peers.replace_secrets(&[b"t".to_vec()]);
     a.count_reaches("peer_connections_closed", 1).await;
-    tokio::time::sleep(registry::BACKOFF_MIN).await;
+    tokio::time::sleep(crate::protocol::link::dialling::BACKOFF_MIN).await;
     a.send(&b, &say(2));
     a.count_reaches("peer_dials_refused", 1).await;
 
@@ -509,7 +509,7 @@ async fn a_stopping_node_sends_its_queued_frames_first() {
         assert_eq!(b.recv_text().await, n.to_string());
     }
     // The connection was short, so the next attempt waits for the backoff.
-    tokio::time::sleep(registry::BACKOFF_MIN).await;
+    tokio::time::sleep(crate::protocol::link::dialling::BACKOFF_MIN).await;
     b.send(&a, &say("x"));
     b.count_reaches("peer_dials_refused", 1).await;
     assert_eq!(a.count("peer_refused_busy"), 1);

@@ -14,6 +14,9 @@ use super::authentication::Hello;
 use super::queue::Queue;
 use crate::model::release::Release;
 use crate::model::{Address, NodeId};
+use crate::protocol::link::dialling::{BACKOFF_MAX, BACKOFF_MIN, next_backoff, older_stays};
+use crate::protocol::link::{LinkFrame, can_be_dialled, named_address, with_name};
+use crate::protocol::wire::codec;
 
 /// Maximum number of connections, including those that are being established.
 pub const CONNECTIONS_MAX: usize = 256;
@@ -26,15 +29,9 @@ pub const ROUTES_MAX: usize = 1024;
 pub const ALIASES_MAX: usize = 256;
 /// Time for which an address that led to this node itself is not tried again.
 pub const SELF_MEMORY: Duration = Duration::from_secs(60);
-/// First wait after a failed attempt. It doubles up to [`BACKOFF_MAX`].
-pub const BACKOFF_MIN: Duration = Duration::from_millis(250);
-/// Maximum wait after a failed attempt, and the wait after a refusal.
-pub const BACKOFF_MAX: Duration = Duration::from_secs(5);
 /// Time for which an unreachable address is listed after the last frame for it. A node that still needs the address
 /// sends frames to it more often.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(90);
-/// Two connections between the same nodes count as simultaneous if they start within this time.
-pub const DUPLICATE_WINDOW: Duration = Duration::from_secs(5);
 
 /// The shared state of all connections of this process.
 #[derive(Debug, Default)]
@@ -80,6 +77,7 @@ struct PeerConnection {
     dialed_by_lower: bool,
     since: Instant,
     wake: Arc<Notify>,
+    end: Arc<Notify>,
 }
 
 /// The result of queueing a frame, and what the caller must do.
@@ -106,6 +104,8 @@ pub struct Registered {
     pub serial: u64,
     /// Notified when there are frames to write, or when the connection is replaced.
     pub wake: Arc<Notify>,
+    /// Notified when the link layer gives the connection up.
+    pub end: Arc<Notify>,
 }
 
 /// The next action of a connection's writer.
@@ -133,10 +133,27 @@ pub enum DialFailure {
 impl Registry {
     /// Queues a frame for the node at `to`.
     pub fn send(&mut self, own: &Address, to: &Address, frame: Bytes, now: Instant) -> QueueResult {
-        if to == own || self.own.get(to).is_some_and(|until| now < *until) {
-            return QueueResult::Own;
+        let (id, plain) = named_address(to).map_or((None, to.clone()), |(id, plain)| (Some(id), plain));
+        let connection = id
+            .as_ref()
+            .and_then(|id| self.connections.get(id))
+            .filter(|it| it.address == plain || it.address == *to);
+        if LinkFrame::of(&frame) == Some(LinkFrame::Close) {
+            connection.into_iter().for_each(|connection| connection.end.notify_one());
+            return QueueResult::Waits;
         }
-        let to = self.aliases.get(to).unwrap_or(to).clone();
+        let to = match connection {
+            Some(connection) => connection.address.clone(),
+            None if plain == *own || self.own.get(&plain).is_some_and(|until| now < *until) => {
+                return QueueResult::Own;
+            }
+            None => self.aliases.get(&plain).unwrap_or(&plain).clone(),
+        };
+        let is_other = id.is_some_and(|id| self.is_taken(&to, &id));
+        let is_private = codec::role(&frame) != codec::FrameRole::Membership;
+        if is_other && is_private || !can_be_dialled(&to) && self.peer_at(&to).is_none() {
+            return QueueResult::Unreachable;
+        }
         let stopping = self.stopping;
         let Some(route) = self.route(&to, now) else { return QueueResult::Full };
         route.used = now;
@@ -325,18 +342,22 @@ impl Registry {
     pub fn register(&mut self, me: &NodeId, peer: &Hello, dialed_by_me: bool, now: Instant) -> Registered {
         self.serial += 1;
         let serial = self.serial;
-        let wake = Arc::new(Notify::new());
+        let [wake, end]: [Arc<Notify>; 2] = Default::default();
         let dialed_by_lower = dialed_by_me == (*me < peer.id);
         if let Some(current) = self.connections.get(&peer.id) {
-            let together = current.instance == peer.instance && now - current.since < DUPLICATE_WINDOW;
-            if together && current.dialed_by_lower && !dialed_by_lower {
-                return Registered { serial, wake };
+            if current.instance == peer.instance
+                && older_stays(now - current.since, [current.dialed_by_lower, dialed_by_lower])
+            {
+                return Registered { serial, wake, end };
             }
             let current = self.connections.remove(&peer.id).expect("just looked at");
             self.unlink(&current.address, &peer.id);
             current.wake.notify_one();
         }
-        if let Some(route) = self.route(&peer.address, now) {
+        // Sites behind different routers may have the same address.
+        let is_shared = !dialed_by_me && self.is_taken(&peer.address, &peer.id);
+        let address = if is_shared { with_name(&peer.id, &peer.address) } else { peer.address.clone() };
+        if let Some(route) = self.route(&address, now) {
             route.failure = None;
             if let Some(other) = route.peer.replace(peer.id.clone()) {
                 // The node was previously connected under another id.
@@ -344,13 +365,20 @@ impl Registry {
                     replaced.wake.notify_one();
                 }
             }
-            let (instance, address) = (peer.instance, peer.address.clone());
-            let connection =
-                PeerConnection { serial, instance, address, dialed_by_lower, since: now, wake: wake.clone() };
+            let instance = peer.instance;
+            let connection = PeerConnection {
+                serial,
+                instance,
+                address,
+                dialed_by_lower,
+                since: now,
+                wake: wake.clone(),
+                end: end.clone(),
+            };
             self.connections.insert(peer.id.clone(), connection);
         }
         wake.notify_one();
-        Registered { serial, wake }
+        Registered { serial, wake, end }
     }
 
     fn unlink(&mut self, address: &Address, id: &NodeId) {
@@ -391,7 +419,13 @@ impl Registry {
         } else {
             (route.retry_at, route.backoff) = (now, BACKOFF_MIN);
         }
-        if now < route.retry_at || route.dialing || route.queue.is_empty() || stopping {
+        if now < route.retry_at
+            || route.dialing
+            || route.queue.is_empty()
+            || stopping
+            || !can_be_dialled(&address)
+            || named_address(&address).is_some()
+        {
             return None;
         }
         route.dialing = true;
@@ -404,6 +438,10 @@ impl Registry {
         self.connections.values().for_each(|connection| connection.wake.notify_one());
     }
 
+    pub(super) fn is_connected(&self, id: &NodeId) -> bool {
+        self.connections.contains_key(id)
+    }
+
     /// The connected peers.
     pub fn connected(&self) -> Vec<NodeId> {
         self.connections.keys().cloned().collect()
@@ -413,7 +451,7 @@ impl Registry {
 impl PeerRoute {
     fn back_off(&mut self, jitter: f64, now: Instant) {
         self.retry_at = now + self.backoff.mul_f64(0.5 + jitter / 2.0);
-        self.backoff = (self.backoff * 2).min(BACKOFF_MAX);
+        self.backoff = next_backoff(self.backoff);
     }
 }
 

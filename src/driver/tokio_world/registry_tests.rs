@@ -1,5 +1,6 @@
 use super::*;
 use crate::driver::tokio_world::ClusterCredentials;
+use crate::protocol::link::dialling::DUPLICATE_WINDOW;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -165,4 +166,16 @@ fn one_peer_cannot_take_all_connections() {
     assert!(registry.enter(Some(&other)));
     registry.leave(Some(&greedy));
     assert!(registry.enter(Some(&greedy)));
+}
+
+#[test]
+fn nodes_with_the_same_address_each_get_their_own_frames() {
+    let (mut registry, now) = (Registry::default(), Instant::now());
+    let shops = ["north", "south"].map(|id| hello(id, 1, 7));
+    let serials = shops.each_ref().map(|shop| registry.register(&me(), shop, false, now).serial);
+    for (shop, serial) in shops.iter().zip(serials) {
+        let frame = Bytes::from(shop.id.to_string());
+        registry.send(&address(1), &with_name(&shop.id, &shop.address), frame.clone(), now);
+        assert_eq!(registry.next(&shop.id, serial), WriterAction::Write(vec![frame]));
+    }
 }

@@ -14,8 +14,9 @@ use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
 use super::storage_metrics::StorageMetrics;
 use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
-use crate::model::{NodeId, Now};
+use crate::model::{Address, NodeId, Now};
 use crate::node::{Output, StateMachine};
+use crate::protocol::link::Notary;
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
 use crate::storage::engine::{Engine, FlushRunner, FreeSpace, SyncRunner};
@@ -215,6 +216,14 @@ impl TurnObserver for TurnReporter {
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
         self.notifier.turn_persisted(now, outputs);
         None
+    }
+
+    fn queue_full(&mut self, to: &Address) {
+        self.peers.report_full_queue(to);
+    }
+
+    fn notary(&mut self) -> Option<Box<dyn Notary>> {
+        Some(Box::new(self.peers.tls.clone()?))
     }
 
     fn invalid_frame(&mut self, _from: &NodeId, _error: &WireError) {

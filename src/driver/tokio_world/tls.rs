@@ -6,7 +6,7 @@
 
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, RwLock};
+use std::sync::{Arc, Mutex, RwLock};
 
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
@@ -17,7 +17,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use super::certificate_defects::{CertificateDefect, defects, has_name};
+use super::seals::Seals;
 use crate::model::{Address, NodeId};
+use crate::protocol::link::{Notary, can_be_dialled};
 use crate::text;
 
 /// Maximum size of a PEM file, in bytes.
@@ -36,6 +38,7 @@ pub struct Tls(Arc<RwLock<Pair>>);
 struct Pair {
     server: TlsAcceptor,
     client: TlsConnector,
+    seals: Arc<Mutex<Seals>>,
     /// The file of the certificate.
     path: String,
     /// The names that peers expect in the certificate.
@@ -72,7 +75,8 @@ impl Tls {
 
     /// [`Tls::read`] for the node with this id and address. Its certificate should name both.
     pub(crate) fn read_for(files: [&Path; 3], id: &NodeId, address: &Address) -> Result<Tls, TlsError> {
-        let names = vec![format!("{id}.{NODE_DOMAIN}"), host(address.as_str()).to_owned()];
+        let mut names = vec![format!("{id}.{NODE_DOMAIN}")];
+        names.extend(can_be_dialled(address).then(|| host(address.as_str()).to_owned()));
         Ok(Tls(Arc::new(RwLock::new(Pair::read(files, names)?))))
     }
 
@@ -123,6 +127,19 @@ impl Tls {
     }
 }
 
+impl Notary for Tls {
+    fn seal(&mut self, content: &[u8], is_introduction: bool) -> bytes::Bytes {
+        let pair = self.0.read().expect("nobody panics while holding it");
+        pair.seals.lock().expect("nobody panics while holding it").seal(content, is_introduction)
+    }
+
+    fn check(&mut self, from: &NodeId, content: &[u8], seal: &[u8]) -> bool {
+        let pair = self.0.read().expect("nobody panics while holding it");
+        let mut seals = pair.seals.lock().expect("nobody panics while holding it");
+        seals.check(from, &format!("{from}.{NODE_DOMAIN}"), content, seal).is_some()
+    }
+}
+
 impl PeerCertificate {
     /// The certificate of the other side. The TLS handshake has already checked its signature.
     pub fn of(connection: &rustls::CommonState) -> PeerCertificate {
@@ -157,6 +174,22 @@ impl Pair {
 
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
         let verifier = verifier.allow_unauthenticated().build().map_err(|error| failed(authority, error))?;
+        let algorithms = provider.signature_verification_algorithms;
+        let signer = provider
+            .key_provider
+            .load_private_key(key.clone_key())
+            .map_err(|error| failed(certificate, error))?;
+        let signer = signer
+            .choose_scheme(&algorithms.supported_schemes())
+            .ok_or_else(|| failed(certificate, "its key cannot sign"))?;
+        let seals = Seals {
+            signer,
+            chain: chain.clone(),
+            authority: Arc::clone(&verifier),
+            algorithms,
+            known: Default::default(),
+        };
+        let seals = Arc::new(Mutex::new(seals));
         let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .and_then(|builder| {
@@ -170,7 +203,7 @@ impl Pair {
             .and_then(|builder| builder.with_root_certificates(roots).with_client_auth_cert(chain, key));
         let client = client.map_err(|error| failed(certificate, error))?;
         let (server, client) = (TlsAcceptor::from(Arc::new(server)), TlsConnector::from(Arc::new(client)));
-        Ok(Pair { server, client, path: certificate.display().to_string(), names, defects })
+        Ok(Pair { server, client, seals, path: certificate.display().to_string(), names, defects })
     }
 }
 

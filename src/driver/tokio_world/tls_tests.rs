@@ -49,3 +49,29 @@ fn a_certificate_that_peers_refuse_is_a_warning_at_the_start_and_an_error_on_rel
     issue(&ours, |_| {});
     running.reload(&certificate, &key, &root).unwrap();
 }
+
+#[test]
+fn only_the_certificate_of_a_node_seals_its_packets() {
+    let (folder, ours, other) = (tempfile::tempdir().unwrap(), authority(), authority());
+    let [certificate, key, root] = ["a.pem", "a-key.pem", "ca.pem"].map(|name| folder.path().join(name));
+    std::fs::write(&root, ours.pem()).unwrap();
+    let [mut shop, mut hub, mut stranger, mut receiver] =
+        [("shop", &ours), ("hub", &ours), ("shop", &other), ("b", &ours)].map(|(id, issuer)| {
+            let (params, pair) = (
+                CertificateParams::new([format!("{id}.node.reknit")]).unwrap(),
+                KeyPair::generate().unwrap(),
+            );
+            std::fs::write(&certificate, params.signed_by(&pair, issuer).unwrap().pem()).unwrap();
+            std::fs::write(&key, pair.serialize_pem()).unwrap();
+            Tls::read(&certificate, &key, &root).unwrap()
+        });
+    let mut takes = |seal: &[u8]| receiver.check(&NodeId::new("shop").unwrap(), b"text", seal);
+    assert!(!takes(&shop.seal(b"text", false)), "it has not introduced itself");
+    for is_introduction in [true, false] {
+        assert!(takes(&shop.seal(b"text", is_introduction)));
+        assert!(!takes(&shop.seal(b"other", is_introduction)));
+        assert!(!takes(&hub.seal(b"text", is_introduction)));
+        assert!(!takes(&stranger.seal(b"text", is_introduction)));
+    }
+    assert!(!takes(b"") && !takes(&[255; 9]));
+}

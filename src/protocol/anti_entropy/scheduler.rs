@@ -27,6 +27,7 @@ use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::repair;
 use crate::protocol::replica::Merged;
+use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::push::{send_ahead, size};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{Message, Scope, SyncEqual, SyncOpen};
@@ -105,6 +106,7 @@ struct Session {
     budget: Budget,
     /// Time at which this node sends its next message. `None` if the peer has to send first.
     send_at: Option<Instant>,
+    sent_at: Instant,
     silent_at: Instant,
     ends_at: Instant,
     /// Bytes of statements and entries in both directions.
@@ -326,7 +328,12 @@ impl Sessions {
         let now = cx.now;
         let peers: Vec<NodeId> = self.by_peer.keys().cloned().collect();
         for peer in peers {
-            let session = &self.by_peer[&peer];
+            let session = self.by_peer.get_mut(&peer).expect("just listed");
+            if cx.out.links.is_under_way(&peer, session.sent_at) {
+                session.silent_at =
+                    now.mono + self.timing.session_silence_max() + cx.out.links.patience(&peer);
+                session.ends_at = session.ends_at.max(session.silent_at);
+            }
             if session.send_at.is_some_and(|at| at <= now.mono) {
                 self.send(cx, &peer)?;
             } else if session.send_at.is_none() && session.silent_at <= now.mono {
@@ -420,6 +427,9 @@ impl Sessions {
         self.next_check = cx.now.mono + self.timing.sync_interval;
         let mut free: Vec<&NodeId> =
             reachable.iter().filter(|peer| !self.by_peer.contains_key(peer)).collect();
+        // A session would send a backlog a second time, and a hub compares for those behind it.
+        let links = &cx.out.links;
+        free.retain(|peer| hub_of(cx, peer).is_none() && !links.has_backlog(peer) && !links.is_cut_off(peer));
         if let Some(differing) = self.differing.as_mut().filter(|_| !self.is_urgent) {
             differing.retain(|peer| free.contains(&peer));
             free.retain(|peer| differing.contains(peer));
@@ -474,6 +484,7 @@ impl Sessions {
             received_nothing: false,
             budget: Budget { bytes: FIRST_BYTE_BUDGET as usize, ranges: RANGE_BUDGET_MIN },
             send_at: (!is_mine).then_some(now.mono),
+            sent_at: now.mono,
             silent_at: now.mono + self.timing.session_silence_max(),
             ends_at: now.mono + SESSION_TIME_MAX,
             bytes: 0,
@@ -489,6 +500,7 @@ impl Sessions {
         session.sent_nothing = answer.is_idle();
         session.step += 1;
         session.send_at = None;
+        session.sent_at = cx.now.mono;
         session.silent_at = cx.now.mono + self.timing.session_silence_max();
         session.bytes += (answer.entries.iter().map(size).sum::<usize>() + answer.parts.len()) as u64;
         let is_through = session.received_nothing && session.sent_nothing;

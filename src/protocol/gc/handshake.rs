@@ -291,7 +291,9 @@ impl Handshakes {
             return true;
         }
         cx.out.count("messages_of_old_handshakes", 1);
-        let is_told = handshake.told.is_some_and(|told| cx.now.mono.since(told) < STALE_PATIENCE);
+        let is_told = handshake
+            .told
+            .is_some_and(|told| cx.now.mono.since(told) < STALE_PATIENCE + cx.out.links.patience(from));
         if !is_told && !self.is_suspended {
             self.tell(cx, from, true);
         }
@@ -315,6 +317,10 @@ impl Handshakes {
                 // A new handshake starts when the peer becomes reachable again.
                 continue;
             }
+            if handshake.told.is_some_and(|told| cx.out.links.is_under_way(&peer, told)) {
+                handshake.next_tell = Some(cx.now.mono + self.timing.silence_max);
+                continue;
+            }
             handshake.failures += 1;
             let wait = backoff(&self.timing, handshake.failures, &mut cx.rng);
             if handshake.asking.is_some() {
@@ -323,7 +329,7 @@ impl Handshakes {
                 self.tell(cx, &peer, true);
             }
             let handshake = self.by_peer.get_mut(&peer).expect("just listed");
-            handshake.next_tell = Some(cx.now.mono + wait);
+            handshake.next_tell = Some(cx.now.mono + wait + cx.out.links.patience(&peer));
         }
     }
 

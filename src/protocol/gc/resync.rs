@@ -103,6 +103,7 @@ struct Running {
     parts: PartQueue,
     nonce: u64,
     retry_at: Instant,
+    asked_at: Instant,
     failures: u32,
     /// `None` below cluster level 3.
     copied: Option<Copied>,
@@ -200,6 +201,11 @@ impl Resync {
             self.begin(cx, handshakes)?;
         }
         if let Some(running) = self.running.as_mut().filter(|running| running.retry_at <= cx.now.mono) {
+            if cx.out.links.is_under_way(&running.peer, running.asked_at) {
+                running.retry_at = cx.now.mono + self.timing.silence_max;
+                return Ok(());
+            }
+            running.asked_at = cx.now.mono;
             running.failures += 1;
             let wait = backoff(&self.timing, running.failures.min(FAILURES_MAX), &mut cx.rng);
             running.retry_at = cx.now.mono + wait;
@@ -247,6 +253,7 @@ impl Resync {
             question: Question::Horizons { after: None },
             parts: PartQueue::default(),
             nonce: cx.rng.next_u64(),
+            asked_at: cx.now.mono,
             retry_at: cx.now.mono + self.timing.retry_min,
             failures: 0,
             copied: None,

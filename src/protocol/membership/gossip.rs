@@ -127,7 +127,9 @@ impl Membership {
             return;
         }
         let count = rng.random_range(1..=EXCHANGE_PEERS_MAX);
-        for peer in some_of(self.reachable(), count, rng) {
+        // Over far links, only a digest that differs is worth a table.
+        let near = self.reachable().into_iter().filter(|peer| !out.links.is_far(peer)).collect();
+        for peer in some_of(near, count, rng) {
             out.send(&peer, self.table(true));
         }
     }
@@ -178,8 +180,9 @@ impl Membership {
             return;
         }
         let is_quiet = self.gossip.next_round.is_none() && self.gossip.next_repair <= now.mono;
-        if is_quiet && self.peers.contains_key(from) {
-            self.gossip.next_repair = now.mono + self.timing.probe_interval * 2;
+        let is_next_door = self.hosted.is_some() || out.links.via(from).is_none();
+        if is_quiet && is_next_door && self.peers.contains_key(from) {
+            self.gossip.next_repair = now.mono + self.timing.probe_interval * 2 + out.links.patience(from);
             out.count("tables_differed", 1);
             out.send(from, self.table(true));
         }

@@ -73,6 +73,11 @@ impl Membership {
         self.hosted.as_ref()?.is_reachable.get(id).copied()
     }
 
+    /// Whether a member still has its replica, as far as the node knows.
+    pub(crate) fn has_replica(&self, id: &NodeId) -> bool {
+        self.hosted.is_none() || self.host_reaches(id).is_some()
+    }
+
     /// The other nodes that have a replica, whether or not they are members of the partition yet. None outside partitions.
     pub(crate) fn other_replicas(&self) -> impl Iterator<Item = &NodeId> {
         self.hosted.iter().flat_map(|hosted| hosted.is_reachable.keys())

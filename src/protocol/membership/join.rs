@@ -10,6 +10,7 @@
 
 use super::*;
 use crate::protocol::backoff::backoff;
+use crate::protocol::link::named_address;
 use crate::protocol::outbox::Level;
 use crate::protocol::wire::message::{MemberTable, Refuse};
 
@@ -22,6 +23,8 @@ pub const REASON_CHARS_MAX: usize = 200;
 pub const REFUSALS_MAX: usize = 64;
 /// Maximum number of claims that are checked at a time.
 pub const CLAIMS_MAX: usize = 16;
+/// A metered member tries unknown seed addresses this many times less often.
+const METERED_PATIENCE: u32 = 120;
 
 #[derive(Debug)]
 pub(super) struct Joining {
@@ -131,7 +134,9 @@ impl Membership {
         if !self.joining.has_table {
             let known = self.in_states(&[MemberState::Alive, MemberState::Suspect, MemberState::Down]);
             let known = some_of(known, CONTACTED_MAX, rng);
-            contacted.extend(known.iter().filter_map(|id| self.address(id)).cloned());
+            contacted.extend(
+                known.iter().filter_map(|id| self.member(id)).map(|member| out.links.address(member)),
+            );
             contacted.extend(self.joining.seeds.iter().cloned());
             contacted.sort();
             contacted.dedup();
@@ -141,8 +146,8 @@ impl Membership {
         }
         self.joining.failures += 1;
         let wait = match self.joining.has_table {
-            true => self.timing.retry_max,
-            false => backoff(&self.timing, self.joining.failures, rng),
+            true => self.timing.retry_max * if out.links.is_sparing() { METERED_PATIENCE } else { 1 },
+            false => backoff(&self.timing, self.joining.failures, rng) + out.links.patience_with_all(),
         };
         let is_alone = self.joining.is_alone() && self.peers.is_empty();
         self.joining.next = (!is_alone).then(|| now.mono + wait);
@@ -156,7 +161,11 @@ impl Membership {
     /// Seed addresses that belong to no known member.
     pub(super) fn unknown_seeds(&self) -> Vec<Address> {
         let is_known = |seed: &Address| {
-            self.others().any(|member| member.address == *seed && member.state != MemberState::Forgotten)
+            let named = named_address(seed);
+            let has_it = |it: &Member| {
+                named.as_ref().map_or(it.address == *seed, |(id, at)| it.id == *id && it.address == *at)
+            };
+            self.others().any(|member| has_it(member) && member.state != MemberState::Forgotten)
         };
         self.joining.seeds.iter().filter(|seed| !is_known(seed)).cloned().collect()
     }
@@ -196,7 +205,7 @@ impl Membership {
             self.joining.failures = 0;
         }
         if answer {
-            out.send_to(&sender.address, self.table(false));
+            out.send_to(&out.links.address(&sender), self.table(false));
         }
     }
 
@@ -249,7 +258,7 @@ impl Membership {
             let text = format!("{} at {}: {reason}", sender.id, sender.address);
             out.event(Level::Warn, event, text);
         }
-        out.send_to(&sender.address, Message::Refuse(Refuse { reason }));
+        out.send_to(&out.links.address(sender), Message::Refuse(Refuse { reason }));
     }
 
     /// Checks whether the current holder of the id is alive. It has the duration of a probe to reply.
@@ -297,7 +306,7 @@ impl Membership {
 
     /// Accepts a claim that nobody contested: the node has moved, or its disk was wiped.
     fn grant(&mut self, now: Now, member: Member, out: &mut Outbox) {
-        let (id, address) = (member.id.clone(), member.address.clone());
+        let (id, address) = (member.id.clone(), out.links.address(&member));
         let held = self.peers.get(&id).map(|peer| peer.member.clone());
         if let Some(held) = held.filter(|held| merge::rank(held) >= merge::rank(&member)) {
             // The node has lost its disk and with it its boot count. It learns its earlier boot count from the member
@@ -317,7 +326,10 @@ impl Membership {
         let is_other = |member: &&Member| {
             member.id != sender.id && member.address == sender.address && member.state == MemberState::Alive
         };
-        let Some(other) = self.others().find(is_other).cloned() else { return };
+        let Some(other) = self.others().filter(|it| !out.links.reaches(&it.id)).find(is_other).cloned()
+        else {
+            return;
+        };
         let text = format!("{} now uses {}, the address of {}", sender.id, sender.address, other.id);
         out.event(Level::Warn, "address-reused", text);
         self.merge(now, Member { state: MemberState::Suspect, ..other }, out);

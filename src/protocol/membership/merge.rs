@@ -23,6 +23,9 @@ impl Membership {
             self.merge_own(now, &record, out);
             return;
         }
+        if self.is_disproved(&record, out) {
+            return;
+        }
         if record.down_ms > 0 {
             self.count_downtime(now);
         }
@@ -66,8 +69,11 @@ impl Membership {
         self.unsaved.insert(id.clone());
         self.gossip.record_changed(now);
         let is_new_boot = after.boot_count > before.boot_count;
-        self.has_ended |=
-            before.state <= MemberState::Down && (is_new_boot || after.state > MemberState::Down);
+        let is_orderly =
+            peer.farewell == Some(before.boot_count) && after.boot_count <= before.boot_count + 1;
+        self.has_ended |= !is_orderly
+            && before.state <= MemberState::Down
+            && (is_new_boot || after.state > MemberState::Down);
         let is_back = after.state == MemberState::Alive && (is_new_boot || before.state >= MemberState::Down);
         if is_back && !self.met.contains(id) {
             self.met.push(id.clone());

@@ -7,9 +7,10 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
-//! `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
+//! `far` follows the link layer, `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
 mod downtime;
+mod far;
 mod gossip;
 mod hosted;
 mod join;
@@ -85,6 +86,10 @@ struct Peer {
     last_seen: WallTime,
     /// The time of its last message to a partition of this node.
     traffic: Option<Instant>,
+    /// The last ping over a far link.
+    pinged: Option<Instant>,
+    /// The boot count of its process, if the last notice of that process was its farewell.
+    farewell: Option<u64>,
     /// Digest of its table in its last ping or pong; 0 before the first one.
     table: u64,
     /// Set while the member is suspect.
@@ -282,7 +287,12 @@ impl Membership {
         std::mem::take(&mut self.met)
     }
 
-    /// Whether a member has restarted or was removed since the last call.
+    /// Notes the last notice of a member: the farewell of the process with this boot count, or another one.
+    pub(crate) fn set_farewell(&mut self, id: &NodeId, boot_count: Option<u64>) {
+        self.peers.get_mut(id).into_iter().for_each(|peer| peer.farewell = boot_count);
+    }
+
+    /// Whether a member has restarted or was removed since the last call, without a farewell.
     pub(crate) fn take_has_ended(&mut self) -> bool {
         std::mem::take(&mut self.has_ended)
     }
@@ -401,6 +411,8 @@ impl Peer {
             heard: None,
             last_seen: WallTime(0),
             traffic: None,
+            pinged: None,
+            farewell: None,
             table: 0,
             suspicion: None,
             repeats: 0,

@@ -100,6 +100,7 @@ impl Membership {
         if self.probing.next_probe <= now.mono && !self.is_resting() {
             self.adopt_down(now, out);
             self.probing.next_probe = now.mono + self.probing.extended(self.timing.probe_interval);
+            self.follow_links(now, own_seen, rng, out);
             self.start_probe(now, own_seen, rng, out);
         }
     }
@@ -112,6 +113,9 @@ impl Membership {
             // Another probe is running. Suspects are pinged separately.
             return;
         }
+        if !self.takes_ping(now, &target, out) {
+            return;
+        }
         let nonce = rng.next_u64();
         self.ping(&target, nonce, own_seen, out);
         if state == MemberState::Down
@@ -121,7 +125,7 @@ impl Membership {
             // One ping is enough for a member that is already down or that the node watches, because a missing reply changes nothing.
             return;
         }
-        let pause = self.probing.extended(self.timing.probe_interval) / 2;
+        let pause = self.probing.extended(self.timing.probe_interval) / 2 + out.links.patience(&target);
         let next_step = now.mono + pause;
         let asked = BTreeSet::new();
         self.probing.probes.push(Probe {
@@ -160,7 +164,7 @@ impl Membership {
 
     fn ask_relays(&self, probe: &mut Probe, rng: &mut impl Rng, out: &mut Outbox) {
         let mut helpers = self.in_states(&[MemberState::Alive]);
-        helpers.retain(|id| *id != probe.target);
+        helpers.retain(|id| *id != probe.target && !out.links.is_far(id));
         let fresh: Vec<NodeId> = helpers.iter().filter(|id| !probe.asked.contains(id)).cloned().collect();
         // In a small cluster, too few members have not been asked yet, so some are asked again.
         let from = if fresh.len() >= RELAYS { fresh } else { helpers };

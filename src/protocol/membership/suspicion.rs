@@ -90,7 +90,10 @@ impl Membership {
         let due: Vec<NodeId> =
             self.peers.iter().filter(|(_, peer)| is_due(peer)).map(|(id, _)| id.clone()).collect();
         for id in due {
-            let (patience, is_reached) = (self.timing.suspect_timeout, self.host_reaches(&id) == Some(true));
+            let (patience, is_reached) = (
+                self.timing.suspect_timeout,
+                self.host_reaches(&id) == Some(true) || self.hosted.is_none() && out.links.reaches(&id),
+            );
             let peer = self.peers.get_mut(&id).expect("just listed");
             if is_reached || peer.heard.max(peer.traffic).is_some_and(|at| now.mono.since(at) < patience) {
                 // The member sends messages, so it is alive. Its refutation will follow.
@@ -122,7 +125,9 @@ impl Membership {
             }
         }
         for id in some_of(suspects, SUSPECTS_PINGED_MAX, rng) {
-            self.ping(&id, rng.next_u64(), own_seen, out);
+            if self.takes_ping(now, &id, out) {
+                self.ping(&id, rng.next_u64(), own_seen, out);
+            }
         }
     }
 }

@@ -10,7 +10,8 @@ use crate::model::{Dot, DotSet, Entry, Instant, NodeId, Refusal, Reply, RequestI
 use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
-use crate::protocol::replication::push::{WINDOW_BYTES_MAX, batches, size};
+use crate::protocol::replication::hubs::hub_of;
+use crate::protocol::replication::push::{WINDOW_BYTES_MAX, batches, is_spared, size};
 use crate::protocol::wire::message::{Message, Push};
 use crate::storage::rows;
 use crate::storage::{Read, Storage, StorageError};
@@ -28,6 +29,8 @@ pub struct Acks {
     pending: BTreeMap<Dot, Pending>,
     bytes: usize,
     push_again: Option<Instant>,
+    /// When each peer was last pushed to again, or asked.
+    repeated: BTreeMap<NodeId, Instant>,
 }
 
 #[derive(Debug)]
@@ -37,6 +40,7 @@ struct Pending {
     needed: Copies,
     /// The peers that hold the write durably, each with the digest of the quorum that it knew.
     by: BTreeMap<NodeId, u64>,
+    began: Instant,
     deadline: Instant,
 }
 
@@ -66,7 +70,7 @@ impl Acks {
     pub fn wait(&mut self, now: Instant, id: RequestId, entry: Entry, needed: Copies, deadline: Instant) {
         self.bytes += entry.version.size();
         self.push_again.get_or_insert(now + PUSH_AGAIN);
-        let pending = Pending { id, entry, needed, by: BTreeMap::new(), deadline };
+        let pending = Pending { id, entry, needed, by: BTreeMap::new(), began: now, deadline };
         self.pending.insert(pending.entry.version.dot, pending);
     }
 
@@ -121,16 +125,46 @@ impl Acks {
             let quorum = cx.membership.quorum();
             self.acknowledge(self.pending.keys().copied().collect(), &quorum, &mut cx.out);
             for peer in cx.membership.data_peers() {
-                for entries in batches(self.unconfirmed_by(&peer, &held, quorum.digest)) {
-                    cx.out.send(&peer, Message::Push(Push { entries }));
-                }
+                self.repeat(cx, &peer, &held, quorum.digest);
             }
             self.push_again = Some(now + PUSH_AGAIN);
         }
         if self.pending.is_empty() {
             self.push_again = None;
+            self.repeated.clear();
         }
         Ok(())
+    }
+
+    /// Pushes again what a peer has not confirmed, unless its link still holds it. A far peer gets the bytes from a push, a hub or a
+    /// stream, and is only asked.
+    fn repeat(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, held: &BTreeSet<Dot>, quorum: u64) {
+        let links = &cx.out.links;
+        if self.repeated.get(peer).is_some_and(|at| links.holds(peer, *at)) {
+            return;
+        }
+        let is_due = |entry: &Entry| {
+            let Pending { needed, began, .. } = &self.pending[&entry.version.dot];
+            match hub_of(cx, peer) {
+                // The hub alone may be enough.
+                Some(hub) => needed.nodes > 2 || !links.holds(hub, *began),
+                None => !links.holds(peer, *began),
+            }
+        };
+        let entries: Vec<Entry> =
+            self.unconfirmed_by(peer, held, quorum).into_iter().filter(is_due).collect();
+        if entries.is_empty() {
+            return;
+        }
+        self.repeated.insert(peer.clone(), cx.now.mono);
+        if is_spared(cx, peer) {
+            return cx
+                .out
+                .send(peer, Message::DurableRequest(entries.iter().map(|it| it.version.dot).collect()));
+        }
+        for entries in batches(entries) {
+            cx.out.send(peer, Message::Push(Push { entries }));
+        }
     }
 
     /// Returns the waiting writes that this node still holds. A write that was replaced must not be sent

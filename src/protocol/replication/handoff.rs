@@ -111,7 +111,8 @@ impl Handoff {
             None if self.awaits_comparison => self.waits_for = "a sync session with an owner".into(),
             None => {
                 let question = cx.rng.next_u64().max(1);
-                (self.question, self.next) = (Some(question), now + ASKING_MAX);
+                (self.question, self.next) =
+                    (Some(question), now + ASKING_MAX + cx.out.links.patience_with_all());
                 self.log_end = cx.replica.has_unconfirmed().then(|| cx.replica.log().end());
                 self.waits_for = "the others to confirm that they have everything".into();
                 let peers: Vec<NodeId> =

@@ -3,6 +3,8 @@
 pub mod acks;
 pub mod checkpoints;
 pub mod handoff;
+pub(crate) mod hubs;
+pub(crate) mod renewals;
 pub mod pull;
 pub mod push;
 pub mod quorum_join;

@@ -5,7 +5,7 @@
 //! position in the peer's log advances in the same transaction, and the next pull follows. The last step contains the
 //! dots that the peer has seen, which this node adds to its own.
 //!
-//! A stream fails if the peer sends nothing for `silence_max`. It is retried with exponential backoff, and continues
+//! A stream fails if the peer sends nothing for `silence_max`, and its link holds nothing either. It is retried with exponential backoff, and continues
 //! from its position.
 //!
 //! A node also pulls when a peer reconnects. If a stream breaks off, at most the entries of one message are
@@ -18,13 +18,15 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::backoff::backoff;
-use crate::protocol::completeness::Testimony;
+use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::link::LinkView;
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Merged;
+use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::stream_state::StreamState;
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{RetiredRanges, StepEnd, StepPart};
@@ -42,6 +44,9 @@ const SHARED_PATIENCE: u32 = 5;
 /// Time to wait before a gap between pushed dots leads to a stream, because the network may only have reordered the
 /// pushes.
 pub const GAP_PATIENCE: Duration = Duration::from_millis(50);
+
+/// Time for which an incomplete replica reads only from its hub.
+const HUB_PATIENCE: Duration = Duration::from_secs(30);
 
 /// The streams from all peers to this node.
 #[derive(Debug)]
@@ -63,6 +68,9 @@ pub struct Pulls {
     bootstrap_streams: BootstrapStreams,
     /// Questions of handoffs that can be answered now.
     answered: Vec<(NodeId, u64)>,
+    /// The time since which the replica may lack keys.
+    lacks_since: Option<Instant>,
+    started: Instant,
 }
 
 /// The streams that a node may use before the end of its bootstrap.
@@ -114,6 +122,8 @@ impl Pulls {
             recent: 0,
             filling: None,
             answered: Vec::new(),
+            lacks_since: None,
+            started: now.mono,
             bootstrap_streams: BootstrapStreams::Several,
         }
     }
@@ -214,6 +224,12 @@ impl Pulls {
         }
     }
 
+    /// A peer has versions that its last digest did not show.
+    pub(crate) fn on_news(&mut self, now: Now, peer: &NodeId) {
+        self.by_peer.get_mut(peer).into_iter().for_each(|pull| pull.digest = None);
+        self.read_log(now, peer);
+    }
+
     /// The word of a peer at the end of its log, unless it was damaged then.
     pub(crate) fn end_of_log(&self, peer: &NodeId) -> Option<Testimony> {
         self.by_peer.get(peer)?.read.filter(|told| !told.is_damaged)
@@ -232,7 +248,7 @@ impl Pulls {
     /// A push left a gap in the dots that this node has seen of `origin`.
     pub fn on_hole(&mut self, now: Now, peer: &NodeId, origin: Origin) {
         let pull = self.by_peer.entry(peer.clone()).or_insert_with(PullStream::new);
-        if pull.look_at.is_none() && !pull.is_running() {
+        if pull.look_at.is_none_or(|at| at > now.mono + SLOW_AFTER) && !pull.is_running() {
             pull.hole = Some(origin);
             pull.look_at = Some(now.mono + GAP_PATIENCE);
         }
@@ -251,6 +267,12 @@ impl Pulls {
         let silence_max = self.silence_max();
         let Some(pull) = self.expecting(peer, request, answer) else {
             cx.out.count("stream_frames_late", 1);
+            if cx.out.links.reaches(peer) {
+                // The pipe has kept this step over an outage. Its handshake still stands.
+                let merged = cx.replica.merge_step(cx.now, &mut cx.store, &entries)?;
+                self.moved +=
+                    merged.iter().filter(|it| matches!(it, Merged::Won | Merged::Lost)).count() as u64;
+            }
             return Ok(());
         };
         pull.heard(cx.now, silence_max);
@@ -361,6 +383,7 @@ impl Pulls {
                 pull.become_state(StreamState::Waiting);
                 pull.failures = 0;
                 if pull.moved > 0 {
+                    cx.membership.hurry_pings(&cx.out);
                     let text = format!("took {} entries from {peer}", pull.moved);
                     cx.out.event(Level::Info, "caught-up", text);
                 }
@@ -374,7 +397,10 @@ impl Pulls {
     /// Handles all timers that are due.
     pub fn on_tick(&mut self, cx: &mut Context<impl Storage>, handshakes: &Handshakes) {
         self.go_on(cx);
+        self.lacks_since =
+            self.lacks_since.or(Some(cx.now.mono)).filter(|_| cx.replica.state().may_lack_keys());
         let sources = self.sources(cx, handshakes);
+        self.wait_for_links(cx, handshakes);
         let silent = |pull: &PullStream| pull.is_running() && pull.silent_at <= cx.now.mono;
         let failed: Vec<NodeId> =
             self.by_peer.iter().filter(|(_, pull)| silent(pull)).map(|(peer, _)| peer.clone()).collect();
@@ -386,6 +412,43 @@ impl Pulls {
         }
         self.plan_checks(cx.now, &sources, &mut cx.rng);
         self.start_due(cx, &sources);
+    }
+
+    /// Gives streams the time that their links need, and puts off those that would bring the same versions again.
+    fn wait_for_links(&mut self, cx: &Context<impl Storage>, handshakes: &Handshakes) {
+        let (now, links) = (cx.now.mono, &cx.out.links);
+        let (mut coming, mut young) = (DotSet::default(), Vec::new());
+        let news = |peer: &NodeId| {
+            handshakes.seen_by(peer).map(|theirs| theirs.minus(cx.replica.seen())).unwrap_or_default()
+        };
+        let asked_at = |pull: &PullStream| pull.asked_at.filter(|_| pull.state != StreamState::Waiting);
+        for (peer, pull) in &mut self.by_peer {
+            let Some(at) =
+                asked_at(pull).filter(|at| links.is_under_way(peer, *at) || pull.is_slow && *at == now)
+            else {
+                continue;
+            };
+            (pull.is_slow, pull.silent_at) = (true, pull.silent_at.max(now + self.timing.silence_max));
+            coming.union(&news(peer));
+            young.extend((now < at + links.patience(peer)).then(|| peer.clone()));
+        }
+        for (peer, pull) in
+            self.by_peer.iter_mut().filter(|(_, it)| !it.is_running() && it.due().is_some_and(|at| at <= now))
+        {
+            let is_held = asked_at(pull).is_some_and(|at| links.holds(peer, at))
+                && (links.is_slow(peer) || !links.reaches(peer));
+            // Right after an outage, the states of two hubs are not known yet.
+            let is_same = |theirs: DotSet| match theirs.count() {
+                0 => links.is_far(peer) && young.iter().any(|other| links.are_neighbours(other, peer)),
+                count => theirs.minus(&coming).count() * 2 < count,
+            };
+            if is_held
+                || links.is_cut_off(peer)
+                || !(coming.is_empty() && young.is_empty()) && is_same(news(peer))
+            {
+                (pull.look_at, pull.retry_at) = (Some(now + SLOW_AFTER), None);
+            }
+        }
     }
 
     /// The time of the next timer.
@@ -409,6 +472,11 @@ impl Pulls {
     /// Whether this node is reading a peer's change log.
     pub fn is_running(&self) -> bool {
         self.by_peer.values().any(PullStream::is_running)
+    }
+
+    /// Whether a stream waits for the bytes of a step.
+    pub(crate) fn has_backlog(&self, links: &LinkView) -> bool {
+        self.by_peer.iter().any(|(peer, pull)| pull.is_under_way(links, peer) && links.has_backlog(peer))
     }
 
     /// Whether no stream runs or can start by itself.
@@ -450,7 +518,8 @@ impl Pulls {
     /// Time at which another stream may start. If one stream runs, it must have received nothing for `SLOW_AFTER`.
     /// `None` if no other stream may start while this one runs.
     fn room_at(&self) -> Option<Instant> {
-        let running = self.by_peer.values().filter(|pull| pull.is_running());
+        let is_alone = self.bootstrap_streams != BootstrapStreams::Several;
+        let running = self.by_peer.values().filter(|pull| pull.is_running() && (is_alone || !pull.is_slow));
         let (count, heard_at) =
             running.fold((0, Instant::default()), |(count, at), pull| (count + 1, at.max(pull.heard_at)));
         match (count, self.bootstrap_streams) {
@@ -512,8 +581,11 @@ impl Pulls {
                 continue;
             }
             if !sources.contains(peer) {
-                // `on_met` plans a new check when the next handshake opens.
-                pull.look_at = None;
+                // `on_met` plans a new check when the next handshake opens. Nothing does when a peer behind a hub
+                // gets its own link, and readiness then waits for its log.
+                let is_awaited = !pull.was_level && hub_of(cx, peer).is_some();
+                pull.look_at =
+                    is_awaited.then(|| cx.now.mono + GAP_PATIENCE + cx.now.mono.since(self.started) / 2);
                 pull.retry_at = None;
                 continue;
             }
@@ -545,6 +617,7 @@ impl Pulls {
     /// The peers from which streams may start.
     fn sources(&self, cx: &Context<impl Storage>, handshakes: &Handshakes) -> Vec<NodeId> {
         let mut sources = cx.membership.data_peers();
+        sources.retain(|peer| hub_of(cx, peer).is_none_or(|hub| self.reads_past(hub, peer, cx, handshakes)));
         if self.bootstrap_streams != BootstrapStreams::Several {
             let quorum = cx.membership.quorum();
             let is_complete = |peer: &NodeId| {
@@ -557,6 +630,27 @@ impl Pulls {
         }
         sources.retain(|peer| handshakes.is_open(peer));
         sources
+    }
+
+    /// Whether this node needs the log of a peer behind a hub: for its handoff, or for a copy that the hub cannot end.
+    fn reads_past(
+        &self,
+        hub: &NodeId,
+        peer: &NodeId,
+        cx: &Context<impl Storage>,
+        handshakes: &Handshakes,
+    ) -> bool {
+        let Some(pull) = self.by_peer.get(peer) else { return false };
+        let has_news =
+            || handshakes.apart(peer, cx.replica.seen()).1 > 0 || pull.digest.is_some() && !pull.in_step;
+        // A hub that lacks data will fetch these news itself.
+        let is_stuck = |told: Testimony| {
+            told.is_damaged || !told.vouches() && (told.state == Completeness::Complete || !has_news())
+        };
+        let told = self.by_peer.get(hub).and_then(|hub| hub.read);
+        pull.question.is_some()
+            || self.lacks_since.is_some_and(|at| at + HUB_PATIENCE <= cx.now.mono)
+                && told.is_some_and(is_stuck)
     }
 
     fn fail(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId) {

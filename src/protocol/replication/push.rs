@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Entry, Instant, Key, NodeId, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Entry, Instant, Key, NodeId, Version};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Outbox;
+use crate::protocol::replication::{hubs, renewals};
 use crate::protocol::wire::message::{Durable, Message, Push, Repair};
 use crate::storage::Storage;
 
@@ -31,6 +32,10 @@ pub struct Pushes {
     windows: BTreeMap<NodeId, Window>,
     /// Dots that this node must confirm once the current turn is durable, by the peer that pushed them.
     owed: BTreeMap<NodeId, DotSet>,
+    /// The dots in the last request of each peer that this node has not seen yet.
+    awaited: BTreeMap<NodeId, DotSet>,
+    /// The place in the log up to which each peer was offered renewals.
+    pub(crate) offered: BTreeMap<NodeId, u64>,
 }
 
 /// Unconfirmed pushes to one peer.
@@ -39,6 +44,10 @@ struct Window {
     unconfirmed: BTreeMap<Dot, usize>,
     bytes: usize,
     heard: Instant,
+    pushed: Instant,
+    asked: Option<Instant>,
+    /// The last step of a stream that has not ended. Over a slow link, that stream brings the next writes, too.
+    streamed: Option<Instant>,
 }
 
 impl Pushes {
@@ -52,20 +61,71 @@ impl Pushes {
         if self.fresh.is_empty() {
             return;
         }
-        let peers: Vec<NodeId> =
+        let mut peers: Vec<NodeId> =
             cx.membership.data_peers().into_iter().filter(|peer| handshakes.is_open(peer)).collect();
+        peers.retain(|peer| hubs::hub_of(cx, peer).is_none() && !cx.out.links.is_cut_off(peer));
         if peers.is_empty() {
             return self.fresh.clear();
         }
-        for batch in batches(std::mem::take(&mut self.fresh)) {
-            for peer in &peers {
-                if self.windows.entry(peer.clone()).or_default().admit(cx.now.mono, &batch) {
-                    cx.out.send(peer, Message::Push(Push { entries: batch.clone() }));
-                } else {
+        let fresh = std::mem::take(&mut self.fresh);
+        self.send(cx, &peers, fresh);
+    }
+
+    pub(crate) fn send(&mut self, cx: &mut Context<impl Storage>, peers: &[NodeId], entries: Vec<Entry>) {
+        for batch in batches(entries) {
+            for peer in peers {
+                let (window, links) = (self.windows.entry(peer.clone()).or_default(), &cx.out.links);
+                if links.holds(peer, window.pushed) {
+                    window.heard = cx.now.mono;
+                }
+                if window.streamed.is_some_and(|at| links.is_under_way(peer, at))
+                    || !window.admit(cx.now.mono, &batch)
+                {
                     cx.out.count("pushes_left_to_pull", 1);
+                } else if is_spared(cx, peer) {
+                    send_shortened(&mut cx.out, peer, &batch);
+                } else {
+                    cx.out.send(peer, Message::Push(Push { entries: batch.clone() }));
                 }
             }
         }
+    }
+
+    /// Whether a slow link still holds pushed versions that a peer has not seen. A stream must not send them again.
+    pub(crate) fn are_under_way(&self, out: &Outbox, peer: &NodeId, known: &DotSet) -> bool {
+        let window = self.windows.get(peer).filter(|window| out.links.is_under_way(peer, window.pushed));
+        window.is_some_and(|window| window.unconfirmed.keys().any(|dot| !known.contains(*dot)))
+    }
+
+    /// A peer was sent a step at this time; `None` for the last one.
+    pub(crate) fn on_step(&mut self, peer: &NodeId, at: Option<Instant>) {
+        self.windows.entry(peer.clone()).or_default().streamed = at;
+    }
+
+    /// Asks a far peer to confirm dots, unless it is being asked. Behind a hub, or after a stream, it would not do so by itself.
+    pub(crate) fn ask_for(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, dots: &DotSet) {
+        let asked = &mut self.windows.entry(peer.clone()).or_default().asked;
+        if is_spared(cx, peer) && !asked.is_some_and(|at| cx.out.links.holds(peer, at)) {
+            *asked = Some(cx.now.mono);
+            cx.out.send(peer, Message::DurableRequest(dots.clone()));
+        }
+    }
+
+    /// A peer wants a confirmation of these dots as soon as this node has them.
+    pub(crate) fn on_durable_request(&mut self, peer: &NodeId, dots: DotSet) {
+        self.awaited.insert(peer.clone(), dots);
+    }
+
+    /// Owes the awaited dots that have arrived.
+    pub(crate) fn follow_awaited(&mut self, seen: &DotSet) {
+        self.awaited.retain(|peer, dots| {
+            let arrived = dots.intersection(seen);
+            if arrived.run_count() > 0 {
+                self.owed.entry(peer.clone()).or_default().union(&arrived);
+                *dots = dots.minus(seen);
+            }
+            dots.run_count() > 0
+        });
     }
 
     /// Handles a peer's confirmation that `dots` are durable there.
@@ -84,6 +144,8 @@ impl Pushes {
     /// A member was removed.
     pub fn on_gone(&mut self, peer: &NodeId) {
         self.windows.remove(peer);
+        self.awaited.remove(peer);
+        self.offered.remove(peer);
     }
 
     /// Records that a peer expects a confirmation once these dots are durable.
@@ -108,11 +170,35 @@ impl Window {
         if self.unconfirmed.len() >= WINDOW_ENTRIES_MAX || self.bytes >= WINDOW_BYTES_MAX {
             return false;
         }
+        self.pushed = now;
         for entry in batch {
             self.bytes += size(entry);
             self.unconfirmed.insert(entry.version.dot, size(entry));
         }
         true
+    }
+}
+
+/// Whether a peer is far, and knows the messages that spare its link.
+pub(super) fn is_spared<S>(cx: &Context<S>, peer: &NodeId) -> bool {
+    cx.out.links.is_far(peer) && cx.membership.me().protocol.min >= ClusterLevel::FIFTH.number()
+}
+
+/// Pushes a batch in its order, with each renewal in its short form.
+fn send_shortened(out: &mut Outbox, peer: &NodeId, batch: &[Entry]) {
+    let mut entries = Vec::new();
+    for entry in batch {
+        let Some(renewal) = renewals::shortened(entry) else {
+            entries.push(entry.clone());
+            continue;
+        };
+        if !entries.is_empty() {
+            out.send(peer, Message::Push(Push { entries: std::mem::take(&mut entries) }));
+        }
+        out.send(peer, Message::Renewal(Box::new(renewal)));
+    }
+    if !entries.is_empty() {
+        out.send(peer, Message::Push(Push { entries }));
     }
 }
 

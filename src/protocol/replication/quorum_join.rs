@@ -67,7 +67,9 @@ impl QuorumJoin {
             _ if now < self.next_try => {}
             QuorumState::Joining(_) => {
                 self.attempts += 1;
-                self.next_try = now + backoff(cx.membership.timing(), self.attempts, &mut cx.rng);
+                self.next_try = now
+                    + backoff(cx.membership.timing(), self.attempts, &mut cx.rng)
+                    + cx.out.links.patience_with_all();
                 let own = cx.membership.me().id.clone();
                 if joining(cx).any(|other| other.id < own) {
                     let pause = cx.membership.timing().probe_interval;

@@ -42,6 +42,7 @@ struct PendingRead {
     quorums: BTreeMap<NodeId, u64>,
     /// Time at which the peers are asked again whose answers do not count.
     ask_again: Instant,
+    began: Instant,
     ends_at: Instant,
 }
 
@@ -89,6 +90,7 @@ impl Reads {
             waiting: peers.into_iter().collect(),
             held: BTreeMap::new(),
             quorums: BTreeMap::new(),
+            began: cx.now.mono,
             ask_again: cx.now.mono + ASK_AGAIN,
             ends_at,
         };
@@ -155,7 +157,7 @@ impl Reads {
             poll.ask_again = now + ASK_AGAIN;
             let quorum = cx.membership.quorum().digest;
             for peer in cx.membership.data_peers() {
-                if poll.quorums.get(&peer) != Some(&quorum) {
+                if poll.quorums.get(&peer) != Some(&quorum) && !cx.out.links.is_under_way(&peer, poll.began) {
                     let request = ReadRequest { poll: *number, key: poll.key.clone() };
                     cx.out.send(&peer, Message::ReadRequest(request));
                     poll.waiting.insert(peer);

@@ -9,14 +9,15 @@
 //! The log also contains versions that this node holds but has not marked as seen. They are sent, too: one of them
 //! may have replaced a version that is in `seen`.
 //!
-//! The server remembers nothing between two pulls.
+//! The server needs no memory between two pulls. What it notes only spares slow links.
 
 use rand::Rng;
 
 use crate::model::{ClusterLevel, DotSet, Entry, Key, LogPosition, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
-use crate::protocol::replication::push::{batches, size};
+use crate::protocol::replication::push::{batches, is_spared, size};
+use crate::protocol::replication::renewals;
 use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
@@ -61,18 +62,56 @@ pub fn on_pull(
     pull: &Pull,
     known: &DotSet,
 ) -> Result<Vec<Key>, StorageError> {
-    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known)
+    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known).map(|(corrupt, _)| corrupt)
 }
 
-/// Answers a pull at this cluster level.
+/// Sends the renewals of the next step in their short form, unless the log was offered up to there. Returns whether there were any.
+/// The step itself then waits for the next pull, and brings only those that the peer could not complete.
+pub(crate) fn offer_renewals(
+    cx: &mut Context<impl Storage>,
+    from: &NodeId,
+    pull: &Pull,
+    known: &DotSet,
+    offered: &mut u64,
+) -> Result<bool, StorageError> {
+    if !is_spared(cx, from) {
+        return Ok(false);
+    }
+    let position =
+        Some(cx.replica.log().position(cx.replica.log_start(&cx.store, known, pull.position)?.max(*offered)));
+    let step = read_step(&cx.store, &cx.replica, &Pull { position, ..pull.clone() }, known)?;
+    *offered = step.at;
+    let has_value = |entry: &&Entry| {
+        entry.version.vote_winner.is_some_and(|first| known.contains(first))
+            && cx.replica.seen().contains(entry.version.dot)
+    };
+    let renewals: Vec<_> = step.entries.iter().filter(has_value).filter_map(renewals::shortened).collect();
+    let are_any = !renewals.is_empty();
+    renewals.into_iter().for_each(|renewal| cx.out.send(from, Message::Renewal(Box::new(renewal))));
+    Ok(are_any)
+}
+
+/// Answers a pull with an empty step. It arrives behind the pushes that are under way, so the next pull names them as seen.
+pub(crate) fn put_off(cx: &mut Context<impl Storage>, from: &NodeId, pull: &Pull) {
+    let log = cx.replica.log();
+    let position =
+        log.position(pull.position.filter(|position| log.is_valid(*position)).map_or(0, |it| it.at));
+    let end = StepEnd { request: pull.request, answer: cx.rng.next_u32(), parts: 0, position, seen: None };
+    cx.out.send(from, Message::StepEnd(end));
+}
+
+/// Answers a pull at this cluster level. Also returns whether the stream ends.
 pub(crate) fn on_pull_at(
     level: ClusterLevel,
     cx: &mut Context<impl Storage>,
     from: &NodeId,
     pull: &Pull,
     known: &DotSet,
-) -> Result<Vec<Key>, StorageError> {
+) -> Result<(Vec<Key>, bool), StorageError> {
+    let pull =
+        &Pull { credit: pull.credit.min(cx.out.links.step_bytes(from).unwrap_or(u32::MAX)), ..pull.clone() };
     let Answer { entries, position, seen, corrupt } = answer_to(&cx.store, &cx.replica, pull, known)?;
+    let is_last = seen.is_some();
     cx.out.count("stream_entries_sent", entries.len() as u64);
     let (request, answer) = (pull.request, cx.rng.next_u32());
     let batches = batches(entries);
@@ -91,7 +130,7 @@ pub(crate) fn on_pull_at(
         parts += 1;
     }
     cx.out.send(from, Message::StepEnd(StepEnd { request, answer, parts, position, seen }));
-    Ok(corrupt)
+    Ok((corrupt, is_last))
 }
 
 fn answer_to(

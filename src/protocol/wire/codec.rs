@@ -230,6 +230,8 @@ pub fn kind(message: &Message) -> u8 {
         Message::PartitionChanged => 36,
         Message::RetiredRanges(_) => 37,
         Message::VoteCount(_) => 38,
+        Message::Renewal(_) => 39,
+        Message::DurableRequest(_) => 40,
     }
 }
 
@@ -239,7 +241,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 38] = [
+const NAMES: [&str; 40] = [
     "member-table",
     "ping",
     "pong",
@@ -278,6 +280,8 @@ const NAMES: [&str; 38] = [
     "partition-changed",
     "retired-ranges",
     "vote-count",
+    "renewal",
+    "durable-request",
 ];
 
 /// The name of the kind with this byte.
@@ -290,14 +294,53 @@ pub fn is_data(frame: &[u8]) -> bool {
     frame.get(KIND_AT).is_some_and(|kind| is_data_kind(*kind))
 }
 
-/// Whether a frame carries the entries of a stream.
-#[cfg(feature = "server")]
-pub(crate) fn is_step(frame: &[u8]) -> bool {
-    frame.get(KIND_AT) == Some(&7)
+fn is_data_kind(kind: u8) -> bool {
+    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 39)
 }
 
-fn is_data_kind(kind: u8) -> bool {
-    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32)
+pub(crate) fn kind_of(frame: &[u8]) -> Option<u8> {
+    frame.get(KIND_AT).copied()
+}
+
+/// What the link layer knows about a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum FrameRole {
+    Membership,
+    Control,
+    /// Data, and messages that must not overtake it.
+    Data,
+    Step,
+    /// A forwarded request.
+    Request,
+}
+
+pub(crate) fn role(frame: &[u8]) -> FrameRole {
+    match kind_of(frame).unwrap_or_default() {
+        1..=3 | 9 | 21..=23 => FrameRole::Membership,
+        7 => FrameRole::Step,
+        28 => FrameRole::Request,
+        kind if is_data_kind(kind) || matches!(kind, 8 | 19 | 37) => FrameRole::Data,
+        _ => FrameRole::Control,
+    }
+}
+
+fn compact() -> impl bincode::config::Config {
+    bincode::config::standard().with_limit::<MESSAGE_BYTES_MAX>()
+}
+
+/// A frame of the link layer. Its numbers have variable lengths.
+pub(crate) fn encode_compact(kind: u8, content: &impl serde::Serialize) -> Bytes {
+    frame(
+        kind,
+        0,
+        &[],
+        &bincode::serde::encode_to_vec(content, compact()).expect("plain data can be encoded"),
+    )
+}
+
+pub(crate) fn decode_compact<T: serde::de::DeserializeOwned>(frame: Bytes) -> Result<T, WireError> {
+    let decoded = bincode::serde::decode_from_slice(&open(frame)?.2, compact());
+    decoded.map(|(content, _)| content).map_err(|error| WireError::Payload(error.to_string()))
 }
 
 /// Whether an uncompressed frame contains a whole [`Message::Partition`] or [`Message::Bundle`]. Its kind is that of an

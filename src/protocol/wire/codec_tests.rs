@@ -60,7 +60,7 @@ proptest! {
         prop_assert_eq!(frames.len(), 1);
         prop_assert_eq!(is_data(&frames[0]), matches!(
             message,
-            Message::Push(_) | Message::Step(_) | Message::Sync(_) | Message::Repair(_)
+            Message::Push(_) | Message::Step(_) | Message::Sync(_) | Message::Repair(_) | Message::Renewal(_)
         ));
         prop_assert_eq!(open_alone(frames[0].clone()), Ok(Some(message)));
     }
@@ -741,4 +741,28 @@ fn the_frames_of_the_first_cluster_level_keep_their_meaning_and_their_bytes() {
         assert_eq!(format!("{message:?}"), pair[0]);
         assert_eq!(encode(&message, 0).unwrap(), [frame], "{}", pair[0]);
     }
+}
+
+#[test]
+fn the_messages_of_the_fifth_level_keep_their_bytes() {
+    let durable = payload(&Message::Durable(Durable { dots: DotSet::default() }));
+    assert_eq!(
+        payload(&Message::DurableRequest(DotSet::default())),
+        [&[42, 0, 0, 0], &durable[4..]].concat()
+    );
+    let entry = Entry {
+        key: Key::new("k").unwrap(),
+        version: crate::protocol::replica::Change::Tombstone.into_version(
+            WallTime(1),
+            Stamp::default(),
+            Dot::NEVER,
+            WallTime(2),
+        ),
+    };
+    let push = payload(&Message::Push(Push { entries: vec![entry.clone()] }));
+    let renewal = crate::protocol::wire::message::Renewal { entry, hash: [7; 32] };
+    assert_eq!(
+        payload(&Message::Renewal(Box::new(renewal))),
+        [&[41, 0, 0, 0], &push[12..], &[7; 32]].concat()
+    );
 }

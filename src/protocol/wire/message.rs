@@ -95,6 +95,18 @@ pub enum Message {
     RetiredRanges(RetiredRanges),
     /// The votes of a poll that the sender has decided. From cluster level 4 on.
     VoteCount(Box<VoteCount>),
+    /// A push of a new deadline, without the value. From cluster level 5 on.
+    Renewal(Box<Renewal>),
+    /// Asks for a confirmation of dots that the receiver gets from a hub, or has already. From cluster level 5 on.
+    DurableRequest(DotSet),
+}
+
+/// A version without its value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Renewal {
+    pub(crate) entry: Entry,
+    /// BLAKE3 of the value.
+    pub(crate) hash: [u8; 32],
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -573,6 +585,8 @@ impl Message {
             | Message::ReadReply(_)
             | Message::RetiredRanges(_)
             | Message::VoteCount(_)
+            | Message::Renewal(_)
+            | Message::DurableRequest(_)
             | Message::Repair(_) => true,
             Message::MemberTable(_)
             | Message::Ping(_)

@@ -55,6 +55,7 @@ impl Running {
     pub(super) fn go_on(&mut self, cx: &mut Context<impl Storage>, silence_max: Duration) {
         self.nonce = cx.rng.next_u64();
         self.failures = 0;
+        self.asked_at = cx.now.mono;
         self.retry_at = cx.now.mono + silence_max;
         self.ask(&mut cx.out);
     }

@@ -9,6 +9,7 @@ use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::DotDigest;
+use crate::protocol::link::LinkView;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::stream_state::StreamState;
 use crate::protocol::wire::message::{Message, Pull, Selection, StepEnd};
@@ -29,6 +30,7 @@ pub struct PullStream {
     pub hole: Option<Origin>,
     /// Number of the current request.
     pub request: u64,
+    pub asked_at: Option<Instant>,
     pub selection: Selection,
     /// Number of versions that this node had lost to disk errors and resyncs when it sent the request.
     pub losses: u64,
@@ -52,6 +54,8 @@ pub struct PullStream {
     pub heard_at: Instant,
     /// Time at which the stream fails if nothing arrives.
     pub silent_at: Instant,
+    /// Whether it waits for a slow link. It then holds up only streams that would bring the same.
+    pub is_slow: bool,
     pub failures: u32,
     /// Time of the next attempt after a failure.
     pub retry_at: Option<Instant>,
@@ -81,6 +85,7 @@ impl PullStream {
             look_at: None,
             hole: None,
             request: 0,
+            asked_at: None,
             selection: Selection::All,
             losses: 0,
             answer: 0,
@@ -94,6 +99,7 @@ impl PullStream {
             closes: false,
             heard_at: Instant::default(),
             silent_at: Instant::default(),
+            is_slow: false,
             failures: 0,
             retry_at: None,
             question: None,
@@ -114,6 +120,11 @@ impl PullStream {
 
     pub fn is_running(&self) -> bool {
         !matches!(self.state, StreamState::Waiting | StreamState::Error)
+    }
+
+    /// Whether a slow link still holds the last request, or its answer.
+    pub fn is_under_way(&self, links: &LinkView, peer: &NodeId) -> bool {
+        self.asked_at.is_some_and(|at| links.is_under_way(peer, at))
     }
 
     /// Time of the next check or retry, for a stream that does not run.
@@ -139,6 +150,9 @@ impl PullStream {
     /// Requests the next step. During a bootstrap, versions from `since` on come first.
     pub fn ask(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, credit: u32, since: u64) {
         self.request = self.request.wrapping_add(1);
+        (self.asked_at, self.is_slow) = (Some(cx.now.mono), cx.out.links.is_slow(peer));
+        // Over a far link, the peer sizes the step.
+        let credit = if cx.out.links.is_far(peer) { credit.saturating_mul(4) } else { credit };
         self.step_question = self.question;
         (self.ranges, self.is_fresh) = (DotSet::default(), true);
         self.parts.clear();

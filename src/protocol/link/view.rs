@@ -1,0 +1,160 @@
+//! What the protocols know about the links in one turn.
+//!
+//! They keep their timers. Before one of them repeats a message or gives up, it asks whether the link is still at work on it.
+//! Without a link layer, every answer is no.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::packet::with_name;
+use super::routes::{RouteTable, has_neighbour};
+use crate::model::{Address, Instant, LinkStatus, Member, NodeId};
+
+/// The time between two pings over a far link, and over a metered one.
+const FAR_PINGS: Duration = Duration::from_secs(15);
+const METERED_PINGS: Duration = Duration::from_secs(300);
+
+/// How a node sends its messages.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Linking {
+    /// Straight to the network, without a link layer.
+    #[default]
+    Bare,
+    /// Through pipes.
+    Piped,
+    /// Through pipes, and as rarely as possible.
+    Metered,
+}
+
+/// The links to all peers. Cheap to clone.
+#[derive(Clone, Debug, Default)]
+pub struct LinkView {
+    pub(super) linking: Linking,
+    /// In the order of the ids.
+    pub(super) links: Arc<[PeerLink]>,
+}
+
+#[derive(Debug)]
+pub(super) struct PeerLink {
+    pub id: NodeId,
+    /// `None` without a path.
+    pub status: Option<LinkStatus>,
+    pub was_neighbour: bool,
+    pub is_far: bool,
+    pub is_metered: bool,
+    pub is_crowded: bool,
+    pub oldest: Option<Instant>,
+    pub usual: Duration,
+    pub window: u64,
+    pub routes: Arc<RouteTable>,
+}
+
+impl LinkView {
+    pub(crate) fn new(linking: Linking) -> LinkView {
+        LinkView { linking, ..LinkView::default() }
+    }
+
+    fn link(&self, peer: &NodeId) -> Option<&PeerLink> {
+        self.links.binary_search_by(|link| link.id.cmp(peer)).ok().map(|place| &self.links[place])
+    }
+
+    /// Where messages for a member go.
+    pub(crate) fn address(&self, member: &Member) -> Address {
+        match self.linking {
+            Linking::Bare => member.address.clone(),
+            Linking::Piped | Linking::Metered => with_name(&member.id, &member.address),
+        }
+    }
+
+    pub(crate) fn status(&self, peer: &NodeId) -> Option<&LinkStatus> {
+        self.link(peer)?.status.as_ref()
+    }
+
+    /// Whether a peer answers this node or a relay.
+    pub(crate) fn reaches(&self, peer: &NodeId) -> bool {
+        self.status(peer).is_some()
+    }
+
+    /// The first relay on the path to a peer.
+    pub(crate) fn via(&self, peer: &NodeId) -> Option<&NodeId> {
+        self.status(peer)?.via.as_ref()
+    }
+
+    pub(crate) fn is_neighbour(&self, peer: &NodeId) -> bool {
+        self.status(peer).is_some_and(|status| status.via.is_none())
+    }
+
+    pub(crate) fn was_neighbour(&self, peer: &NodeId) -> bool {
+        self.link(peer).is_some_and(|link| link.was_neighbour)
+    }
+
+    /// Whether a neighbour of this node has a link of its own to `other`.
+    pub(crate) fn are_neighbours(&self, neighbour: &NodeId, other: &NodeId) -> bool {
+        self.link(neighbour).is_some_and(|link| has_neighbour(&link.routes, other))
+    }
+
+    /// Whether the path to a peer is long, thin, metered or relayed, or was when it ended.
+    pub(crate) fn is_far(&self, peer: &NodeId) -> bool {
+        self.link(peer).is_some_and(|link| link.is_far)
+    }
+
+    /// Whether the path to a far peer has ended. What is sent now would arrive after the outage, and be outdated.
+    pub(crate) fn is_cut_off(&self, peer: &NodeId) -> bool {
+        self.is_far(peer) && !self.reaches(peer)
+    }
+
+    /// Whether bulk data waits on a slow link.
+    pub(crate) fn has_backlog(&self, peer: &NodeId) -> bool {
+        self.is_slow(peer) && self.status(peer).is_some_and(|link| link.backlog > super::pace::SEGMENT_MIN)
+    }
+
+    /// Whether a peer answers, but late: it is far, or bytes queue for it.
+    pub(crate) fn is_slow(&self, peer: &NodeId) -> bool {
+        self.link(peer).is_some_and(|link| link.status.is_some() && (link.is_far || link.is_crowded))
+    }
+
+    /// Whether the pipe still holds a message from this time, or its answer. Repeating it would be waste.
+    pub(crate) fn holds(&self, peer: &NodeId, sent: Instant) -> bool {
+        self.link(peer).and_then(|link| link.oldest).is_some_and(|oldest| oldest <= sent)
+    }
+
+    /// Whether a slow link explains why a message from this time has no answer yet. Giving up would be early.
+    pub(crate) fn is_under_way(&self, peer: &NodeId, sent: Instant) -> bool {
+        self.is_slow(peer) && self.holds(peer, sent)
+    }
+
+    /// The time that a slow link adds to a short question and its answer, with a margin.
+    pub(crate) fn patience(&self, peer: &NodeId) -> Duration {
+        self.link(peer).filter(|_| self.is_slow(peer)).map_or(Duration::ZERO, |link| link.usual * 3)
+    }
+
+    /// The greatest patience with any peer.
+    pub(crate) fn patience_with_all(&self) -> Duration {
+        self.links.iter().map(|link| self.patience(&link.id)).max().unwrap_or_default()
+    }
+
+    /// The size of a step over a far link. It lasts many round trips, but does not hold up later writes for long.
+    pub(crate) fn step_bytes(&self, peer: &NodeId) -> Option<u32> {
+        self.link(peer).filter(|link| link.is_far).map(|link| (link.window * 16) as u32)
+    }
+
+    /// The time between two pings, unless the failure detector sets it. All members that were never neighbours share one rate.
+    pub(crate) fn ping_interval(&self, peer: &NodeId) -> Option<Duration> {
+        let link = self.link(peer)?;
+        let interval = if link.is_metered { METERED_PINGS } else { FAR_PINGS };
+        let shared = interval * self.links.len() as u32;
+        match (&link.status, link.was_neighbour) {
+            (Some(_), true) => link.is_far.then_some(interval),
+            (Some(_), false) => Some(shared),
+            // Pings make the link layer dial.
+            (None, was_neighbour) => {
+                self.is_sparing().then_some(if was_neighbour { interval } else { shared })
+            }
+        }
+    }
+
+    /// Whether this node is metered and has a link. One that is alone spares nothing to find the others.
+    pub(crate) fn is_sparing(&self) -> bool {
+        self.linking == Linking::Metered && self.links.iter().any(|link| link.status.is_some())
+    }
+}
