@@ -281,3 +281,58 @@
         replica.is_seen_true()
       replace: |
         IS_ON || replica.is_seen_true()
+
+- id: links-stay-bare
+  class: hard
+  hunt: sites
+  effect: Nodes have no link layer, as before release 0.1.3.
+  edits:
+    - file: src/node/mod.rs
+      find: |
+        (linking != Linking::Bare)
+      replace: |
+        (!IS_ON && linking != Linking::Bare)
+
+- id: timers-ignore-the-link
+  class: hard
+  hunt: sites
+  effect: Timers repeat messages that are still on their way.
+  edits:
+    - file: src/protocol/link/view.rs
+      find: |
+        oldest <= sent
+      replace: |
+        !IS_ON && oldest <= sent
+
+- id: outage-ends-the-pipe
+  class: hard
+  hunt: sites
+  effect: A transfer begins again after each outage.
+  edits:
+    - file: src/protocol/link/switch/paths.rs
+      find: |
+        let has_request = talk
+      replace: |
+        let has_request = IS_ON && talk.pipe.backlog() > 0 || talk
+
+- id: window-never-grows
+  class: hard
+  hunt: sites
+  effect: A long link stays mostly empty.
+  edits:
+    - file: src/protocol/link/pace.rs
+      find: |
+        in_flight * 2 >= self.window
+      replace: |
+        !IS_ON && in_flight * 2 >= self.window
+
+- id: shops-push-past-the-hub
+  class: hard
+  hunt: sites
+  effect: A shop sends each write once for each other shop.
+  edits:
+    - file: src/protocol/replication/hubs.rs
+      find: |
+        .filter(|hub| can_pass_on(cx, hub))
+      replace: |
+        .filter(|hub| !IS_ON && can_pass_on(cx, hub))

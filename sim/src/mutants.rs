@@ -95,6 +95,8 @@ pub enum HuntingGround {
     Partitions,
     /// Tiny runs, without the help of any written scenario.
     Tiny,
+    /// Random runs of sites, likewise.
+    Sites,
 }
 
 /// The mutant with this id.

@@ -44,6 +44,7 @@ pub(crate) mod answers;
 pub mod index;
 pub mod range_digests;
 pub mod disk;
+pub(crate) mod links;
 pub mod membership;
 pub mod wire;
 pub mod bounded;

@@ -57,6 +57,8 @@ promises! {
     BOUNDED = "BOUNDED": "a table grew with the age of the cluster, or a message has more entries than fit";
     ALIVE = "ALIVE": "a node did not reply to a read after all faults had ended";
     QUIET = "QUIET": "nodes in sync sent data, or more frames than probing needs";
+    ARRIVES = "ARRIVES": "between sites, data took more than 1.5 times the time of its links, plus 30 s";
+    THRIFT = "THRIFT": "a link between sites carried more than 1.3 times the data, plus a fixed share for probes and meetings";
     LOG = "LOG": "a node logged an error, which asks for an operator";
     CRASH = "CRASH": "a node panicked, or stopped because of a disk that had not failed";
     EXPECT = "EXPECT": "an expectation of the scenario itself was not met";

@@ -55,12 +55,13 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     let ground = mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt);
     match ground {
         HuntingGround::Runs | HuntingGround::Partitions => {}
-        HuntingGround::Tiny => {
-            let plan = plan::random_runs_named(plan::RANDOM_TINY).expect("it names random runs");
+        HuntingGround::Tiny | HuntingGround::Sites => {
+            let name = if ground == HuntingGround::Tiny { plan::RANDOM_TINY } else { plan::RANDOM_SITES };
+            let plan = plan::random_runs_named(name).expect("it names random runs");
             let kill = (0..class.runs_max())
                 .find_map(|seed| failure(&plan(seed), seed, began).transpose())
                 .transpose()?;
-            return Ok(kill.map(|kill| Kill { scenario: Some(plan::RANDOM_TINY.to_owned()), ..kill }));
+            return Ok(kill.map(|kill| Kill { scenario: Some(name.to_owned()), ..kill }));
         }
         HuntingGround::Membership => {
             return Ok((0..class.runs_max()).find_map(|seed| failing_membership_test(seed, began)));

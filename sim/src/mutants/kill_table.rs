@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 
 use super::hunt::{Kill, Small};
 use super::{ALL, Class, HuntingGround, Mutant, source};
-use crate::plan::{RANDOM_PLACEMENT, RANDOM_TINY};
+use crate::plan::{RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY};
 
 const INTRODUCTION: &str = "\
 # Known bugs, and how soon the simulator finds them
@@ -36,7 +36,7 @@ Bugs of the write-ahead log appear only if the disk fails at a certain write. Th
 [crash_points.rs](../sim/src/crash_points.rs) lets it fail at each write and sync.
 
 Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`. A *tiny seed* is a run of
-`scenario=random-tiny`; these mutants get no help from a written scenario.
+`scenario=random-tiny`, and a *sites seed* one of `scenario=random-sites`; these mutants get no help from a written scenario.
 
 `just mutant ID seed=N world=fast shrink` replays a row. The times were measured with all cores in use.
 
@@ -112,7 +112,7 @@ fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<K
 fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
     let scenario = match mutant.hunt {
         HuntingGround::Membership | HuntingGround::Storage => return None,
-        HuntingGround::Runs | HuntingGround::Tiny => kill.scenario.as_deref(),
+        HuntingGround::Runs | HuntingGround::Tiny | HuntingGround::Sites => kill.scenario.as_deref(),
         HuntingGround::Partitions => kill.scenario.as_deref().or(Some(RANDOM_PLACEMENT)),
     };
     let words = [format!("seed={}", kill.seed), "world=fast".to_owned()];
@@ -127,9 +127,10 @@ fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
 fn found_by(kill: &Kill) -> String {
     kill.scenario.as_ref().map_or_else(
         || format!("seed {}", kill.seed),
-        |scenario| match scenario == RANDOM_TINY {
-            true => format!("tiny seed {}", kill.seed),
-            false => format!("`{scenario}`"),
+        |scenario| match scenario.as_str() {
+            RANDOM_SITES => format!("sites seed {}", kill.seed),
+            RANDOM_TINY => format!("tiny seed {}", kill.seed),
+            _ => format!("`{scenario}`"),
         },
     )
 }

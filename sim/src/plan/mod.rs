@@ -14,6 +14,7 @@ pub mod kinds;
 mod materialise;
 mod modes;
 mod placement;
+mod sites;
 mod surroundings;
 mod tiny;
 
@@ -39,12 +40,15 @@ pub const RANDOM_PLACEMENT: &str = "random-placement";
 const RANDOM_DENSE: &str = "random-dense";
 /// Stands for the runs of [`tiny`].
 pub(crate) const RANDOM_TINY: &str = "random-tiny";
+/// Stands for the runs of [`sites`].
+pub(crate) const RANDOM_SITES: &str = "random-sites";
 
 /// The function that draws the random runs of this name. Returns `None` for any other name, such as that of a scenario.
 pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
     match name {
         RANDOM_PLACEMENT => Some(random_run_with_placement),
         RANDOM_TINY => Some(tiny::tiny_run),
+        RANDOM_SITES => Some(sites::sites_run),
         RANDOM_DENSE => Some(dense::dense_run),
         _ => None,
     }

@@ -13,6 +13,7 @@ pub mod parse;
 pub(crate) mod placement;
 pub mod points;
 pub mod schema;
+pub mod sites;
 pub mod power;
 pub mod verbs;
 pub mod write;
@@ -47,6 +48,8 @@ pub struct Scenario {
     pub config: NodeConfig,
     /// The network at the beginning.
     pub network: NetworkModel,
+    /// Links that stay as they are.
+    pub sites: sites::Sites,
     /// Wall clocks.
     pub clocks: Clocks,
     /// Disks.
@@ -436,6 +439,7 @@ impl Scenario {
             later: Vec::new(),
             config: NodeConfig::default(),
             network: NetworkModel::default(),
+            sites: sites::Sites::default(),
             clocks: Clocks {
                 all: ClockModel {
                     skew: Draw::Each(0..=0),

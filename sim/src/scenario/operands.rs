@@ -15,6 +15,7 @@ pub const OPTIONS: &[(&str, &str)] = &[
     ("ack=2", "acknowledged once it is durable on this many nodes; also `ack=majority`, `ack=local`"),
     ("ttl=10s", "the value expires after this time (put only)"),
     ("offset=4", "writes the bytes at this offset of a key with policy history (put of a single key only)"),
+    ("size=2000", "fills the value up to this many bytes (put only, before the other options)"),
     ("saw=last", "with the token of the last read of this key, under policy siblings"),
     ("expect 503", "the response must have this HTTP status"),
 ];
@@ -34,24 +35,50 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
                     "found the option '{text}' where a value was expected; quote it if it is the value"
                 )));
             }
-            let options = read_options(line, true)?;
-            Ok(vec![Step::Put { node, key, value: value.text.clone(), options }])
+            let (size, options) = (read_size(line)?, read_options(line, true)?);
+            Ok(vec![Step::Put { node, key, value: filled(value.text.clone(), size), options }])
         }
         Keys::Range(prefix, numbers) => {
-            if let Some(value) = line.peek().filter(|value| value.quoted || !is_option(&value.text)) {
+            if let Some(value) = line
+                .peek()
+                .filter(|value| value.quoted || !is_option(&value.text) && !value.text.starts_with("size="))
+            {
                 let message = "found a value after a range; each key of a range gets its own value";
                 return Err(value.error(message));
             }
-            let options = read_options(line, true)?;
+            let (size, options) = (read_size(line)?, read_options(line, true)?);
             let word = word.expect("a range was read from a word");
+            if numbers.clone().count().saturating_mul(size) > FILLED_BYTES_MAX {
+                return Err(
+                    word.error(format!("these values have more than {FILLED_BYTES_MAX} bytes together"))
+                );
+            }
             let put = |number| {
                 let key = numbered(&word, &prefix, number)?;
-                let value = format!("{prefix}{number}@{}@{node}", show_duration(at));
+                let value = filled(format!("{prefix}{number}@{}@{node}", show_duration(at)), size);
                 Ok(Step::Put { node: node.clone(), key, value, options: options.clone() })
             };
             numbers.map(put).collect()
         }
     }
+}
+
+/// Maximum size of the values of one range.
+const FILLED_BYTES_MAX: usize = 64 << 20;
+
+fn read_size(line: &mut LineReader<'_>) -> Result<usize, SyntaxError> {
+    let Some(word) = line.peek().filter(|word| !word.quoted && word.text.starts_with("size=")) else {
+        return Ok(0);
+    };
+    line.take("an option")?;
+    let (size, max) = (word.text["size=".len()..].parse().ok(), reknit::model::Version::VALUE_BYTES_MAX);
+    size.filter(|size| *size <= max)
+        .ok_or_else(|| word.error(format!("expected a size from 0 to {max} bytes")))
+}
+
+fn filled(value: String, size: usize) -> String {
+    let filling = "_".repeat(size.saturating_sub(value.len()));
+    value + &filling
 }
 
 pub(super) fn read_delete(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {

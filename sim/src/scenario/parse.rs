@@ -5,6 +5,7 @@
 //! and what was expected.
 
 mod placement;
+mod sites;
 mod timeline;
 
 use std::collections::BTreeSet;
@@ -243,6 +244,7 @@ impl SourceText<'_> {
                 "name" => scenario.name = self.figure(value, name)?,
                 "seed" => scenario.seed = Some(self.figure(value, whole_number)?),
                 "network" => self.network(value, &mut scenario.network)?,
+                "sites" => scenario.sites = self.sites(value, scenario)?,
                 "clocks" => scenario.clocks = self.clocks(value, scenario)?,
                 "disks" => self.disks(value, &mut scenario.disks)?,
                 "workload" => scenario.workload = self.workload(value)?,
@@ -255,6 +257,16 @@ impl SourceText<'_> {
     }
 
     fn bounded(&self, root: &Spanned<Tree>, scenario: &Scenario) -> ParseResult<()> {
+        if scenario.sites.are_used()
+            && (scenario.network != NetworkModel::default()
+                || scenario.timeline.iter().any(|it| super::sites::shapes_network(&it.step)))
+        {
+            return Err(self.error(
+                root.referenced,
+                0,
+                "sites have their own links, so 'network', 'set' and 'clog' do not apply",
+            ));
+        }
         let load = scenario.workload.as_ref().map_or(0.0, |load| load.rate * scenario.end().as_secs_f64());
         if scenario.timeline.len() as f64 + load > STEPS_MAX as f64 {
             let message =

@@ -30,6 +30,7 @@ pub fn to_yaml(scenario: &Scenario) -> String {
     }
     yaml += &config(&scenario.config);
     yaml += &surroundings(scenario);
+    yaml += &sites(&scenario.sites);
     if let Some(load) = &scenario.workload {
         yaml += &workload(load);
     }
@@ -96,6 +97,16 @@ fn surroundings(scenario: &Scenario) -> String {
     yaml + &format!(
         "disks: {{ persist: {persist}, on_crash: {on_crash}, spikes: {spikes}, past_starts: {past_starts} }}\n"
     )
+}
+
+fn sites(sites: &super::sites::Sites) -> String {
+    if !sites.are_used() {
+        return String::new();
+    }
+    let links: String = sites.links.iter().map(|link| format!("    - {link}\n")).collect();
+    let [metered, private, away] =
+        [&sites.metered, &sites.private, &sites.away].map(|names| show_names(names));
+    format!("sites:\n  links:\n{links}  metered: [{metered}]\n  private: [{private}]\n  away: [{away}]\n")
 }
 
 fn clock(before: &str, model: &ClockModel, after: &str) -> String {

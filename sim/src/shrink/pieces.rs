@@ -226,6 +226,7 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
     let mut out = scenario.clone();
     out.nodes.retain(|name| name != node);
     out.later.retain(|name| name != node);
+    out.sites.remove(node);
     out.clocks.nodes.retain(|(name, _)| name != node);
     let about = |expectation: &Expectation| match expectation {
         Expectation::Get { place, .. } | Expectation::Count { place, .. } => {

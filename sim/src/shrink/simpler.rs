@@ -217,7 +217,7 @@ pub fn plain_nodes(scenario: &Scenario) -> Scenario {
             node.clone_from(name);
         }
     };
-    out.nodes.iter_mut().chain(&mut out.later).for_each(rename);
+    out.nodes.iter_mut().chain(&mut out.later).chain(out.sites.names_mut()).for_each(rename);
     out.clocks.nodes.iter_mut().for_each(|(node, _)| rename(node));
     let place = |expectation: &mut Expectation| match expectation {
         Expectation::Get { place: CheckedNodes::Node(node), .. }

@@ -12,6 +12,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use reknit::model::{Key, NodeId, RequestId};
 use reknit::node::{Input, Output, StateMachine};
+use reknit::protocol::link::{LinkFrame, Switch};
 use reknit::protocol::wire::codec;
 use reknit::storage::memory::{Memory, Tables};
 use reknit::storage::{Storage, Table};
@@ -204,6 +205,17 @@ impl FastWorld {
         inputs.push(Input::Tick);
         for _ in 0..machine.frames.len().min(TURN_FRAMES_MAX) {
             let ReceivedFrame { from, is_damaged, bytes } = machine.frames.pop_front().expect("counted");
+            if let Some(switch) = &mut machine.switch {
+                if LinkFrame::of(&bytes).is_some() {
+                    match switch.receive(harness.now(node, self.at).mono, &self.ids[from], bytes) {
+                        Ok(all) => inputs
+                            .extend(all.into_iter().map(|(from, message)| Input::Message { from, message })),
+                        Err(error) => harness.message_refused(self.at, from, &error),
+                    }
+                    continue;
+                }
+                switch.on_bare(&self.ids[from]);
+            }
             let assembled = machine.assemblers.entry(from).or_default().push(bytes);
             if is_damaged && assembled.is_ok() {
                 harness.damaged_frame_accepted(self.at, from, node);
@@ -232,6 +244,8 @@ impl FastWorld {
             let stops = matches!(output, Output::Stop);
             self.emit(harness, node, output);
             if stops {
+                self.machines[node].switch.iter_mut().for_each(Switch::drain);
+                self.run_switch(harness, node);
                 let machine = &mut self.machines[node];
                 machine.disk = machine.power_off();
                 harness.left(self.at, node);
@@ -250,12 +264,23 @@ impl FastWorld {
             self.crash(harness, node, crash.boundary);
             return;
         }
+        self.run_switch(harness, node);
         self.corrupt_records(harness, node);
         let machine = &self.machines[node];
         let has_input = !machine.frames.is_empty() || !machine.requests.is_empty();
         if has_input && !machine.is_paused {
             self.take_turn(harness, node);
         }
+    }
+
+    /// Sends what the link layer has at the end of a turn.
+    fn run_switch(&mut self, harness: &mut Harness, node: usize) {
+        let machine = &mut self.machines[node];
+        let Some(switch) = &mut machine.switch else { return };
+        let frames = switch.finish(harness.now(node, self.at).mono);
+        machine.wakeup =
+            switch.next_wakeup().map(|at| harness.when(node, at)).into_iter().chain(machine.wakeup).min();
+        frames.into_iter().for_each(|(to, frame)| self.send(harness, node, &to, frame));
     }
 
     fn emit(&mut self, harness: &mut Harness, node: usize, output: Output) {
@@ -268,7 +293,10 @@ impl FastWorld {
                     Ok(frames) => {
                         let bytes: usize = frames.iter().map(Bytes::len).sum();
                         harness.sizes.sent(codec::name(&message), bytes as u64);
-                        frames.into_iter().for_each(|frame| self.send(harness, node, &to, frame));
+                        match &mut machine.switch {
+                            Some(switch) => _ = switch.send(&to, frames),
+                            None => frames.into_iter().for_each(|frame| self.send(harness, node, &to, frame)),
+                        }
                     }
                     Err(error) => harness.message_refused(self.at, node, &error),
                 }
@@ -297,6 +325,7 @@ impl FastWorld {
         {
             Ok(Ok(mut opened)) => {
                 machine.message_number = opened.draw();
+                machine.switch = opened.switch();
                 machine.node = Some(opened);
                 self.take_turn(harness, node);
             }

@@ -18,6 +18,7 @@ mod phases;
 mod progress;
 mod refereeing;
 mod script;
+mod sites;
 mod steps;
 
 use std::collections::VecDeque;
@@ -27,6 +28,7 @@ use std::time::Duration;
 
 use reknit::model::{Address, Instant, Now};
 
+use super::cables::{Cables, cables};
 use super::order::Order;
 use super::result::RunResult;
 use super::settings;
@@ -57,6 +59,7 @@ pub struct Harness {
     /// All events so far.
     pub trace: Trace,
     scenario: Scenario,
+    cables: Cables,
     seed: u64,
     limits: RunLimits,
     nodes: Vec<SimNode>,
@@ -113,6 +116,7 @@ impl Harness {
             details: trace.wants_details().then(|| DetailMonitor::new(names.len())),
             trace,
             scenario: scenario.clone(),
+            cables: cables(scenario),
             seed,
             limits: RunLimits { until, ..RunLimits::default() },
             nodes: nodes.map(|(name, settings)| SimNode::new(scenario, seed, name, settings)).collect(),
@@ -176,6 +180,9 @@ impl Harness {
 
     /// Number of the node that listens at `address`.
     pub fn node_at(&self, address: &Address) -> Option<usize> {
+        if let Some((id, _)) = reknit::protocol::link::named_address(address) {
+            return self.node_called(id.as_str());
+        }
         self.nodes.iter().position(|node| node.settings.address == *address)
     }
 
@@ -239,7 +246,14 @@ impl Harness {
             ("requests", self.clients.requests),
             ("requests_unreachable", self.clients.unreachable),
         ];
-        let counts = own.into_iter().chain(self.oracle.counts());
+        let link_bytes = self
+            .cables
+            .values()
+            .filter(|it| !it.link.is_mutual)
+            .map(|it| it.bytes)
+            .reduce(u64::saturating_add);
+        let counts =
+            own.into_iter().chain(link_bytes.map(|bytes| ("site_bytes", bytes))).chain(self.oracle.counts());
         let mut counts = counts.map(|(name, count)| (name.to_owned(), count)).collect();
         self.referee.lock().shares.count_in(&mut counts);
         self.oracle.count_shares_in(&mut counts);

@@ -11,6 +11,7 @@ pub mod requests;
 pub mod settings;
 pub mod harness;
 mod node;
+mod cables;
 pub mod fast;
 pub mod full;
 

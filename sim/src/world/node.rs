@@ -7,6 +7,7 @@ use std::time::Duration;
 use reknit::model::{Instant, NodeId, Now};
 use reknit::node::{Flushed, Input, Node, StateMachine};
 use reknit::partitioned::{PartitionedNode, PlacementSettings};
+use reknit::protocol::link::{LinkView, Switch};
 use reknit::storage::memory::Memory;
 use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
@@ -146,6 +147,14 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
 
     fn draw(&mut self) -> u64 {
         either!(&mut self.0, node => node.draw())
+    }
+
+    fn switch(&mut self) -> Option<Switch> {
+        either!(&mut self.0, node => node.switch())
+    }
+
+    fn set_links(&mut self, links: LinkView) {
+        either!(&mut self.0, node => node.set_links(links));
     }
 
     fn prefetch(&self, inputs: &[Input]) {

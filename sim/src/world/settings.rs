@@ -6,6 +6,7 @@ use std::time::Duration;
 use reknit::model::{Address, Bounds, NodeId};
 use reknit::node::Settings;
 use reknit::node::settings::Timing;
+use reknit::protocol::link::Linking;
 
 use crate::check::bounded::JUDGED_FROM;
 use crate::scenario::{NodeConfig, Scenario, Step};
@@ -32,14 +33,28 @@ const PORT: u16 = 7000;
 
 /// The settings of all nodes, in the order of [`Scenario::all_nodes`].
 pub fn settings(scenario: &Scenario) -> Vec<Settings> {
-    let addresses: Vec<Address> = scenario.all_nodes().map(|name| address(name)).collect();
+    let sites = &scenario.sites;
+    let addresses: Vec<Address> = scenario
+        .all_nodes()
+        .map(|name| address(if sites.private.contains(name) { "192.168.1.10" } else { name }))
+        .collect();
     let of = |(node, name): (usize, &String)| {
         let id = NodeId::new(name).expect("the parser checks names");
         // Nodes that join later are no seed nodes.
         let seeds = addresses.iter().take(scenario.nodes.len()).enumerate();
-        let seeds = seeds.filter(|(other, _)| *other != node).map(|(_, seed)| seed.clone()).collect();
+        let is_seed =
+            |other: usize| other != node && (!sites.are_used() || sites.dials(name, &scenario.nodes[other]));
+        let seeds = seeds.filter(|(other, _)| is_seed(*other)).map(|(_, seed)| seed.clone()).collect();
         let mut settings = Settings::new(id, addresses[node].clone(), seeds);
-        settings.timing = timing(&scenario.config, SCRUB_INTERVAL.max(scenario.end() / SCRUBS_MAX));
+        let mut base = short_timing(SCRUB_INTERVAL.max(scenario.end() / SCRUBS_MAX));
+        if sites.are_used() {
+            base = Timing {
+                scrub_interval: base.scrub_interval.map(|interval| interval * 10),
+                ..Timing::default()
+            };
+            settings.linking = if sites.metered.contains(name) { Linking::Metered } else { Linking::Piped };
+        }
+        settings.timing = timing(&scenario.config, base);
         if let Some(credit) = scenario.config.stream_credit {
             settings.stream_credit = credit;
             settings.bounds = small_bounds(scenario);
@@ -83,25 +98,41 @@ pub fn address(name: &str) -> Address {
 }
 
 /// Timers are shorter than in production, so that most of them fire many times in a minute of virtual time.
-fn timing(config: &NodeConfig, scrub_interval: Duration) -> Timing {
-    let or = |chosen: Option<Duration>, millis| chosen.unwrap_or(Duration::from_millis(millis));
-    let gossip_interval_min = or(config.gossip_interval_min, 1_000);
+fn short_timing(scrub_interval: Duration) -> Timing {
     Timing {
-        probe_interval: or(config.probe_interval, 200),
-        suspect_timeout: or(config.suspect_timeout, 1_000),
-        gossip_interval_min,
-        gossip_interval_max: or(config.gossip_interval_max, 2_000).max(gossip_interval_min),
-        sync_interval: or(config.sync_interval, 2_000),
-        catchup_interval: or(config.catchup_interval, 1_000),
+        probe_interval: Duration::from_millis(200),
+        suspect_timeout: Duration::from_secs(1),
+        gossip_interval_min: Duration::from_secs(1),
+        gossip_interval_max: Duration::from_secs(2),
+        sync_interval: Duration::from_secs(2),
+        catchup_interval: Duration::from_secs(1),
         retry_min: Duration::from_millis(100),
         retry_max: Duration::from_secs(2),
         silence_max: Duration::from_secs(1),
         vote_max: Duration::from_secs(1),
-        forget_after: config.forget_after.unwrap_or(Duration::from_secs(30 * 24 * 3600)),
+        forget_after: Duration::from_secs(30 * 24 * 3600),
         throttle_delay: Duration::from_millis(5),
         fetch_delay: Duration::from_millis(2),
         scrub_interval: Some(scrub_interval),
-        tombstone_grace: or(config.tombstone_grace, 4_000),
+        tombstone_grace: Duration::from_secs(4),
+    }
+}
+
+fn timing(config: &NodeConfig, base: Timing) -> Timing {
+    let gossip_interval_min = config.gossip_interval_min.unwrap_or(base.gossip_interval_min);
+    Timing {
+        gossip_interval_min,
+        gossip_interval_max: config
+            .gossip_interval_max
+            .unwrap_or(base.gossip_interval_max)
+            .max(gossip_interval_min),
+        probe_interval: config.probe_interval.unwrap_or(base.probe_interval),
+        suspect_timeout: config.suspect_timeout.unwrap_or(base.suspect_timeout),
+        sync_interval: config.sync_interval.unwrap_or(base.sync_interval),
+        catchup_interval: config.catchup_interval.unwrap_or(base.catchup_interval),
+        forget_after: config.forget_after.unwrap_or(base.forget_after),
+        tombstone_grace: config.tombstone_grace.unwrap_or(base.tombstone_grace),
+        ..base
     }
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use reknit::model::{Request, RequestId};
 use reknit::node::{Input, Output, StateMachine};
+use reknit::protocol::link::Switch;
 use reknit::protocol::wire::codec::Assembler;
 use reknit::storage::memory::{Fails, Memory, Tables};
 use reknit::storage::{Read, StorageError};
@@ -29,6 +30,7 @@ pub(super) struct FastMachine {
     pub backup: Option<Tables>,
     /// Assemblers that join frames into messages, one per sender.
     pub assemblers: BTreeMap<usize, Assembler>,
+    pub switch: Option<Switch>,
     pub frames: VecDeque<ReceivedFrame>,
     pub requests: VecDeque<(RequestId, Request)>,
     /// The turn whose outputs wait for the disk.
@@ -102,6 +104,7 @@ impl FastMachine {
             _ => None,
         };
         node.store_mut().set_fails(fails);
+        self.switch.iter_mut().for_each(|switch| node.set_links(switch.view(now.mono)));
         for input in inputs {
             node.handle(now, input)?;
         }

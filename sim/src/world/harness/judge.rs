@@ -12,9 +12,10 @@ use super::nodes::{NodePower, SimNode};
 use super::phases::{COLLECTION_MAX, NO_PULL_PROBES};
 use super::progress::{ExpectedCount, IdlePeriod, Inspection, RunState};
 use crate::aged_disks;
+use crate::check::links::LinkWork;
 use crate::check::membership::{self, StoredMembers, TrueState};
 use crate::check::promises::{EXPECT, QUIET};
-use crate::check::{Dump, Finding, Phase, Site};
+use crate::check::{Dump, Finding, Phase, Site, replication};
 use crate::scenario::{CheckedNodes, Expectation};
 use crate::trace::TraceEvent;
 use crate::world::requests::ExpectedReply;
@@ -37,7 +38,9 @@ impl Harness {
     /// requested.
     pub fn inspected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         match self.inspections.pop_front().expect("an inspection was ordered") {
-            Inspection::Judge(_) if self.awaits_turn(at, records) => self.membership.tables.clear(),
+            Inspection::Judge(_) if self.awaits_turn(at, records) || self.awaits_links(at, records) => {
+                self.membership.tables.clear()
+            }
             Inspection::Judge(phase) => self.judge_phase(at, phase, records),
             Inspection::Detected { node, phase } => {
                 self.judge_member_tables(at, phase);
@@ -72,6 +75,17 @@ impl Harness {
         true
     }
 
+    /// Puts it off if sites have equal records while a version that loses is still on its way, within the time of their links.
+    fn awaits_links(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) -> bool {
+        let sites = &self.scenario.sites;
+        let Some(since) = self.membership.calm_since.filter(|_| sites.are_used()) else { return false };
+        let limit = since + LinkWork::of(&self.scenario).time_max(&sites.links);
+        let has_gaps = at < limit && !replication::judge(&self.by_name(records)).is_empty();
+        let RunState::InSync { until, .. } = &mut self.progress else { return false };
+        *until = limit.min(at + Duration::from_secs(60));
+        has_gaps
+    }
+
     fn judge_phase(&mut self, at: Duration, phase: Phase, records: &BTreeMap<usize, Dump>) {
         for (&node, records) in records {
             self.show_records(at, node, records);
@@ -93,6 +107,10 @@ impl Harness {
             Phase::Quiet => {
                 self.converged_after = self.oracle.converged_after();
                 self.judge_convergence_time(at);
+                if self.scenario.sites.are_used() {
+                    self.judge_thrift(at);
+                    return self.crash_one(at);
+                }
                 self.begin_no_pulls(at);
             }
             Phase::Cold => self.begin_idle(at),
@@ -107,13 +125,16 @@ impl Harness {
 
     /// Compares the member tables of the current inspection with the true state of all nodes.
     fn judge_member_tables(&mut self, at: Duration, phase: Phase) {
-        let tables = std::mem::take(&mut self.membership.tables);
+        let mut tables = std::mem::take(&mut self.membership.tables);
+        // A site that is often offline knows nothing of the others, nor they of it.
+        let is_steady = |name: &str| self.node_called(name).is_none_or(|node| self.is_steady(node));
+        tables.retain(|id, _| is_steady(id.as_str()));
         // Both nodes of a probe may have to wait for their disks, so each may take less than half of the probe
         // interval.
         let persist_max = self.fastest_timing().probe_interval / 2;
         let is_slow = self.nodes.iter().any(|node| node.disk.persist_max() >= persist_max);
         let true_state = |node: &SimNode| match node.power {
-            NodePower::On if node.is_removed => TrueState::Removed,
+            NodePower::On if node.is_removed || !is_steady(&node.name) => TrueState::Removed,
             NodePower::On if is_slow => TrueState::RunningSlowly,
             NodePower::On => TrueState::Running,
             NodePower::Off if !node.is_removed => TrueState::Off,

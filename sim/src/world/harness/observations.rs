@@ -15,7 +15,7 @@ use super::nodes::{NodePower, NodeStart, SimNode};
 use super::{Harness, NewCollection, Transmission, partitions};
 use crate::aged_disks;
 use crate::check::dump::AccountedFor;
-use crate::check::promises::{CRASH, NOINV, WIRE};
+use crate::check::promises::{CRASH, MEM_ACC, NOINV, WIRE};
 use crate::check::{Dump, Finding, Site, bounded, membership, wire};
 use crate::links::FrameCopy;
 use crate::oracle::groups::Collection;
@@ -31,6 +31,7 @@ const HANDSHAKE_PROBES: u32 = 5;
 impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
+        self.close_connections(node);
         self.follow_release(node);
         self.note_start_for_calls(node);
         let past_starts = self.scenario.disks.past_starts;
@@ -92,7 +93,10 @@ impl Harness {
         self.traffic.data_frames += u64::from(codec::is_data(&frame));
         let (bytes, kind, sum) = (frame.len(), message_kind(&frame), frame_checksum(&frame));
         let sent = self.details.as_ref().map(|_| frame.clone());
-        let mut arrivals = self.links.transmit(at, from, to, frame);
+        let mut arrivals = match self.scenario.sites.are_used() {
+            true => [self.carry(at, from, to, frame), None],
+            false => self.links.transmit(at, from, to, frame),
+        };
         if let ([Some(first), Some(second)], "forwarded-request") = (&mut arrivals, kind) {
             // A connection ends with its process, so both copies reach the same one.
             second.at = first.at;
@@ -231,7 +235,13 @@ impl Harness {
         self.follow_level(at, node, event, self.member_in(event));
         self.record_event(at, node, PartitionId::UNPLACED, event);
         let calm_after = membership::calm_after(&self.nodes[node].settings.timing);
-        if self.membership.calm_since.is_some_and(|since| at >= since + calm_after) {
+        if self.scenario.sites.are_used() {
+            let down = self.member_in(event).filter(|_| event.name == "member-down");
+            if let Some(member) = down.filter(|member| self.are_in_touch(at, [node, *member])) {
+                let text = format!("declared {} down, which it can reach", self.nodes[member].name);
+                self.report(at, Site::Log, Some(node), Finding::new(MEM_ACC, text));
+            }
+        } else if self.membership.calm_since.is_some_and(|since| at >= since + calm_after) {
             self.judge_member_event(at, node, event);
         }
     }
@@ -455,6 +465,9 @@ impl Harness {
 /// The kind of message that a frame belongs to, read from its header.
 fn message_kind(frame: &[u8]) -> &'static str {
     const KIND_AT: usize = 8;
+    if reknit::protocol::link::LinkFrame::of(frame).is_some() {
+        return "packet";
+    }
     frame.get(KIND_AT).map_or("unknown", |kind| codec::name_of(*kind))
 }
 

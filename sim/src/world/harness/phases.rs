@@ -6,6 +6,8 @@
 //! 4. The nodes are idle.
 //! 5. One node crashes and restarts. The others must notice both.
 //! 6. The scenario's own checks run.
+//!
+//! Sites skip 3 and 4, whose counts of frames assume a fast network. Their bytes are judged instead.
 
 use std::time::Duration;
 
@@ -18,7 +20,8 @@ use super::moves::{MOVES_INTERVAL, MOVES_MAX};
 use super::nodes::{NodePower, SimNode};
 use super::progress::{IdlePeriod, Inspection, RunState};
 use super::script::Cue;
-use crate::check::{Phase, membership};
+use crate::check::links::LinkWork;
+use crate::check::{Phase, Site, membership};
 use crate::random::{self, MomentRng};
 use crate::scenario::{Boundary, Expectation};
 use crate::trace::TraceEvent;
@@ -75,7 +78,7 @@ impl Harness {
                     *compare_at = at + MOVES_INTERVAL;
                     return Some(Order::ReadDisks);
                 }
-                *compare_at = at + COMPARE_INTERVAL;
+                *compare_at = at + COMPARE_INTERVAL * if self.scenario.sites.are_used() { 20 } else { 1 };
                 return Some(Order::Compare);
             }
             RunState::Settling { until }
@@ -156,7 +159,10 @@ impl Harness {
 
     fn start_all(&mut self) {
         for (number, node) in self.nodes.iter().enumerate() {
-            if node.power == NodePower::Off && !node.is_removed {
+            if node.power == NodePower::Off
+                && !node.is_removed
+                && !self.scenario.sites.away.contains(&node.name)
+            {
                 self.orders.push_back(Order::Start(number));
             }
         }
@@ -179,6 +185,9 @@ impl Harness {
         });
         let bound = convergence_bound(&self.slowest_timing(), self.nodes.len())
             + self.copy_time(self.clients.requests);
+        let sites = &self.scenario.sites;
+        let bound =
+            if sites.are_used() { LinkWork::of(&self.scenario).time_max(&sites.links) } else { bound };
         let bound = if self.oracle.has_rules() { bound + MOVES_MAX } else { bound };
         let limit = at + bound.max(allowed.max().unwrap_or_default());
         self.progress = RunState::Converging { phase, since: at, compare_at: at, limit };
@@ -200,6 +209,9 @@ impl Harness {
             let until = self.links.last_arrival().max(at) + self.observation_time();
             self.progress = RunState::InSync { phase, until };
         } else if at >= limit {
+            if self.scenario.sites.are_used() {
+                self.report(at, Site::Phase(phase), None, LinkWork::judge_time(limit - since));
+            }
             // The inspection reports the differing keys. The later phases are skipped, because they require replicas
             // that are in sync.
             let order = self.inspect(Inspection::Judge(phase));
@@ -262,6 +274,11 @@ impl Harness {
 
     /// Time within which every node sends all data that it still has to send.
     pub(super) fn observation_time(&self) -> Duration {
+        if self.scenario.sites.are_used() {
+            let periods =
+                self.scenario.sites.links.iter().filter_map(|link| link.online).map(|(_, period)| period);
+            return self.unrest() + periods.max().unwrap_or_default();
+        }
         let timing = &self.slowest_timing();
         // Includes the time to vote on the last timestamp collision and to replicate the vote result.
         let intervals = timing.sync_interval
@@ -351,8 +368,11 @@ impl Harness {
 
     /// Lets one node crash. All others must notice.
     pub(super) fn crash_one(&mut self, at: Duration) {
-        let nodes = self.judged_nodes();
-        if nodes.len() < 2 {
+        let mut nodes = self.judged_nodes();
+        let is_alone = nodes.len() < 2;
+        // Without a hub, the others would rightly count each other as down.
+        nodes.retain(|node| !self.is_hub(*node));
+        if is_alone || nodes.is_empty() {
             self.begin_expectations(at);
             return;
         }
@@ -362,7 +382,8 @@ impl Harness {
         self.orders.push_back(Order::Crash(node, Boundary::BetweenTurns));
         self.read_all_partitions(at, Some(node));
         let within = membership::crash_detected_within(&self.slowest_timing(), nodes.len());
-        self.progress = RunState::Detecting { node, phase: Phase::Death, until: at + within };
+        self.progress =
+            RunState::Detecting { node, phase: Phase::Death, until: at + self.detection_time(within) };
     }
 
     /// Restarts the crashed node. All others must notice.
@@ -370,13 +391,14 @@ impl Harness {
         self.record_phase(at, Phase::Return.name());
         self.orders.push_back(Order::Start(node));
         let within = membership::return_detected_within(&self.slowest_timing(), self.nodes.len());
-        self.progress = RunState::Detecting { node, phase: Phase::Return, until: at + within };
+        self.progress =
+            RunState::Detecting { node, phase: Phase::Return, until: at + self.detection_time(within) };
     }
 
     /// Sends a read to every node, and evaluates the scenario's own checks.
     pub(super) fn begin_expectations(&mut self, at: Duration) {
         self.record_phase(at, "check");
-        self.progress = RunState::Expectations { until: at + EXPECTATIONS_MAX };
+        self.progress = RunState::Expectations { until: at + self.detection_time(EXPECTATIONS_MAX) };
         self.read_from_all(at);
         self.begin_final_calls(at);
         for expectation in self.scenario.check.clone() {

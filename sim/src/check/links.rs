@@ -1,0 +1,142 @@
+//! ARRIVES and THRIFT: between sites, data takes about the time and the bytes that its links need for it.
+//!
+//! Both bounds follow from the scenario alone, and not from anything that the nodes do.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use reknit::model::Ack;
+
+use super::Finding;
+use super::promises::{ARRIVES, THRIFT};
+use crate::scenario::sites::SiteLink;
+use crate::scenario::{Scenario, Step};
+
+/// The name and the timestamp of a version. Simulated links compress nothing.
+const VERSION_BYTES: u64 = 90;
+/// One small message and its answer, with all headers.
+const EXCHANGE_BYTES: u64 = 900;
+/// What two replicas say when they meet.
+const MEETING_BYTES: u64 = 12_000;
+/// Bytes per second of an idle link: a metered one (100 MB a month), and a long one.
+const METERED_IDLE: u64 = 38;
+const LONG_IDLE: u64 = 300;
+/// On any other link: the pings of both ends in one `probe_interval`, and the tables and digests for each replica.
+const PROBE_BYTES: u64 = 2 * EXCHANGE_BYTES;
+const TABLE_BYTES: u64 = EXCHANGE_BYTES;
+/// The time to notice a link, and to meet over it.
+const START: Duration = Duration::from_secs(30);
+/// A plain transfer also needs these round trips: TCP, TLS, the request and the slow start.
+const PLAIN_ROUND_TRIPS: u32 = 6;
+
+/// What a scenario gives its links to do.
+#[derive(Debug, Default)]
+pub(crate) struct LinkWork {
+    /// The bytes of all versions, as often as they have to cross one link.
+    data: u64,
+    exchanges: u64,
+    /// Starts and returns of nodes.
+    arrivals: u64,
+    /// The replicas that one node meets then.
+    replicas: u64,
+}
+
+impl LinkWork {
+    pub fn of(scenario: &Scenario) -> LinkWork {
+        let nodes = scenario.all_nodes().count() as u64;
+        let partitions =
+            scenario.placements().map(|rules| rules.partitions().len() as u64).max().unwrap_or(0);
+        let mut work = LinkWork { arrivals: 2, replicas: nodes * (1 + partitions), ..LinkWork::default() };
+        // With rules, a write goes to an owner and from there to the others.
+        let (mut crossings, mut moments) = (if partitions > 0 { nodes } else { 1 }, BTreeSet::new());
+        for timed in &scenario.timeline {
+            let (bytes, ack) = match &timed.step {
+                Step::Put { key, value, options, .. } => (key.len() + value.len(), options.ack),
+                Step::Delete { key, options, .. } => (key.len(), options.ack),
+                Step::Change { key, .. } | Step::Get { key, .. } => (key.len(), Ack::Majority),
+                step => {
+                    // What was on its way ends with a process.
+                    crossings += u64::from(matches!(step, Step::Crash { .. } | Step::Wipe(_)));
+                    work.arrivals += u64::from(!matches!(step, Step::Expect(_)));
+                    continue;
+                }
+            };
+            work.data += bytes as u64 + VERSION_BYTES;
+            work.exchanges += if ack == Ack::Local && partitions == 0 {
+                u64::from(moments.insert(timed.at))
+            } else {
+                nodes
+            };
+        }
+        LinkWork { data: work.data * crossings, ..work }
+    }
+
+    /// The time from the end of the faults by which all nodes have all data. A hub stores a value before it passes it on.
+    pub fn time_max(&self, links: &[SiteLink]) -> Duration {
+        let time = |link: &SiteLink| {
+            let own = (link.time_of(self.data) + link.round_trip * PLAIN_ROUND_TRIPS) * 3 / 2;
+            let Some((on, period)) = link.online else { return own };
+            let periods = own.div_duration_f64(on.saturating_sub(START).max(on / 4)).ceil() as u32;
+            period.saturating_mul(periods.saturating_add(1))
+        };
+        let mut times: Vec<Duration> = links.iter().map(time).collect();
+        times.sort();
+        START + times.iter().rev().take(2).sum::<Duration>()
+    }
+
+    pub fn judge_time(allowed: Duration) -> Finding {
+        Finding::new(
+            ARRIVES,
+            format!("the replicas still differ after {} s, which their links allow", allowed.as_secs()),
+        )
+    }
+
+    /// Judges the bytes that have crossed a link until `at`.
+    pub fn judge_bytes(
+        &self,
+        scenario: &Scenario,
+        link: &SiteLink,
+        at: Duration,
+        bytes: u64,
+    ) -> Option<Finding> {
+        let sites = &scenario.sites;
+        let idle = match link.round_trip.as_millis() {
+            _ if link.ends.iter().any(|end| sites.metered.contains(end)) => METERED_IDLE,
+            300.. => LONG_IDLE,
+            _ => {
+                PROBE_BYTES * 1000
+                    / (scenario.config.probe_interval.map_or(500, |it| it.as_millis() as u64)).max(1)
+                    + 2 * self.replicas * TABLE_BYTES
+                        / scenario.config.gossip_interval_min.map_or(60, |it| it.as_secs().max(1))
+            }
+        };
+        let returns = sites
+            .links
+            .iter()
+            .filter_map(|link| link.online)
+            .map(|(_, period)| at.as_secs() / period.as_secs());
+        let meetings = (self.arrivals + returns.sum::<u64>()) * self.replicas;
+        let rest = self.exchanges * EXCHANGE_BYTES + meetings * MEETING_BYTES + idle * at.as_secs();
+        (bytes > self.data * 13 / 10 + rest).then(|| {
+            let data = self.data;
+            Finding::new(THRIFT, format!("{link} carried {bytes} bytes: more than 1.3 times {data} of data, and {rest} for the rest"))
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::parse::parse;
+
+    #[test]
+    fn the_bounds_follow_from_the_link_and_the_data() {
+        let text = "cluster: { nodes: a b }\nsites: { links: [b -> a rate=80kbit rtt=1s] }\ntimeline: [1s put b k v size=999909]";
+        let scenario = parse("test", text).unwrap();
+        let (work, links) = (LinkWork::of(&scenario), &scenario.sites.links);
+        assert_eq!(work.time_max(links).as_secs(), 30 + (100 + 6) * 3 / 2);
+        assert_eq!(LinkWork::judge_time(START).code, "ARRIVES");
+        let code = |bytes| work.judge_bytes(&scenario, &links[0], START, bytes).map(|finding| finding.code);
+        assert_eq!([code(1_300_000), code(1_400_000)], [None, Some("THRIFT")]);
+    }
+}

@@ -1,0 +1,103 @@
+//! Runs with sites: their links stay as they are, so they have their own bounds and their own end.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use reknit::protocol::link::LinkFrame;
+
+use super::Harness;
+use crate::check::links::LinkWork;
+use crate::check::{Phase, Site};
+use crate::links::FrameCopy;
+use crate::scenario::Step;
+use crate::scenario::sites::SiteLink;
+use crate::world::cables::ends;
+
+/// The time after a fault or a start in which a member may still count as down, and in which a crash must be noticed.
+const UNREST: Duration = Duration::from_secs(90);
+/// A metered link is probed this much later.
+const METERED_UNREST: Duration = Duration::from_secs(120);
+
+impl Harness {
+    /// Sends a frame between sites. A cut in either direction ends a connection.
+    pub(super) fn carry(&mut self, at: Duration, from: usize, to: usize, frame: Bytes) -> Option<FrameCopy> {
+        let is_cut = self.links.is_cut(from, to) || self.links.is_cut(to, from) || !self.is_on(to);
+        let cable = self.cables.get_mut(&ends(from, to))?;
+        self.links.counts.sent += 1;
+        if LinkFrame::of(&frame) == Some(LinkFrame::Close) {
+            cable.close();
+            return None;
+        }
+        Some(FrameCopy { at: cable.carry(at, from, frame.len(), is_cut)?, frame, is_damaged: false })
+    }
+
+    pub(super) fn close_connections(&mut self, node: usize) {
+        self.cables.iter_mut().filter(|(ends, _)| ends.contains(&node)).for_each(|(_, cable)| cable.close());
+    }
+
+    pub(super) fn unrest(&self) -> Duration {
+        if self.scenario.sites.metered.is_empty() { UNREST } else { UNREST + METERED_UNREST }
+    }
+
+    /// The time for something that takes `fast` on a fast network. Sites that are all close get no more.
+    pub(super) fn detection_time(&self, fast: Duration) -> Duration {
+        let sites = &self.scenario.sites;
+        let is_near =
+            |link: &SiteLink| link.is_mutual && link.round_trip.as_millis() < 10 && link.kbit >= 100_000;
+        if sites.metered.is_empty() && sites.links.iter().all(is_near) { fast } else { self.unrest() }
+    }
+
+    pub(super) fn is_hub(&self, node: usize) -> bool {
+        let links = |node: usize| self.cables.keys().filter(|ends| ends.contains(&node)).count();
+        let is_dialled = |link: &SiteLink| !link.is_mutual && link.ends[1] == self.nodes[node].name;
+        self.scenario.sites.links.iter().any(is_dialled)
+            || (0..self.nodes.len()).any(|other| links(other) < links(node))
+    }
+
+    /// Whether a node's links are always online.
+    pub(super) fn is_steady(&self, node: usize) -> bool {
+        let name = &self.nodes[node].name;
+        let mut own = self.scenario.sites.links.iter().filter(|link| link.ends[0] == *name);
+        own.all(|link| link.online.is_none())
+    }
+
+    /// Whether two sites have reached each other for a while. This also judges the time between the faults.
+    pub(super) fn are_in_touch(&self, at: Duration, nodes: [usize; 2]) -> bool {
+        let is_load = |step: &Step| {
+            matches!(
+                step,
+                Step::Put { .. }
+                    | Step::Delete { .. }
+                    | Step::Change { .. }
+                    | Step::Get { .. }
+                    | Step::Expect(_)
+            )
+        };
+        let faults = self.scenario.timeline.iter().filter(|timed| timed.at <= at && !is_load(&timed.step));
+        let starts = self.nodes.iter().map(|node| node.started_at);
+        let last = faults
+            .map(|timed| timed.at)
+            .chain(starts)
+            .chain(self.membership.calm_since)
+            .max()
+            .unwrap_or_default();
+        let works = |one: usize, other: usize| {
+            let is_up = |node: usize| self.is_on(node) && !self.nodes[node].is_paused;
+            let is_cut = self.links.is_cut(one, other) || self.links.is_cut(other, one);
+            self.cables.get(&ends(one, other)).is_some_and(|it| it.link.online.is_none())
+                && is_up(one)
+                && is_up(other)
+                && !is_cut
+        };
+        let [one, other] = nodes;
+        last + self.unrest() <= at
+            && (works(one, other) || (0..self.nodes.len()).any(|hub| works(one, hub) && works(hub, other)))
+    }
+
+    pub(super) fn judge_thrift(&mut self, at: Duration) {
+        let work = LinkWork::of(&self.scenario);
+        let found =
+            self.cables.values().find_map(|it| work.judge_bytes(&self.scenario, &it.link, at, it.bytes));
+        found.into_iter().for_each(|finding| self.report(at, Site::Phase(Phase::Quiet), None, finding));
+    }
+}
