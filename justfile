@@ -64,6 +64,10 @@ upgrade-test *args:
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
+    if [[ "${1-}" == links ]]; then
+        cargo build --quiet --release --bin reknit
+        exec bench/links.py target/release/reknit
+    fi
     # These need no profile-guided build.
     if [[ "${1-}" == quick || "${1-}" == counts || "${1-}" == against ]]; then
         cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
