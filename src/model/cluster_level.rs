@@ -32,8 +32,10 @@ impl ClusterLevel {
     pub const THIRD: ClusterLevel = ClusterLevel(3);
     /// Level 4: replicas tell their state, ballots are durable, and a copy brings the ranges of retired origins.
     pub const FOURTH: ClusterLevel = ClusterLevel(4);
+    /// Level 5: the messages and kinds of data that release 0.1.3 adds.
+    pub const FIFTH: ClusterLevel = ClusterLevel(5);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::FOURTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::FIFTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {
