@@ -303,6 +303,7 @@ impl Oracle {
             | Message::ForwardedReply(_)
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
+            | Message::Offer(_)
             | Message::Ping(_)
             | Message::Pong(_)
             | Message::Refuse(_)
@@ -519,6 +520,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Procedure(_)
         | Request::Broadcast(_)
         | Request::Listen
+        | Request::Offer(_)
         | Request::Copies { .. }
         | Request::CountCopies { .. }
         | Request::RecentWrites { .. }

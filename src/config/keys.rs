@@ -99,6 +99,22 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.redis_split_transactions.to_string()),
     },
     ConfigKey {
+        name: "redis_advertise_address",
+        about: "host:port at which Sentinel clients can connect to redis_port [default: the host of advertise_address, and redis_port]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(address).map(|own| draft.config.redis_advertise_address = Some(own)),
+        show: |config| config.redis_advertise_address.as_ref().and_then(quoted),
+    },
+    ConfigKey {
+        name: "redis_sentinel_name",
+        about: "Name of the master for which Sentinel clients ask [default: mymaster]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::master).map(|name| draft.config.redis_sentinel_name = name),
+        show: |config| quoted(&config.redis_sentinel_name),
+    },
+    ConfigKey {
         name: "advertise_address",
         about: "host:port at which peers can connect to this node [default: bind_address and port]",
         list: false,

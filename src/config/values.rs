@@ -94,6 +94,10 @@ pub(super) fn host_name(text: &str) -> Result<String, String> {
     }
 }
 
+pub(super) fn master(text: &str) -> Result<String, String> {
+    host_name(text).map_err(|_| format!("`{text}` is not a name of letters, digits, `.`, `-` and `_`"))
+}
+
 pub(super) fn path(text: &str) -> Result<PathBuf, String> {
     if text.is_empty() {
         return Err("the path is empty".into());

@@ -19,6 +19,7 @@ pub mod log_position;
 pub mod member;
 pub mod member_placement;
 pub mod notice;
+pub mod offer;
 pub mod placement;
 pub mod placement_text;
 pub mod policy;

@@ -33,7 +33,7 @@ pub const CAPACITY_MAX: u8 = 64;
 /// Maximum number of bytes of all labels of a node, with one byte between name and value, and one after each label.
 pub const LABEL_BYTES_MAX: usize = 256;
 /// The label that names the zone of a node. Replicas are spread over the zones.
-const ZONE: &str = "zone";
+pub(crate) const ZONE: &str = "zone";
 
 /// Identifies a partition. Nodes with different rules have different ids, and exchange no data of these partitions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Default, Serialize, Deserialize)]

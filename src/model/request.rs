@@ -15,6 +15,7 @@ pub use super::lifetime::Lifetime;
 use super::member::{Address, Mode, NodeId};
 use super::member_placement::ReplicaState;
 use super::notice::Notice;
+use super::offer::{OfferTable, RedisOffer};
 use super::placement::PartitionId;
 use super::procedure::Procedure;
 use super::steps::{AtomicStep, StepCondition, StepOutcome};
@@ -341,6 +342,9 @@ pub enum Request {
         /// The number in the last reply.
         known: u64,
     },
+    /// Tells the other members this node's offer to Sentinel clients, and returns theirs.
+    #[serde(skip)]
+    Offer(Option<Box<RedisOffer>>),
 }
 
 impl Request {
@@ -532,6 +536,9 @@ pub enum Reply {
     /// The result of a [`Request::RecentWrites`].
     #[serde(skip)]
     RecentWrites(Vec<(PartitionId, Dot)>),
+    /// The result of a [`Request::Offer`].
+    #[serde(skip)]
+    Offers(Box<OfferTable>),
 }
 
 /// The reason why a request was not carried out as requested.

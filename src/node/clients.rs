@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use crate::model::offer::RedisOffer;
 use crate::model::{
     Ack, Condition, Dot, DotSet, Entry, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
     PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
@@ -115,6 +116,7 @@ impl<S: Storage> Node<S> {
             }
             Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
             Request::Copies { through } => self.on_copies(id, through),
+            Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
             Request::CountCopies { .. } | Request::RecentWrites { .. } | Request::AwaitChanges { .. } => {
                 let refusal = Refusal::Policy("this request needs placement rules".into());
                 self.cx.out.reply(id, Reply::Refused(refusal));
@@ -184,6 +186,11 @@ impl<S: Storage> Node<S> {
         let peers = self.cx.membership.data_peers();
         let members = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
         self.cx.out.reply(id, Reply::Copies { through, members });
+    }
+
+    fn on_offer(&mut self, id: RequestId, own: Option<RedisOffer>) {
+        let table = self.offers.renew(&mut self.cx, own, 2 * self.settings.timing.suspect_timeout);
+        self.cx.out.reply(id, Reply::Offers(Box::new(table)));
     }
 
     fn on_list(&mut self, id: RequestId, query: &RecordQuery) -> Result<(), StorageError> {

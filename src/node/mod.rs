@@ -41,6 +41,7 @@ use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::resync::Resync;
 use crate::protocol::gc::retirement::Retirement;
 use crate::protocol::membership::{Membership, OLD_NAMES_MAX};
+use crate::protocol::offers::OfferExchange;
 use crate::protocol::outbox::{Action, Outbox};
 pub use crate::protocol::outbox::{Event, Level};
 use crate::protocol::replica::Replica;
@@ -73,6 +74,7 @@ pub struct Node<S> {
     pushes: Pushes,
     broadcasts: Broadcasts,
     acks: Acks,
+    offers: OfferExchange,
     pulls: Pulls,
     votes: Votes,
     handshakes: Handshakes,
@@ -187,6 +189,7 @@ impl<S: Storage> Node<S> {
             pushes: Pushes::default(),
             broadcasts: Broadcasts::default(),
             acks: Acks::default(),
+            offers: OfferExchange::default(),
             resync: Resync::new(timing.clone()),
             collector: Collector::new(timing.tombstone_grace, now),
             retirement: Retirement::new(collector::interval(timing.tombstone_grace), now),

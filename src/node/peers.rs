@@ -36,6 +36,7 @@ impl<S: Storage> Node<S> {
                 self.pulls.on_step_end(cx, from, end);
             }
             Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
+            Message::Offer(note) => self.offers.on_note(cx, from, *note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::VoteRequest(request) => {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;

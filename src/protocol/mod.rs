@@ -11,6 +11,7 @@ pub mod hlc;
 pub mod membership;
 pub(crate) mod completeness;
 pub(crate) mod gate;
+pub(crate) mod offers;
 pub mod outbox;
 pub(crate) mod repair;
 pub mod replica;

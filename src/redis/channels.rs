@@ -122,6 +122,15 @@ impl Channels {
         }
     }
 
+    /// Publishes an event of the server, whatever prefix a token has.
+    pub fn announce(&self, channel: &Bytes, message: &Bytes, to_patterns: bool) {
+        for (pattern, inbox) in
+            self.receivers(channel).filter(|(pattern, _)| to_patterns || pattern.is_none())
+        {
+            inbox.add(push(pattern, channel, message));
+        }
+    }
+
     /// Publishes a notification to the clients that may read its key.
     pub fn notify(&self, channel: &Bytes, message: &Bytes, key: &[u8]) {
         for (pattern, inbox) in self.receivers(channel) {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
+use tokio::sync::oneshot;
 
 use crate::model::Instant;
 
@@ -42,6 +43,8 @@ pub(super) struct ClientRecord {
     pub name: Bytes,
     pub library: (Bytes, Bytes),
     pub counters: Arc<ClientCounters>,
+    /// Dropping it tells the session to end.
+    stay: Option<oneshot::Sender<()>>,
 }
 
 #[derive(Default)]
@@ -57,10 +60,28 @@ impl ClientTable {
     /// Adds a client, and returns its id.
     pub fn add(&mut self, since: Instant, address: String, counters: Arc<ClientCounters>) -> u64 {
         self.received += 1;
-        let record =
-            ClientRecord { address, since, name: Bytes::new(), library: Default::default(), counters };
+        let record = ClientRecord {
+            address,
+            since,
+            name: Bytes::new(),
+            library: Default::default(),
+            counters,
+            stay: None,
+        };
         self.connected.insert(self.received, record);
         self.received
+    }
+
+    /// Returns a channel that [`ClientTable::dismiss_all`] closes.
+    pub fn dismissal(&mut self, id: u64) -> Option<oneshot::Receiver<()>> {
+        let (stay, dismissal) = oneshot::channel();
+        self.connected.get_mut(&id)?.stay = Some(stay);
+        Some(dismissal)
+    }
+
+    /// Ends the sessions of all clients, after the commands that they are running.
+    pub fn dismiss_all(&mut self) {
+        self.connected.values_mut().for_each(|client| client.stay = None);
     }
 
     pub fn remove(&mut self, id: u64) {

@@ -83,7 +83,10 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
         }
         // Every node takes writes, and none follows another. Load balancers look for `role:master`.
         "Replication" => {
-            vec![("role", if is_ready { "master" } else { "slave" }.into()), ("connected_slaves", "0".into())]
+            let is_named = shared.sentinel.view.borrow().names_itself;
+            let mut fields = vec![("role", if is_ready { "master" } else { "slave" }.into())];
+            fields.extend(numbers(&[("connected_slaves", 0), ("named_by_sentinel", is_named.into())]));
+            fields
         }
         "Cluster" => numbers(&[("cluster_enabled", 0)]),
         _ => Vec::new(),

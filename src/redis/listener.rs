@@ -69,7 +69,7 @@ pub(crate) async fn serve_with(
     let budget = ConnectionBudget::default();
     let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
     let mut relay = pin!(async {
-        service.relay().await;
+        tokio::join!(biased; service.relay(), service.run_sentinel());
         std::future::pending::<()>().await;
     });
     // A new node stores its cluster level in its first turn, and the level decides what a key means. Clients get the errors

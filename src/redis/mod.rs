@@ -9,6 +9,7 @@
 //! | add a command | `catalogue` |
 //! | follow a command from a client to the node | `session`, then `pipeline` |
 //! | follow a message | `channels` |
+//! | follow a failover | `sentinel` |
 #![cfg_attr(
     not(feature = "server"),
     allow(dead_code, reason = "some items have callers only in connections")
@@ -44,6 +45,8 @@ mod scan_cursors;
 mod script_cache;
 #[cfg(feature = "lua")]
 mod scripts;
+mod sentinel;
+mod sentinel_state;
 mod session;
 mod shared;
 mod split;
@@ -55,6 +58,7 @@ pub use listener::serve;
 #[cfg(feature = "server")]
 pub(crate) use listener::serve_with;
 pub use reply::RedisReply;
+pub(crate) use sentinel_state::SentinelSettings;
 pub use session::{RedisService, RedisSession};
 pub(crate) use shared::RedisSettings;
 

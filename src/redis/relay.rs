@@ -26,6 +26,10 @@ const TOO_MANY: &str = "ERR these channels have more than 1 MiB of names; ask fo
 pub(super) fn publish(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let (channel, message) = (arguments.bytes()?, arguments.bytes()?);
     check_length("channel", channel)?;
+    if channel == super::sentinel_state::SWITCH_CHANNEL {
+        // Sentinel clients would connect to any address in the message, and send their tokens there.
+        return Err("ERR only the server publishes on this channel".into());
+    }
     // The prefix of a token limits channels as it limits keys.
     call.rights.allow_keys(channel)?;
     call.effects.published_bytes += channel.len() + message.len() + 64;

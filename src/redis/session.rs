@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::catalogue::{self, CommandKind, KeyPlaces};
 use super::clients::{ClientCounters, ClientEvent};
@@ -16,7 +17,7 @@ use super::pipeline::{JobClient, Pipeline};
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
 use super::shared::{RedisSettings, RedisShared};
 use super::subscriptions::Subscriptions;
-use super::{describe, info, relay, split};
+use super::{describe, info, relay, sentinel, split};
 use crate::model::{Instant, Key, Refusal};
 use crate::store::{AwaitedWrites, Cause, KeyMark, Store};
 
@@ -51,12 +52,18 @@ impl RedisService {
     pub(super) fn connect_from(&self, address: String) -> RedisSession {
         let identity = ClientIdentity::new(&self.0, address);
         let (shared, counters) = (Arc::clone(&self.0), Arc::clone(&identity.counters));
-        RedisSession { shared, counters, state: SessionState::new(identity) }
+        let dismissal = shared.clients.lock().dismissal(identity.id);
+        RedisSession { shared, counters, state: SessionState { dismissal, ..SessionState::new(identity) } }
     }
 
     /// Delivers the messages of other nodes to the subscribers, until the store is closed.
     pub async fn relay(&self) {
         relay::run(&self.0).await;
+    }
+
+    /// Chooses the node for Sentinel clients together with the other nodes, until the store is closed.
+    pub(crate) async fn run_sentinel(&self) {
+        sentinel::run(&self.0).await;
     }
 }
 
@@ -94,6 +101,8 @@ struct SessionState {
     subscriptions: Option<Subscriptions>,
     /// The number of nodes for which `WAIT` waits, and its deadline.
     waits_for: Option<(i64, Option<Instant>)>,
+    /// Closes when clients must move to another node. A client that uses this node as its Sentinel has none.
+    dismissal: Option<oneshot::Receiver<()>>,
     is_closing: bool,
 }
 
@@ -128,6 +137,9 @@ impl RedisSession {
         while messages.is_empty() {
             self.wait_for_messages().await;
             self.take_messages(&mut messages);
+            if messages.is_empty() && self.is_closing() {
+                messages.push(RedisReply::Error("ERR this session has ended; connect again".into()));
+            }
         }
         messages
     }
@@ -140,6 +152,9 @@ impl RedisSession {
         sink: &mut impl ReplySink,
     ) -> bool {
         let RedisSession { shared, counters, state } = self;
+        if state.dismissal().is_some_and(|dismissal| dismissal.try_recv() == Err(TryRecvError::Closed)) {
+            (state.dismissal, state.is_closing) = (None, true);
+        }
         let mut run = SessionRun { pipeline: Pipeline::new(shared, counters), shared, counters, state, sink };
         let is_paused = loop {
             if run.state.is_closing
@@ -183,16 +198,25 @@ impl RedisSession {
         }
     }
 
-    /// Waits until there may be messages. Waits forever without subscriptions.
+    /// Waits until there may be messages, or the client must move to another node.
     pub(super) async fn wait_for_messages(&mut self) {
-        let (Some(subscriptions), Some(rights)) = (&self.state.subscriptions, &self.state.identity.rights)
-        else {
-            return std::future::pending().await;
+        let is_listening = self.state.is_listening();
+        let SessionState { identity, subscriptions, dismissal, is_closing, .. } = &mut self.state;
+        let dismissed = async { Some(dismissal.as_mut().filter(|_| !is_listening)?.await) };
+        let filled = async {
+            let (Some(subscriptions), Some(rights)) = (&*subscriptions, &identity.rights) else {
+                return std::future::pending().await;
+            };
+            tokio::select! {
+                biased;
+                () = rights.revoked() => {}
+                () = subscriptions.inbox.filled() => {}
+            }
         };
         tokio::select! {
             biased;
-            () = rights.revoked() => {}
-            () = subscriptions.inbox.filled() => {}
+            () = filled => {}
+            Some(_) = dismissed => (*dismissal, *is_closing) = (None, true),
         }
     }
 
@@ -229,8 +253,19 @@ impl SessionState {
             watched,
             subscriptions: None,
             waits_for: None,
+            dismissal: None,
             is_closing: false,
         }
+    }
+
+    /// Clients of RESP2 take every reply for a message while they have subscriptions.
+    fn is_listening(&self) -> bool {
+        self.subscriptions.is_some() && self.identity.protocol == Protocol::Resp2
+    }
+
+    /// A client that only listens can stay, because messages reach all nodes.
+    fn dismissal(&mut self) -> Option<&mut oneshot::Receiver<()>> {
+        if self.is_listening() { None } else { self.dismissal.as_mut() }
     }
 
     fn client(&self) -> JobClient<'_> {
@@ -287,15 +322,13 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Box::pin(self.shared.store.await_level()).await;
         }
         let (name, state) = (command.spec.name, &*self.state);
-        // Clients of RESP2 take every reply for a message while they have subscriptions.
-        let is_listening = state.subscriptions.is_some() && state.identity.protocol == Protocol::Resp2;
         match command.spec.kind {
             CommandKind::Control => Box::pin(self.control(command)).await,
             _ if state.queue.is_some() => match self.enqueue(command) {
                 Ok(()) => self.reply(Ok(simple("QUEUED"))),
                 Err(error) => self.refuse(error),
             },
-            CommandKind::Reads(_) if name == "ping" && is_listening => {
+            CommandKind::Reads(_) if name == "ping" && state.is_listening() => {
                 let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
                 self.reply(Ok(RedisReply::Array(vec![text("pong"), word])));
             }
@@ -535,6 +568,11 @@ impl<S: ReplySink> SessionRun<'_, S> {
                 state.watched.clear();
                 Ok(ok())
             }
+            "sentinel" => {
+                state.dismissal = None;
+                sentinel::sentinel(shared, arguments).await
+            }
+            "role" => sentinel::role(shared).await,
             "auth" => state.identity.auth(shared, arguments.rest()),
             "hello" => state.identity.hello(shared, arguments),
             "client" => state.identity.client(shared, arguments),

@@ -14,6 +14,7 @@ use super::clients::ClientTable;
 use super::reply::ReplyError;
 use super::rights::ClientRights;
 use super::scan_cursors::ScanCursors;
+use super::sentinel_state::{SentinelSettings, SentinelState};
 use crate::model::{ClusterLevel, Instant, Key};
 use crate::store::{KeyCensus, Store, StoreError};
 
@@ -21,8 +22,9 @@ use crate::store::{KeyCensus, Store, StoreError};
 pub(super) type TopicCounts = Option<Vec<(Bytes, u64)>>;
 
 /// The settings of the Redis protocol.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct RedisSettings {
+    pub sentinel: SentinelSettings,
     /// Whether a transaction across nodes may run as one transaction for each node.
     pub splits_transactions: bool,
     #[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts have these limits"))]
@@ -62,6 +64,7 @@ pub(super) struct RedisShared {
     pub questions: Locked<BTreeMap<u64, mpsc::UnboundedSender<TopicCounts>>>,
     /// Whether a task reports changed keys. The lock keeps it from ending while a client subscribes.
     pub has_key_events: tokio::sync::Mutex<bool>,
+    pub sentinel: SentinelState,
     pub census: watch::Sender<CensusState>,
     #[cfg(feature = "lua")]
     pub scripts: Locked<super::script_cache::ScriptCache>,
@@ -105,6 +108,7 @@ impl RedisShared {
             channels: Locked::default(),
             questions: Locked::default(),
             has_key_events: tokio::sync::Mutex::default(),
+            sentinel: SentinelState::default(),
             census: watch::Sender::default(),
             #[cfg(feature = "lua")]
             scripts: Locked::default(),

@@ -250,7 +250,16 @@ fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
 }
 
 fn redis_settings(config: &Config) -> redis::RedisSettings {
-    redis::RedisSettings { splits_transactions: config.redis_split_transactions, ..Default::default() }
+    let sentinel = redis::SentinelSettings {
+        name: config.redis_sentinel_name.clone(),
+        address: config.redis_advertise_address.clone(),
+        zone: config.labels.get(crate::model::placement::ZONE).cloned(),
+    };
+    redis::RedisSettings {
+        sentinel,
+        splits_transactions: config.redis_split_transactions,
+        ..Default::default()
+    }
 }
 
 /// The number of Redis clients for which files are left. With very few files, they share those of the HTTP clients.

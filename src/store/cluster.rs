@@ -8,6 +8,7 @@ use tokio::sync::watch;
 use super::error::{StoreError, StoreErrorKind};
 use super::state::Store;
 use super::value::system_time;
+use crate::model::offer::{OfferTable, RedisOffer};
 use crate::model::{Address, MemberState, MemberView, Mode, PeerStatus, QuorumState, Reply, Request, Status};
 use crate::storage::rows;
 
@@ -97,6 +98,14 @@ impl Store {
     pub(crate) async fn member_table(&self) -> Result<Vec<MemberView>, StoreError> {
         match self.ask(Request::Members, Duration::ZERO).await? {
             Reply::Members(members) => Ok(members),
+            other => Err(StoreError::unexpected(&other)),
+        }
+    }
+
+    /// Tells the other members this node's offer to Sentinel clients, and returns the last ones that they have told.
+    pub(crate) async fn offer(&self, own: Option<RedisOffer>) -> Result<Box<OfferTable>, StoreError> {
+        match self.ask(Request::Offer(own.map(Box::new)), Duration::ZERO).await? {
+            Reply::Offers(table) => Ok(table),
             other => Err(StoreError::unexpected(&other)),
         }
     }

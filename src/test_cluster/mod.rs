@@ -218,6 +218,8 @@ mod placement_tests;
 #[cfg(test)]
 mod redis_tests;
 #[cfg(test)]
+mod sentinel_tests;
+#[cfg(test)]
 mod split_tests;
 #[cfg(test)]
 mod tests;

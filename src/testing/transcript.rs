@@ -427,6 +427,7 @@ impl Play {
             Message::ResyncVerdicts(ResyncVerdicts { fates, .. }) => format!("judged {fates:?}"),
             Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
+            | Message::Offer(_)
             | Message::Partition(_)
             | Message::Bundle(_)
             | Message::SharedDigest(_)
@@ -517,6 +518,7 @@ impl Play {
             | Reply::CursorKept(_)
             | Reply::PlacementProblems(_)
             | Reply::Notices(_)
+            | Reply::Offers(_)
             | Reply::Copies { .. }
             | Reply::RecentWrites(_)
             | Reply::Partitions(_) => {

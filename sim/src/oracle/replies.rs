@@ -123,6 +123,7 @@ impl Oracle {
             | Reply::Cursor(_)
             | Reply::CursorKept(_)
             | Reply::Notices(_)
+            | Reply::Offers(_)
             | Reply::Copies { .. }
             | Reply::RecentWrites(_)
             | Reply::Partitions(_)

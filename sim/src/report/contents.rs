@@ -44,6 +44,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::ForwardedReply(_)
         | Message::NoticeBatch(_)
         | Message::NoticeReceipt(_)
+        | Message::Offer(_)
         | Message::Handshake(_)
         | Message::DotsRequest(_)
         | Message::Dots(_)

@@ -83,6 +83,7 @@ pub fn status(reply: &Reply) -> u16 {
         | Reply::Cursor(_)
         | Reply::CursorKept(_)
         | Reply::Notices(_)
+        | Reply::Offers(_)
         | Reply::Copies { .. }
         | Reply::RecentWrites(_)
         | Reply::Partitions(_)

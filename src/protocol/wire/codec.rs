@@ -230,6 +230,7 @@ pub fn kind(message: &Message) -> u8 {
         Message::PartitionChanged => 36,
         Message::RetiredRanges(_) => 37,
         Message::VoteCount(_) => 38,
+        Message::Offer(_) => 39,
     }
 }
 
@@ -239,7 +240,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 38] = [
+const NAMES: [&str; 39] = [
     "member-table",
     "ping",
     "pong",
@@ -278,6 +279,7 @@ const NAMES: [&str; 38] = [
     "partition-changed",
     "retired-ranges",
     "vote-count",
+    "offer",
 ];
 
 /// The name of the kind with this byte.

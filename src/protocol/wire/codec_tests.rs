@@ -494,6 +494,42 @@ fn golden() -> Vec<Message> {
 }
 
 #[test]
+fn an_offer_keeps_its_bytes() {
+    use crate::model::offer::RedisOffer;
+    use crate::protocol::wire::message::OfferNote;
+
+    let offer = RedisOffer {
+        address: crate::model::Address::new("h:1").unwrap(),
+        zone: Some("z".into()),
+        is_ready: true,
+        term: Some(4),
+        names: Some(crate::model::NodeId::new("a").unwrap()),
+        was_asked: false,
+    };
+    let note = OfferNote { boot_count: 7, number: 2, offer: Some(offer), confirms: Some(5) };
+    let n = u64::to_le_bytes;
+    let parts: [&[u8]; 13] = [
+        &n(7),
+        &n(2),
+        b"\x01",
+        &n(3),
+        b"h:1\x01",
+        &n(1),
+        b"z\x01\x01",
+        &n(4),
+        b"\x01",
+        &n(1),
+        b"a\x00",
+        b"\x01",
+        &n(5),
+    ];
+    assert_eq!(
+        payload(&Message::Offer(Box::new(note))),
+        [&41_u32.to_le_bytes()[..], &parts.concat()].concat()
+    );
+}
+
+#[test]
 fn notices_keep_their_bytes() {
     use crate::model::notice::{Notice, TopicQuery};
     use crate::protocol::wire::message::{NoticeBatch, NoticeReceipt};

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::model::notice::Notice;
+use crate::model::offer::RedisOffer;
 use crate::model::{
     Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp, Version,
 };
@@ -95,6 +96,8 @@ pub enum Message {
     RetiredRanges(RetiredRanges),
     /// The votes of a poll that the sender has decided. From cluster level 4 on.
     VoteCount(Box<VoteCount>),
+    /// The sender's offer to Sentinel clients. From cluster level 5 on.
+    Offer(Box<OfferNote>),
 }
 
 /// The sender's whole member table: sent to join, after a start, and now and then to repair lost gossip.
@@ -104,6 +107,18 @@ pub struct MemberTable {
     pub members: Vec<Member>,
     /// Whether the receiver should reply with its own table.
     pub answer: bool,
+}
+
+/// A node's offer to Sentinel clients. The receiver answers with its own.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OfferNote {
+    pub(crate) boot_count: u64,
+    /// The number of changes of the offer in this process.
+    pub(crate) number: u64,
+    /// `None` without a Redis port.
+    pub(crate) offer: Option<RedisOffer>,
+    /// In an answer, the `number` of the note that it confirms.
+    pub(crate) confirms: Option<u64>,
 }
 
 /// A liveness probe with recent membership changes.
@@ -597,6 +612,7 @@ impl Message {
             | Message::ForwardedRequest(_)
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
+            | Message::Offer(_)
             | Message::Bundle(_)
             | Message::SharedDigest(_)
             | Message::PartitionDigests(_)

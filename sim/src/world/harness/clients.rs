@@ -188,6 +188,7 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         | Reply::Cursor(_)
         | Reply::CursorKept(_)
         | Reply::Notices(_)
+        | Reply::Offers(_)
         | Reply::Copies { .. }
         | Reply::RecentWrites(_)
         | Reply::Partitions(_)

@@ -1,0 +1,117 @@
+//! Exchanges [offers](crate::model::offer) with all reachable members. Only the latest offer of a member counts.
+//!
+//! There is no timer. A node with a Redis port renews its offer several times a second, and repeats unconfirmed notes then.
+//!
+//! The failure detector slows down on the small side of a partition, because the fault may be its own. So a node also asks the
+//! member that it names every second, and all others if that one is late. Without a majority, it gives up the silent ones.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::model::offer::{OfferTable, PeerOffer, RedisOffer};
+use crate::model::{ClusterLevel, Instant, Mode, NodeId};
+use crate::protocol::context::Context;
+use crate::protocol::wire::message::{Message, OfferNote};
+
+/// Time after which a member is asked again, and any note replaces its last one. A restored disk repeats boot counts.
+const NOTE_AGE_MAX: Duration = Duration::from_secs(30);
+/// Time after which a watched member is asked again.
+const WATCH_INTERVAL: Duration = Duration::from_secs(1);
+/// Number of unanswered notes from which a member is late. Time alone would also count a pause of this process.
+const LATE_NOTES: u32 = 5;
+
+/// This node's offer, and at most one of each member.
+#[derive(Debug, Default)]
+pub(crate) struct OfferExchange {
+    own: Option<RedisOffer>,
+    number: u64,
+    /// The latest note of each peer, with its last confirmation, and the time of its arrival.
+    heard: BTreeMap<NodeId, (OfferNote, Instant)>,
+    /// The number of notes that a peer has not answered, and the time of the first.
+    unanswered: BTreeMap<NodeId, (u32, Instant)>,
+}
+
+impl OfferExchange {
+    /// Sets this node's offer, and sends it to the members that may lack it. A late member is silent after `patience`.
+    pub fn renew<S>(
+        &mut self,
+        cx: &mut Context<S>,
+        own: Option<RedisOffer>,
+        patience: Duration,
+    ) -> OfferTable {
+        self.number += u64::from(self.own != own);
+        self.own = own;
+        let (me, mut reachable) = (cx.membership.me().clone(), cx.membership.data_peers());
+        self.unanswered.retain(|id, _| reachable.contains(id));
+        self.heard.retain(|id, (note, _)| cx.membership.boot_count(id) <= Some(note.boot_count));
+        if me.protocol.min >= ClusterLevel::FIFTH.number() {
+            self.ask(cx, &reachable);
+        }
+        let answers = |id: &NodeId| {
+            self.unanswered
+                .get(id)
+                .is_none_or(|(notes, at)| *notes < LATE_NOTES || cx.now.mono.since(*at) < patience)
+        };
+        if 2 * (1 + reachable.iter().filter(|id| answers(id)).count()) <= cx.membership.count() {
+            reachable.retain(answers);
+        }
+        self.heard.retain(|id, _| reachable.contains(id));
+        let known = |id: NodeId| {
+            // A node that stops announces its mode, but renews its offer no more.
+            let takes_writes = cx.membership.member(&id).is_some_and(|member| member.mode == Mode::Normal);
+            let offer = match self.heard.get(&id).map(|(note, _)| note.offer.clone()) {
+                Some(Some(offer)) => {
+                    PeerOffer::Made(RedisOffer { is_ready: offer.is_ready && takes_writes, ..offer })
+                }
+                Some(None) => PeerOffer::NoPort,
+                None if reachable.contains(&id) => PeerOffer::Unheard,
+                None => PeerOffer::Away,
+            };
+            (id, offer)
+        };
+        OfferTable { me, peers: cx.membership.counted().into_iter().map(known).collect() }
+    }
+
+    /// Answers a note, and keeps it unless a later one has overtaken it.
+    pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, mut note: OfferNote) {
+        self.unanswered.remove(from);
+        if note.confirms.is_none() {
+            self.send(cx, from, Some(note.number));
+        }
+        if let Some((last, at)) = self.heard.get(from)
+            && cx.now.mono.since(*at) < NOTE_AGE_MAX
+        {
+            if (note.boot_count, note.number) < (last.boot_count, last.number) {
+                return;
+            }
+            note.confirms = note.confirms.or(last.confirms.filter(|_| note.boot_count == last.boot_count));
+        }
+        // Only `renew` removes notes, so a node without an offer keeps none.
+        if self.own.is_some() {
+            self.heard.insert(from.clone(), (note, cx.now.mono));
+        }
+    }
+
+    fn ask<S>(&mut self, cx: &mut Context<S>, reachable: &[NodeId]) {
+        let named = self.own.as_ref().and_then(|own| own.names.as_ref());
+        let is_any_late = self.unanswered.values().any(|(notes, _)| *notes >= LATE_NOTES);
+        for id in reachable {
+            let is_watched = is_any_late || named.is_none_or(|named| named == id);
+            let age_max = if is_watched { WATCH_INTERVAL } else { NOTE_AGE_MAX };
+            let is_current = |(note, at): &(OfferNote, Instant)| {
+                note.confirms == Some(self.number) && cx.now.mono.since(*at) < age_max
+            };
+            if self.unanswered.contains_key(id) || !self.heard.get(id).is_some_and(is_current) {
+                self.send(cx, id, None);
+                let (notes, _) = self.unanswered.entry(id.clone()).or_insert((0, cx.now.mono));
+                *notes = notes.saturating_add(1);
+            }
+        }
+    }
+
+    fn send<S>(&self, cx: &mut Context<S>, to: &NodeId, confirms: Option<u64>) {
+        let boot_count = cx.membership.me().boot_count;
+        let note = OfferNote { boot_count, number: self.number, offer: self.own.clone(), confirms };
+        cx.out.send(to, Message::Offer(Box::new(note)));
+    }
+}

@@ -1,0 +1,152 @@
+//! Chooses the node that Sentinel clients use. This is no consensus: each side of a partition has its own.
+//!
+//! If no node of a zone names itself, the ready one with the least id begins to. The others follow it, also those that start
+//! later. Once a majority of the zone does, it takes a new term. After a partition, the highest term stays, so the clients of
+//! the larger side do not move.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::model::offer::{PeerOffer, RedisOffer};
+use crate::model::{Instant, NodeId};
+
+/// Maximum time for which a node waits for the offer of a reachable member before it names itself.
+const UNHEARD_MAX: Duration = Duration::from_secs(5);
+/// Maximum time for which clients stay away from a returned member that lacks writes of this node.
+const LAGGING_MAX: Duration = Duration::from_secs(10);
+/// Maximum time for which a node keeps its clients after it has given way, because a peer would send them back.
+const DISMISSAL_DELAY_MAX: Duration = Duration::from_secs(3);
+
+/// The choice of one node. Its tables have at most one entry for each member.
+pub(super) struct NodeChoice {
+    pub me: NodeId,
+    pub own: RedisOffer,
+    peers: BTreeMap<NodeId, PeerOffer>,
+    highest_term: u64,
+    /// The members without an offer, and since when.
+    unheard: BTreeMap<NodeId, Instant>,
+    /// The members that may lack writes of this node, and the time of their return.
+    lagging: BTreeMap<NodeId, Instant>,
+    /// Whether a node may have sent clients here.
+    has_clients: bool,
+    /// The time since which some of these clients belong elsewhere.
+    misplaced_since: Option<Instant>,
+}
+
+impl NodeChoice {
+    pub fn new(me: NodeId, own: RedisOffer) -> NodeChoice {
+        let (peers, unheard, lagging) = Default::default();
+        NodeChoice {
+            me,
+            own,
+            peers,
+            highest_term: 0,
+            unheard,
+            lagging,
+            has_clients: false,
+            misplaced_since: None,
+        }
+    }
+
+    /// Chooses again. Returns whether this node must disconnect its clients, so that they ask again.
+    pub fn step(&mut self, now: Instant, peers: Vec<(NodeId, PeerOffer)>) -> bool {
+        let before: Vec<NodeId> = self.followers().map(|(id, _)| id.clone()).collect();
+        self.observe(now, peers);
+        self.own.names = self.choose(now).cloned();
+        self.own.term = match self.own.term.unwrap_or(0) {
+            _ if self.own.names.as_ref() != Some(&self.me) => None,
+            0 if self.has_majority() => Some(self.highest_term.saturating_add(1)),
+            term => Some(term),
+        };
+        self.must_dismiss(now, &before)
+    }
+
+    /// The offers of this node and of the reachable members.
+    pub fn offers(&self) -> impl Iterator<Item = (&NodeId, &RedisOffer)> {
+        let made = self.peers.iter().filter_map(|(id, peer)| match peer {
+            PeerOffer::Made(offer) => Some((id, offer)),
+            PeerOffer::Away | PeerOffer::Unheard | PeerOffer::NoPort => None,
+        });
+        made.chain([(&self.me, &self.own)])
+    }
+
+    /// The node that clients get.
+    pub fn named(&self) -> Option<(&NodeId, &RedisOffer)> {
+        self.offers().find(|(id, _)| self.own.names.as_ref() == Some(id))
+    }
+
+    pub fn has_lagging(&self) -> bool {
+        !self.lagging.is_empty()
+    }
+
+    /// Notes that a member has all writes of this node.
+    pub fn on_level(&mut self, peer: &NodeId) {
+        self.lagging.remove(peer);
+    }
+
+    fn observe(&mut self, now: Instant, peers: Vec<(NodeId, PeerOffer)>) {
+        let before = std::mem::replace(&mut self.peers, BTreeMap::from_iter(peers));
+        self.unheard.retain(|id, _| self.peers.get(id) == Some(&PeerOffer::Unheard));
+        self.lagging.retain(|_, since| now.since(*since) < LAGGING_MAX);
+        for (id, peer) in &self.peers {
+            if *peer == PeerOffer::Unheard {
+                self.unheard.entry(id.clone()).or_insert(now);
+            }
+            if *peer != PeerOffer::Away && before.get(id) == Some(&PeerOffer::Away) {
+                self.lagging.insert(id.clone(), now);
+            }
+        }
+        self.highest_term =
+            self.offers().filter_map(|(_, offer)| offer.term).fold(self.highest_term, u64::max);
+    }
+
+    fn choose(&self, now: Instant) -> Option<&NodeId> {
+        let ready = || self.offers().filter(|(_, offer)| offer.is_ready);
+        let is_near = |offer: &RedisOffer| offer.zone == self.own.zone;
+        let first_near = ready().filter(|(_, offer)| is_near(offer)).map(|(id, _)| id).min();
+        let has_heard_all = self.unheard.values().all(|since| now.since(*since) >= UNHEARD_MAX);
+        let may_leave_zone = first_near.is_none() && has_heard_all;
+        let holders = ready().filter(|(_, offer)| offer.term.is_some() && (is_near(offer) || may_leave_zone));
+        let best =
+            holders.min_by_key(|(id, offer)| (self.lagging.contains_key(id), Reverse(offer.term), *id));
+        best.map(|(id, _)| id).or(first_near.filter(|id| **id == self.me && has_heard_all))
+    }
+
+    /// The nodes that name this one.
+    fn followers(&self) -> impl Iterator<Item = (&NodeId, &RedisOffer)> {
+        self.offers().filter(|(_, offer)| offer.names.as_ref() == Some(&self.me))
+    }
+
+    /// Whether most nodes of the zone name this one. A member whose offer is unknown may belong to the zone.
+    fn has_majority(&self) -> bool {
+        let is_near = |(_, offer): &(&NodeId, &RedisOffer)| offer.zone == self.own.zone;
+        let unknown = self.peers.values().filter(|peer| matches!(peer, PeerOffer::Away | PeerOffer::Unheard));
+        2 * self.followers().filter(is_near).count() > self.offers().filter(is_near).count() + unknown.count()
+    }
+
+    /// `before` has the nodes that named this one in the last step.
+    fn must_dismiss(&mut self, now: Instant, before: &[NodeId]) -> bool {
+        let is_referrer = |(id, offer): &(&NodeId, &RedisOffer)| offer.was_asked && before.contains(id);
+        let has_referrers = self.offers().any(|node| is_referrer(&node));
+        self.has_clients |= has_referrers;
+        if self.own.term.is_some() {
+            self.misplaced_since = None;
+            // Another zone has a node of its own again.
+            return self
+                .offers()
+                .filter(is_referrer)
+                .any(|(_, offer)| offer.zone != self.own.zone && offer.names.as_ref() != Some(&self.me));
+        }
+        // Without a successor, the clients can at least read here.
+        if !self.has_clients || self.own.names.is_none() {
+            return false;
+        }
+        let waited = now.since(*self.misplaced_since.get_or_insert(now));
+        let is_due = self.followers().next().is_none() || waited >= DISMISSAL_DELAY_MAX;
+        if is_due {
+            (self.has_clients, self.misplaced_since) = (false, None);
+        }
+        is_due
+    }
+}

@@ -1,0 +1,50 @@
+//! The settings and the state of a node's Sentinel.
+
+use tokio::sync::{Notify, watch};
+
+use crate::model::offer::RedisOffer;
+use crate::model::{Address, NodeId};
+
+/// The channel on which a Sentinel tells its clients to move.
+pub(super) const SWITCH_CHANNEL: &[u8] = b"+switch-master";
+
+#[derive(Clone)]
+pub(crate) struct SentinelSettings {
+    /// The name for which clients ask.
+    pub name: String,
+    /// The address of the Redis port for clients. By default, it has the host of the member's address.
+    pub address: Option<Address>,
+    pub zone: Option<String>,
+}
+
+impl Default for SentinelSettings {
+    fn default() -> SentinelSettings {
+        SentinelSettings { name: "mymaster".into(), address: None, zone: None }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct SentinelState {
+    pub view: watch::Sender<SentinelView>,
+    /// Tells the task that a first client has asked.
+    pub asked: Notify,
+}
+
+/// The answers to Sentinel clients.
+#[derive(Clone, Default)]
+pub(super) struct SentinelView {
+    pub named: Option<(NodeId, RedisOffer)>,
+    pub names_itself: bool,
+    /// The other reachable nodes of this zone that have a Redis port.
+    pub others: Vec<(NodeId, RedisOffer)>,
+    /// Whether the other nodes have been told that this one has Sentinel clients.
+    pub was_asked: bool,
+    /// Whether the cluster level is too low for offers.
+    pub lacks_level: bool,
+}
+
+/// The two parts of an address. Clients put an IPv6 address into brackets themselves.
+pub(super) fn host_and_port(address: &Address) -> [&str; 2] {
+    let (host, port) = address.as_str().rsplit_once(':').expect("an address has a port");
+    [host.trim_matches(['[', ']']), port]
+}
