@@ -54,6 +54,14 @@ impl Fleet {
         self.cluster.machines[node].is_running
     }
 
+    fn wait_until_ready(&self, node: usize) {
+        self.cluster.run(async {
+            while !self.cluster.store(node).is_ready().await.unwrap() {
+                self.cluster.sleep(Duration::from_millis(100)).await;
+            }
+        });
+    }
+
     fn set_mode(&self, node: usize, mode: Mode) {
         self.cluster.run(self.cluster.store(node).ask(Request::SetMode { mode }, Duration::ZERO)).unwrap();
         self.cluster.advance(Duration::from_secs(2));
@@ -219,6 +227,10 @@ fn play(seed: u64, rules: &str) {
             client.take_if(|(at, _)| !is_network && (*at == node || home == node));
         }
         let before = clients.iter().map(|client| client.as_ref().map(|(at, _)| *at)).collect_vec();
+        if !is_network && running.iter().filter(|other| reaches(node, **other)).eq([&node]) {
+            // A node that starts alone has caught up only when it has given up its peers.
+            fleet.wait_until_ready(node);
+        }
         // After a partition, the sides must first find each other and exchange their writes.
         let end =
             fleet.cluster.executor.now().mono + FAILOVER * if is_network && apart.is_empty() { 2 } else { 1 };

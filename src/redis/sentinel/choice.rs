@@ -5,7 +5,7 @@
 //! the larger side do not move.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::model::offer::{PeerOffer, RedisOffer};
@@ -30,6 +30,8 @@ pub(super) struct NodeChoice {
     lagging: BTreeMap<NodeId, Instant>,
     /// Whether a node may have sent clients here.
     has_clients: bool,
+    /// The nodes that cannot have named this one since the last step. Any other may, unseen or for an earlier process.
+    elsewhere: BTreeSet<NodeId>,
     /// The time since which some of these clients belong elsewhere.
     misplaced_since: Option<Instant>,
 }
@@ -37,6 +39,7 @@ pub(super) struct NodeChoice {
 impl NodeChoice {
     pub fn new(me: NodeId, own: RedisOffer) -> NodeChoice {
         let (peers, unheard, lagging) = Default::default();
+        let elsewhere = BTreeSet::from([me.clone()]);
         NodeChoice {
             me,
             own,
@@ -45,6 +48,7 @@ impl NodeChoice {
             unheard,
             lagging,
             has_clients: false,
+            elsewhere,
             misplaced_since: None,
         }
     }
@@ -59,6 +63,7 @@ impl NodeChoice {
             0 if self.has_majority() => Some(self.highest_term.saturating_add(1)),
             term => Some(term),
         };
+        self.note_referrals();
         self.must_dismiss(now, &before)
     }
 
@@ -105,12 +110,16 @@ impl NodeChoice {
         let ready = || self.offers().filter(|(_, offer)| offer.is_ready);
         let is_near = |offer: &RedisOffer| offer.zone == self.own.zone;
         let first_near = ready().filter(|(_, offer)| is_near(offer)).map(|(id, _)| id).min();
-        let has_heard_all = self.unheard.values().all(|since| now.since(*since) >= UNHEARD_MAX);
+        let has_heard_all = self.has_heard_all(now);
         let may_leave_zone = first_near.is_none() && has_heard_all;
         let holders = ready().filter(|(_, offer)| offer.term.is_some() && (is_near(offer) || may_leave_zone));
         let best =
             holders.min_by_key(|(id, offer)| (self.lagging.contains_key(id), Reverse(offer.term), *id));
         best.map(|(id, _)| id).or(first_near.filter(|id| **id == self.me && has_heard_all))
+    }
+
+    fn has_heard_all(&self, now: Instant) -> bool {
+        self.unheard.values().all(|since| now.since(*since) >= UNHEARD_MAX)
     }
 
     /// The nodes that name this one.
@@ -125,11 +134,22 @@ impl NodeChoice {
         2 * self.followers().filter(is_near).count() > self.offers().filter(is_near).count() + unknown.count()
     }
 
+    fn note_referrals(&mut self) {
+        let may_have_referred =
+            self.offers().any(|(id, offer)| offer.was_asked && !self.elsewhere.contains(id));
+        self.has_clients |= may_have_referred;
+        let heard =
+            self.offers().filter(|(_, offer)| offer.names.as_ref() != Some(&self.me)).map(|(id, _)| id);
+        // A member that this node does not hear can still hear it, and follow it while it names itself.
+        let is_silent =
+            |id: &&NodeId| matches!(self.peers.get(id), Some(PeerOffer::Away | PeerOffer::Unheard));
+        let silent = self.elsewhere.iter().filter(is_silent).filter(|_| self.own.term.is_none());
+        self.elsewhere = heard.chain(silent).cloned().collect();
+    }
+
     /// `before` has the nodes that named this one in the last step.
     fn must_dismiss(&mut self, now: Instant, before: &[NodeId]) -> bool {
         let is_referrer = |(id, offer): &(&NodeId, &RedisOffer)| offer.was_asked && before.contains(id);
-        let has_referrers = self.offers().any(|node| is_referrer(&node));
-        self.has_clients |= has_referrers;
         if self.own.term.is_some() {
             self.misplaced_since = None;
             // Another zone has a node of its own again.
@@ -143,7 +163,8 @@ impl NodeChoice {
             return false;
         }
         let waited = now.since(*self.misplaced_since.get_or_insert(now));
-        let is_due = self.followers().next().is_none() || waited >= DISMISSAL_DELAY_MAX;
+        let is_due =
+            self.followers().next().is_none() && self.unheard.is_empty() || waited >= DISMISSAL_DELAY_MAX;
         if is_due {
             (self.has_clients, self.misplaced_since) = (false, None);
         }

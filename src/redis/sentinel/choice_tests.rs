@@ -54,3 +54,18 @@ fn a_node_that_has_not_caught_up_is_never_named() {
     let a = &mut NodeChoice::new(id("a"), behind(None));
     assert_eq!(step(a, 0, Made(behind(Some(9))), Away), (None, false));
 }
+
+#[test]
+fn a_restarted_node_disconnects_the_clients_that_were_sent_to_its_earlier_process() {
+    let (a, b) = (&mut NodeChoice::new(id("a"), offer(None, None)), Made(offer(Some(2), Some("b"))));
+    assert_eq!([0, 1].map(|second| step(a, second, b.clone(), Away).1), [true, false]);
+}
+
+#[test]
+fn a_node_disconnects_the_clients_that_a_member_may_have_sent_unseen() {
+    let (a, b) = (&mut NodeChoice::new(id("a"), offer(None, None)), Made(offer(Some(2), Some("b"))));
+    step(a, 0, Made(offer(None, None)), Away);
+    let c = Made(offer(None, Some("b")));
+    let dismissals = [Away, c.clone(), Away, c].map(|c| step(a, 1, b.clone(), c).1);
+    assert_eq!(dismissals, [true, true, false, false]);
+}
