@@ -127,6 +127,9 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
             let (key, value) = (Key::new(start)?, media::whole_body(body).await?);
             let content_type = media_type(number(&params, "flags")?.unwrap_or(0));
             let condition = match number(&params, "cas")? {
+                None if state.store.unchanged(&key, &value, &content_type).await.is_some() => {
+                    return Ok(json(&true));
+                }
                 None => Condition::None,
                 Some(0) => Condition::Absent,
                 Some(cas) => has_index(&state.store.row(&key).await?, cas),

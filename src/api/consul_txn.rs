@@ -13,6 +13,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -288,7 +289,8 @@ impl TxnPlay<'_> {
         self.keys.insert(key.clone(), TxnKey { unchanged, value, is_written: true });
     }
 
-    async fn commit(self) -> Result<Vec<TxnResult>, StoreError> {
+    async fn commit(mut self) -> Result<Vec<TxnResult>, StoreError> {
+        join_all(self.keys.iter_mut().map(|(key, state)| state.spare_write(self.store, key))).await;
         let step = |(key, state): (&Key, &TxnKey)| {
             let action = match state.value.clone() {
                 _ if !state.is_written => StepAction::Check,
@@ -303,11 +305,25 @@ impl TxnPlay<'_> {
         let written: BTreeMap<&Key, _> =
             self.keys.keys().zip(outcomes).map(|(key, outcome)| (key, outcome.written)).collect();
         let result = |(key, value): &(Key, TxnValue)| {
-            let index =
-                value.index.or_else(|| written[key].map(|id| stamp_index(id.stamp))).unwrap_or_default();
+            let index = value.index.or_else(|| written[key].map(|id| stamp_index(id.stamp)));
+            let index = index.or_else(|| self.keys[key].value.as_ref()?.index).unwrap_or_default();
             TxnResult { kv: ConsulEntry::new(key, &value.bytes, &value.content_type, index) }
         };
         Ok(self.results.iter().map(result).collect())
+    }
+}
+
+impl TxnKey {
+    /// Turns the write of an unchanged value into a check, so that the key keeps its index. A key that was read
+    /// is written, because only one of two clients with the same index may succeed.
+    async fn spare_write(&mut self, store: &Store, key: &Key) {
+        let is_blind = self.is_written && self.unchanged == StepCondition::None;
+        let Some(value) = self.value.as_mut().filter(|_| is_blind) else { return };
+        let Some(version) = store.unchanged(key, &value.bytes, &value.content_type).await else { return };
+        let index = stamp_index(version.stamp);
+        if let Some(same) = row::tag(&[version]).map(StepCondition::Matches) {
+            (value.index, self.unchanged, self.is_written) = (Some(index), same, false);
+        }
     }
 }
 

@@ -92,3 +92,17 @@ async fn an_operation_may_have_each_form_that_consul_reads() {
     }
     assert_eq!(txn(&bed, "", json!([{ "Verb": "set", "Key": "d", "Value": 7 }])).await.0, 400);
 }
+
+#[tokio::test]
+async fn an_unchanged_value_keeps_its_index() {
+    let bed = Bed::new();
+    let index = async || bed.ask("GET /v1/kv/a").await.json()[0]["ModifyIndex"].clone();
+    bed.send("PUT /v1/kv/a", &[], "x").await;
+    let first = index().await;
+    assert_eq!(bed.send("PUT /v1/kv/a", &[], "x").await.text(), "true");
+    let (_, answer) = txn(&bed, "", json!([{ "Verb": "set", "Key": "a", "Value": "eA==" }])).await;
+    assert_eq!(answer["Results"][0]["KV"]["ModifyIndex"], first);
+    assert_eq!(index().await, first);
+    bed.send("PUT /v1/kv/a?flags=1", &[], "x").await;
+    assert_ne!(index().await, first);
+}

@@ -41,6 +41,7 @@ mod tokens;
 mod transact;
 mod transaction;
 mod transfer;
+mod unchanged;
 mod value;
 mod waiter;
 mod waiter_table;
