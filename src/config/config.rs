@@ -313,6 +313,11 @@ fn check(config: &Config) -> Result<(), ConfigError> {
         let reason = "set either cluster_secret or cluster_secret_file, not both";
         return Err(ConfigError::Contradiction(reason.into()));
     }
+    let has_tags = config.placement.rules().iter().any(|rule| config.placement.has_tags(rule));
+    if has_tags && config.max_cluster_level.is_some_and(|level| level < ClusterLevel::FIFTH) {
+        let reason = "placement rules with tags need cluster level 5: finish the upgrade, and remove max_cluster_level";
+        return Err(ConfigError::Contradiction(reason.into()));
+    }
     let remote = config.seed_nodes.iter().find(|seed| !may_be_this_host(seed));
     if let Some(seed) = remote
         && !config.has_secret()

@@ -383,18 +383,23 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: PLACEMENT,
-        about: "Which nodes hold the keys below a prefix, the same on all nodes: PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE], or {prefix, partitions, replicas, on}. Without a rule, every node holds every key",
+        about: "Which nodes hold the keys below a prefix, the same on all nodes: PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE][+tags], or {prefix, partitions, replicas, on, tags}. Without a rule, every node holds every key",
         list: true,
         sets: &[],
         set: |draft, given| {
-            let rules = given.each(placement_text::rule)?;
+            let rules = given.each(placement_text::rule_with_tags)?;
             draft.config.placement =
-                Placement::new(rules).map_err(|error| given.invalid(error.to_string()))?;
+                Placement::with_tags(rules).map_err(|error| given.invalid(error.to_string()))?;
             Ok(())
         },
         show: |config| {
-            let rules: Vec<_> =
-                config.placement.rules().iter().filter_map(|rule| quoted(rule.to_string())).collect();
+            let tags = |rule| if config.placement.has_tags(rule) { placement_text::TAGS } else { "" };
+            let rules: Vec<_> = config
+                .placement
+                .rules()
+                .iter()
+                .filter_map(|rule| quoted(format!("{rule}{}", tags(rule))))
+                .collect();
             Some(format!("[{}]", rules.join(", ")))
         },
     },

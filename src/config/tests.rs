@@ -505,3 +505,14 @@ fn an_error_names_an_invisible_character_that_may_cause_it() {
     }
     assert!(!load("prot: 1 # a\u{A0}b\n", &[], &[]).unwrap_err().contains("invisible"));
 }
+
+#[test]
+fn a_rule_with_tags_has_two_forms_and_needs_the_fifth_level() {
+    let file = "placement: [{prefix: a/, partitions: 4, on: site=x, tags: true}]";
+    let placement = load(file, &[], &[]).unwrap().placement;
+    assert_eq!(placement, flag("placement", "a/=4@site=x+tags").unwrap().placement);
+    assert_ne!(placement.digest(), flag("placement", "a/=4@site=x").unwrap().placement.digest());
+    assert!(
+        load(&format!("{file}\nmax_cluster_level: 4"), &[], &[]).unwrap_err().contains("cluster level 5")
+    );
+}

@@ -151,6 +151,8 @@ struct PlacementMapping {
     partitions: Option<u16>,
     replicas: Option<u8>,
     on: Option<String>,
+    #[serde(default)]
+    tags: bool,
 }
 
 impl ItemMapping for PlacementMapping {
@@ -159,7 +161,8 @@ impl ItemMapping for PlacementMapping {
     fn text(self) -> String {
         let replicas = self.replicas.map_or(String::new(), |replicas| format!("x{replicas}"));
         let on = self.on.map_or(String::new(), |label| format!("@{label}"));
-        format!("{}={}{replicas}{on}", self.prefix, self.partitions.unwrap_or(1))
+        let tags = if self.tags { crate::model::placement_text::TAGS } else { "" };
+        format!("{}={}{replicas}{on}{tags}", self.prefix, self.partitions.unwrap_or(1))
     }
 }
 

@@ -15,7 +15,7 @@
 //!   states, and every change of a replica is gossiped to all nodes.
 //! - One page of a listing would cost hundreds of requests, and wait for the slowest node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,8 @@ pub const CAPACITY_MAX: u8 = 64;
 pub const LABEL_BYTES_MAX: usize = 256;
 /// The label that names the zone of a node. Replicas are spread over the zones.
 pub(crate) const ZONE: &str = "zone";
+/// Marks a rule with tags in its stored number of partitions. Earlier releases refuse such a number.
+const TAGS_BIT: u16 = 1 << 15;
 
 /// Identifies a partition. Nodes with different rules have different ids, and exchange no data of these partitions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Default, Serialize, Deserialize)]
@@ -110,6 +112,11 @@ pub enum PlacementError {
     /// The labels are too long.
     #[error("the labels have {0} bytes; the limit is {LABEL_BYTES_MAX}")]
     Labels(usize),
+    /// Stored keys would have to move between partitions.
+    #[error(
+        "`tags` cannot change for the prefix `{0}`, whose keys are divided already: export them, and import them into a new cluster"
+    )]
+    Tags(String),
 }
 
 /// The placement rules of a cluster, and their partitions.
@@ -117,6 +124,8 @@ pub enum PlacementError {
 pub struct Placement {
     /// In order of their prefixes.
     rules: Vec<PlacementRule>,
+    /// The prefixes of the rules that hash only the `{tag}` of a key. Each has several partitions.
+    tagged: BTreeSet<Vec<u8>>,
     /// For each rule, the place of its first partition in `ids`.
     first: Vec<usize>,
     /// The partitions of all rules, in order.
@@ -157,7 +166,14 @@ impl Placement {
     /// # Errors
     /// A rule is invalid, or there are too many partitions.
     pub fn new(rules: impl IntoIterator<Item = PlacementRule>) -> Result<Placement, PlacementError> {
-        let mut rules: Vec<PlacementRule> = rules.into_iter().collect();
+        Placement::with_tags(rules.into_iter().map(|rule| (rule, false)).collect())
+    }
+
+    /// Like [`Placement::new`]. Each rule comes with whether it keeps the keys of one `{tag}` together.
+    pub(crate) fn with_tags(rules: Vec<(PlacementRule, bool)>) -> Result<Placement, PlacementError> {
+        let tagged = rules.iter().filter(|(rule, has_tags)| *has_tags && rule.partitions > 1);
+        let tagged: BTreeSet<_> = tagged.map(|(rule, _)| rule.prefix.clone()).collect();
+        let mut rules: Vec<PlacementRule> = rules.into_iter().map(|(rule, _)| rule).collect();
         rules.sort_by(|one, other| one.prefix.cmp(&other.prefix));
         if let Some(twice) = rules.windows(2).find(|pair| pair[0].prefix == pair[1].prefix) {
             return Err(PlacementError::Twice(key::encode(&twice[0].prefix)));
@@ -184,10 +200,12 @@ impl Placement {
             let is_inner = |other: &&PlacementRule| *other != rule && other.prefix.starts_with(&rule.prefix);
             let inner: Vec<&[u8]> =
                 rules.iter().filter(is_inner).map(|other| other.prefix.as_slice()).collect();
-            ids.extend((0..rule.partitions).map(|number| id(rule, number, &inner)));
+            ids.extend(
+                (0..rule.partitions).map(|number| id(rule, tagged.contains(&rule.prefix), number, &inner)),
+            );
         }
         let numbers = ids.iter().copied().zip(0..).collect();
-        Ok(Placement { rules, first, ids, numbers })
+        Ok(Placement { rules, tagged, first, ids, numbers })
     }
 
     /// Whether every member holds every key.
@@ -198,6 +216,11 @@ impl Placement {
     /// The rules in the order of their prefixes.
     pub fn rules(&self) -> &[PlacementRule] {
         &self.rules
+    }
+
+    /// Whether a rule keeps the keys of one `{tag}` together.
+    pub(crate) fn has_tags(&self, rule: &PlacementRule) -> bool {
+        self.tagged.contains(&rule.prefix)
     }
 
     /// All partitions in order. The place of a partition is its number.
@@ -213,6 +236,7 @@ impl Placement {
     /// The number of the partition to which a key belongs; `None` if every member holds it.
     pub fn number_of_key(&self, key: &[u8]) -> Option<usize> {
         let place = self.rule_above(key)?;
+        let key = if self.has_tags(&self.rules[place]) { tag_of(key).unwrap_or(key) } else { key };
         // The number of partitions is a power of two, so this is the remainder.
         let within = xxh3_64(key) & (u64::from(self.rules[place].partitions) - 1);
         Some(self.first[place] + within as usize)
@@ -227,7 +251,8 @@ impl Placement {
     pub(crate) fn has_hashes(&self, partition: PartitionId, last_bits: u16) -> bool {
         self.number(partition).is_some_and(|number| {
             let place = self.place_of_rule(number);
-            usize::from(last_bits & (self.rules[place].partitions - 1)) == number - self.first[place]
+            self.has_tags(&self.rules[place])
+                || usize::from(last_bits & (self.rules[place].partitions - 1)) == number - self.first[place]
         })
     }
 
@@ -261,7 +286,7 @@ impl Placement {
     /// Checks that each partition is a part of one partition of `old`, or of the keys that `old` does not place.
     ///
     /// # Errors
-    /// A rule of `old` is missing, or a rule has fewer partitions than before.
+    /// A rule of `old` is missing, or a rule has fewer partitions than before, or hashes another part of the keys.
     pub fn check_refines(&self, old: &Placement) -> Result<(), PlacementError> {
         for before in &old.rules {
             if !self.rules.iter().any(|rule| rule.prefix == before.prefix) {
@@ -269,9 +294,13 @@ impl Placement {
             }
         }
         for rule in &self.rules {
-            let before = old.rule_above(&rule.prefix).map_or(0, |place| old.rules[place].partitions);
+            let Some(above) = old.rule_above(&rule.prefix).map(|place| &old.rules[place]) else { continue };
+            let before = above.partitions;
             if rule.partitions < before {
                 return Err(PlacementError::Fewer { prefix: key::encode(&rule.prefix), before });
+            }
+            if before > 1 && old.has_tags(above) != self.has_tags(rule) {
+                return Err(PlacementError::Tags(key::encode(&rule.prefix)));
             }
         }
         Ok(())
@@ -301,7 +330,7 @@ impl Placement {
     pub fn encode(&self) -> Vec<u8> {
         let rule = |rule: &PlacementRule| {
             let len = u16::try_from(rule.prefix.len()).expect("prefixes are no longer than keys");
-            [&len.to_be_bytes()[..], &rule.prefix, &rule.partitions.to_be_bytes()].concat()
+            [&len.to_be_bytes()[..], &rule.prefix, &division(rule, self.has_tags(rule))].concat()
         };
         self.rules.iter().flat_map(rule).collect()
     }
@@ -313,11 +342,15 @@ impl Placement {
             let (len, rest) = bytes.split_first_chunk::<2>()?;
             let (prefix, rest) = rest.split_at_checked(usize::from(u16::from_be_bytes(*len)))?;
             let (partitions, rest) = rest.split_first_chunk::<2>()?;
-            let partitions = u16::from_be_bytes(*partitions);
-            rules.push(PlacementRule { prefix: prefix.to_vec(), partitions, replicas: None, on: None });
+            let stored = u16::from_be_bytes(*partitions);
+            let (partitions, has_tags) = (stored & !TAGS_BIT, stored & TAGS_BIT != 0);
+            rules.push((
+                PlacementRule { prefix: prefix.to_vec(), partitions, replicas: None, on: None },
+                has_tags,
+            ));
             bytes = rest;
         }
-        Placement::new(rules).ok()
+        Placement::with_tags(rules).ok()
     }
 
     /// The owners of the partition with this number, best score first. Only integers decide, so all nodes with the same
@@ -352,10 +385,21 @@ impl Placement {
 }
 
 /// Hashes everything that decides which keys belong to the partition. `inner` are the longer prefixes of other rules.
-fn id(rule: &PlacementRule, number: u16, inner: &[&[u8]]) -> PartitionId {
-    let (partitions, number) = (rule.partitions.to_be_bytes(), number.to_be_bytes());
+fn id(rule: &PlacementRule, has_tags: bool, number: u16, inner: &[&[u8]]) -> PartitionId {
+    let (partitions, number) = (division(rule, has_tags), number.to_be_bytes());
     let own: [&[u8]; 3] = [&rule.prefix, &partitions, &number];
     PartitionId(hash_of(&[&own, inner].concat()).max(1))
+}
+
+/// The way in which a rule divides its keys, as bytes.
+fn division(rule: &PlacementRule, has_tags: bool) -> [u8; 2] {
+    (rule.partitions | if has_tags { TAGS_BIT } else { 0 }).to_be_bytes()
+}
+
+/// As in Redis Cluster: the bytes between the first `{` and the next `}`, if there are any.
+fn tag_of(key: &[u8]) -> Option<&[u8]> {
+    let rest = &key[memchr::memchr(b'{', key)? + 1..];
+    Some(&rest[..memchr::memchr(b'}', rest)?]).filter(|tag| !tag.is_empty())
 }
 
 fn hash_of(parts: &[&[u8]]) -> u64 {

@@ -115,3 +115,39 @@ proptest! {
         prop_assert_eq!(placement.owners(number, &nodes(9)), placement.owners(number, &shifted));
     }
 }
+
+fn parsed(text: &str) -> Placement {
+    let rules =
+        text.split_whitespace().map(|rule| crate::model::placement_text::rule_with_tags(rule).unwrap());
+    Placement::with_tags(rules.collect()).unwrap()
+}
+
+#[test]
+fn a_rule_with_tags_hashes_the_same_part_of_a_key_as_redis_cluster() {
+    let (plain, tagged) = (parsed("=1024"), parsed("=1024+tags"));
+    let parts = [("a{b}c", "b"), ("{b}{c}", "b"), ("}{{b}}", "{b"), ("a{}{b}", "a{}{b}"), ("a{b", "a{b")];
+    for (key, part) in parts {
+        assert_eq!(tagged.number_of_key(key.as_bytes()), plain.number_of_key(part.as_bytes()), "{key}");
+    }
+    assert_ne!(plain.number_of_key(b"a{b}c"), plain.number_of_key(b"b"));
+    assert_eq!(tagged.encode(), [0, 0, 0x84, 0]);
+    assert_eq!(Placement::decode(&tagged.encode()), Some(tagged));
+}
+
+#[test]
+fn tags_change_only_where_each_key_and_its_evidence_stay_in_a_part_of_their_partition() {
+    let all = ["", "=1", "=4", "=4+tags", "=8+tags", "=4 a=4+tags", "=4+tags a=8", "=1 a=4+tags"];
+    let mut changes = 0;
+    for (old, new) in itertools::iproduct!(all.map(parsed), all.map(parsed)) {
+        if old == new || new.check_refines(&old).is_err() {
+            continue;
+        }
+        changes += 1;
+        for key in (0..50).map(|number| format!("a{{{number}}}").into_bytes()) {
+            let home = new.partition_of(&key);
+            assert!(new.parts_of(&old, old.partition_of(&key)).contains(&home), "{old:?} {new:?}");
+            assert!(new.has_hashes(home, xxh3_64(&key) as u16));
+        }
+    }
+    assert_eq!(changes, 15);
+}

@@ -96,3 +96,29 @@ fn a_node_reads_its_partitions_without_its_loop_until_it_has_handed_them_off() {
     let counts = [0, 1].map(|node| read_at_once(&cluster, node));
     assert!(counts[0] + counts[1] == 40 && !counts.contains(&0), "{counts:?}");
 }
+
+#[test]
+fn keys_with_one_tag_share_a_transaction_also_after_the_rules_were_added_and_refined() {
+    let mut cluster = TestCluster::new(1, 3, &config(&[]));
+    for tag in 0..12 {
+        cluster.run(ask_store(cluster.store(0), &format!("SET 0{{{tag}}} v")));
+    }
+    for (step, rules) in ["=4x1+tags", "=8x1+tags"].into_iter().enumerate() {
+        for node in 0..3 {
+            cluster.machines[node].placement = config(&[("placement", rules)]).placement_settings();
+            cluster.restart(node);
+        }
+        cluster.advance(Duration::from_secs(20));
+        cluster.settle();
+        for tag in 0..12 {
+            let (old, new) = (format!("{step}{{{tag}}}"), format!("{}{{{tag}}}", step + 1));
+            let lines = format!("WATCH {old} | MULTI | RENAME {old} {new} | EXEC | MGET {old} {new}");
+            assert_eq!(
+                cluster.run(ask_store(cluster.store(tag % 3), &lines)),
+                "+OK +OK +QUEUED *1 +OK *2 $-1 $1 v"
+            );
+        }
+    }
+    let apart = cluster.run(ask_store(cluster.store(0), "MSETNX a 1 b 1 c 1 d 1 e 1 f 1 g 1 h 1"));
+    assert!(apart.ends_with("cannot be changed atomically"), "{apart}");
+}

@@ -2,6 +2,7 @@
 //!
 //! The rows share [`Table::GcWatermarks`] with the watermarks, and exist from cluster level 3 on. Each group of keys has a
 //! limit of its own. A partition contains whole groups, so the partitions of a rule together stay within the same limit.
+//! Under a rule with tags, each partition has keys of all groups, and the limit holds for each.
 
 use std::ops::Bound;
 
