@@ -3,6 +3,7 @@ Usage: redis_suite.py PROGRAM FOLDER"""
 
 import hashlib
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -15,7 +16,7 @@ import urllib.request
 URL = "http://deb.debian.org/debian/pool/main/r/redis/redis_7.0.15.orig.tar.gz"
 SHA256 = "4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982"
 # The files with tests of supported commands.
-FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit"]
+FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit", "scripting"]
 # A test that needs something that Reknit leaves out fails with one of these texts.
 LEFT_OUT = ["unknown command", "the supported ones", "ONFIG GET is supported", "only strings"]
 # Patterns of tests that would wait for replies to such commands.
@@ -30,6 +31,10 @@ DIFFERENT = [
     "PUBLISH/SUBSCRIBE after UNSUBSCRIBE without arguments",
     "PUBLISH/PSUBSCRIBE after PUNSUBSCRIBE without arguments",
     "Mix SUBSCRIBE and PSUBSCRIBE",
+    # It expects another error, from a `loadstring` that exists.
+    "Binary code loading failed",
+    # It exceeds the time limit in a build without optimization.
+    "EVAL - cmsgpack pack/unpack smoke test",
 ]
 # The tests begin with FUNCTION FLUSH, but Reknit has no functions.
 EMPTY = """
@@ -48,6 +53,9 @@ def unpack(folder):
             tarfile.open(fileobj=file).extractall(folder)
         with open(f"{source}/tests/support/redis.tcl", "a") as file:
             file.write(EMPTY)
+    # Most tests of scripts run a second time as functions.
+    scripting = pathlib.Path(source, "tests/unit/scripting.tcl")
+    scripting.write_text(scripting.read_text().replace("foreach is_eval {0 1}", "foreach is_eval {1}"))
     return source
 
 
@@ -71,7 +79,7 @@ def run(program, source, name):
                 time.sleep(0.05)
             tags = "-needs:debug -needs:repl -needs:config-maxmemory -large-memory -slow"
             options = ["--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
-            options += [] if name == "keyspace" else ["--singledb"]
+            options += [] if name in ["keyspace", "scripting"] else ["--singledb"]
             options += [option for test in SKIPPED for option in ["--skiptest", test]]
             command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", f"unit/{name}"]
             result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=300)

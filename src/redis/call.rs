@@ -1,5 +1,7 @@
 //! The context of a command for keys: a transaction, and the client that runs it.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
 use super::arguments::{CommandArguments, number};
@@ -23,9 +25,19 @@ pub(super) struct CommandCall<'a, 't> {
     /// Runs a command for a script, which may be limited to reads.
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts call commands"))]
     pub run_for_script: fn(&mut CommandCall<'_, '_>, &[Bytes], bool) -> ReplyResult,
-    /// The steps that the scripts of this transaction have taken, and the time at which the first one began.
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts take steps"))]
-    pub script_use: Option<(u64, Instant)>,
+    pub script_use: Option<ScriptUse>,
+}
+
+/// The part of their limits that the scripts of one transaction have used.
+#[derive(Clone, Copy, Default)]
+#[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts take steps"))]
+pub(super) struct ScriptUse {
+    pub steps: u64,
+    /// The start of the first script.
+    pub began: Instant,
+    /// The processor time of the thread at that moment.
+    pub processor_began: Duration,
 }
 
 /// The effects of commands outside the store. They happen once the transaction is durable.

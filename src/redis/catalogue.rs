@@ -217,7 +217,19 @@ pub(super) fn run_for_script(
     request: &[Bytes],
     is_read_only: bool,
 ) -> ReplyResult {
-    let spec = admit(request, Some(call.rights))?;
+    let spec = admit(request, Some(call.rights)).map_err(|error| {
+        match request.first().and_then(|name| find(name)) {
+            None => ReplyError(error.0.replacen(
+                "unknown command",
+                "Unknown Redis command called from script:",
+                1,
+            )),
+            Some(spec) if !spec.takes(request.len()) => {
+                "ERR Wrong number of args calling Redis command from script".into()
+            }
+            Some(_) => error,
+        }
+    })?;
     let function = spec.function().filter(|_| spec.right != Script);
     let function = function.ok_or("ERR This Redis command is not allowed from script")?;
     if is_read_only && spec.writes() {

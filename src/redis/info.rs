@@ -59,7 +59,13 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
             fields.extend(shared.listener.map(|(_, clients)| ("maxclients", clients.to_string())));
             fields
         }
-        "Memory" => memory(),
+        "Memory" => {
+            #[cfg(feature = "lua")]
+            let scripts = shared.scripts.lock().count() as u64;
+            #[cfg(not(feature = "lua"))]
+            let scripts = 0;
+            [memory(), numbers(&[("number_of_cached_scripts", scripts)])].concat()
+        }
         "Persistence" => numbers(&[("loading", (!is_ready).into()), ("aof_enabled", 1)]),
         "Stats" => {
             let (channels, patterns) = shared.channels.lock().sizes();

@@ -60,7 +60,7 @@ pub(crate) use listener::serve_with;
 pub use reply::RedisReply;
 pub(crate) use sentinel_state::SentinelSettings;
 pub use session::{RedisService, RedisSession};
-pub(crate) use shared::RedisSettings;
+pub(crate) use shared::{RedisSettings, ScriptLimits};
 
 #[cfg(test)]
 mod connection_tests;

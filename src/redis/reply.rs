@@ -34,6 +34,12 @@ pub enum RedisReply {
     Map(Vec<RedisReply>),
     /// A message of a subscription.
     Push(Vec<RedisReply>),
+    /// A floating-point number, as text.
+    Double(Bytes),
+    /// A whole number of any size, as text.
+    BigNumber(Bytes),
+    /// A text for people, after its format, such as `txt`.
+    Verbatim([u8; 3], Bytes),
 }
 
 /// The version of the protocol that a client speaks.
@@ -81,7 +87,11 @@ impl RedisReply {
     /// About the size of the encoded reply.
     pub(super) fn size(&self) -> usize {
         16 + match self {
-            RedisReply::Status(bytes) | RedisReply::Bulk(bytes) => bytes.len(),
+            RedisReply::Status(bytes)
+            | RedisReply::Bulk(bytes)
+            | RedisReply::Double(bytes)
+            | RedisReply::BigNumber(bytes)
+            | RedisReply::Verbatim(_, bytes) => bytes.len(),
             RedisReply::Error(text) => text.len(),
             RedisReply::Integer(_) | RedisReply::Null | RedisReply::NullArray => 0,
             RedisReply::Array(items)
@@ -98,7 +108,16 @@ impl RedisReply {
             RedisReply::Status(text) => return line(out, b'+', text),
             RedisReply::Error(text) => return line(out, b'-', text.as_bytes()),
             RedisReply::Integer(number) => return header(out, b':', *number),
-            RedisReply::Bulk(value) => {
+            RedisReply::Double(text) if is_resp3 => return line(out, b',', text),
+            RedisReply::BigNumber(text) if is_resp3 => return line(out, b'(', text),
+            RedisReply::Verbatim(format, text) if is_resp3 => {
+                header(out, b'=', format.len() + 1 + text.len());
+                return out.extend_from_slice(&[&format[..], b":", text, b"\r\n"].concat());
+            }
+            RedisReply::Bulk(value)
+            | RedisReply::Double(value)
+            | RedisReply::BigNumber(value)
+            | RedisReply::Verbatim(_, value) => {
                 header(out, b'$', value.len());
                 out.extend_from_slice(value);
                 return out.extend_from_slice(b"\r\n");
@@ -141,7 +160,10 @@ impl fmt::Display for RedisReply {
             RedisReply::Status(text) => text.escape_ascii().fmt(f),
             RedisReply::Error(text) => write!(f, "(error) {text}"),
             RedisReply::Integer(number) => number.fmt(f),
-            RedisReply::Bulk(value) => write!(f, "\"{}\"", value.escape_ascii()),
+            RedisReply::Bulk(value)
+            | RedisReply::Double(value)
+            | RedisReply::BigNumber(value)
+            | RedisReply::Verbatim(_, value) => write!(f, "\"{}\"", value.escape_ascii()),
             RedisReply::Null | RedisReply::NullArray => f.write_str("(nil)"),
             RedisReply::Array(items)
             | RedisReply::Set(items)

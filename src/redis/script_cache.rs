@@ -34,6 +34,10 @@ impl ScriptCache {
         Some((id, self.sources.get(&id)?.0.clone()))
     }
 
+    pub fn count(&self) -> usize {
+        self.sources.len()
+    }
+
     pub fn add(&mut self, id: ScriptId, source: &[u8], is_loaded: bool) {
         if let Some((_, was_loaded)) = self.sources.get_mut(&id) {
             *was_loaded |= is_loaded;

@@ -58,10 +58,10 @@ pub(super) fn script(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
 }
 
 /// Checks a script, and keeps it.
-fn load(call: &CommandCall<'_, '_>, source: &[u8], is_explicit: bool) -> Result<ScriptId, ReplyError> {
+fn load(call: &mut CommandCall<'_, '_>, source: &[u8], is_explicit: bool) -> Result<ScriptId, ReplyError> {
     let id = script_id(source);
     if call.shared.scripts.lock().get(&id).is_none() {
-        lua::check(id, without_header(source)?.0)?;
+        lua::check(call, id, without_header(source)?.0)?;
     }
     call.shared.scripts.lock().add(id, source, is_explicit);
     Ok(id)

@@ -1,7 +1,10 @@
 //! The limits and the isolation of scripts. `tests/it/redis.rs` compares their results with Redis.
 
-use super::RedisSession;
+use std::cell::Cell;
+use std::time::Duration;
+
 use super::tests::{ask_session as say, service};
+use super::{RedisService, RedisSession, RedisSettings, ScriptLimits};
 use crate::api::Tokens;
 use crate::api::testbed::Bed;
 
@@ -46,6 +49,9 @@ async fn a_script_reaches_neither_the_system_nor_other_scripts() {
         "redis.call = nil",
         "rawset(_G, 'x', 1)",
         "table.insert(string, 1)",
+        "rawset(getmetatable(math), 'x', 1)",
+        "local _, state = pairs(redis) state.call = 1",
+        "table.sort({math, math}, function(a) rawset(a, 1, 1) end)",
         "setmetatable(math, {})",
         "getmetatable('').__index = {}",
         "return string.dump(function() end)",
@@ -94,4 +100,50 @@ async fn a_protected_call_can_have_many_results() {
     ] {
         assert_eq!(eval(&mut client, script).await, expected, "{script}");
     }
+}
+
+fn with_clock(bed: &Bed, time_max: Duration, processor_time: fn() -> Duration) -> RedisSession {
+    let scripts = ScriptLimits { time_max, processor_time: Some(processor_time), ..Default::default() };
+    RedisService::with(bed.state.store.clone(), 1, RedisSettings { scripts, ..Default::default() }).connect()
+}
+
+#[tokio::test]
+async fn time_without_a_processor_does_not_count() {
+    let bed = Bed::new();
+    let mut client = with_clock(&bed, Duration::ZERO, || Duration::ZERO);
+    assert_eq!(eval(&mut client, "for i = 1, 1e5 do end return 1").await, "1");
+}
+
+#[tokio::test]
+async fn the_compiler_and_each_long_function_look_at_the_clock() {
+    thread_local!(static LOOKS: Cell<u64> = const { Cell::new(0) });
+    // This clock moves after 1,000 looks. The instructions of these scripts cause fewer than 50.
+    let clock = || Duration::from_secs(LOOKS.replace(LOOKS.get() + 1) / 1000);
+    let bed = Bed::new();
+    let mut client = with_clock(&bed, Duration::ZERO, clock);
+    assert_eq!(eval(&mut client, "return 1").await, "1");
+    let scripts = [
+        format!("--{}", "x".repeat(300_000)),
+        "redis.call('SET', 107, 1) redis.call('MGET', ('k'):rep(2000):byte(1, -1))".into(),
+        r#"cjson.decode('[' .. ('"a",'):rep(2000) .. '1]')"#.into(),
+        r"cmsgpack.unpack('\220\8\0' .. ('\161a'):rep(2048))".into(),
+        "string.find(('a'):rep(1500), 'a*b')".into(),
+    ];
+    for script in scripts {
+        assert!(eval(&mut client, &script).await.contains("limit of 1 second"), "{script:.80}");
+    }
+    let arguments = format!("EVAL return 0{}", " a".repeat(2000));
+    assert!(say(&mut client, &arguments).await.contains("limit of 1 second"));
+}
+
+#[tokio::test]
+async fn an_error_names_its_line_and_settings_end_with_their_script() {
+    let bed = Bed::new();
+    let mut client = service(&bed).connect();
+    for last in ["redis.call('INCR')", "error('x')", "pairs(nil)"] {
+        let reply =
+            eval(&mut client, &format!("cjson.encode_max_depth(1)\nredis.pcall('GET')\n{last}")).await;
+        assert!(reply.ends_with(", on @user_script:3."), "{reply}");
+    }
+    assert_eq!(eval(&mut client, "return #cjson.encode({{1}})").await, "5");
 }

@@ -39,11 +39,13 @@ pub(crate) struct ScriptLimits {
     pub steps_max: u64,
     /// The time for these steps. One instruction can copy a long string.
     pub time_max: Duration,
+    /// Reads the processor time of this thread. With it, the time in which other programs run does not count.
+    pub processor_time: Option<fn() -> Duration>,
 }
 
 impl Default for ScriptLimits {
     fn default() -> ScriptLimits {
-        ScriptLimits { steps_max: 50_000_000, time_max: Duration::from_secs(1) }
+        ScriptLimits { steps_max: 50_000_000, time_max: Duration::from_secs(1), processor_time: None }
     }
 }
 

@@ -51,7 +51,11 @@ impl Client {
 
 pub(super) fn service(bed: &Bed) -> RedisService {
     // Without optimization, steps are slow.
-    let scripts = shared::ScriptLimits { steps_max: 2_000_000, time_max: Duration::from_secs(20) };
+    let scripts = shared::ScriptLimits {
+        steps_max: 2_000_000,
+        time_max: Duration::from_secs(20),
+        processor_time: None,
+    };
     RedisService::with(bed.state.store.clone(), 1, RedisSettings { scripts, ..RedisSettings::default() })
 }
 

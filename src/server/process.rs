@@ -255,11 +255,13 @@ fn redis_settings(config: &Config) -> redis::RedisSettings {
         address: config.redis_advertise_address.clone(),
         zone: config.labels.get(crate::model::placement::ZONE).cloned(),
     };
-    redis::RedisSettings {
-        sentinel,
-        splits_transactions: config.redis_split_transactions,
-        ..Default::default()
-    }
+    let scripts = redis::ScriptLimits { processor_time: Some(processor_time), ..Default::default() };
+    redis::RedisSettings { sentinel, splits_transactions: config.redis_split_transactions, scripts }
+}
+
+/// The time for which this thread has used a processor.
+fn processor_time() -> Duration {
+    rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).try_into().unwrap_or_default()
 }
 
 /// The number of Redis clients for which files are left. With very few files, they share those of the HTTP clients.

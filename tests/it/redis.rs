@@ -52,6 +52,15 @@ nothing
 {cjson.encode({1, 'a/"\n\1', {x = true}, {}, 0.1, cjson.null, 1e20}), cjson.encode({[1] = 1, [3] = 3})}
 {cjson.decode('{"a":[1,2.5,"\\u00e4",null]}').a[3], cjson.decode('[null]')[1] == cjson.null}
 cjson.decode('{')
+cjson.decode(cjson.encode({'\128\4\0/"', {}})), cjson.decode(' [ ] ')
+{cjson.decode('"\\ud83d\\ude00\\u0000\\n"'), cjson.decode('1767225600.1428571') == 1767225600.1428571}
+table.concat(cjson.decode('[Infinity, -inf, NaN, 0x10, +1, 01, 1e999, -0.5E-3]'), ' ')
+(('[1,] [,1] {"a"} {"a":1,} {1:1} "\\ud83d" "\\u12" "\\x" "a .5 1x tru [1]] - [1} {}'):gsub('%S+', function(text) return tostring((pcall(cjson.decode, text))) end))
+{{double = 3.5}, {double = 3}, {double = 1e300}, {double = 1/0}, {double = '1'}, {map = {a = {1}}}, {set = {a = true}}}
+{{big_number = '123'}, {verbatim_string = {format = 'md', string = 'text'}}, {verbatim_string = {}}}
+(('1e-7 1e-6 0.00012345 0.0012345678 12345.1234567 -2.5e-9 1e18 9e18 1e21 1.234567890123456e22 -1e999'):gsub('%S+', function(text) return redis.call('ECHO', text + 0) end))
+{type(cjson), type(rawget(_G, 'redis')), type(next(bit)), redis.set_repl(redis.REPL_ALL)}
+{redis.pcall('GET').err, {cmsgpack.unpack_one('\1\2\3', 1)}, {cmsgpack.unpack_limit('\1\2\3', 5, 1)}}
 cmsgpack.pack(1, -200, 1.5, 0.1, 'a', ('\255'):rep(40), {1, {}}, {a = false}, nil, 2^40)
 {cmsgpack.unpack(cmsgpack.pack({1, 'a', {2}}, 70000))}
 {bit.band(255, 60, 15), bit.bor(1, 2^31), bit.bxor(5, 1), bit.bnot(0), bit.lshift(1, 33), bit.rshift(-1, 28)}
@@ -103,7 +112,7 @@ impl Connection {
                 kind,
                 (0..count * if kind == '%' { 2 } else { 1 }).map(|_| self.frame()).collect(),
             ),
-            ('$', Ok(length)) => {
+            ('$' | '=', Ok(length)) => {
                 let mut bytes = vec![0; length + 2];
                 self.0.read_exact(&mut bytes).unwrap();
                 Frame::Single('"', bytes[..length].escape_ascii().to_string())
@@ -290,6 +299,8 @@ fn a_node_answers_as_redis_does() {
     let scripts: Vec<Words> =
         EXPRESSIONS.lines().map(|line| eval(&format!("return {line}"), Vec::new())).collect();
     let found = differences(&mut connections, &scripts);
+    connections.iter_mut().for_each(|connection| drop(connection.ask(&[words("HELLO 3")])));
+    let found = [found, differences(&mut connections, &scripts)].concat();
     assert!(found.is_empty(), "{}", found.join("\n"));
 
     let seeds = std::env::var("REKNIT_REDIS_SEEDS").unwrap_or("0..2".into());

@@ -1,8 +1,12 @@
 //! The limits of a script. The node does nothing else while a script runs.
 
 use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use mlua::{Lua, Value};
 
 use crate::model::Instant;
+use crate::redis::call::ScriptUse;
 use crate::redis::shared::ScriptLimits;
 use crate::store::Store;
 
@@ -10,48 +14,81 @@ use crate::store::Store;
 pub(super) const MEMORY_BYTES_MAX: usize = 64 << 20;
 /// Maximum nesting of tables in replies, JSON and MessagePack.
 pub(super) const DEPTH_MAX: usize = 100;
+/// Maximum time of a script, with its waits for a processor or the disk.
+const WALL_TIME_MAX: Duration = Duration::from_secs(30);
+/// Maximum number of steps between two looks at the clock.
+const UNTIMED_STEPS_MAX: u64 = 1024;
 const MEMORY: &str = "64 MiB of memory";
 
 #[derive(Default)]
 pub(super) struct ScriptBudget {
     limits: Cell<ScriptLimits>,
     steps: Cell<u64>,
-    /// The clock and the deadline, while a script runs.
+    before: Cell<ScriptUse>,
+    /// The clock, and the earliest moment at which the time can be used up, while a script runs.
     timer: RefCell<Option<(Store, Instant)>>,
     /// The limit that was exceeded. Every later step fails, so that `pcall` cannot go on.
     exceeded: Cell<Option<&'static str>>,
 }
 
 impl ScriptBudget {
-    pub fn begin(&self, store: Store, limits: ScriptLimits, steps: u64, began: Instant) {
+    /// `before` is set after an earlier script of the same transaction.
+    pub fn begin(&self, store: Store, limits: ScriptLimits, before: Option<ScriptUse>) {
+        let before = before.unwrap_or_else(|| ScriptUse {
+            steps: 0,
+            began: store.uptime(),
+            processor_began: limits.processor_time.map_or(Duration::ZERO, |read| read()),
+        });
         self.limits.set(limits);
-        self.steps.set(steps);
+        self.steps.set(before.steps);
+        self.before.set(before);
         self.exceeded.set(None);
-        self.timer.replace(Some((store, began + limits.time_max)));
+        self.timer.replace(Some((store, before.began + limits.time_max)));
     }
 
-    /// The steps so far, and the limit that was exceeded.
-    pub fn end(&self) -> (u64, Option<&'static str>) {
+    /// The use so far, and the limit that was exceeded.
+    pub fn end(&self) -> (ScriptUse, Option<&'static str>) {
         self.timer.take();
-        (self.steps.take(), self.exceeded.take())
+        (ScriptUse { steps: self.steps.take(), ..self.before.get() }, self.exceeded.take())
     }
 
-    /// Counts steps.
+    /// Counts steps that take a short time each.
     pub fn spend(&self, steps: u64) -> mlua::Result<()> {
-        self.steps.set(self.steps.get().saturating_add(steps));
+        let before = self.steps.replace(self.steps.get().saturating_add(steps));
         match self.exceeded.get() {
             Some(limit) => Err(self.exceed(limit)),
             None if self.steps.get() > self.limits.get().steps_max => Err(self.exceed("50 million steps")),
+            None if before / UNTIMED_STEPS_MAX != self.steps.get() / UNTIMED_STEPS_MAX => self.check_time(),
             None => Ok(()),
         }
     }
 
     /// Counts steps, and looks at the clock.
     pub fn check(&self, steps: u64) -> mlua::Result<()> {
-        if self.timer.borrow().as_ref().is_some_and(|(store, deadline)| store.uptime() > *deadline) {
+        self.check_time()?;
+        self.spend(steps)
+    }
+
+    /// Reading the processor time takes a system call, so the other clock tells when that is necessary.
+    fn check_time(&self) -> mlua::Result<()> {
+        let mut timer = self.timer.borrow_mut();
+        let Some((store, due)) = timer.as_mut().filter(|(store, due)| store.uptime() >= *due) else {
+            return Ok(());
+        };
+        let (now, limits, before) = (store.uptime(), self.limits.get(), self.before.get());
+        let passed = now.since(before.began);
+        let used = limits.processor_time.map_or(passed, |read| read().saturating_sub(before.processor_began));
+        *due = now + limits.time_max.saturating_sub(used);
+        if used > limits.time_max {
             return Err(self.exceed("1 second"));
         }
-        self.spend(steps)
+        if passed > WALL_TIME_MAX { Err(self.exceed("30 seconds with all waits")) } else { Ok(()) }
+    }
+
+    /// Creates one of many strings. Lua 5.1 hashes at most 32 bytes of it, and may then compare it with all others.
+    pub fn string(&self, lua: &Lua, bytes: &[u8]) -> mlua::Result<Value> {
+        self.check(1)?;
+        lua.create_string(bytes).map(Value::String)
     }
 
     /// Checks the size of something that is built outside the interpreter.

@@ -1,14 +1,15 @@
-//! Converts between replies and the values of Lua, by the rules of Redis for RESP2.
+//! Converts between replies and the values of Lua, by the rules of Redis. Scripts get replies in RESP2.
 
 use bytes::Bytes;
 use mlua::{Lua, Table, Value};
 
 use super::budget::{DEPTH_MAX, ScriptBudget};
+use super::number::number_text;
 use crate::redis::reply::{REPLY_BYTES_MAX, RedisReply, ReplyError};
 
-pub(super) fn strings(lua: &Lua, words: &[Bytes]) -> mlua::Result<Table> {
+pub(super) fn strings(lua: &Lua, budget: &ScriptBudget, words: &[Bytes]) -> mlua::Result<Table> {
     let table = lua.create_table_with_capacity(words.len(), 0)?;
-    words.iter().try_for_each(|word| table.raw_push(lua.create_string(word)?))?;
+    words.iter().try_for_each(|word| table.raw_push(budget.string(lua, word)?))?;
     Ok(table)
 }
 
@@ -18,8 +19,8 @@ pub(super) fn request(words: &Table, count: usize) -> mlua::Result<Result<Vec<By
     for place in 1..=count {
         let word = match words.raw_get(place)? {
             Value::String(text) => Bytes::copy_from_slice(&text.as_bytes()),
-            Value::Integer(number) => number.to_string().into(),
-            Value::Number(number) => number.to_string().into(),
+            Value::Integer(number) => number_text(number as f64).into(),
+            Value::Number(number) => number_text(number).into(),
             _ => return Ok(Err("ERR Lua redis lib command arguments must be strings or integers".into())),
         };
         bytes += word.len();
@@ -35,20 +36,23 @@ pub(super) fn request(words: &Table, count: usize) -> mlua::Result<Result<Vec<By
     })
 }
 
-pub(super) fn to_lua(lua: &Lua, reply: RedisReply) -> mlua::Result<Value> {
+pub(super) fn to_lua(lua: &Lua, budget: &ScriptBudget, reply: RedisReply) -> mlua::Result<Value> {
     let field = |name, text: &[u8]| lua.create_table_from([(name, lua.create_string(text)?)]);
     Ok(match reply {
         RedisReply::Status(text) => Value::Table(field("ok", &text)?),
         RedisReply::Error(text) => Value::Table(field("err", text.as_bytes())?),
         RedisReply::Integer(number) => Value::Number(number as f64),
-        RedisReply::Bulk(bytes) => Value::String(lua.create_string(bytes)?),
+        RedisReply::Bulk(bytes)
+        | RedisReply::Double(bytes)
+        | RedisReply::BigNumber(bytes)
+        | RedisReply::Verbatim(_, bytes) => budget.string(lua, &bytes)?,
         RedisReply::Null | RedisReply::NullArray => Value::Boolean(false),
         RedisReply::Array(items)
         | RedisReply::Set(items)
         | RedisReply::Map(items)
         | RedisReply::Push(items) => {
             let table = lua.create_table_with_capacity(items.len(), 0)?;
-            items.into_iter().try_for_each(|item| table.raw_push(to_lua(lua, item)?))?;
+            items.into_iter().try_for_each(|item| table.raw_push(to_lua(lua, budget, item)?))?;
             Value::Table(table)
         }
     })
@@ -72,19 +76,30 @@ impl ReplyBuilder<'_> {
             Value::Number(number) => RedisReply::Integer(number as i64),
             Value::String(text) => RedisReply::Bulk(Bytes::copy_from_slice(&text.as_bytes())),
             Value::Table(_) if depth >= DEPTH_MAX => RedisReply::Error("ERR reached lua stack limit".into()),
-            Value::Table(table) => match (table.raw_get("err")?, table.raw_get("ok")?) {
-                (Value::String(text), _) => RedisReply::Error(text.to_string_lossy()),
-                (_, Value::String(text)) => RedisReply::Status(Bytes::copy_from_slice(&text.as_bytes())),
-                _ => {
-                    self.bytes += RedisReply::Null.size();
-                    let items = table.sequence_values().map(|item| self.reply(item?, depth + 1));
-                    let items = items.collect::<mlua::Result<_>>()?;
-                    return self.checked(RedisReply::Array(items));
-                }
+            Value::Table(table) => match single_value(&table)? {
+                Some(reply) => reply,
+                None => return self.collection(&table, depth + 1),
             },
             _ => RedisReply::Null,
         };
         self.bytes += reply.size();
+        self.checked(reply)
+    }
+
+    fn collection(&mut self, table: &Table, depth: usize) -> mlua::Result<RedisReply> {
+        self.bytes += RedisReply::Null.size();
+        let mut items = Vec::new();
+        let mut add = |item: Value| self.reply(item, depth).map(|item| items.push(item));
+        let reply = if let Value::Table(map) = table.raw_get("map")? {
+            map.for_each(|key, value| add(key).and_then(|()| add(value)))?;
+            RedisReply::Map(items)
+        } else if let Value::Table(set) = table.raw_get("set")? {
+            set.for_each(|key, _: Value| add(key))?;
+            RedisReply::Set(items)
+        } else {
+            table.sequence_values().try_for_each(|item| add(item?))?;
+            RedisReply::Array(items)
+        };
         self.checked(reply)
     }
 
@@ -94,4 +109,30 @@ impl ReplyBuilder<'_> {
         }
         self.budget.check(1).map(|()| reply)
     }
+}
+
+/// The reply for a table such as `{ok = 'fine'}` or `{double = 3.5}`.
+fn single_value(table: &Table) -> mlua::Result<Option<RedisReply>> {
+    let text = |table: &Table, name: &str| {
+        table
+            .raw_get(name)
+            .map(|value: Value| value.as_string().map(|text| Bytes::copy_from_slice(&text.as_bytes())))
+    };
+    let number = |value: Value| value.as_number().or(value.as_integer().map(|whole| whole as f64));
+    Ok(if let Some(error) = text(table, "err")? {
+        Some(RedisReply::Error(String::from_utf8_lossy(&error).into_owned()))
+    } else if let Some(status) = text(table, "ok")? {
+        Some(RedisReply::Status(status))
+    } else if let Some(number) = number(table.raw_get("double")?) {
+        Some(RedisReply::Double(number_text(number).into()))
+    } else if let Some(digits) = text(table, "big_number")? {
+        Some(RedisReply::BigNumber(digits))
+    } else if let Value::Table(parts) = table.raw_get("verbatim_string")? {
+        let padded = |format: Bytes| std::array::from_fn(|at| format.get(at).copied().unwrap_or(b' '));
+        text(&parts, "format")?
+            .zip(text(&parts, "string")?)
+            .map(|(format, text)| RedisReply::Verbatim(padded(format), text))
+    } else {
+        None
+    })
 }

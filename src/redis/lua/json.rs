@@ -1,41 +1,8 @@
-//! `cjson.encode` and `cjson.decode`.
+//! `cjson.encode`.
 
 use mlua::{Error, Lua, Table, Value};
 
 use super::budget::{DEPTH_MAX, ScriptBudget};
-
-/// Maximum size of a text to decode. Its tree takes up to 16 times as much outside the interpreter.
-pub(super) const DECODED_BYTES_MAX: usize = 4 << 20;
-
-pub(super) fn decode(lua: &Lua, budget: &ScriptBudget, text: &[u8]) -> mlua::Result<Value> {
-    if text.len() > DECODED_BYTES_MAX {
-        return Err(budget.exceed_memory());
-    }
-    budget.check(text.len() as u64)?;
-    from_json(
-        lua,
-        serde_json::from_slice(text).map_err(|error| Error::runtime(format!("invalid JSON: {error}")))?,
-    )
-}
-
-fn from_json(lua: &Lua, json: serde_json::Value) -> mlua::Result<Value> {
-    Ok(match json {
-        serde_json::Value::Null => Value::NULL,
-        serde_json::Value::Bool(value) => Value::Boolean(value),
-        serde_json::Value::Number(number) => Value::Number(number.as_f64().unwrap_or(f64::NAN)),
-        serde_json::Value::String(text) => Value::String(lua.create_string(text)?),
-        serde_json::Value::Array(items) => {
-            let table = lua.create_table()?;
-            items.into_iter().try_for_each(|item| table.raw_push(from_json(lua, item)?))?;
-            Value::Table(table)
-        }
-        serde_json::Value::Object(fields) => {
-            let table = lua.create_table()?;
-            fields.into_iter().try_for_each(|(name, value)| table.raw_set(name, from_json(lua, value)?))?;
-            Value::Table(table)
-        }
-    })
-}
 
 /// The number of entries of a table, and its greatest key if all keys are positive integers.
 pub(super) fn shape(table: &Table, budget: &ScriptBudget) -> mlua::Result<(usize, Option<usize>)> {
@@ -53,6 +20,9 @@ pub(super) struct JsonEncoder<'a> {
     pub lua: &'a Lua,
     pub budget: &'a ScriptBudget,
     pub text: Vec<u8>,
+    pub depth_max: usize,
+    /// Whether NaN and infinity are written.
+    pub takes_any_number: bool,
 }
 
 impl JsonEncoder<'_> {
@@ -61,7 +31,7 @@ impl JsonEncoder<'_> {
         match value {
             _ if value.is_nil() || value.is_null() => self.text.extend(b"null"),
             Value::Boolean(value) => self.text.extend(value.to_string().bytes()),
-            Value::Number(number) if !number.is_finite() => {
+            Value::Number(number) if !number.is_finite() && !self.takes_any_number => {
                 return Err(cannot("number: must not be NaN or Inf"));
             }
             Value::Integer(_) | Value::Number(_) => {
@@ -69,7 +39,9 @@ impl JsonEncoder<'_> {
                     .extend(self.lua.coerce_string(value)?.iter().flat_map(|text| text.as_bytes().to_vec()));
             }
             Value::String(text) => self.string(&text.as_bytes())?,
-            Value::Table(_) if depth >= DEPTH_MAX => return Err(cannot("table: excessive nesting")),
+            Value::Table(_) if depth >= self.depth_max.min(DEPTH_MAX) => {
+                return Err(cannot("table: excessive nesting"));
+            }
             Value::Table(table) => self.table(&table, depth + 1)?,
             _ => return Err(cannot(&format!("{}: type not supported", value.type_name()))),
         }

@@ -5,8 +5,8 @@ use std::rc::Rc;
 use mlua::{FromLuaMulti, IntoLuaMulti, Lua, LuaString, Table, Value};
 
 use super::budget::ScriptBudget;
-use super::json::{self, JsonEncoder};
-use super::{msgpack, search};
+use super::json::JsonEncoder;
+use super::{json_decoder, msgpack, search};
 use crate::redis::script_cache::script_id;
 
 struct LuaLibrary<'a> {
@@ -37,12 +37,17 @@ pub(super) fn functions(lua: &Lua, budget: &Rc<ScriptBudget>) -> mlua::Result<Ta
         budget.check(text.as_bytes().len() as u64 / 4)?;
         lua.create_string(script_id(&text.as_bytes()))
     })?;
-    library.add("json_decode", |lua, budget, text: LuaString| json::decode(lua, budget, &text.as_bytes()))?;
-    library.add("json_encode", |lua, budget, value: Value| {
-        let mut encoder = JsonEncoder { lua, budget, text: Vec::new() };
-        encoder.value(value, 0)?;
-        lua.create_string(encoder.text)
+    library.add("json_decode", |lua, budget, (text, depth_max): (LuaString, usize)| {
+        json_decoder::decode(lua, budget, &text.as_bytes(), depth_max)
     })?;
+    library.add(
+        "json_encode",
+        |lua, budget, (value, depth_max, takes_any_number): (Value, usize, bool)| {
+            let mut encoder = JsonEncoder { lua, budget, text: Vec::new(), depth_max, takes_any_number };
+            encoder.value(value, 0)?;
+            lua.create_string(encoder.text)
+        },
+    )?;
     library.add("unpack", |lua, budget, (bytes, offset): (LuaString, usize)| {
         msgpack::unpack(lua, budget, &bytes.as_bytes(), offset)
     })?;

@@ -5,8 +5,10 @@
 mod budget;
 mod convert;
 mod json;
+mod json_decoder;
 mod library;
 mod msgpack;
+mod number;
 mod pattern;
 mod search;
 
@@ -15,7 +17,6 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use mlua::chunk::ChunkMode;
 use mlua::{Function, HookTriggers, Lua, LuaOptions, StdLib, Table, Value, VmState};
 
 use super::call::CommandCall;
@@ -24,8 +25,14 @@ use super::script_cache::ScriptId;
 use crate::store::{Cause, StoreError};
 use budget::{MEMORY_BYTES_MAX, ScriptBudget};
 
-/// Number of instructions between two checks of the budget.
-const HOOK_STEPS: u32 = 100;
+/// Number of instructions between two checks of the budget. Each can copy or compare megabytes.
+const HOOK_STEPS: u32 = 16;
+/// Number of bytes that are compiled between two checks of the budget. A long chain of conditions takes quadratic time.
+const SOURCE_PIECE_BYTES: usize = 256;
+/// The name of a script in errors.
+const CHUNK_NAME: &str = "@user_script";
+/// Maximum number of functions of the sandbox between a script and its command.
+const SANDBOX_FRAMES_MAX: usize = 12;
 /// The number of steps that a command counts for.
 const COMMAND_STEPS: u64 = 100;
 /// An interpreter is dropped if it keeps more memory or more compiled scripts than this.
@@ -56,43 +63,46 @@ struct Interpreter {
 }
 
 /// Checks the syntax of a script.
-pub(super) fn check(id: ScriptId, source: &[u8]) -> Result<(), ReplyError> {
-    with_interpreter(|interpreter| interpreter.compile(id, source).map(drop))
+pub(super) fn check(call: &mut CommandCall<'_, '_>, id: ScriptId, source: &[u8]) -> Result<(), ReplyError> {
+    within_limits(call, |interpreter, _| interpreter.compile(id, source).map(drop))
 }
 
-/// Runs a script. As in Redis, the writes before an error stay. A script that exceeds a limit fails its transaction.
+/// Runs a script. As in Redis, the writes before an error stay.
 pub(super) fn run(call: &mut CommandCall<'_, '_>, script: &LuaScript<'_>) -> ReplyResult {
-    with_interpreter(|interpreter| {
-        let function = interpreter.compile(script.id, script.source)?;
-        let (store, budget) = (&call.shared.store, &interpreter.budget);
-        let (steps, began) = call.script_use.unwrap_or_else(|| (0, store.uptime()));
-        budget.begin(store.clone(), call.shared.settings.scripts, steps, began);
-        let result = interpreter.call(call, &function, script).map_err(|error| budget.describe(&error));
-        let (steps, exceeded) = budget.end();
-        call.script_use = Some((steps, began));
-        if let Some(limit) = exceeded {
-            let text = format!("the script exceeded its limit of {limit}; nothing was changed");
-            return Err(call.transaction.fail(StoreError::new(Cause::Argument, text)).into());
-        }
-        let failure = match result {
+    within_limits(call, |interpreter, call| {
+        let (function, mut failed) = (interpreter.compile(script.id, script.source)?, None);
+        let failure = match interpreter.call(call, &function, script, &mut failed) {
             Ok((true, reply)) => return Ok(reply),
             Ok((false, RedisReply::Error(text))) => text,
             Ok((false, RedisReply::Bulk(text))) => format!("ERR {}", String::from_utf8_lossy(&text)),
             Ok((false, other)) => format!("ERR {other}"),
-            Err(text) => format!("ERR {text}"),
+            Err(error) => format!("ERR {}", interpreter.budget.describe(&error)),
         };
-        Err(ReplyError(format!("{failure} script: {}", script.id.escape_ascii())))
+        let in_text = || failure.strip_prefix("ERR user_script:")?.split_once(':')?.0.parse().ok();
+        let line = failed.filter(|(text, _)| *text == failure).map(|(_, line)| line).or_else(in_text);
+        let place = line.map(|line| format!(", on {CHUNK_NAME}:{line}.")).unwrap_or_default();
+        Err(ReplyError(format!("{failure} script: {}{place}", script.id.escape_ascii())))
     })
 }
 
-fn with_interpreter<T>(
-    work: impl FnOnce(&mut Interpreter) -> Result<T, ReplyError>,
+/// Work that exceeds a limit fails its transaction.
+fn within_limits<T>(
+    call: &mut CommandCall<'_, '_>,
+    work: impl FnOnce(&mut Interpreter, &mut CommandCall<'_, '_>) -> Result<T, ReplyError>,
 ) -> Result<T, ReplyError> {
     let mut interpreter = match INTERPRETER.take() {
         Some(interpreter) => interpreter,
         None => Interpreter::new().map_err(|error| ReplyError(format!("ERR cannot start Lua: {error}")))?,
     };
-    let result = work(&mut interpreter);
+    interpreter.budget.begin(call.shared.store.clone(), call.shared.settings.scripts, call.script_use);
+    let result = work(&mut interpreter, call);
+    let (used, exceeded) = interpreter.budget.end();
+    call.script_use = Some(used);
+    if let Some(limit) = exceeded {
+        // The interpreter is dropped, because its strings could slow down the next script.
+        let text = format!("the script exceeded its limit of {limit}; nothing was changed");
+        return Err(call.transaction.fail(StoreError::new(Cause::Argument, text)).into());
+    }
     let is_small =
         interpreter.lua.used_memory() <= KEPT_BYTES_MAX && interpreter.compiled.len() <= COMPILED_MAX;
     INTERPRETER.set(is_small.then_some(interpreter));
@@ -124,8 +134,7 @@ impl Interpreter {
         }
         // The collector can free the name of a chunk while the parser still uses it (CVE-2025-49844).
         self.lua.gc_stop();
-        let chunk = self.lua.load(source).set_name("@user_script").set_mode(ChunkMode::Text);
-        let function = chunk.set_environment(self.environment.clone()).into_function();
+        let function = self.load(source);
         self.lua.gc_restart();
         let function = function.map_err(|error| {
             ReplyError(format!("ERR Error compiling script (new function): {}", self.budget.describe(&error)))
@@ -134,15 +143,33 @@ impl Interpreter {
         Ok(function)
     }
 
-    /// Returns whether the script ended without an error, and its result or its error.
+    /// Gives the source to the compiler in pieces, because the hook does not run there.
+    fn load(&self, source: &[u8]) -> mlua::Result<Function> {
+        let mut pieces = source.chunks(SOURCE_PIECE_BYTES);
+        let (function, error): (Option<Function>, Value) = self.lua.scope(|scope| {
+            let read = scope
+                .create_function_mut(|lua, ()| self.budget.string(lua, pieces.next().unwrap_or_default()))?;
+            self.lua.globals().get::<Function>("load")?.call((read, CHUNK_NAME))
+        })?;
+        match (function, error) {
+            (Some(function), _) => function.set_environment(self.environment.clone()).map(|_| function),
+            (None, Value::String(text)) => Err(mlua::Error::runtime(text.to_string_lossy())),
+            (None, error) => Err(mlua::Error::runtime(error.to_string()?)),
+        }
+    }
+
+    /// Returns whether the script ended without an error, and its result or its error. `failed` gets the error and the line
+    /// of the last command that failed.
     fn call(
         &self,
         call: &mut CommandCall<'_, '_>,
         function: &Function,
         script: &LuaScript<'_>,
+        failed: &mut Option<(String, usize)>,
     ) -> mlua::Result<(bool, RedisReply)> {
         let (lua, budget, seed) = (&self.lua, &self.budget, call.shared.draw() as u32);
-        let (keys, values) = (convert::strings(lua, script.keys)?, convert::strings(lua, script.values)?);
+        let (keys, values) =
+            (convert::strings(lua, budget, script.keys)?, convert::strings(lua, budget, script.values)?);
         let (is_ok, result): (bool, Value) = lua.scope(|scope| {
             let command = scope.create_function_mut(|lua, (words, count): (Table, usize)| {
                 let reply = convert::request(&words, count)?
@@ -151,10 +178,22 @@ impl Interpreter {
                     return Err(budget.exceed("reads and writes"));
                 }
                 budget.check(COMMAND_STEPS)?;
-                convert::to_lua(lua, reply.into())
+                if let Err(error) = &reply {
+                    *failed = current_line(lua).map(|line| (error.0.clone(), line));
+                }
+                convert::to_lua(lua, budget, reply.into())
             })?;
             self.enter.call((function, command, keys, values, seed))
         })?;
         Ok((is_ok, convert::to_reply(result, budget)?))
     }
+}
+
+/// The line at which the script is. A tail call, as in `return redis.call(…)`, leaves none on the stack.
+fn current_line(lua: &Lua) -> Option<usize> {
+    (1..=SANDBOX_FRAMES_MAX).find_map(|level| {
+        lua.inspect_stack(level, |frame| {
+            frame.current_line().filter(|_| frame.source().source.as_deref() == Some(CHUNK_NAME))
+        })?
+    })
 }

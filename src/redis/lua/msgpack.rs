@@ -4,8 +4,10 @@ use mlua::{Error, Lua, Value};
 use rmpv::{Value as Packed, ValueRef};
 
 use super::budget::{DEPTH_MAX, ScriptBudget};
-use super::json::{DECODED_BYTES_MAX, shape};
+use super::json::shape;
 
+/// Maximum size of the bytes to unpack. Their tree takes many times as much outside the interpreter.
+const DECODED_BYTES_MAX: usize = 4 << 20;
 /// As in Redis, tables below this depth become nil.
 const PACKED_DEPTH_MAX: usize = 16;
 
@@ -64,28 +66,34 @@ pub(super) fn unpack(
     let value = rmpv::decode::read_value_ref_with_max_depth(&mut rest, DEPTH_MAX);
     let end = bytes.len() - rest.len();
     budget.check(end.saturating_sub(offset) as u64)?;
-    Ok((to_lua(lua, value.map_err(|error| Error::runtime(format!("invalid MessagePack: {error}")))?)?, end))
+    Ok((
+        to_lua(lua, budget, value.map_err(|error| Error::runtime(format!("invalid MessagePack: {error}")))?)?,
+        end,
+    ))
 }
 
-fn to_lua(lua: &Lua, value: ValueRef<'_>) -> mlua::Result<Value> {
+fn to_lua(lua: &Lua, budget: &ScriptBudget, value: ValueRef<'_>) -> mlua::Result<Value> {
+    budget.spend(1)?;
     Ok(match value {
         ValueRef::Nil => Value::Nil,
         ValueRef::Boolean(value) => Value::Boolean(value),
         ValueRef::Integer(number) => Value::Number(number.as_f64().unwrap_or(f64::NAN)),
         ValueRef::F32(number) => Value::Number(number.into()),
         ValueRef::F64(number) => Value::Number(number),
-        ValueRef::String(text) => Value::String(lua.create_string(text.as_bytes())?),
-        ValueRef::Binary(bytes) => Value::String(lua.create_string(bytes)?),
+        ValueRef::String(text) => budget.string(lua, text.as_bytes())?,
+        ValueRef::Binary(bytes) => budget.string(lua, bytes)?,
         ValueRef::Array(items) => {
             let table = lua.create_table()?;
-            (1_usize..).zip(items).try_for_each(|(place, item)| table.raw_set(place, to_lua(lua, item)?))?;
+            (1_usize..)
+                .zip(items)
+                .try_for_each(|(place, item)| table.raw_set(place, to_lua(lua, budget, item)?))?;
             Value::Table(table)
         }
         ValueRef::Map(pairs) => {
             let table = lua.create_table()?;
-            pairs
-                .into_iter()
-                .try_for_each(|(key, value)| table.raw_set(to_lua(lua, key)?, to_lua(lua, value)?))?;
+            pairs.into_iter().try_for_each(|(key, value)| {
+                table.raw_set(to_lua(lua, budget, key)?, to_lua(lua, budget, value)?)
+            })?;
             Value::Table(table)
         }
         ValueRef::Ext(..) => return Err(Error::runtime("invalid MessagePack: extensions are not supported")),

@@ -8,16 +8,20 @@ local concat, floor, format, rep, sub = table.concat, math.floor, string.format,
 local search, spend = host.search, host.spend
 
 -- The state of the running script.
-local command, random_state
+local command, random_state, json_settings
 
--- rawset and table.insert would change a table, so a library is a userdata.
-local function sealed(fields)
-  local proxy = newproxy(true)
-  local meta = getmetatable(proxy)
-  meta.__index, meta.__metatable = fields, false
-  meta.__newindex = function() error("Attempt to modify a readonly table", 2) end
-  return proxy
+-- A library is an empty table that stands for its fields. Only rawset and table.insert could fill it, and they refuse.
+local READ_ONLY = "Attempt to modify a readonly table"
+local fields_of, shown_metatable = {}, {}
+local function refuse() error(READ_ONLY, 2) end
+
+local function sealed(fields, proxy)
+  proxy = proxy or {}
+  fields_of[proxy] = fields
+  return setmetatable(proxy, { __index = fields, __newindex = refuse, __metatable = shown_metatable })
 end
+
+sealed({}, shown_metatable)
 
 local function copy(from, names)
   local to = {}
@@ -38,7 +42,25 @@ local function integer(value, default)
   return number < 0 and -floor(-number) or floor(number)
 end
 
-local globals = copy(_G, "_VERSION assert error getmetatable ipairs next pairs rawequal rawget rawset select setmetatable tonumber type")
+local globals = copy(_G, "_VERSION assert error getmetatable ipairs rawequal select tonumber type")
+
+local function no_table(value, name)
+  error(format("bad argument #1 to '%s' (table expected, got %s)", name, type(value)), 3)
+end
+
+for name, writes in pairs({ next = false, rawget = false, rawset = true, setmetatable = true }) do
+  local raw = _G[name]
+  globals[name] = function(subject, ...)
+    if type(subject) ~= "table" then no_table(subject, name) end
+    if writes and fields_of[subject] then error(READ_ONLY, 2) end
+    return raw(fields_of[subject] or subject, ...)
+  end
+end
+
+function globals.pairs(subject)
+  if type(subject) ~= "table" then no_table(subject, "pairs") end
+  return fields_of[subject] and globals.next or next, subject, nil
+end
 
 -- Errors. A handler runs after the stack has unwound: inside the hook, nothing would count its steps.
 
@@ -81,7 +103,7 @@ function globals.tostring(value)
 end
 
 function globals.unpack(list, first, last)
-  if type(list) ~= "table" then error("bad argument #1 to 'unpack' (table expected, got " .. type(list) .. ")", 2) end
+  if type(list) ~= "table" then no_table(list, "unpack") end
   first, last = integer(first, 1), integer(last, #list)
   if first > last then return end
   if last - first >= 8000 or first <= -2^31 or last >= 2^31 - 1 then error("too many results to unpack", 2) end
@@ -204,6 +226,7 @@ function tables.concat(list, separator, first, last)
 end
 
 function tables.insert(list, ...)
+  if fields_of[list] then error(READ_ONLY, 2) end
   if select("#", ...) == 2 and type(list) == "table" then
     local place = integer((...))
     if place <= -2^31 or place >= 2^31 then error("bad argument #2 to 'insert' (position out of bounds)", 2) end
@@ -266,11 +289,40 @@ globals.bit = sealed(bit)
 
 -- Formats.
 
-globals.cjson = sealed({
-  null = host.null,
-  encode = function(value) return host.json_encode(value) end,
-  decode = function(json) return host.json_decode(text(json, 1, "decode")) end,
-})
+local cjson = { null = host.null }
+
+-- A setting holds until the end of its script.
+for name, default in pairs({
+  decode_max_depth = 1000, encode_max_depth = 1000, encode_invalid_numbers = false, encode_keep_buffer = true,
+}) do
+  cjson[name] = function(value)
+    if value ~= nil then
+      if type(value) ~= type(default) or type(value) == "number" and not (value >= 1 and value < 2^31) then
+        error(format("bad argument #1 to '%s' (%s expected)", name, default == 1000 and "positive number" or "boolean"), 2)
+      end
+      json_settings[name] = value
+    end
+    if json_settings[name] == nil then return default end
+    return json_settings[name]
+  end
+end
+
+function cjson.encode(value) return host.json_encode(value, cjson.encode_max_depth(), cjson.encode_invalid_numbers()) end
+function cjson.decode(json) return host.json_decode(text(json, 1, "decode"), cjson.decode_max_depth()) end
+
+globals.cjson = sealed(cjson)
+
+-- Returns the offset of the rest, or -1 at the end, and the values.
+local function unpack_limit(bytes, most, offset)
+  bytes, most, offset = text(bytes, 1, "unpack"), integer(most), integer(offset, 0)
+  if most < 0 or offset < 0 or offset > #bytes then error("the limit or the offset to unpack is out of range", 2) end
+  local values, count = {}, 0
+  while offset < #bytes and count < most do
+    count = count + 1
+    values[count], offset = host.unpack(bytes, offset)
+  end
+  return offset < #bytes and offset or -1, globals.unpack(values, 1, count)
+end
 
 globals.cmsgpack = sealed({
   pack = function(...)
@@ -278,24 +330,18 @@ globals.cmsgpack = sealed({
     for place = 1, select("#", ...) do parts[place] = host.pack(parts[place]) end
     return concat(parts)
   end,
-  unpack = function(bytes)
-    bytes = text(bytes, 1, "unpack")
-    local values, count, offset = {}, 0, 0
-    while offset < #bytes do
-      count = count + 1
-      values[count], offset = host.unpack(bytes, offset)
-    end
-    return globals.unpack(values, 1, count)
-  end,
+  unpack = function(bytes) return select(2, unpack_limit(bytes, math.huge)) end,
+  unpack_one = function(bytes, offset) return unpack_limit(bytes, 1, offset) end,
+  unpack_limit = unpack_limit,
 })
 
 -- Redis. Effects are always what is replicated, and scripts do not write to the node's log.
 
 local redis = {
   LOG_DEBUG = 0, LOG_VERBOSE = 1, LOG_NOTICE = 2, LOG_WARNING = 3, REDIS_VERSION = "7.2.0", REDIS_VERSION_NUM = 0x070200,
+  REPL_NONE = 0, REPL_AOF = 1, REPL_SLAVE = 2, REPL_REPLICA = 2, REPL_ALL = 3,
   log = function() end,
   replicate_commands = function() return true end,
-  sha1hex = function(value) return host.sha1hex(text(value, 1, "sha1hex")) end,
   status_reply = function(status) return { ok = text(status, 1, "status_reply") } end,
 }
 
@@ -311,6 +357,15 @@ function redis.error_reply(message)
   message = text(message, 1, "error_reply")
   if sub(message, 1, 1) == "-" then message = sub(message, 2) end
   return { err = search(message, " ", 1, "plain") and message or "ERR " .. message }
+end
+
+function redis.sha1hex(...)
+  if select("#", ...) ~= 1 then error("wrong number of arguments", 2) end
+  return host.sha1hex(text((...), 1, "sha1hex"))
+end
+
+function redis.set_repl(flags)
+  if flags ~= redis.REPL_ALL then error("Invalid replication flags: all writes are replicated, as with REPL_ALL", 2) end
 end
 
 function redis.setresp(version)
@@ -329,11 +384,11 @@ setmetatable(globals, {
 })
 local environment = setmetatable({}, {
   __index = globals,
-  __newindex = function() error("Attempt to modify a readonly table", 2) end,
+  __newindex = refuse,
 })
 
 return environment, function(script, run_command, keys, values, seed)
-  command, globals.KEYS, globals.ARGV = run_command, keys, values
+  command, globals.KEYS, globals.ARGV, json_settings = run_command, keys, values, {}
   numbers.randomseed(seed)
   local ok, result = checked(pcall(script))
   command, globals.KEYS, globals.ARGV = nil, nil, nil

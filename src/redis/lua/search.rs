@@ -31,9 +31,7 @@ pub(super) fn search(
         let mut results = (start + 1, end).into_lua_multi(lua)?;
         for capture in &matcher.captures {
             results.push_back(match capture {
-                PatternCapture::Text(range) => {
-                    Value::String(lua.create_string(&matcher.text[range.clone()])?)
-                }
+                PatternCapture::Text(range) => budget.string(lua, &matcher.text[range.clone()])?,
                 PatternCapture::Place(place) => Value::Number((place + 1) as f64),
                 PatternCapture::Open(_) => return Err(Error::runtime("unfinished capture")),
             });
