@@ -178,15 +178,18 @@ fn a_returning_node_is_named_only_with_the_writes_that_it_missed() {
     let mut fleet = Fleet::new(1, "ab", &[]);
     fleet.ask(0, "SET k0 old");
     fleet.cluster.settle();
-    fleet.cluster.crash(0);
+    fleet.cluster.partition([0]);
     fleet.cluster.advance(FAILOVER);
     fleet.ask(1, &format!("MSET {}", (0..3000).map(|key| format!("k{key} v")).join(" ")));
+    // The other node has been down, as far as this one knows, and answers late.
     fleet.restart(0);
+    let early = fleet.named(0);
+    fleet.cluster.heal();
     let is_named = (0..1000).any(|_| {
         fleet.cluster.advance(Duration::from_millis(10));
         fleet.named(0) == Some(0)
     });
-    assert_eq!((is_named, fleet.ask(0, "DBSIZE").as_str()), (true, ":3000"));
+    assert_eq!((early, is_named, fleet.ask(0, "DBSIZE").as_str()), (None, true, ":3000"));
 }
 
 #[test]
