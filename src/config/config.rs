@@ -24,6 +24,8 @@ pub struct Config {
     pub redis_port: Option<u16>,
     pub(crate) redis_max_clients: usize,
     pub(crate) redis_split_transactions: bool,
+    pub(crate) redis_advertise_address: Option<Address>,
+    pub(crate) redis_sentinel_name: String,
     pub advertise_address: Address,
     pub data_dir: PathBuf,
     pub seed_nodes: Vec<Address>,
@@ -196,6 +198,8 @@ impl ConfigDraft {
             redis_port: None,
             redis_max_clients: 10_000,
             redis_split_transactions: false,
+            redis_advertise_address: None,
+            redis_sentinel_name: crate::redis::SentinelSettings::default().name,
             advertise_address: Address::new("localhost:1").expect(placeholder),
             data_dir: PathBuf::from("./data"),
             seed_nodes: Vec::new(),
@@ -309,6 +313,11 @@ fn check(config: &Config) -> Result<(), ConfigError> {
     }
     if !config.cluster_secret.is_empty() && config.cluster_secret_file.is_some() {
         let reason = "set either cluster_secret or cluster_secret_file, not both";
+        return Err(ConfigError::Contradiction(reason.into()));
+    }
+    let has_tags = config.placement.rules().iter().any(|rule| config.placement.has_tags(rule));
+    if has_tags && config.max_cluster_level.is_some_and(|level| level < ClusterLevel::FIFTH) {
+        let reason = "placement rules with tags need cluster level 5: finish the upgrade, and remove max_cluster_level";
         return Err(ConfigError::Contradiction(reason.into()));
     }
     let remote = config.seed_nodes.iter().find(|seed| !may_be_this_host(seed));

@@ -99,6 +99,22 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.redis_split_transactions.to_string()),
     },
     ConfigKey {
+        name: "redis_advertise_address",
+        about: "host:port at which Sentinel clients can connect to redis_port [default: the host of advertise_address, and redis_port]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(address).map(|own| draft.config.redis_advertise_address = Some(own)),
+        show: |config| config.redis_advertise_address.as_ref().and_then(quoted),
+    },
+    ConfigKey {
+        name: "redis_sentinel_name",
+        about: "Name of the master for which Sentinel clients ask [default: mymaster]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::master).map(|name| draft.config.redis_sentinel_name = name),
+        show: |config| quoted(&config.redis_sentinel_name),
+    },
+    ConfigKey {
         name: "advertise_address",
         about: "host:port at which peers can connect to this node [default: bind_address and port]",
         list: false,
@@ -375,18 +391,23 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: PLACEMENT,
-        about: "Which nodes hold the keys below a prefix, the same on all nodes: PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE], or {prefix, partitions, replicas, on}. Without a rule, every node holds every key",
+        about: "Which nodes hold the keys below a prefix, the same on all nodes: PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE][+tags], or {prefix, partitions, replicas, on, tags}. Without a rule, every node holds every key",
         list: true,
         sets: &[],
         set: |draft, given| {
-            let rules = given.each(placement_text::rule)?;
+            let rules = given.each(placement_text::rule_with_tags)?;
             draft.config.placement =
-                Placement::new(rules).map_err(|error| given.invalid(error.to_string()))?;
+                Placement::with_tags(rules).map_err(|error| given.invalid(error.to_string()))?;
             Ok(())
         },
         show: |config| {
-            let rules: Vec<_> =
-                config.placement.rules().iter().filter_map(|rule| quoted(rule.to_string())).collect();
+            let tags = |rule| if config.placement.has_tags(rule) { placement_text::TAGS } else { "" };
+            let rules: Vec<_> = config
+                .placement
+                .rules()
+                .iter()
+                .filter_map(|rule| quoted(format!("{rule}{}", tags(rule))))
+                .collect();
             Some(format!("[{}]", rules.join(", ")))
         },
     },

@@ -42,6 +42,7 @@ use crate::protocol::gc::resync::Resync;
 use crate::protocol::gc::retirement::Retirement;
 use crate::protocol::link::{LinkView, Linking, Switch};
 use crate::protocol::membership::{Membership, OLD_NAMES_MAX};
+use crate::protocol::offers::OfferExchange;
 use crate::protocol::outbox::{Action, Outbox};
 pub use crate::protocol::outbox::{Event, Level};
 use crate::protocol::replica::Replica;
@@ -74,6 +75,7 @@ pub struct Node<S> {
     pushes: Pushes,
     broadcasts: Broadcasts,
     acks: Acks,
+    offers: OfferExchange,
     pulls: Pulls,
     votes: Votes,
     handshakes: Handshakes,
@@ -198,6 +200,7 @@ impl<S: Storage> Node<S> {
             pushes: Pushes::default(),
             broadcasts: Broadcasts::default(),
             acks: Acks::default(),
+            offers: OfferExchange::default(),
             resync: Resync::new(timing.clone()),
             collector: Collector::new(timing.tombstone_grace, now),
             retirement: Retirement::new(collector::interval(timing.tombstone_grace), now),

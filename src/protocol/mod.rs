@@ -12,6 +12,7 @@ pub mod link;
 pub mod membership;
 pub(crate) mod completeness;
 pub(crate) mod gate;
+pub(crate) mod offers;
 pub mod outbox;
 pub(crate) mod repair;
 pub mod replica;

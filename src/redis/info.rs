@@ -59,7 +59,13 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
             fields.extend(shared.listener.map(|(_, clients)| ("maxclients", clients.to_string())));
             fields
         }
-        "Memory" => memory(),
+        "Memory" => {
+            #[cfg(feature = "lua")]
+            let scripts = shared.scripts.lock().count() as u64;
+            #[cfg(not(feature = "lua"))]
+            let scripts = 0;
+            [memory(), numbers(&[("number_of_cached_scripts", scripts)])].concat()
+        }
         "Persistence" => numbers(&[("loading", (!is_ready).into()), ("aof_enabled", 1)]),
         "Stats" => {
             let (channels, patterns) = shared.channels.lock().sizes();
@@ -83,7 +89,10 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
         }
         // Every node takes writes, and none follows another. Load balancers look for `role:master`.
         "Replication" => {
-            vec![("role", if is_ready { "master" } else { "slave" }.into()), ("connected_slaves", "0".into())]
+            let is_named = shared.sentinel.view.borrow().names_itself;
+            let mut fields = vec![("role", if is_ready { "master" } else { "slave" }.into())];
+            fields.extend(numbers(&[("connected_slaves", 0), ("named_by_sentinel", is_named.into())]));
+            fields
         }
         "Cluster" => numbers(&[("cluster_enabled", 0)]),
         _ => Vec::new(),

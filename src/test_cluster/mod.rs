@@ -220,6 +220,10 @@ mod placement_tests;
 #[cfg(test)]
 mod redis_tests;
 #[cfg(test)]
+mod sentinel_tests;
+#[cfg(test)]
 mod split_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod unchanged_tests;

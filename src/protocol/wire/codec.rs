@@ -230,8 +230,9 @@ pub fn kind(message: &Message) -> u8 {
         Message::PartitionChanged => 36,
         Message::RetiredRanges(_) => 37,
         Message::VoteCount(_) => 38,
-        Message::Renewal(_) => 39,
-        Message::DurableRequest(_) => 40,
+        Message::Offer(_) => 39,
+        Message::Renewal(_) => 40,
+        Message::DurableRequest(_) => 41,
     }
 }
 
@@ -241,7 +242,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 40] = [
+const NAMES: [&str; 41] = [
     "member-table",
     "ping",
     "pong",
@@ -280,6 +281,7 @@ const NAMES: [&str; 40] = [
     "partition-changed",
     "retired-ranges",
     "vote-count",
+    "offer",
     "renewal",
     "durable-request",
 ];
@@ -295,7 +297,7 @@ pub fn is_data(frame: &[u8]) -> bool {
 }
 
 fn is_data_kind(kind: u8) -> bool {
-    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 39)
+    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 40)
 }
 
 pub(crate) fn kind_of(frame: &[u8]) -> Option<u8> {
