@@ -85,9 +85,7 @@ impl<S: Storage> Node<S> {
             Message::GcWatermarksRequest(request) => {
                 resync.on_gc_watermarks_request(cx, handshakes, from, request)?;
             }
-            Message::GcWatermarks(watermarks) => {
-                resync.on_gc_watermarks(cx, handshakes, from, watermarks)?;
-            }
+            Message::GcWatermarks(part) => resync.on_gc_watermarks(cx, handshakes, from, part)?,
             Message::EvidenceRequest(request) => resync.on_evidence_request(cx, handshakes, from, request)?,
             Message::Evidence(part) => resync.on_evidence(cx, handshakes, from, &part)?,
             Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,

@@ -17,6 +17,8 @@ use crate::protocol::wire::message::{Message, OfferNote};
 const NOTE_AGE_MAX: Duration = Duration::from_secs(30);
 /// Time after which a watched member is asked again.
 const WATCH_INTERVAL: Duration = Duration::from_secs(1);
+/// A far member is asked again after this many pings.
+const FAR_PINGS: u32 = 8;
 /// Number of unanswered notes from which a member is late. Time alone would also count a pause of this process.
 const LATE_NOTES: u32 = 5;
 
@@ -98,6 +100,13 @@ impl OfferExchange {
         for id in reachable {
             let is_watched = is_any_late || named.is_none_or(|named| named == id);
             let age_max = if is_watched { WATCH_INTERVAL } else { NOTE_AGE_MAX };
+            // The link layer watches a far member, and delivers each note.
+            let age_max = cx.out.links.ping_interval(id).map_or(age_max, |interval| interval * FAR_PINGS);
+            if cx.out.links.is_far(id)
+                && self.unanswered.get(id).is_some_and(|(_, at)| cx.out.links.is_under_way(id, *at))
+            {
+                continue;
+            }
             let is_current = |(note, at): &(OfferNote, Instant)| {
                 note.confirms == Some(self.number) && cx.now.mono.since(*at) < age_max
             };

@@ -425,20 +425,7 @@ impl Play {
                 format!("ask-held {}", dots.join(" "))
             }
             Message::ResyncVerdicts(ResyncVerdicts { fates, .. }) => format!("judged {fates:?}"),
-            Message::NoticeBatch(_)
-            | Message::NoticeReceipt(_)
-            | Message::Offer(_)
-            | Message::Partition(_)
-            | Message::Bundle(_)
-            | Message::SharedDigest(_)
-            | Message::PartitionDigests(_)
-            | Message::PartitionChanged
-            | Message::RetiredRanges(_)
-            | Message::VoteCount(_)
-            | Message::Renewal(_)
-            | Message::DurableRequest(_)
-            | Message::ForwardedRequest(_)
-            | Message::ForwardedReply(_) => format!("{message:?}"),
+            _ => format!("{message:?}"),
             Message::Data(_) => unreachable!("it was unwrapped"),
             Message::SyncOpen(_) => "sync-open".into(),
             Message::SyncEqual(_) => "sync-same".into(),

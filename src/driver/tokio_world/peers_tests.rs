@@ -10,7 +10,7 @@ use tokio::runtime::Runtime;
 
 use super::super::authentication::{self, Challenger, ClusterKeys, Me};
 use super::super::cluster_identity::ClusterIdentity;
-use super::super::{queue, registry, testbed};
+use super::super::{queue, testbed};
 use super::*;
 use crate::driver::Network;
 use crate::model::{Dot, Entry, Key as EntryKey, Origin, Stamp, Version, WallTime};
