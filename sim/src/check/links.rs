@@ -9,6 +9,7 @@ use reknit::model::Ack;
 
 use super::Finding;
 use super::promises::{ARRIVES, THRIFT};
+use crate::scenario::calls::{ApplyPart, CallKind, PartAction, StoreCall};
 use crate::scenario::sites::SiteLink;
 use crate::scenario::{Scenario, Step};
 
@@ -54,6 +55,18 @@ impl LinkWork {
                 Step::Put { key, value, options, .. } => (key.len() + value.len(), options.ack),
                 Step::Delete { key, options, .. } => (key.len(), options.ack),
                 Step::Change { key, .. } | Step::Get { key, .. } => (key.len(), Ack::Majority),
+                Step::Call { call: StoreCall { kind: CallKind::Apply(parts), .. }, .. } => {
+                    let size = |part: &ApplyPart| match &part.action {
+                        PartAction::Put { value, size, .. } => size.unwrap_or(value.len()),
+                        _ => 0,
+                    };
+                    (parts.iter().map(size).sum(), Ack::Majority)
+                }
+                // With rules, a listing fetches the values.
+                Step::Call { .. } if partitions > 0 => {
+                    (crossings, work.arrivals) = (crossings + 1, work.arrivals + 1);
+                    continue;
+                }
                 step => {
                     // What was on its way ends with a process.
                     crossings += u64::from(matches!(step, Step::Crash { .. } | Step::Wipe(_)));

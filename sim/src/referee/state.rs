@@ -42,6 +42,8 @@ pub(super) struct WatchedProcess {
     /// The time since which it has run without a message.
     pub alone_since: Instant,
     pub last_turn: Instant,
+    /// The latest time that its wall clock has shown, and the latest time of its start by that clock.
+    pub clock: (WallTime, WallTime),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

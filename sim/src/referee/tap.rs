@@ -94,7 +94,12 @@ impl TurnTap {
     /// A turn is durable.
     pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
-        referee.latest = referee.latest.max(now.wall);
+        let (shown, start) = &mut referee.processes.entry(self.node).or_default().clock;
+        *shown = now.wall.max(*shown);
+        start.0 = start.0.max(now.wall.0.saturating_sub(now.mono.0.as_millis() as u64));
+        // After a step back, a node goes by the time that its clock would have reached.
+        let reached = if now.wall < *shown { start.after(now.mono.0) } else { now.wall };
+        referee.latest = referee.latest.max(reached);
         let process = referee.processes.entry(self.node).or_default();
         let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
         if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard)) {

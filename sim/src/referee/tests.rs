@@ -144,7 +144,8 @@ fn most_first_holders_win_and_then_the_oldest_author() {
         for end in [&old, &young] {
             let (mut referee, nodes) = (holding(first), Vec::from_iter(0..first.len()));
             nodes.iter().for_each(|node| referee.stored(*node, &key(), std::slice::from_ref(end)));
-            assert_eq!(referee.judge_votes(&nodes).is_empty(), end == right);
+            assert_eq!(referee.judge_votes(&nodes, 0).is_empty(), end == right);
+            assert!(referee.judge_votes(&nodes, 1).is_empty(), "one more vote could change the outcome");
         }
     }
 }

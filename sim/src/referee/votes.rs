@@ -10,8 +10,9 @@ use crate::check::promises::VOTE;
 use crate::check::version_text::ValueText;
 
 impl Referee {
-    /// Judges the keys that end in a timestamp collision. These members have had the time to vote.
-    pub fn judge_votes(&mut self, members: &[usize]) -> Vec<Finding> {
+    /// Judges the keys that end in a timestamp collision. These members have had the time to vote. A poll stays open
+    /// while the `absent` ones could change its outcome.
+    pub fn judge_votes(&mut self, members: &[usize], absent: usize) -> Vec<Finding> {
         let mut findings = Vec::new();
         for (key, ledger) in self.keys.iter().filter(|(key, _)| self.policies.of(key) == Policy::Lww) {
             let voters: Vec<usize> =
@@ -36,9 +37,13 @@ impl Referee {
                     .filter(|node| ledger.disks[node].first.get(&held.stamp) == Some(&value.dot))
                     .count()
             };
-            let right = values().max_by_key(|value| (votes(value), Reverse(value.author_joined), value.dot));
+            let rank =
+                |value: &Version, more: usize| (votes(value) + more, Reverse(value.author_joined), value.dot);
+            let right = values().max_by_key(|value| rank(value, 0));
             let right = right.expect("there are several");
-            if is_judged && held.vote_winner.unwrap_or(held.dot) != right.dot {
+            let is_open = held.votes == 0
+                && values().any(|value| value.dot != right.dot && rank(value, absent) > rank(right, 0));
+            if is_judged && !is_open && held.vote_winner.unwrap_or(held.dot) != right.dot {
                 let (won, count, all) = (ValueText(&held.value), votes(right), voters.len());
                 let text = format!(
                     "{won} won instead of {}, which {count} of {all} members had first",

@@ -42,6 +42,9 @@ fn every_field_in_the_table_is_known_to_the_parser() {
             ("", _) => format!("cluster: {{ nodes: a b c }}\n{entry}\n"),
             ("cluster", _) => format!("cluster:\n  nodes: a b c\n  {entry}\n"),
             ("config", _) => format!("cluster:\n  nodes: a b c\n  config:\n    {entry}\n"),
+            ("sites", "metered" | "private" | "away") => {
+                format!("cluster: {{ nodes: a b c }}\nsites:\n  links: [b c -> a]\n  {entry}\n")
+            }
             (section, _) => format!("cluster: {{ nodes: a b c }}\n{section}:\n  {entry}\n"),
         };
         parse("example.yaml", &yaml).unwrap_or_else(|error| panic!("{error}"));

@@ -203,7 +203,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s put a k v tll=5s",
         expect![[r#"
-            scenarios/x.yaml:3:18: found 'tll=5s'; expected one of ack=2, ttl=10s, offset=4, saw=last, expect 503; a value with blanks needs quotes
+            scenarios/x.yaml:3:18: found 'tll=5s'; expected one of ack=2, ttl=10s, offset=4, size=2000, saw=last, expect 503; a value with blanks needs quotes
               3 |   - 5s put a k v tll=5s
                 |                  ^
         "#]],
@@ -231,10 +231,10 @@ fn unknown_fields_and_places_are_reported_with_position_and_suggestion() {
     refused(
         "cluster: { nodes: a b c }\ntimelime: []\n",
         expect![[r#"
-        scenarios/x.yaml:2:1: unknown field 'timelime', did you mean 'timeline'? Expected one of about, name, seed, cluster, network, clocks, disks, workload, timeline, check
-          2 | timelime: []
-            | ^
-    "#]],
+            scenarios/x.yaml:2:1: unknown field 'timelime', did you mean 'timeline'? Expected one of about, name, seed, cluster, network, clocks, sites, disks, workload, timeline, check
+              2 | timelime: []
+                | ^
+        "#]],
     );
     refused(
         "cluster: { nodes: a b c }\ncheck:\n  - get nowhere k is found\n",
@@ -275,7 +275,7 @@ fn missing_and_surplus_words_are_reported() {
     refused_step(
         "5s put a k two words",
         expect![[r#"
-            scenarios/x.yaml:3:20: found 'words'; expected one of ack=2, ttl=10s, offset=4, saw=last, expect 503; a value with blanks needs quotes
+            scenarios/x.yaml:3:20: found 'words'; expected one of ack=2, ttl=10s, offset=4, size=2000, saw=last, expect 503; a value with blanks needs quotes
               3 |   - 5s put a k two words
                 |                    ^
         "#]],

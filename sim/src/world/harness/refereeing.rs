@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::Key;
+use reknit::model::{Key, MemberState};
 use reknit::node::settings::CollisionRule;
 
 use super::Harness;
@@ -51,7 +51,13 @@ impl Harness {
 
     pub(super) fn judge_votes(&mut self, at: Duration, phase: Phase) {
         if phase == Phase::Quiet && self.scenario.config.collision != Some(CollisionRule::Oldest) {
-            let findings = self.referee.lock().judge_votes(&self.judged_nodes());
+            let tables = &self.membership.tables;
+            let known = tables
+                .values()
+                .flat_map(|table| &table.others)
+                .filter(|(_, it)| it.state <= MemberState::Down);
+            let absent: BTreeSet<_> = known.map(|(id, _)| id).filter(|id| !tables.contains_key(id)).collect();
+            let findings = self.referee.lock().judge_votes(&self.judged_nodes(), absent.len());
             findings.into_iter().for_each(|finding| self.report(at, Site::Phase(phase), None, finding));
         }
     }
