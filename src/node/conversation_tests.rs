@@ -141,7 +141,7 @@ fn a_delete_of_an_unknown_key_writes_a_tombstone() {
             meet b
             delete k
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k deleted @1000.1.a1
             get k
               reply #1: absent
@@ -192,7 +192,7 @@ fn an_older_push_loses_and_is_still_confirmed() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             b: push k=older @900.1.b1
               send b: durable b1
@@ -239,7 +239,7 @@ fn an_expired_value_reads_as_absent_and_remains_a_version() {
             meet b
             put k red ttl=1s
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1 until 2000
             get k
               reply #1: red @1000.1.a1
@@ -274,7 +274,7 @@ fn a_timestamp_from_the_far_future_does_not_move_the_clock() {
               reply #0: a/1.0 clock 0.0, 1 dots, 1 far ahead
             put l red
               reply #1: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push l=red @1000.1.a1
             put k blue
               reply #2: ok @9999000.8.a2 on 1

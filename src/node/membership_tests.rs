@@ -29,7 +29,7 @@ fn data_from_a_stranger_is_dropped_until_it_joins() {
               send b: table answer a/1.0 b/1.0
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: meet
             b: meet
               send b: pull
@@ -55,8 +55,8 @@ fn a_member_known_by_gossip_is_pulled_from_after_its_first_message() {
             b: table c/1.0
               event member-joined: b at b:7000
               event member-joined: c at c:7000
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: c, address: c:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [] })
-              send c: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [] })
+              send b: news a/1.0 c/1.0
+              send c: news a/1.0 b/1.0
               send b: meet
             b: meet
               send b: pull
@@ -82,7 +82,7 @@ fn a_node_refutes_that_it_is_suspect_or_down() {
             meet b
             b: ping a/1.0-suspect
               send b: pong a/1.1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
             b: ping a/1.0-suspect
               send b: pong a/1.1
             b: ping a/1.1-down
@@ -108,12 +108,12 @@ fn a_silent_peer_becomes_suspect_then_down_and_may_return() {
               2500 send b: ping a/1.0
               3000 send b: ping a/1.0
               3000 event quorum-founded: this node is the first one whose copies count for majorities
-              3000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Counted(4825634785056560392), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              3200 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Counted(4825634785056560392), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              3400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Counted(4825634785056560392), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              3000 send b: news a/1.1
+              3200 send b: news a/1.1
+              3400 send b: news a/1.1
               3500 send b: ping a/1.1
-              3600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Counted(4825634785056560392), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              3800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Counted(4825634785056560392), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              3600 send b: news a/1.1
+              3800 send b: news a/1.1
               4000 event member-suspect: b at b:7000
               4000 send b: ping a/1.1 b/1.0-suspect
               4500 send b: ping a/1.1 b/1.0-suspect
@@ -148,12 +148,12 @@ fn a_wiped_node_learns_its_boot_count_from_a_peer() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             wipe
             b: table a/5.1
               event member-joined: b at b:7000
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 6, incarnation: 0, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/6.0
               send b: meet
             b: meet
               send b: pull
@@ -182,7 +182,7 @@ fn a_restart_raises_the_boot_count_and_pulls_missed_writes_at_once() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             put l blue
               reply #1: ok @1000.2.a2 on 1
@@ -195,7 +195,7 @@ fn a_restart_raises_the_boot_count_and_pulls_missed_writes_at_once() {
               send b: pull after 1 a1..2
             put k green
               reply #2: ok @1000.3.a'1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 2, incarnation: 1, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: Some(Origin(11907820932)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/2.1
               send b: push k=green @1000.3.a'1
         "#]],
     );
@@ -218,33 +218,33 @@ fn a_leaving_node_stays_if_no_other_member_has_its_data() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             after 12s
-              1800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              2600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              3400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              4200 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              1800 send b: news a/1.1
+              2600 send b: news a/1.1
+              3400 send b: news a/1.1
+              4200 send b: news a/1.1
               5000 send b: ping a/1.1
               7000 send b: ping a/1.1
               9000 send b: ping a/1.1
               9000 event quorum-founded: this node is the first one whose copies count for majorities
-              9000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              9800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              10600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              9000 send b: news a/1.2
+              9800 send b: news a/1.2
+              10600 send b: news a/1.2
               11000 send b: ping a/1.2
-              11400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              12200 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              11400 send b: news a/1.2
+              12200 send b: news a/1.2
               13000 event member-suspect: b at b:7000
               13000 send b: ping a/1.2 b/1.0-suspect
             leave
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              send b: news unreached b a/1.3 b/1.0-suspect
               send b: meet seen a1
             after 10s
-              13800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
-              14600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              13800 send b: news unreached b a/1.3 b/1.0-suspect
+              14600 send b: news unreached b a/1.3 b/1.0-suspect
               15000 send b: ping a/1.3 b/1.0-suspect
-              15400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              15400 send b: news unreached b a/1.3 b/1.0-suspect
               15500 event member-down: b at b:7000
               17000 send b: ping a/1.3 b/1.0-down
               21000 send b: ping a/1.3 b/1.0-down
@@ -272,33 +272,33 @@ fn a_forced_leave_without_another_copy_of_the_data_is_reported() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             after 12s
-              1800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              2600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              3400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              4200 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              1800 send b: news a/1.1
+              2600 send b: news a/1.1
+              3400 send b: news a/1.1
+              4200 send b: news a/1.1
               5000 send b: ping a/1.1
               7000 send b: ping a/1.1
               9000 send b: ping a/1.1
               9000 event quorum-founded: this node is the first one whose copies count for majorities
-              9000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              9800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              10600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              9000 send b: news a/1.2
+              9800 send b: news a/1.2
+              10600 send b: news a/1.2
               11000 send b: ping a/1.2
-              11400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
-              12200 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 2, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              11400 send b: news a/1.2
+              12200 send b: news a/1.2
               13000 event member-suspect: b at b:7000
               13000 send b: ping a/1.2 b/1.0-suspect
             leave force
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              send b: news unreached b a/1.3 b/1.0-suspect
               send b: meet seen a1
             after 10s
-              13800 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
-              14600 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              13800 send b: news unreached b a/1.3 b/1.0-suspect
+              14600 send b: news unreached b a/1.3 b/1.0-suspect
               15000 send b: ping a/1.3 b/1.0-suspect
-              15400 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 3, state: Alive, joined: WallTime(1000000), mode: Draining, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Counted(8681338989623967529), policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Suspect, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [b] })
+              15400 send b: news unreached b a/1.3 b/1.0-suspect
               15500 event member-down: b at b:7000
               17000 send b: ping a/1.3 b/1.0-down
               21000 send b: ping a/1.3 b/1.0-down

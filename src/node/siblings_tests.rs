@@ -27,7 +27,7 @@ fn a_write_with_a_token_replaces_exactly_the_versions_in_the_token() {
             meet b
             put s/k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6492759166)), quorum: Outside, policies: 14916059090698974825, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
             put s/k blue
               reply #1: ok @1000.2.a2 on 1
               event siblings-concurrent: s/k: 2 concurrent values
@@ -64,7 +64,7 @@ fn concurrent_versions_of_peers_are_kept_as_siblings() {
             meet b
             put s/k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6492759166)), quorum: Outside, policies: 14916059090698974825, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
             b: push s/k=blue @1000.0.b1
             get s/k
               reply #1: red @1000.1.a1, knowing a1
@@ -94,7 +94,7 @@ fn a_token_also_replaces_versions_that_arrive_later() {
             meet b
             delete s/k saw=b1..2
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6492759166)), quorum: Outside, policies: 14916059090698974825, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
             status
               reply #1: a/1.1 clock 1000.1, 1 dots
             b: push s/k=old @900.0.b1
@@ -123,7 +123,7 @@ fn a_stream_delivers_each_sibling_separately() {
             meet c
             put s/k red
               reply #0: ok @1000.1.a1 on 1
-              send c: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6492759166)), quorum: Outside, policies: 14916059090698974825, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send c: news a/1.1
             put s/k blue
               reply #1: ok @1000.2.a2 on 1
               event siblings-concurrent: s/k: 2 concurrent values
@@ -159,7 +159,7 @@ fn a_delete_replaces_all_siblings_on_its_node() {
             meet b
             put s/k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6492759166)), quorum: Outside, policies: 14916059090698974825, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
             put s/k blue
               reply #1: ok @1000.2.a2 on 1
               event siblings-concurrent: s/k: 2 concurrent values

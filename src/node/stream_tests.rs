@@ -78,7 +78,7 @@ fn a_pull_receives_two_steps_and_the_dots_of_overwritten_versions() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             b: step 0 part 1 l=blue @900.3.b3
             b: step 0 part 0 k=red @900.1.b1
@@ -121,8 +121,8 @@ fn a_bootstrap_goes_on_although_another_new_node_was_equally_empty() {
             status
               reply #0: a/1.1 clock 900.1, 1 dots
             get l
-              send b: ReadRequest(ReadRequest { poll: 6418787634725408720, key: l })
-              send c: ReadRequest(ReadRequest { poll: 6418787634725408720, key: l })
+              send b: read-ask
+              send c: read-ask
         "#]],
     );
 }
@@ -148,8 +148,8 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
               send b: pull
             c: table
               event member-joined: c at c:7000
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: c, address: c:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [] })
-              send c: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }, Member { id: b, address: b:7000, boot_count: 1, incarnation: 0, state: Alive, joined: WallTime(999000), mode: Normal, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 5 }, placement: None }], unreached: [] })
+              send b: news a/1.0 c/1.0
+              send c: news a/1.0 b/1.0
               send c: meet
             c: meet
             c: ping ahead
@@ -159,8 +159,8 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
             status
               reply #0: a/1.1 clock 0.0, 0 dots
             get l
-              send c: ReadRequest(ReadRequest { poll: 797300999475333741, key: l })
-              send b: ReadRequest(ReadRequest { poll: 797300999475333741, key: l })
+              send c: read-ask
+              send b: read-ask
         "#]],
     );
 }
@@ -205,7 +205,7 @@ fn a_step_is_complete_once_all_parts_have_arrived() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             b: step 0 part 0 k=red @900.1.b1
             b: again
@@ -233,7 +233,7 @@ fn steps_of_two_answers_to_one_pull_are_not_mixed() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             b: step 7 part 0 k=red @900.1.b1
             b: step-end 90 parts 1 seen b1..3
@@ -261,7 +261,7 @@ fn a_stream_with_a_malformed_entry_fails() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             b: step 0 part 0 k=red @900.1.b1, l=blue @900.2.b0
               event entry-malformed: b streams an entry that no node can have made: l
@@ -292,7 +292,7 @@ fn a_silent_stream_is_retried_with_backoff() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             after 4s
               3157 send b: pull after 1
@@ -327,7 +327,7 @@ fn a_stream_that_has_delivered_something_is_retried_soon() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             after 4s
               3157 send b: pull after 1
@@ -365,16 +365,16 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
             b: ping ahead
               send b: pong a/1.0
               event bootstrap-started: receiving the cluster's data
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: pull after 1
             after 31s
-              3000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              3000 send b: news a/1.1
               3157 send b: pull after 1
-              5000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              5000 send b: news a/1.1
               5654 send b: pull after 1
-              7000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              7000 send b: news a/1.1
               8642 send b: pull after 1
-              9000 send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Syncing, down_ms: 0, origin: None, quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              9000 send b: news a/1.1
               11000 send b: ping a/1.1
               12565 send b: pull after 1
               16000 send b: ping a/1.1
@@ -388,7 +388,7 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
             b: ping ahead
               send b: pong a/1.1 b/1.0-suspect
             get k
-              send b: ReadRequest(ReadRequest { poll: 10460717137028509357, key: k })
+              send b: read-ask
             put k mine
               reply #1: refused: this node is Syncing and takes no writes
             after 100s
@@ -428,7 +428,7 @@ fn each_step_of_a_stream_waits_until_the_previous_one_is_durable() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             put k blue
               reply #1: ok @1000.2.a2 on 1
@@ -437,14 +437,14 @@ fn each_step_of_a_stream_waits_until_the_previous_one_is_durable() {
               reply #2: ok @1000.3.a3 on 1
               send b: push l=green @1000.3.a3
             b: pull credit 1
-              send b: Step(StepPart { request: 1, answer: 185636104, part: 0, entries: [Entry { key: k, version: Version { stamp: Stamp { millis: 1000000, counter: 2 }, dot: Dot { origin: Origin(6906636792), seq: 2 }, author_joined: WallTime(1000000), causality: None, votes: 0, vote_winner: None, tombstone: false, expires_at: None, content_type: "text/plain", value: b"blue" } }] })
-              send b: StepEnd(StepEnd { request: 1, answer: 185636104, parts: 1, position: LogPosition { boot: 5518247365082443045, at: 2, end: 3 }, seen: None })
+              send b: step 185636104 part 0 k=blue @1000.2.a2
+              send b: step-end 185636104 parts 1
             b: pull credit 1
-              send b: Step(StepPart { request: 2, answer: 1123555653, part: 0, entries: [Entry { key: l, version: Version { stamp: Stamp { millis: 1000000, counter: 3 }, dot: Dot { origin: Origin(6906636792), seq: 3 }, author_joined: WallTime(1000000), causality: None, votes: 0, vote_winner: None, tombstone: false, expires_at: None, content_type: "text/plain", value: b"green" } }] })
-              send b: StepEnd(StepEnd { request: 2, answer: 1123555653, parts: 1, position: LogPosition { boot: 5518247365082443045, at: 3, end: 3 }, seen: Some(DotSet { retired: Retired { below: 0, digest: 0 }, origins: {Origin(6906636792): [(1, 3)]} }) })
+              send b: step 1123555653 part 0 l=green @1000.3.a3
+              send b: step-end 1123555653 parts 1 seen a1..3
             b: again
-              send b: Step(StepPart { request: 2, answer: 3142123305, part: 0, entries: [Entry { key: l, version: Version { stamp: Stamp { millis: 1000000, counter: 3 }, dot: Dot { origin: Origin(6906636792), seq: 3 }, author_joined: WallTime(1000000), causality: None, votes: 0, vote_winner: None, tombstone: false, expires_at: None, content_type: "text/plain", value: b"green" } }] })
-              send b: StepEnd(StepEnd { request: 2, answer: 3142123305, parts: 1, position: LogPosition { boot: 5518247365082443045, at: 3, end: 3 }, seen: Some(DotSet { retired: Retired { below: 0, digest: 0 }, origins: {Origin(6906636792): [(1, 3)]} }) })
+              send b: step 3142123305 part 0 l=green @1000.3.a3
+              send b: step-end 3142123305 parts 1 seen a1..3
         "#]],
     );
 }

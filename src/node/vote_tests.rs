@@ -28,8 +28,8 @@ fn the_loser_s_author_asks_and_confirms_the_majority() {
               send c: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-              send b: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
-              send c: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
+              send b: ask k b1 a1
+              send c: ask k b1 a1
               send b: durable b1
             b: answer b1
             c: answer a1
@@ -56,11 +56,11 @@ fn a_tie_goes_to_the_older_author() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1
               event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
-              send b: VoteRequest(VoteRequest { poll: 4825634785056560392, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(6906636792), seq: 1 }] })
+              send b: ask k b1 a1
               send b: durable b1
             b: answer b1
               event collision-vote: k: 0000000000000062:1 wins 1 to 1 among 2 members, by the older author
@@ -92,13 +92,13 @@ fn a_poll_that_misses_a_deciding_vote_stays_open() {
               send c: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-              send b: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
-              send c: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
+              send b: ask k b1 a1
+              send c: ask k b1 a1
               send b: durable b1
             b: answer b1
             c: answer
             after 3s
-              3500 send c: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
+              3500 send c: ask k b1 a1
             get k
               reply #1: blue @1000.1.b1
             c: answer a1
@@ -131,17 +131,17 @@ fn another_voter_asks_only_if_no_result_arrives() {
             c: push k=green @1000.1.c1 joined 3000
               send c: durable c1
             b: ask 7 k b1 c1
-              send b: VoteReply(VoteReply { poll: 7, first: Some(Dot { origin: Origin(99), seq: 1 }) })
+              send b: answer c1
             b: push k=blue @1000.1.b1
               event collision: k: 0000000000000063:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: durable b1
             b: ask 8 k b1 d1
-              send b: VoteReply(VoteReply { poll: 8, first: Some(Dot { origin: Origin(99), seq: 1 }) })
+              send b: answer c1
             b: ask 9 l b1 c1
-              send b: VoteReply(VoteReply { poll: 9, first: None })
+              send b: answer
             after 5s
-              5328 send b: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(99), seq: 1 }] })
-              5328 send c: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(99), seq: 1 }] })
+              5328 send b: ask k b1 c1
+              5328 send c: ask k b1 c1
             c: push k=green @1000.1.c2 joined 3000 votes 2 for c1
               send c: durable c2
             after 20s
@@ -165,11 +165,11 @@ fn a_vote_is_dropped_after_a_later_write_or_delete() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1
               event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
-              send b: VoteRequest(VoteRequest { poll: 4825634785056560392, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(6906636792), seq: 1 }] })
+              send b: ask k b1 a1
               send b: durable b1
             delete k
               reply #1: ok @1000.2.a2 on 1
@@ -197,7 +197,7 @@ fn there_is_no_vote_on_deletes_and_vote_results() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             b: push k deleted @1000.1.b1
               send b: durable b1
@@ -229,8 +229,8 @@ fn a_vote_result_keeps_the_deadline_of_the_confirmed_write() {
               send c: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1 until 9000
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-              send b: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
-              send c: VoteRequest(VoteRequest { poll: 6418787634725408720, key: k, pair: [Dot { origin: Origin(98), seq: 1 }, Dot { origin: Origin(5418522949), seq: 1 }] })
+              send b: ask k b1 a1
+              send c: ask k b1 a1
               send b: durable b1
             b: answer b1
             c: answer b1
@@ -258,7 +258,7 @@ fn the_older_author_wins_if_votes_are_disabled() {
             meet b
             put k red
               reply #0: ok @1000.1.a1 on 1
-              send b: Gossip(Gossip { rumours: [Member { id: a, address: a:7000, boot_count: 1, incarnation: 1, state: Alive, joined: WallTime(1000000), mode: Normal, down_ms: 0, origin: Some(Origin(6906636792)), quorum: Outside, policies: 0, protocol: ProtocolRange { min: 1, max: 1 }, placement: None }], unreached: [] })
+              send b: news a/1.1
               send b: push k=red @1000.1.a1
             b: push k=blue @1000.1.b1
               event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1

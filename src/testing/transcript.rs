@@ -425,7 +425,6 @@ impl Play {
                 format!("ask-held {}", dots.join(" "))
             }
             Message::ResyncVerdicts(ResyncVerdicts { fates, .. }) => format!("judged {fates:?}"),
-            _ => format!("{message:?}"),
             Message::Data(_) => unreachable!("it was unwrapped"),
             Message::SyncOpen(_) => "sync-open".into(),
             Message::SyncEqual(_) => "sync-same".into(),
@@ -462,6 +461,7 @@ impl Play {
             Message::ProbeReport(ProbeReport { target, answered, .. }) => {
                 format!("reached {target}{}", if answered { "" } else { " no" })
             }
+            _ => format!("{message:?}"),
         };
         text.trim_end().to_owned()
     }
