@@ -17,7 +17,7 @@ use crate::scenario::{Scenario, Step};
 const VERSION_BYTES: u64 = 90;
 /// One small message and its answer, with all headers.
 const EXCHANGE_BYTES: u64 = 900;
-/// What two replicas say when they meet.
+/// The messages of two replicas that meet.
 const MEETING_BYTES: u64 = 12_000;
 /// Bytes per second of an idle link: a metered one (100 MB a month), and a long one.
 const METERED_IDLE: u64 = 38;
@@ -30,7 +30,7 @@ const START: Duration = Duration::from_secs(30);
 /// A plain transfer also needs these round trips: TCP, TLS, the request and the slow start.
 const PLAIN_ROUND_TRIPS: u32 = 6;
 
-/// What a scenario gives its links to do.
+/// The work that a scenario gives its links.
 #[derive(Debug, Default)]
 pub(crate) struct LinkWork {
     /// The bytes of all versions, as often as they have to cross one link.
@@ -68,7 +68,7 @@ impl LinkWork {
                     continue;
                 }
                 step => {
-                    // What was on its way ends with a process.
+                    // Bytes in transit end with a process.
                     crossings += u64::from(matches!(step, Step::Crash { .. } | Step::Wipe(_)));
                     work.arrivals += u64::from(!matches!(step, Step::Expect(_)));
                     continue;

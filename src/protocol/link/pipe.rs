@@ -103,7 +103,7 @@ impl Pipe {
         self.timed.is_empty()
     }
 
-    /// What was measured says nothing about the new path.
+    /// The old estimate says nothing about the new path.
     pub fn on_new_path(&mut self, now: Instant) {
         let is_thin = self.pace.is_thin;
         (self.pace, self.moved_at) = (PathEstimate::default(), now);

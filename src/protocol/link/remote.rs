@@ -42,7 +42,7 @@ pub(super) enum Path {
 pub(super) struct Conversation {
     pub pipe: Pipe,
     pub assembler: Assembler,
-    /// Whom the peer reaches, and what it knows of this node's routes.
+    /// The routes of the peer, and those that it was told.
     pub routes: Arc<RouteTable>,
     pub told: RouteTable,
     /// The ends of the last step and of the last forwarded request in the lane for data.

@@ -1,4 +1,4 @@
-//! What the protocols know about the links in one turn.
+//! The links in one turn, as the protocols see them.
 //!
 //! They keep their timers. Before one of them repeats a message or gives up, it asks whether the link is still at work on it.
 //! Without a link layer, every answer is no.
@@ -58,7 +58,7 @@ impl LinkView {
         self.links.binary_search_by(|link| link.id.cmp(peer)).ok().map(|place| &self.links[place])
     }
 
-    /// Where messages for a member go.
+    /// The address for messages to a member.
     pub(crate) fn address(&self, member: &Member) -> Address {
         match self.linking {
             Linking::Bare => member.address.clone(),
@@ -98,7 +98,7 @@ impl LinkView {
         self.link(peer).is_some_and(|link| link.is_far)
     }
 
-    /// Whether the path to a far peer has ended. What is sent now would arrive after the outage, and be outdated.
+    /// Whether the path to a far peer has ended. A message sent now would arrive after the outage, and be outdated.
     pub(crate) fn is_cut_off(&self, peer: &NodeId) -> bool {
         self.is_far(peer) && !self.reaches(peer)
     }

@@ -9,7 +9,7 @@
 //! The log also contains versions that this node holds but has not marked as seen. They are sent, too: one of them
 //! may have replaced a version that is in `seen`.
 //!
-//! The server needs no memory between two pulls. What it notes only spares slow links.
+//! The server needs no memory between two pulls. Its notes only spare slow links.
 
 use rand::Rng;
 

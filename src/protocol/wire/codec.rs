@@ -304,7 +304,7 @@ pub(crate) fn kind_of(frame: &[u8]) -> Option<u8> {
     frame.get(KIND_AT).copied()
 }
 
-/// What the link layer knows about a message.
+/// The class of a message, for the link layer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FrameRole {
     Membership,
