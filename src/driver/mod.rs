@@ -6,6 +6,12 @@
 mod failing_disk;
 mod run;
 #[cfg(feature = "server")]
+mod ballast;
+#[cfg(feature = "server")]
+mod process;
+#[cfg(feature = "server")]
+mod storage_metrics;
+#[cfg(feature = "server")]
 pub mod tokio_world;
 
 use std::collections::VecDeque;

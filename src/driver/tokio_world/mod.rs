@@ -3,7 +3,6 @@
 //! Sockets belong to the I/O runtime, and the loop has its own thread. A slow disk therefore never blocks a
 //! connection. Peers connect to the same port as clients: see [`peers::Peers::accept`].
 
-mod ballast;
 mod counters;
 pub mod cluster_identity;
 pub(crate) mod conversion;
@@ -19,21 +18,19 @@ mod connection;
 mod dial;
 mod network;
 pub mod peers;
-mod process;
-mod storage_metrics;
 mod thread;
 #[cfg(test)]
 pub(crate) mod testbed;
 
+pub(crate) use super::ballast::Ballast;
+pub(crate) use super::process::{TokioTasks, resident_bytes};
+pub use super::storage_metrics::StorageMetrics;
 pub use authentication::{ClusterKeys, RefusedPeer};
-pub(crate) use ballast::Ballast;
 pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
 pub use frames::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
-pub(crate) use process::{TokioTasks, resident_bytes};
 pub use reknit_actor::parts::SystemClock;
-pub use storage_metrics::StorageMetrics;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;
 

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 
 use super::SystemClock;
-use super::ballast::{self, Ballast};
 use super::counters::PeerCounter;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
-use super::storage_metrics::StorageMetrics;
+use crate::driver::ballast::{self, Ballast};
+use crate::driver::storage_metrics::StorageMetrics;
 use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use crate::model::{Address, NodeId, Now};
 use crate::node::{Output, StateMachine};
