@@ -51,6 +51,15 @@ pub trait Actor: Sized {
     fn next_wakeup(&self) -> Option<Instant> {
         None
     }
+
+    /// A node has joined or left. `peers` replaces [`Start::peers`]. This comes at the beginning of a turn, before any message
+    /// of a new peer. The nodes of a cluster learn of a change at different times.
+    ///
+    /// # Errors
+    /// The actor cannot go on.
+    fn peers_changed(&mut self, _now: Now, _peers: Vec<NodeId>) -> Result<(), Fatal> {
+        Ok(())
+    }
 }
 
 /// Everything that an actor gets when it starts.

@@ -41,15 +41,20 @@
 //! # async fn main() -> Result<(), Fatal> {
 //! # let folder = tempfile::tempdir()?;
 //! # let data_dir = folder.path();
-//! # let address = &*std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.to_string();
 //! for expected in [1, 2] {
-//!     let node = serve::<Tickets>("a", &[("a", address)], data_dir, ()).await?;
+//!     let node = serve::<Tickets>("a", &[("a", "127.0.0.1:0")], data_dir, ()).await?;
 //!     assert_eq!(node.ask(()).await?, expected);
 //!     node.stop().await?;
 //! }
 //! # Ok(())
 //! # }
 //! ```
+//!
+//! | to do this | start with |
+//! |---|---|
+//! | serve with a secret, supervision, changing members or clients in other processes | [`Service`] |
+//! | keep several timers | [`Timers`] |
+//! | put several kinds of actors into one cluster | [`roles!`] |
 //!
 //! The guide `docs/own-actors.md` in the repository leads from an empty crate to a bug that the simulator finds.
 
@@ -58,39 +63,50 @@ mod names;
 mod event;
 mod disk;
 mod actor;
+mod backlog;
+mod timers;
+mod roles;
 mod world;
+#[doc(hidden)]
+pub mod dialling;
 mod mailbox;
 mod run;
 mod terminal;
 #[cfg(feature = "serve")]
 mod system_clock;
 #[cfg(feature = "serve")]
-mod disk_file;
-#[cfg(feature = "serve")]
-mod tcp;
+#[doc(hidden)]
+pub mod transport;
 #[cfg(feature = "serve")]
 mod serve;
 
 pub use actor::{Actor, Fatal, Input, MESSAGE_BYTES_MAX, Output, Start};
+pub use backlog::{QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX};
 pub use disk::Disk;
 pub use event::{Event, Level};
 pub use mailbox::NoAnswer;
 pub use names::{Address, NameError, NodeId, RequestId};
 #[cfg(feature = "serve")]
-pub use serve::{Running, serve};
+pub use serve::{Remote, RemoteError, Running, Service, serve};
 pub use time::{Instant, Now, WallTime};
+pub use timers::Timers;
 pub use world::{Clock, Network};
 
 /// The parts from which the store and the simulator build runtimes of their own. They may change with any release.
 #[doc(hidden)]
 pub mod parts {
     pub use crate::actor::{decode, encode, take_turn};
-    pub use crate::disk::{Changes, Device, Rows, open_disk};
+    pub use crate::backlog::Backlog;
+    pub use crate::dialling;
+    pub use crate::disk::{Changes, Device, Rows, apply, open_disk};
     pub use crate::mailbox::{MAILBOX_MAX, Mailbox, PendingReply, RequestEnvelope, mailbox};
+    pub use crate::roles::{input_as, outputs_as};
     pub use crate::run::{
         Emitted, LoopEnd, SLEEP_MIN, TURN_BYTES_MAX, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, Turns, run,
     };
     #[cfg(feature = "serve")]
     pub use crate::system_clock::SystemClock;
     pub use crate::terminal::printable;
+    #[cfg(feature = "serve")]
+    pub use crate::transport;
 }

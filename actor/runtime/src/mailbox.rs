@@ -29,7 +29,7 @@ pub struct Mailbox<Q, R> {
 /// The reason why a request got no reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NoAnswer {
-    /// 4,096 requests are already waiting. The request was not carried out.
+    /// 4,096 requests wait for a turn, or 100,000 for the reply of a served actor. The request was not carried out.
     #[error("the node is busy")]
     Busy,
     /// The node stopped. The request may have been carried out.

@@ -24,6 +24,8 @@ const HALVING_PAUSE: Duration = Duration::from_millis(5);
 const HALVINGS_MAX: u128 = 3;
 /// A turn accepts no more frames once it has this many bytes of them. The same applies to requests.
 pub const TURN_BYTES_MAX: usize = 8 << 20;
+/// With fewer open requests, the loop does not look for those whose clients have given up.
+const SWEEP_MIN: usize = 16_384;
 /// Minimum wait of the loop. It keeps the loop from spinning if a timer is due but does not fire.
 pub const SLEEP_MIN: Duration = Duration::from_millis(1);
 
@@ -111,7 +113,8 @@ pub async fn run<T: Turns>(
     network: &mut dyn Network,
     mailbox: &mut mpsc::Receiver<Envelope<T>>,
 ) -> Result<LoopEnd, T::Error> {
-    let mut pending = PendingRequests::<T> { answers: BTreeMap::new(), requests: 0 };
+    let mut pending =
+        PendingRequests::<T> { answers: BTreeMap::new(), requests: 0, swept: 0, sweep_at: SWEEP_MIN };
     // The first turn does not wait, because opening the actor may have produced outputs.
     let mut ready = TurnInputs::new();
     let mut pause = Duration::ZERO;
@@ -232,14 +235,22 @@ impl<T: Turns> TurnInputs<T> {
 
 /// The requests without a reply.
 struct PendingRequests<T: Turns> {
-    /// The actor limits their number.
+    /// Their senders limit the number of those that are still awaited.
     answers: BTreeMap<RequestId, oneshot::Sender<T::Reply>>,
     requests: u64,
+    /// Abandoned requests up to this number may be missing in `answers`.
+    swept: u64,
+    /// The size of `answers` at which abandoned requests are removed next.
+    sweep_at: usize,
 }
 
 impl<T: Turns> PendingRequests<T> {
     /// Converts the inputs of a turn: first a tick, then messages, then requests.
     fn inputs(&mut self, actor: &mut T, ready: TurnInputs<T>) -> Vec<T::Input> {
+        if self.answers.len() >= self.sweep_at {
+            self.answers.retain(|_, answer| !answer.is_closed());
+            (self.swept, self.sweep_at) = (self.requests, SWEEP_MIN.max(2 * self.answers.len()));
+        }
         let mut inputs = Vec::with_capacity(1 + ready.frames.len() + ready.envelopes.len());
         inputs.push(T::tick());
         inputs.extend(ready.frames.into_iter().filter_map(|(from, frame)| actor.receive(from, frame)));
@@ -263,11 +274,11 @@ impl<T: Turns> PendingRequests<T> {
         for output in outputs {
             match actor.emit(output, network) {
                 Emitted::Done => {}
-                Emitted::Reply(id, reply) => {
-                    let answer = self.answers.remove(&id).expect("one reply per request");
+                Emitted::Reply(id, reply) => match self.answers.remove(&id) {
                     // The client may have stopped waiting.
-                    let _ = answer.send(reply);
-                }
+                    Some(answer) => drop(answer.send(reply)),
+                    None => assert!(id.0 <= self.swept, "one reply per request"),
+                },
                 Emitted::Stop => stop = true,
             }
         }

@@ -136,4 +136,7 @@ async fn the_disk_of_the_first_release_opens() {
     let node = serve::<Greatest>("a", &[("a", address.as_str())], folder.path(), ()).await.unwrap();
 
     assert_eq!((node.ask(0).await.unwrap(), node.ask(8).await.unwrap()), (7, 8));
+    node.stop().await.unwrap();
+    let node = serve::<Greatest>("a", &[("a", "127.0.0.1:0")], folder.path(), ()).await.unwrap();
+    assert_eq!(node.ask(0).await, Ok(8));
 }

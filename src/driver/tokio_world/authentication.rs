@@ -20,23 +20,24 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hyper::header::{CONNECTION, HeaderMap, HeaderName, HeaderValue, UPGRADE, WWW_AUTHENTICATE};
 use hyper::{Method, StatusCode};
+use reknit_actor::parts::transport::{HANDSHAKE_BYTES_MAX, PeerCounter, read_payload, write_payload};
 use serde::{Deserialize, Serialize};
-use snow::{HandshakeState, StatelessTransportState};
+use snow::HandshakeState;
 
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
-use super::counters::PeerCounter;
 use crate::model::release::Release;
 use crate::model::{Address, NodeId};
 use crate::protocol::wire::codec::PROTOCOL_VERSION;
+
+pub use reknit_actor::parts::transport::ClusterKey;
+
+/// The keys for the frames of a connection. `None` if frames are not encrypted.
+pub type FrameKeys = reknit_actor::parts::transport::FrameKeys;
 
 /// The path of the upgrade request.
 pub const PATH: &str = "/peer";
 /// The protocol name in the `Upgrade` header. Its number is [`PROTOCOL_VERSION`].
 pub const UPGRADE_TOKEN: &str = "reknit/1";
-/// The handshake pattern and its algorithms.
-const PATTERN: &str = "Noise_NNpsk0_25519_AESGCM_SHA256";
-/// Maximum length of a handshake message in bytes.
-const MESSAGE_BYTES_MAX: usize = 4096;
 /// Time in seconds for which a challenge is valid.
 const CHALLENGE_SECONDS_MAX: u64 = 10;
 
@@ -57,16 +58,6 @@ pub struct Hello {
     pub instance: u128,
     /// The cluster to which the node belongs.
     pub cluster: ClusterCredentials,
-}
-
-/// The keys for the frames of a connection. `None` if frames are not encrypted.
-pub type FrameKeys = Option<Arc<StatelessTransportState>>;
-
-/// A key derived from a cluster secret. Without a secret, the key is public.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ClusterKey {
-    psk: [u8; 32],
-    is_public: bool,
 }
 
 /// The keys of the accepted cluster secrets. The first one is used to connect. Cheap to clone.
@@ -443,9 +434,7 @@ fn headers(noise: &mut HandshakeState, hello: &Hello) -> HeaderMap {
     }
     let payload =
         serde_json::to_vec(&Introduction { hello, release: Release::own() }).expect("our structs serialize");
-    let mut message = vec![0; MESSAGE_BYTES_MAX];
-    let bytes = noise.write_message(&payload, &mut message).expect("ids and addresses are short");
-    let text = URL_SAFE_NO_PAD.encode(&message[..bytes]);
+    let text = URL_SAFE_NO_PAD.encode(write_payload(noise, &payload));
     let mut headers = upgrade_headers();
     headers.insert(HANDSHAKE, HeaderValue::from_str(&text).expect("base64url is plain text"));
     headers
@@ -453,18 +442,10 @@ fn headers(noise: &mut HandshakeState, hello: &Hello) -> HeaderMap {
 
 fn read_message(headers: &HeaderMap) -> Result<Vec<u8>, RefusedPeer> {
     let message = headers.get(HANDSHAKE).and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
-    let message = message.filter(|message| message.len() <= MESSAGE_BYTES_MAX);
+    let message = message.filter(|message| message.len() <= HANDSHAKE_BYTES_MAX);
     message.ok_or_else(|| {
         RefusalReason::Malformed.refuse(format!("the header {HANDSHAKE} is missing or invalid"))
     })
-}
-
-/// Decrypts the payload of a handshake message. `None` if the sender has another key.
-fn read_payload(noise: &mut HandshakeState, message: &[u8]) -> Option<Vec<u8>> {
-    let mut payload = vec![0; MESSAGE_BYTES_MAX];
-    let bytes = noise.read_message(message, &mut payload).ok()?;
-    payload.truncate(bytes);
-    Some(payload)
 }
 
 /// Reads the self-description in a decrypted handshake message.
@@ -477,31 +458,6 @@ pub fn read_hello(payload: &[u8]) -> Result<Hello, RefusedPeer> {
 
 fn read_release(payload: &[u8]) -> Release {
     serde_json::from_slice(payload).unwrap_or_else(|_| Release::unnamed())
-}
-
-impl ClusterKey {
-    /// Derives the key from a secret. An empty secret is valid.
-    pub fn of(secret: &[u8]) -> ClusterKey {
-        ClusterKey {
-            psk: blake3::derive_key("reknit 2026-12 peer handshake", secret),
-            is_public: secret.is_empty(),
-        }
-    }
-
-    fn noise(&self, challenge: &str, is_initiator: bool) -> HandshakeState {
-        let builder = snow::Builder::new(PATTERN.parse().expect("the pattern is valid"));
-        let builder = builder.psk(0, &self.psk).and_then(|builder| builder.prologue(challenge.as_bytes()));
-        let noise = builder.and_then(|builder| match is_initiator {
-            true => builder.build_initiator(),
-            false => builder.build_responder(),
-        });
-        noise.expect("the pattern needs nothing else")
-    }
-
-    fn frame_keys(&self, noise: HandshakeState) -> FrameKeys {
-        let keys = noise.into_stateless_transport_mode().expect("both messages were exchanged");
-        (!self.is_public).then(|| Arc::new(keys))
-    }
 }
 
 impl ClusterKeys {

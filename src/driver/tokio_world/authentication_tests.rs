@@ -1,5 +1,5 @@
 use super::super::cluster_identity::Comparison;
-use super::super::peer_context::{Pace, PeerContext};
+use super::super::peer_context::PeerContext;
 use super::super::testbed;
 use super::*;
 
@@ -188,8 +188,7 @@ async fn a_node_with_tokens_but_no_secret_refuses_peers_on_its_own_host() {
         let address = Address::new("127.0.0.1:2").unwrap();
         let settings = testbed::settings("b", &address, secret, [7; 32]);
         let settings = super::super::PeersSettings { insecure_peers, has_tokens: true, ..settings };
-        let (inbound, _) = tokio::sync::mpsc::channel(1);
-        let context = PeerContext::new(settings, Pace::default(), inbound, |_, _| {});
+        let (context, _) = PeerContext::new(settings, Default::default());
         context.me.check_whereabouts(local(5).map(|remote| remote.ip())).err().map(|refused| refused.code())
     };
 

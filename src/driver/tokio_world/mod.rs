@@ -3,18 +3,14 @@
 //! Sockets belong to the I/O runtime, and the loop has its own thread. A slow disk therefore never blocks a
 //! connection. Peers connect to the same port as clients: see [`peers::Peers::accept`].
 
-mod counters;
 pub mod cluster_identity;
 pub(crate) mod conversion;
 pub mod authentication;
-mod queue;
-mod registry;
+mod dialect;
 pub(crate) mod certificate_defects;
 mod seals;
 pub mod tls;
 mod peer_context;
-mod frames;
-mod connection;
 mod dial;
 mod network;
 pub mod peers;
@@ -27,7 +23,7 @@ pub(crate) use super::process::{TokioTasks, resident_bytes};
 pub use super::storage_metrics::StorageMetrics;
 pub use authentication::{ClusterKeys, RefusedPeer};
 pub use cluster_identity::{ClusterCredentials, ClusterIdentity};
-pub use frames::frame_codec;
+pub use dialect::frame_codec;
 pub use network::TcpNetwork;
 pub use peers::{Peers, PeersSettings};
 pub use reknit_actor::parts::SystemClock;

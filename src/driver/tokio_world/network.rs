@@ -3,15 +3,12 @@
 //! Sending a frame opens a connection if there is none.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use tokio::sync::mpsc;
+use reknit_actor::parts::transport::{Inbox, send};
 
-use super::counters::PeerCounter;
-use super::peer_context::{Inbound, PeerContext};
-use super::registry::QueueResult;
+use super::peer_context::PeerContext;
 use crate::driver::Network;
 use crate::model::{Address, NodeId};
 
@@ -19,11 +16,11 @@ use crate::model::{Address, NodeId};
 #[derive(Debug)]
 pub struct TcpNetwork {
     shared: Arc<PeerContext>,
-    inbound: mpsc::Receiver<Inbound>,
+    inbound: Inbox,
 }
 
 impl TcpNetwork {
-    pub(super) fn new(shared: Arc<PeerContext>, inbound: mpsc::Receiver<Inbound>) -> TcpNetwork {
+    pub(super) fn new(shared: Arc<PeerContext>, inbound: Inbox) -> TcpNetwork {
         TcpNetwork { shared, inbound }
     }
 
@@ -33,30 +30,19 @@ impl TcpNetwork {
     }
 }
 
-fn unpack(Inbound { from, frame, room }: Inbound) -> (NodeId, Bytes) {
-    drop(room);
-    (from, frame)
-}
-
 #[async_trait]
 impl Network for TcpNetwork {
     fn send(&mut self, to: &Address, frame: Bytes) {
-        let shared = &self.shared;
-        let sent = shared.registry().send(&shared.me.address, to, frame, Instant::now());
-        match sent {
-            QueueResult::Wake(connection) => connection.notify_one(),
-            QueueResult::Dial(address) => (shared.connect)(shared, address),
-            QueueResult::Waits | QueueResult::Own => {}
-            QueueResult::Full => shared.report_full_queue(to),
-            QueueResult::Unreachable => shared.counters.one(PeerCounter::DroppedUnreachable),
+        if !send(&self.shared, to, frame) {
+            self.shared.report_full_queue(to);
         }
     }
 
     async fn recv(&mut self) -> Option<(NodeId, Bytes)> {
-        self.inbound.recv().await.map(unpack)
+        self.inbound.recv().await
     }
 
     fn try_recv(&mut self) -> Option<(NodeId, Bytes)> {
-        self.inbound.try_recv().ok().map(unpack)
+        self.inbound.try_recv()
     }
 }

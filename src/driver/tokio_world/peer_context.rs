@@ -1,66 +1,26 @@
 //! The state that all connections share: identity, counters, certificates and the [`Registry`].
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
-use rand::{Rng, RngExt, SeedableRng};
+use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
-use tokio::runtime::Handle;
-use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
+use reknit_actor::parts::transport::{Inbox, Pace, PeerCounter, ROUTES_MAX, Registry, Transport};
+use tokio::sync::Notify;
 
 use super::SystemClock;
 use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
-use super::counters::{Counters, PeerCounter};
-use super::registry::Registry;
+use super::dialect::StoreDialect;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
+use crate::model::release::Release;
 use crate::model::{Address, NodeId};
 use crate::node::{Event, Level};
 
-/// Maximum number of frames from all peers that wait for the loop. Beyond it, connections are not read.
-pub const INBOUND_FRAMES_MAX: usize = 4096;
-
 /// Minimum time between two reports of the same kind of refusal.
 const REPORT_INTERVAL: Duration = Duration::from_secs(600);
-
-/// A received frame.
-#[derive(Debug)]
-pub struct Inbound {
-    /// The peer at the other end of the connection.
-    pub from: NodeId,
-    /// The frame.
-    pub frame: Bytes,
-    /// Reserves the frame's bytes in [`INBOUND_BYTES_MAX`](super::connection::INBOUND_BYTES_MAX) until the
-    /// loop takes it.
-    pub room: OwnedSemaphorePermit,
-}
-
-/// Intervals and timeouts of connections. Only tests change them.
-#[derive(Clone, Copy, Debug)]
-pub struct Pace {
-    /// Time between two keepalives on an idle connection.
-    pub keepalive_interval: Duration,
-    /// A connection that receives nothing for this long is closed.
-    pub silence_max: Duration,
-    /// A connection that cannot write for this long is closed.
-    pub write_timeout: Duration,
-    /// Maximum time that one direction of a connection stays open after the other has ended.
-    pub finish_timeout: Duration,
-}
-
-impl Default for Pace {
-    fn default() -> Pace {
-        Pace {
-            keepalive_interval: Duration::from_secs(5),
-            silence_max: Duration::from_secs(20),
-            write_timeout: Duration::from_secs(15),
-            finish_timeout: Duration::from_secs(5),
-        }
-    }
-}
 
 /// Settings of the connections.
 #[derive(Clone, Debug)]
@@ -91,20 +51,12 @@ pub struct PeersSettings {
 pub struct PeerContext {
     /// The identity of this node.
     pub me: Me,
-    /// Delivers frames to the loop.
-    pub inbound: mpsc::Sender<Inbound>,
-    /// Counters for `/metrics`.
-    pub counters: Counters,
-    /// Intervals and timeouts.
-    pub pace: Pace,
+    /// The queues and connections.
+    pub transport: Transport<StoreDialect>,
     /// The certificates for connections between nodes.
     pub tls: Option<Tls>,
-    /// Runs the tasks of the connections.
-    pub runtime: Handle,
-    /// Starts a task that connects to an address. A function pointer avoids an import cycle.
-    pub connect: fn(&Arc<PeerContext>, Address),
-    registry: Mutex<Registry>,
-    rng: Mutex<ChaCha20Rng>,
+    /// The release that each peer named last. Beyond [`ROUTES_MAX`], only connected peers stay.
+    releases: Mutex<BTreeMap<NodeId, Release>>,
     clock: SystemClock,
     notifier: DurableNotifier,
     /// Notified when the key of the cluster has changed.
@@ -123,12 +75,7 @@ impl std::fmt::Debug for PeerContext {
 
 impl PeerContext {
     /// Creates the state of a node without connections. Must be called on the I/O runtime.
-    pub fn new(
-        settings: PeersSettings,
-        pace: Pace,
-        inbound: mpsc::Sender<Inbound>,
-        connect: fn(&Arc<PeerContext>, Address),
-    ) -> PeerContext {
+    pub fn new(settings: PeersSettings, pace: Pace) -> (PeerContext, Inbox) {
         let mut rng = ChaCha20Rng::from_seed(settings.rng);
         let has_protection = !settings.secrets.is_empty() || settings.tls.is_some();
         let mut challenges = [0; 32];
@@ -144,32 +91,36 @@ impl PeerContext {
             needs_secret: settings.has_tokens && !has_protection && !settings.insecure_peers,
             compresses: settings.compression,
         };
-        PeerContext {
+        let (transport, inbox) = Transport::new(me.id.clone(), me.address.clone(), pace);
+        let context = PeerContext {
             me,
-            inbound,
-            counters: Counters::default(),
-            pace,
+            transport,
             tls: settings.tls,
-            runtime: Handle::current(),
-            connect,
-            registry: Mutex::default(),
-            rng: Mutex::new(rng),
+            releases: Mutex::default(),
             clock: SystemClock::start(),
             notifier: settings.notifier,
             new_key: Notify::new(),
             wish: Mutex::default(),
             reported: Mutex::default(),
-        }
+        };
+        (context, inbox)
     }
 
     /// Locks the shared state. The lock is never held while waiting.
-    pub fn registry(&self) -> MutexGuard<'_, Registry> {
-        self.registry.lock().expect("no holder panics")
+    pub fn registry(&self) -> MutexGuard<'_, Registry<StoreDialect>> {
+        self.transport.registry()
     }
 
-    /// A random number from 0 to 1.
-    pub fn draw_jitter(&self) -> f64 {
-        self.rng.lock().expect("no holder panics").random()
+    pub(super) fn note_release(&self, peer: &NodeId, release: Release) {
+        let mut releases = self.releases.lock().expect("no holder panics");
+        if releases.len() >= ROUTES_MAX {
+            releases.retain(|id, _| self.registry().is_connected(id));
+        }
+        releases.insert(peer.clone(), release);
+    }
+
+    pub(super) fn release(&self, peer: &NodeId) -> Option<Release> {
+        self.releases.lock().expect("no holder panics").get(peer).cloned()
     }
 
     /// The time since the start of the process, in seconds.
@@ -200,7 +151,7 @@ impl PeerContext {
     }
 
     pub(super) fn report_full_queue(&self, to: &Address) {
-        if self.counters.first(PeerCounter::DroppedFull) {
+        if self.transport.counters.first(PeerCounter::DroppedFull) {
             tracing::warn!(node = %self.me.id, address = %to, event = "peer-queue-full",
                 "dropped frames because the peer reads too slowly");
         }
@@ -269,39 +220,8 @@ impl PeerContext {
             self.registry().disconnect_all();
         }
     }
-
-    /// Handles the end of a connection. Reconnects if frames are still waiting.
-    pub fn ended(self: &Arc<PeerContext>, id: &NodeId, serial: u64) {
-        let jitter = self.draw_jitter();
-        let waiting = self.registry().ended(id, serial, jitter, Instant::now());
-        if let Some(address) = waiting {
-            (self.connect)(self, address);
-        }
-    }
 }
 
 fn draw_u128(rng: &mut ChaCha20Rng) -> u128 {
     u128::from(rng.next_u64()) << 64 | u128::from(rng.next_u64())
-}
-
-/// The reservation of one connection. Dropping it releases the reservation.
-pub struct ConnectionPermit(Arc<PeerContext>, Option<NodeId>);
-
-impl ConnectionPermit {
-    /// Reserves a connection that this node opens, if the maximum is not reached.
-    pub fn enter(shared: &Arc<PeerContext>) -> Option<ConnectionPermit> {
-        shared.registry().enter(None).then(|| ConnectionPermit(shared.clone(), None))
-    }
-
-    /// Reserves a connection that `peer` has opened, if neither the total maximum nor the maximum per peer is
-    /// reached.
-    pub fn accept(shared: &Arc<PeerContext>, peer: &NodeId) -> Option<ConnectionPermit> {
-        shared.registry().enter(Some(peer)).then(|| ConnectionPermit(shared.clone(), Some(peer.clone())))
-    }
-}
-
-impl Drop for ConnectionPermit {
-    fn drop(&mut self) {
-        self.0.registry().leave(self.1.as_ref());
-    }
 }

@@ -9,18 +9,14 @@ use std::time::{Duration, Instant};
 
 use hyper::upgrade::OnUpgrade;
 use hyper::{Request, Response, StatusCode};
-use hyper_util::rt::TokioIo;
-use tokio::sync::mpsc;
+use reknit_actor::parts::transport::{ConnectionPermit, Pace, PeerCounter, carry};
 use tokio::time::timeout;
 
 use super::authentication::{FrameKeys, Hello, RefusalReason, RefusedPeer};
 use super::cluster_identity::ClusterCredentials;
-use super::connection;
-use super::counters::PeerCounter;
-use super::dial::dial;
-use super::frames::frames;
+use super::dial::connection;
 use super::network::TcpNetwork;
-use super::peer_context::{ConnectionPermit, INBOUND_FRAMES_MAX, Pace, PeerContext};
+use super::peer_context::PeerContext;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
 use crate::model::{Address, NodeId};
@@ -46,9 +42,9 @@ impl Peers {
     }
 
     fn start_at(settings: PeersSettings, pace: Pace) -> (Peers, TcpNetwork) {
-        let (sender, inbound) = mpsc::channel(INBOUND_FRAMES_MAX);
-        let shared = Arc::new(PeerContext::new(settings, pace, sender, start_dial));
-        shared.runtime.spawn(settle_identity(Arc::downgrade(&shared)));
+        let (shared, inbound) = PeerContext::new(settings, pace);
+        let shared = Arc::new(shared);
+        shared.transport.runtime.spawn(settle_identity(Arc::downgrade(&shared)));
         (Peers { shared: shared.clone() }, TcpNetwork::new(shared, inbound))
     }
 
@@ -66,7 +62,7 @@ impl Peers {
     ) -> Result<Response<()>, RefusedPeer> {
         let result = self.try_accept(request, remote);
         if let Err(refused) = &result {
-            self.shared.counters.one(refused.why.count());
+            self.shared.transport.counters.one(refused.why.count());
             if refused.why.is_notable() {
                 let remote = remote.map_or("an unknown address".to_owned(), |remote| remote.to_string());
                 self.shared.report_refusal("accept", &remote, refused.code(), &refused.reason);
@@ -94,17 +90,17 @@ impl Peers {
                 format!("another node already has the address {}; set advertise_address", peer.address);
             return Err(RefusalReason::AddressTaken.refuse(reason));
         }
-        let Some(room) = ConnectionPermit::accept(shared, &peer.id) else {
+        let Some(room) = ConnectionPermit::reserve(shared, Some(&peer.id)) else {
             return Err(RefusalReason::Busy.refuse("too many connections; try again later"));
         };
         shared.compared(accepted.comparison, &peer);
-        shared.registry().note_release(&peer.id, accepted.release.clone());
+        shared.note_release(&peer.id, accepted.release.clone());
         let (headers, keys) = accepted.answer(&shared.me.hello());
         let mut response = Response::new(());
         *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
         *response.headers_mut() = headers;
         let upgrade = hyper::upgrade::on(request);
-        shared.runtime.spawn(take_over(shared.clone(), upgrade, keys, peer, room));
+        shared.transport.runtime.spawn(take_over(shared.clone(), upgrade, keys, peer, room));
         Ok(response)
     }
 
@@ -134,7 +130,7 @@ impl Peers {
 
     /// All counters since the start, and the number of open connections.
     pub fn counters(&self) -> Vec<(&'static str, u64)> {
-        let mut all = self.shared.counters.all();
+        let mut all = self.shared.transport.counters.all();
         let registry = self.shared.registry();
         all.push(("peer_connections_open", registry.open() as u64));
         all.push(("peers_connected", registry.connected().len() as u64));
@@ -148,7 +144,7 @@ impl Peers {
 
     /// The release of a peer at its last connection with this process.
     pub(crate) fn release(&self, peer: &NodeId) -> Option<Release> {
-        self.shared.registry().release(peer)
+        self.shared.release(peer)
     }
 
     /// Addresses that this node tries to reach without success, each with the reason.
@@ -169,20 +165,8 @@ impl Peers {
     /// Refuses new connections and closes the existing ones after their queues are sent. Waits at most
     /// `patience`.
     pub async fn stop(&self, patience: Duration) {
-        self.shared.registry().stop();
-        let over = async {
-            while self.shared.registry().open() > 0 {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
-        // The remaining connections end with the process.
-        let _ = timeout(patience, over).await;
+        self.shared.transport.stop(patience).await;
     }
-}
-
-/// Starts a task that connects to an address.
-fn start_dial(shared: &Arc<PeerContext>, to: Address) {
-    shared.runtime.spawn(dial(shared.clone(), to));
 }
 
 /// Transfers frames after the server has sent its 101 response.
@@ -191,14 +175,12 @@ async fn take_over(
     upgrade: OnUpgrade,
     keys: FrameKeys,
     peer: Hello,
-    room: ConnectionPermit,
+    room: ConnectionPermit<PeerContext>,
 ) {
     match timeout(UPGRADE_TIMEOUT, upgrade).await {
-        Ok(Ok(upgraded)) => {
-            connection::serve(shared, frames(TokioIo::new(upgraded), keys), peer, false, room).await;
-        }
-        Ok(Err(_)) => shared.counters.one(PeerCounter::Malformed),
-        Err(_) => shared.counters.one(PeerCounter::TimedOut),
+        Ok(Ok(upgraded)) => carry(room, connection(shared, upgraded, keys, peer)).await,
+        Ok(Err(_)) => shared.transport.counters.one(PeerCounter::Malformed),
+        Err(_) => shared.transport.counters.one(PeerCounter::TimedOut),
     }
 }
 

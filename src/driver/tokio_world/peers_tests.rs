@@ -4,13 +4,14 @@ use std::net::Ipv4Addr;
 
 use bytes::Bytes;
 use hyper::header::{HeaderMap, HeaderName};
+use reknit_actor::parts::transport::frames;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
 use super::super::authentication::{self, Challenger, ClusterKeys, Me};
 use super::super::cluster_identity::ClusterIdentity;
-use super::super::{queue, testbed};
+use super::super::{dialect, testbed};
 use super::*;
 use crate::driver::Network;
 use crate::model::{Dot, Entry, Key as EntryKey, Origin, Stamp, Version, WallTime};
@@ -377,7 +378,7 @@ async fn an_invalid_frame_closes_only_its_own_connection() {
 async fn a_peer_that_does_not_encrypt_is_disconnected() {
     let mut b = Host::start("b", "s").await;
     let (mut stream, _) = raw_handshake(&b, "s").await;
-    let (_, mut writer) = frames(&mut stream, None);
+    let (_, mut writer) = frames(&mut stream, None, codec::FRAME_BYTES_MAX);
     writer.write(&codec::encode(&say("x"), 1).unwrap()).await.unwrap();
 
     drop(writer);
@@ -416,7 +417,7 @@ async fn a_peer_that_reads_nothing_fills_a_bounded_queue_and_delays_no_other_pee
     let (mut a, mut slow, mut c) =
         (Host::start("a", "s").await, Host::start("b", "s").await, Host::start("c", "s").await);
     let frame_bytes = 60 << 10;
-    let many = 3 * queue::DATA_BYTES_MAX / frame_bytes;
+    let many = 3 * dialect::DATA_BYTES_MAX / frame_bytes;
     for _ in 0..many {
         a.send(&slow, &push(frame_bytes));
     }
@@ -454,7 +455,7 @@ async fn an_idle_connection_stays_open_and_a_silent_one_is_closed() {
     a.send(&b, &say(1));
     assert_eq!(b.recv_text().await, "1");
     let (silent, keys) = raw_handshake(&b, "s").await;
-    let (mut reader, mut writer) = frames(silent, keys);
+    let (mut reader, mut writer) = frames(silent, keys, codec::FRAME_BYTES_MAX);
     writer.write(&[Bytes::new()]).await.unwrap();
     writer.write(&codec::encode(&say("and no more"), 1).unwrap()).await.unwrap();
     assert_eq!(b.recv_text().await, "and no more");

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use reknit_actor::parts::transport::PeerCounter;
 use tokio::sync::{mpsc, oneshot};
 
 use super::SystemClock;
-use super::counters::PeerCounter;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
 use crate::driver::ballast::{self, Ballast};
@@ -227,7 +227,7 @@ impl TurnObserver for TurnReporter {
     }
 
     fn invalid_frame(&mut self, _from: &NodeId, _error: &WireError) {
-        self.peers.counters.one(PeerCounter::Malformed);
+        self.peers.transport.counters.one(PeerCounter::Malformed);
     }
 }
 

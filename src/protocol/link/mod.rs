@@ -3,7 +3,6 @@
 //! Two nodes share one `pipe`: two `lane`s of bytes in each direction, which outlast connections and changes of the path. `pace`
 //! measures the path, `routes` finds it, and the [`Switch`] moves the `packet`s. The protocols above only read the `view`.
 
-pub mod dialling;
 mod packet;
 mod lane;
 mod pace;
@@ -15,7 +14,8 @@ mod switch;
 
 pub use packet::{LinkFrame, can_be_dialled, named_address};
 #[cfg(feature = "server")]
-pub(crate) use packet::{close_frame, no_address, with_name};
+pub(crate) use packet::{close_frame, no_address};
+pub use reknit_actor::parts::dialling;
 pub use switch::{Notary, Switch};
 pub use view::{LinkView, Linking};
 

@@ -3,6 +3,8 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+pub use reknit_actor::parts::dialling::{can_be_dialled, named_address, with_name};
+
 use crate::model::{Address, NodeId};
 use crate::protocol::wire::codec;
 
@@ -83,24 +85,8 @@ pub(super) struct LanePart {
     pub waiting: u64,
 }
 
-/// `ID@HOST:PORT`: this node, even if others have the same address.
-pub(crate) fn with_name(id: &NodeId, address: &Address) -> Address {
-    Address::new(&[id.as_str(), address.as_str()].join("@")).unwrap_or_else(|_| address.clone())
-}
-
-/// The two parts of `ID@HOST:PORT`.
-pub fn named_address(address: &Address) -> Option<(NodeId, Address)> {
-    let (id, address) = address.as_str().split_once('@')?;
-    Some((NodeId::new(id).ok()?, Address::new(address).ok()?))
-}
-
 /// The address of a node that can only dial out. No name server knows this domain (RFC 6761).
 #[cfg(feature = "server")]
 pub(crate) fn no_address(id: &NodeId, port: u16) -> Address {
     Address::new(&format!("{id}.invalid:{port}")).expect("an id is a host, and the port is checked")
-}
-
-/// Whether an address may lead anywhere.
-pub fn can_be_dialled(address: &Address) -> bool {
-    !address.as_str().contains(".invalid:")
 }

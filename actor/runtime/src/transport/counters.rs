@@ -85,7 +85,12 @@ impl Counters {
 
     /// Adds one. Returns whether the counter was zero. Callers log only the first event.
     pub fn first(&self, what: PeerCounter) -> bool {
-        self.0[what as usize].fetch_add(1, Ordering::Relaxed) == 0
+        self.next(what) == 1
+    }
+
+    /// Adds one, and returns the new count.
+    pub(crate) fn next(&self, what: PeerCounter) -> u64 {
+        self.0[what as usize].fetch_add(1, Ordering::Relaxed) + 1
     }
 
     /// Adds `more`.

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::{Address, NodeId};
+
 /// Maximum time for the name lookup and TCP's own handshake.
 pub const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// The first wait after a failed attempt.
@@ -25,4 +27,23 @@ pub fn next_backoff(backoff: Duration) -> Duration {
 /// node with the lower id has dialled. The two ends may see them in different orders, and must keep the same one.
 pub fn older_stays(age: Duration, by_lower: [bool; 2]) -> bool {
     age < DUPLICATE_WINDOW && by_lower == [true, false]
+}
+
+/// `ID@HOST:PORT`: this node, even if others have the same address.
+#[inline]
+pub fn with_name(id: &NodeId, address: &Address) -> Address {
+    Address::new(&[id.as_str(), address.as_str()].join("@")).unwrap_or_else(|_| address.clone())
+}
+
+/// The two parts of `ID@HOST:PORT`.
+#[inline]
+pub fn named_address(address: &Address) -> Option<(NodeId, Address)> {
+    let (id, address) = address.as_str().split_once('@')?;
+    Some((NodeId::new(id).ok()?, Address::new(address).ok()?))
+}
+
+/// Whether an address may lead anywhere.
+#[inline]
+pub fn can_be_dialled(address: &Address) -> bool {
+    !address.as_str().contains(".invalid:")
 }

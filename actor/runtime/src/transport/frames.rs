@@ -3,16 +3,14 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use hyper::upgrade::Upgraded;
-use hyper_util::rt::TokioIo;
 use snow::StatelessTransportState;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio_util::codec::{Decoder, LengthDelimitedCodec};
 
-use super::authentication::FrameKeys;
-use crate::protocol::wire::codec;
+use super::secret::FrameKeys;
 
 /// Maximum size of an encrypted record in bytes, given by the Noise protocol.
 const RECORD_BYTES_MAX: usize = 65_535;
@@ -25,8 +23,8 @@ const PREFIX_BYTES: usize = 2;
 const READ_BYTES: usize = 8 << 10;
 
 /// Splits a byte stream into frames. A frame that is too long causes an error before any memory is allocated.
-pub fn frame_codec() -> LengthDelimitedCodec {
-    LengthDelimitedCodec::builder().max_frame_length(codec::FRAME_BYTES_MAX).new_codec()
+pub fn frame_codec(bytes_max: usize) -> LengthDelimitedCodec {
+    LengthDelimitedCodec::builder().max_frame_length(bytes_max).new_codec()
 }
 
 /// The keys of one direction, and the number of the next record. A number is never used twice.
@@ -36,7 +34,7 @@ struct RecordKeys {
 }
 
 /// Reads frames.
-pub struct FrameReader<R = ReadHalf<TokioIo<Upgraded>>> {
+pub struct FrameReader<R> {
     io: R,
     keys: Option<RecordKeys>,
     records: BytesMut,
@@ -45,18 +43,18 @@ pub struct FrameReader<R = ReadHalf<TokioIo<Upgraded>>> {
 }
 
 /// Writes frames.
-pub struct FrameWriter<W = WriteHalf<TokioIo<Upgraded>>> {
+pub struct FrameWriter<W> {
     io: W,
     keys: Option<RecordKeys>,
     frames: BytesMut,
     records: Vec<u8>,
 }
 
-/// Reads and writes frames on a connection.
-pub fn frames<T: AsyncRead + AsyncWrite>(
-    io: T,
-    keys: FrameKeys,
-) -> (FrameReader<ReadHalf<T>>, FrameWriter<WriteHalf<T>>) {
+/// The two halves of a connection.
+pub type Frames<T> = (FrameReader<ReadHalf<T>>, FrameWriter<WriteHalf<T>>);
+
+/// Reads and writes frames of up to `bytes_max` on a connection.
+pub fn frames<T: AsyncRead + AsyncWrite>(io: T, keys: FrameKeys, bytes_max: usize) -> Frames<T> {
     let (reader, writer) = tokio::io::split(io);
     let keys = || keys.clone().map(|keys| RecordKeys { keys, next: 0 });
     let reader = FrameReader {
@@ -64,12 +62,24 @@ pub fn frames<T: AsyncRead + AsyncWrite>(
         keys: keys(),
         records: BytesMut::new(),
         frames: BytesMut::new(),
-        codec: frame_codec(),
+        codec: frame_codec(bytes_max),
     };
     (reader, FrameWriter { io: writer, keys: keys(), frames: BytesMut::new(), records: Vec::new() })
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
+    /// Like [`FrameReader::next`], but returns `None` once no byte has arrived for a whole `silence`. A long frame on a slow
+    /// link may take longer.
+    pub(crate) async fn next_within(&mut self, silence: Duration) -> Option<io::Result<Option<Bytes>>> {
+        loop {
+            let buffered = (self.records.len(), self.frames.len());
+            let next = tokio::time::timeout(silence, self.next()).await.ok();
+            if next.is_some() || buffered == (self.records.len(), self.frames.len()) {
+                return next;
+            }
+        }
+    }
+
     /// The next frame, or `None` at the end of the connection.
     ///
     /// # Errors

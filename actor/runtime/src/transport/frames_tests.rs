@@ -1,7 +1,8 @@
 use tokio::io::DuplexStream;
 
-use super::super::authentication::FrameKeys;
 use super::*;
+
+const BYTES_MAX: usize = 128 << 10;
 
 /// The keys of both sides after a handshake.
 fn keys() -> (FrameKeys, FrameKeys) {
@@ -18,7 +19,7 @@ fn keys() -> (FrameKeys, FrameKeys) {
 }
 
 fn batch() -> Vec<Bytes> {
-    let sizes = [0, 1, 5, codec::FRAME_BYTES_MAX, 0, 100_000.min(codec::FRAME_BYTES_MAX), 9];
+    let sizes = [0, 1, 5, BYTES_MAX, 0, 100_000, 9];
     sizes.iter().map(|&size| (0..size).map(|byte| byte as u8).collect()).collect()
 }
 
@@ -34,8 +35,8 @@ async fn read_all(mut reader: FrameReader<ReadHalf<DuplexStream>>) -> io::Result
 async fn frames_arrive_unchanged_with_and_without_encryption() {
     for (mine, theirs) in [keys(), (None, None)] {
         let (near, far) = tokio::io::duplex(1000);
-        let (_, mut writer) = frames(near, mine);
-        let (reader, _) = frames(far, theirs);
+        let (_, mut writer) = frames(near, mine, BYTES_MAX);
+        let (reader, _) = frames(far, theirs, BYTES_MAX);
         let writing = async {
             for _ in 0..3 {
                 writer.write(&batch()).await.unwrap();
@@ -53,7 +54,7 @@ async fn frames_arrive_unchanged_with_and_without_encryption() {
 async fn a_record_that_was_changed_repeated_or_left_out_ends_the_connection() {
     let (mine, theirs) = keys();
     let (near, mut wire) = tokio::io::duplex(1 << 20);
-    let (_, mut writer) = frames(near, mine);
+    let (_, mut writer) = frames(near, mine, BYTES_MAX);
     let mut records = Vec::new();
     for text in ["pay alice 10", "pay bob 20"] {
         writer.write(&[Bytes::from(text)]).await.unwrap();
@@ -69,7 +70,7 @@ async fn a_record_that_was_changed_repeated_or_left_out_ends_the_connection() {
         let (mut near, far) = tokio::io::duplex(1 << 20);
         near.write_all(&forged).await.unwrap();
         drop(near);
-        let error = read_all(frames(far, theirs.clone()).0).await.unwrap_err();
+        let error = read_all(frames(far, theirs.clone(), BYTES_MAX).0).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::InvalidData);
     }
 }

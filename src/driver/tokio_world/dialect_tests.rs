@@ -2,6 +2,8 @@ use super::*;
 use crate::protocol::Message;
 use crate::protocol::wire::message::{Durable, PartitionMessage, Push, Refuse};
 
+type Queue = transport::Queue<StoreDialect>;
+
 fn control() -> Bytes {
     codec::encode(&Message::Durable(Durable { dots: Default::default() }), 1).unwrap().remove(0)
 }
@@ -40,7 +42,7 @@ fn queues_and_batches_have_a_maximum_size_in_bytes() {
     let taken = (0..1000).filter(|_| queue.push(large.clone())).count();
 
     assert_eq!(taken, CONTROL_BYTES_MAX / codec::FRAME_BYTES_MAX);
-    assert_eq!(queue.next_batch().len(), BATCH_BYTES_MAX / codec::FRAME_BYTES_MAX);
+    assert_eq!(queue.next_batch().len(), transport::BATCH_BYTES_MAX / codec::FRAME_BYTES_MAX);
 }
 
 #[test]

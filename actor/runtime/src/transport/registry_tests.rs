@@ -1,6 +1,19 @@
 use super::*;
-use crate::driver::tokio_world::ClusterCredentials;
-use crate::protocol::link::dialling::DUPLICATE_WINDOW;
+use crate::dialling::DUPLICATE_WINDOW;
+use crate::transport::LaneLimit;
+
+#[derive(Default)]
+struct Plain;
+
+impl Dialect for Plain {
+    const LANES: &[LaneLimit] = &[LaneLimit { frames: 10, bytes: 1000 }];
+
+    fn is_valid(_: &Bytes) -> bool {
+        true
+    }
+}
+
+type Registry = super::Registry<Plain>;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -8,9 +21,8 @@ fn address(port: u16) -> Address {
     Address::new(&format!("127.0.0.1:{port}")).unwrap()
 }
 
-fn hello(id: &str, port: u16, instance: u128) -> Hello {
-    let cluster = ClusterCredentials::new([1; 32], false);
-    Hello { id: NodeId::new(id).unwrap(), address: address(port), instance, cluster }
+fn hello(id: &str, port: u16, instance: u128) -> Peer {
+    Peer { id: NodeId::new(id).unwrap(), address: address(port), instance }
 }
 
 fn me() -> NodeId {

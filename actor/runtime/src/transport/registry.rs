@@ -10,13 +10,12 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use tokio::sync::Notify;
 
-use super::authentication::Hello;
+use super::dialect::Dialect;
 use super::queue::Queue;
-use crate::model::release::Release;
-use crate::model::{Address, NodeId};
-use crate::protocol::link::dialling::{BACKOFF_MAX, BACKOFF_MIN, next_backoff, older_stays};
-use crate::protocol::link::{LinkFrame, can_be_dialled, named_address, with_name};
-use crate::protocol::wire::codec;
+use crate::dialling::{
+    BACKOFF_MAX, BACKOFF_MIN, can_be_dialled, named_address, next_backoff, older_stays, with_name,
+};
+use crate::{Address, NodeId};
 
 /// Maximum number of connections, including those that are being established.
 pub const CONNECTIONS_MAX: usize = 256;
@@ -33,10 +32,21 @@ pub const SELF_MEMORY: Duration = Duration::from_secs(60);
 /// sends frames to it more often.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(90);
 
+/// The authenticated node at the other end of a connection.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// Its id.
+    pub id: NodeId,
+    /// The address to which frames for it are sent.
+    pub address: Address,
+    /// A random number of its process.
+    pub instance: u128,
+}
+
 /// The shared state of all connections of this process.
 #[derive(Debug, Default)]
-pub struct Registry {
-    routes: BTreeMap<Address, PeerRoute>,
+pub struct Registry<D> {
+    routes: BTreeMap<Address, PeerRoute<D>>,
     /// Addresses that led to a node with another advertised address.
     aliases: BTreeMap<Address, Address>,
     /// Addresses that led to this node itself, with the end of their validity.
@@ -48,15 +58,13 @@ pub struct Registry {
     open: usize,
     /// The number of connections that each peer has opened.
     accepted: BTreeMap<NodeId, usize>,
-    /// The release that each peer named last. Beyond [`ROUTES_MAX`], only connected peers stay.
-    releases: BTreeMap<NodeId, Release>,
     stopping: bool,
 }
 
 /// The queue for one address.
 #[derive(Debug)]
-struct PeerRoute {
-    queue: Queue,
+struct PeerRoute<D> {
+    queue: Queue<D>,
     /// The peer whose connection sends the queue.
     peer: Option<NodeId>,
     dialing: bool,
@@ -130,7 +138,7 @@ pub enum DialFailure {
     Own,
 }
 
-impl Registry {
+impl<D: Dialect> Registry<D> {
     /// Queues a frame for the node at `to`.
     pub fn send(&mut self, own: &Address, to: &Address, frame: Bytes, now: Instant) -> QueueResult {
         let (id, plain) = named_address(to).map_or((None, to.clone()), |(id, plain)| (Some(id), plain));
@@ -138,7 +146,7 @@ impl Registry {
             .as_ref()
             .and_then(|id| self.connections.get(id))
             .filter(|it| it.address == plain || it.address == *to);
-        if LinkFrame::of(&frame) == Some(LinkFrame::Close) {
+        if D::is_close(&frame) {
             connection.into_iter().for_each(|connection| connection.end.notify_one());
             return QueueResult::Waits;
         }
@@ -150,14 +158,13 @@ impl Registry {
             None => self.aliases.get(&plain).unwrap_or(&plain).clone(),
         };
         let is_other = id.is_some_and(|id| self.is_taken(&to, &id));
-        let is_private = codec::role(&frame) != codec::FrameRole::Membership;
-        if is_other && is_private || !can_be_dialled(&to) && self.peer_at(&to).is_none() {
+        if is_other && !D::is_public(&frame) || !can_be_dialled(&to) && self.peer_at(&to).is_none() {
             return QueueResult::Unreachable;
         }
         let stopping = self.stopping;
         let Some(route) = self.route(&to, now) else { return QueueResult::Full };
         route.used = now;
-        if route.peer.is_none() && !route.dialing && (now < route.retry_at || stopping) {
+        if route.peer.is_none() && !route.dialing && (route.drops_frames(now) || stopping) {
             return QueueResult::Unreachable;
         }
         if !route.queue.push(frame) {
@@ -171,7 +178,7 @@ impl Registry {
 
     /// Returns the queue for an address. Creates it if necessary. Returns `None` if all [`ROUTES_MAX`] queues are in
     /// use.
-    fn route(&mut self, to: &Address, now: Instant) -> Option<&mut PeerRoute> {
+    fn route(&mut self, to: &Address, now: Instant) -> Option<&mut PeerRoute<D>> {
         if !self.routes.contains_key(to) && self.routes.len() >= ROUTES_MAX {
             let idle = self.routes.iter().filter(|(_, route)| route.peer.is_none() && !route.dialing);
             let oldest = idle.min_by_key(|(_, route)| route.used).map(|(address, _)| address.clone())?;
@@ -198,17 +205,6 @@ impl Registry {
             peer.into_iter().for_each(|peer| *self.accepted.entry(peer.clone()).or_default() += 1);
         }
         has_room
-    }
-
-    pub(super) fn note_release(&mut self, peer: &NodeId, release: Release) {
-        if self.releases.len() >= ROUTES_MAX {
-            self.releases.retain(|id, _| self.connections.contains_key(id));
-        }
-        self.releases.insert(peer.clone(), release);
-    }
-
-    pub(super) fn release(&self, peer: &NodeId) -> Option<Release> {
-        self.releases.get(peer).cloned()
     }
 
     /// Releases the reservation of a connection.
@@ -242,6 +238,30 @@ impl Registry {
     pub fn is_taken(&self, address: &Address, id: &NodeId) -> bool {
         let peer = self.routes.get(address).and_then(|route| route.peer.as_ref());
         peer.is_some_and(|peer| peer != id)
+    }
+
+    /// The time that is left of the backoff for an address.
+    pub(super) fn backoff_left(&self, to: &Address, now: Instant) -> Duration {
+        self.routes.get(to).map_or(Duration::ZERO, |route| route.retry_at.saturating_duration_since(now))
+    }
+
+    /// Cancels an attempt to connect if the peer has connected meanwhile. Returns whether it has.
+    pub(super) fn cancel_dial(&mut self, to: &Address) -> bool {
+        let route = self.routes.get_mut(to).filter(|route| route.peer.is_some());
+        route.map(|route| route.dialing = false).is_some()
+    }
+
+    /// Ends the connection to an address at once, and drops the frames that wait for it.
+    pub(crate) fn forget(&mut self, address: &Address) {
+        let peer = self.routes.remove(address).and_then(|route| route.peer);
+        if let Some(connection) = peer.and_then(|peer| self.connections.remove(&peer)) {
+            connection.end.notify_one();
+        }
+    }
+
+    /// Whether frames wait for any peer.
+    pub(crate) fn has_frames(&self) -> bool {
+        self.routes.values().any(|route| !route.queue.is_empty())
     }
 
     /// An attempt to connect to `dialed` reached a node with the advertised address `says`.
@@ -323,7 +343,7 @@ impl Registry {
     }
 
     /// Whether the last attempt to connect to an address failed, or led to this node itself.
-    pub(super) fn leads_to_no_peer(&self, address: &Address) -> bool {
+    pub fn leads_to_no_peer(&self, address: &Address) -> bool {
         self.own.contains_key(address)
             || self.routes.get(address).is_some_and(|route| route.failure.is_some())
     }
@@ -339,7 +359,7 @@ impl Registry {
     /// It replaces the current connection. If both nodes connected at the same time, the connection from the node
     /// with the lower id is used. A replaced connection sends nothing more, but is read until the peer closes it, so
     /// that no frame is lost.
-    pub fn register(&mut self, me: &NodeId, peer: &Hello, dialed_by_me: bool, now: Instant) -> Registered {
+    pub fn register(&mut self, me: &NodeId, peer: &Peer, dialed_by_me: bool, now: Instant) -> Registered {
         self.serial += 1;
         let serial = self.serial;
         let [wake, end]: [Arc<Notify>; 2] = Default::default();
@@ -419,7 +439,7 @@ impl Registry {
         } else {
             (route.retry_at, route.backoff) = (now, BACKOFF_MIN);
         }
-        if now < route.retry_at
+        if route.drops_frames(now)
             || route.dialing
             || route.queue.is_empty()
             || stopping
@@ -438,7 +458,8 @@ impl Registry {
         self.connections.values().for_each(|connection| connection.wake.notify_one());
     }
 
-    pub(super) fn is_connected(&self, id: &NodeId) -> bool {
+    /// Whether a peer is connected.
+    pub fn is_connected(&self, id: &NodeId) -> bool {
         self.connections.contains_key(id)
     }
 
@@ -448,7 +469,11 @@ impl Registry {
     }
 }
 
-impl PeerRoute {
+impl<D: Dialect> PeerRoute<D> {
+    fn drops_frames(&self, now: Instant) -> bool {
+        now < self.retry_at && D::RETRY_WAIT_MAX.is_none()
+    }
+
     fn back_off(&mut self, jitter: f64, now: Instant) {
         self.retry_at = now + self.backoff.mul_f64(0.5 + jitter / 2.0);
         self.backoff = next_backoff(self.backoff);
