@@ -68,6 +68,8 @@ pub struct Config {
 
 /// An incomplete configuration. `None` stands for a default that depends on other keys.
 pub struct ConfigDraft {
+    /// Whether a port may be 0. Only a program that embeds the node can ask it for the chosen port.
+    pub takes_any_port: bool,
     pub node_id: Option<NodeId>,
     pub data_dir: Option<PathBuf>,
     pub advertise_address: Option<Address>,
@@ -184,6 +186,15 @@ impl Config {
     pub(super) fn source(&self, key: &str) -> String {
         self.sources.get(key).map_or("default".to_owned(), ValueSource::to_string)
     }
+
+    /// The configuration with the ports on which the node listens. They differ if the system was to choose them.
+    pub(crate) fn with_ports(&self, port: u16, redis_port: Option<u16>) -> Config {
+        let mut config = Config { port, redis_port, ..self.clone() };
+        if self.advertise_address == own_address(self) {
+            config.advertise_address = own_address(&config);
+        }
+        config
+    }
 }
 
 impl ConfigDraft {
@@ -238,7 +249,7 @@ impl ConfigDraft {
             fetch_delay_ms: 50,
             sources: BTreeMap::new(),
         };
-        ConfigDraft { node_id: None, data_dir: None, advertise_address: None, config }
+        ConfigDraft { takes_any_port: false, node_id: None, data_dir: None, advertise_address: None, config }
     }
 
     /// Completes the defaults that depend on other keys, and checks for contradictions.
@@ -275,10 +286,12 @@ fn host_name() -> Result<NodeId, ConfigError> {
 }
 
 fn own_address(config: &Config) -> Address {
+    // Port 0 is no address. `Config::with_ports` replaces this one.
+    let port = config.port.max(1);
     let reachable = match config.bind_address {
-        bind if !bind.is_unspecified() => config.listen(),
-        _ if !config.seed_nodes.is_empty() => return no_address(&config.node_id, config.port),
-        _ => SocketAddr::from((Ipv4Addr::LOCALHOST, config.port)),
+        bind if !bind.is_unspecified() => SocketAddr::new(bind, port),
+        _ if !config.seed_nodes.is_empty() => return no_address(&config.node_id, port),
+        _ => SocketAddr::from((Ipv4Addr::LOCALHOST, port)),
     };
     Address::new(&reachable.to_string()).expect("a socket address with a port is an address")
 }
@@ -302,7 +315,7 @@ fn check(config: &Config) -> Result<(), ConfigError> {
             config.source("bind_address")
         )));
     }
-    if config.redis_port == Some(config.port) {
+    if config.redis_port == Some(config.port) && config.port != 0 {
         let reason = format!("port and redis_port must differ, but both are {}", config.port);
         return Err(ConfigError::Contradiction(reason));
     }

@@ -71,7 +71,9 @@ pub const KEYS: &[ConfigKey] = &[
         about: "Port for clients and peers [default: 8080]",
         list: false,
         sets: &[],
-        set: |draft, given| given.one(values::port).map(|port| draft.config.port = port),
+        set: |draft, given| {
+            given.one(values::own_port(draft.takes_any_port)).map(|port| draft.config.port = port)
+        },
         show: |config| Some(config.port.to_string()),
     },
     ConfigKey {
@@ -79,7 +81,9 @@ pub const KEYS: &[ConfigKey] = &[
         about: "Port for clients that speak the Redis protocol, such as 6379; `docs/redis.md` lists the commands [default: none]",
         list: false,
         sets: &[],
-        set: |draft, given| given.one(values::port).map(|port| draft.config.redis_port = Some(port)),
+        set: |draft, given| {
+            given.one(values::own_port(draft.takes_any_port)).map(|port| draft.config.redis_port = Some(port))
+        },
         show: |config| config.redis_port.map(|port| port.to_string()),
     },
     ConfigKey {

@@ -52,14 +52,21 @@ impl Config {
     }
 
     /// A configuration from pairs of a key's name and its value, such as `("port", "8080")`. Values are written as after
-    /// a flag of `reknit serve`. It reads no file and no variable.
+    /// a flag of `reknit serve`. It reads no file and no variable. With 0 for `port` or `redis_port`, the system
+    /// chooses one, and [`Server::address`](crate::Server::address) tells it.
     ///
     /// # Errors
     /// A key is unknown, a value is invalid, or two settings contradict each other.
     pub fn from_settings<'a>(
         settings: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Config, ConfigError> {
-        Config::load(None, [], settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())))
+        let mut draft = ConfigDraft::new();
+        draft.takes_any_port = true;
+        apply(
+            &mut draft,
+            from_flags(settings.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())))?,
+        )?;
+        draft.finish()
     }
 
     /// Parses the text of a configuration file. Error messages use `path` as the name of the file.

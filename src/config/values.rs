@@ -77,6 +77,11 @@ pub(super) fn address(text: &str) -> Result<Address, String> {
     Ok(address)
 }
 
+/// The parser for a port on which the node listens.
+pub(super) fn own_port(may_be_zero: bool) -> fn(&str) -> Result<u16, String> {
+    if may_be_zero { |text| if text == "0" { Ok(0) } else { port(text) } } else { port }
+}
+
 pub(super) fn port(text: &str) -> Result<u16, String> {
     match text.parse() {
         Ok(port) if port > 0 => Ok(port),

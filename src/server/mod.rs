@@ -9,6 +9,7 @@ mod process;
 mod slow_start;
 
 use std::fmt;
+use std::net::SocketAddr;
 
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -27,6 +28,8 @@ use process::{NodeCredentials, NodeProcess};
 /// [`Server::shut_down`] waits for that.
 pub struct Server {
     store: Store,
+    address: SocketAddr,
+    redis_address: Option<SocketAddr>,
     credentials: NodeCredentials,
     /// Whether the node has seed nodes other than itself.
     has_seeds: bool,
@@ -51,10 +54,12 @@ impl Server {
     /// Like [`Server::start`], but does not wait for the seed nodes.
     pub(crate) async fn open(config: Config) -> Result<Server, ServerError> {
         let start = move || {
-            let process = NodeProcess::start(&config)?;
+            let (process, config) = NodeProcess::start(&config)?;
             let (stop, stopping) = (CancellationToken::new(), CancellationToken::new());
             Ok(Server {
                 store: process.store.clone(),
+                address: config.listen(),
+                redis_address: config.redis_listen(),
                 credentials: process.credentials.clone(),
                 has_seeds: process::has_seeds(&config),
                 stopping: stopping.clone(),
@@ -66,6 +71,16 @@ impl Server {
         tokio::task::spawn_blocking(start)
             .await
             .map_err(|error| ServerError::start("start the node", error))?
+    }
+
+    /// The address on which the node listens for HTTP clients and peers. In place of port 0, it has the chosen one.
+    pub fn address(&self) -> SocketAddr {
+        self.address
+    }
+
+    /// The address on which the node listens for Redis clients, if it has a `redis_port`.
+    pub fn redis_address(&self) -> Option<SocketAddr> {
+        self.redis_address
     }
 
     /// The keys and values. A clone can go to other tasks; its calls fail once the node has stopped.
@@ -122,3 +137,6 @@ impl fmt::Debug for Server {
         f.debug_struct("Server").field("is_stopping", &self.stopping.is_cancelled()).finish_non_exhaustive()
     }
 }
+
+#[cfg(test)]
+mod tests;

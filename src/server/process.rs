@@ -54,10 +54,26 @@ pub(super) struct NodeCredentials {
 }
 
 impl NodeProcess {
-    pub fn start(config: &Config) -> Result<NodeProcess, ServerError> {
+    /// Also returns the configuration with the ports that the system has chosen.
+    pub fn start(config: &Config) -> Result<(NodeProcess, Config), ServerError> {
         // Binds the ports before it opens the data. If the node is already running, the second start then fails before
         // it touches the data.
         let (listener, redis_listener) = listen(config)?;
+        let port = |listener: &TcpListener| {
+            listener
+                .local_addr()
+                .map(|address| address.port())
+                .map_err(|error| ServerError::start("find the own port", error))
+        };
+        let config = config.with_ports(port(&listener)?, redis_listener.as_ref().map(port).transpose()?);
+        Ok((NodeProcess::start_on(&config, listener, redis_listener)?, config))
+    }
+
+    fn start_on(
+        config: &Config,
+        listener: TcpListener,
+        redis_listener: Option<TcpListener>,
+    ) -> Result<NodeProcess, ServerError> {
         let tokens = match &config.tokens_file {
             Some(path) => Tokens::read(path).map_err(|error| ServerError::start("read the tokens", error))?,
             None => Tokens::default(),

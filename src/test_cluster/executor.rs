@@ -26,6 +26,8 @@ pub(super) struct Executor {
     state: Arc<Mutex<ExecutorState>>,
     /// A set, so that the order in which tasks are woken does not matter.
     ready: Arc<Mutex<BTreeSet<u64>>>,
+    /// The node whose wall clock this clone shows.
+    node: Option<usize>,
 }
 
 struct ExecutorState {
@@ -35,13 +37,31 @@ struct ExecutorState {
     tasks: BTreeMap<u64, (Option<usize>, BoxedTask)>,
     timers: BTreeMap<(Duration, u64), Waker>,
     last_number: u64,
+    /// The leads of wall clocks in milliseconds, by node.
+    skews: BTreeMap<usize, i64>,
 }
 
 impl Executor {
     pub fn new(seed: u64) -> Executor {
         let (rng, tasks, timers) = (ChaCha8Rng::seed_from_u64(seed), BTreeMap::new(), BTreeMap::new());
-        let state = ExecutorState { now: Duration::ZERO, rng, tasks, timers, last_number: MAIN };
-        Executor { state: Arc::new(Mutex::new(state)), ready: Arc::default() }
+        let state = ExecutorState {
+            now: Duration::ZERO,
+            rng,
+            tasks,
+            timers,
+            last_number: MAIN,
+            skews: BTreeMap::new(),
+        };
+        Executor { state: Arc::new(Mutex::new(state)), ready: Arc::default(), node: None }
+    }
+
+    /// A clone that shows the wall clock of a node.
+    pub fn of_node(&self, node: usize) -> Executor {
+        Executor { node: Some(node), ..self.clone() }
+    }
+
+    pub fn skew(&self, node: usize, millis: i64) {
+        self.state().skews.insert(node, millis);
     }
 
     pub fn random(&self) -> u64 {
@@ -136,8 +156,9 @@ impl Wake for TaskWaker {
 #[async_trait]
 impl Clock for Executor {
     fn now(&self) -> Now {
-        let now = self.state().now;
-        Now { mono: Instant(now), wall: START.after(now) }
+        let state = self.state();
+        let skew = self.node.and_then(|node| state.skews.get(&node).copied()).unwrap_or(0);
+        Now { mono: Instant(state.now), wall: WallTime(START.after(state.now).0.saturating_add_signed(skew)) }
     }
 
     async fn sleep_until(&self, deadline: Option<Instant>) {

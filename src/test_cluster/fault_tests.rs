@@ -23,6 +23,34 @@ fn answers_are_true_under_faults_with_placement_rules() {
     play_seeds("=4x2");
 }
 
+#[test]
+fn loss_holds_a_write_back_until_frames_get_through() {
+    let cluster = TestCluster::new(1, 2, &Config::from_settings([]).unwrap());
+    cluster.set_loss(1.0);
+    cluster.run(cluster.store(0).put("k", "v")).unwrap();
+    cluster.advance(Duration::from_secs(2));
+    assert!(cluster.run(cluster.store(1).get("k")).unwrap().is_none());
+
+    cluster.set_loss(0.1);
+    cluster.advance(Duration::from_secs(120));
+    assert_eq!(cluster.run(cluster.store(1).get("k")).unwrap().unwrap().value, "v");
+}
+
+#[test]
+fn the_earlier_write_wins_if_the_clock_of_its_node_is_ahead() {
+    for (skew, winner) in [(0, "later"), (400, "earlier")] {
+        let cluster = TestCluster::new(1, 2, &Config::from_settings([]).unwrap());
+        cluster.partition([0]);
+        cluster.skew(0, skew);
+        cluster.run(cluster.store(0).put("k", "earlier")).unwrap();
+        cluster.advance(Duration::from_millis(100));
+        cluster.run(cluster.store(1).put("k", "later")).unwrap();
+        cluster.heal();
+        cluster.settle();
+        assert_eq!(cluster.run(cluster.store(1).get("k")).unwrap().unwrap().value, winner);
+    }
+}
+
 fn play_seeds(placement: &str) {
     let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..4".into());
     let (first, end) = seeds.split_once("..").unwrap();

@@ -179,6 +179,21 @@ impl TestCluster {
         self.partition([]);
     }
 
+    /// Lets the network lose this share of all frames from now on. 0 ends the loss; [`TestCluster::heal`] does not.
+    ///
+    /// # Panics
+    /// If the share is not between 0 and 1.
+    pub fn set_loss(&self, share: f64) {
+        assert!((0.0..=1.0).contains(&share), "the loss is {share}, but must be between 0 and 1");
+        self.links.set_loss(share);
+    }
+
+    /// Sets how many milliseconds a node's wall clock is ahead, or behind if negative. It outlasts restarts, and affects no timer.
+    pub fn skew(&self, node: usize, millis: i64) {
+        assert!(node < self.machines.len(), "node {node} does not exist");
+        self.executor.skew(node, millis);
+    }
+
     /// Ends a node's process at once. Its disk keeps what was durable.
     pub fn crash(&mut self, node: usize) {
         let machine = &mut self.machines[node];
@@ -190,7 +205,7 @@ impl TestCluster {
     /// Starts a new process on a node's disk. If the node is running, it crashes first.
     pub fn restart(&mut self, node: usize) {
         self.crash(node);
-        let started = self.machines[node].start(node, &self.executor, &self.links);
+        let started = self.machines[node].start(node, &self.executor.of_node(node), &self.links);
         started.expect("a disk in memory does not fail");
     }
 }

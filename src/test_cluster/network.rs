@@ -25,6 +25,8 @@ struct LinkTable {
     cut: BTreeSet<usize>,
     inboxes: BTreeMap<Address, FrameInbox>,
     last_frame: u64,
+    /// The share of frames that are lost.
+    loss: f64,
 }
 
 /// The frames on their way to a running node.
@@ -53,6 +55,10 @@ impl VirtualLinks {
         lock(&self.0).apart = nodes;
     }
 
+    pub fn set_loss(&self, share: f64) {
+        lock(&self.0).loss = share;
+    }
+
     #[cfg(test)]
     pub fn cut(&self, nodes: [usize; 2]) {
         lock(&self.0).cut = nodes.into();
@@ -78,7 +84,10 @@ impl Drop for VirtualSocket {
 impl Network for VirtualSocket {
     fn send(&mut self, to: &Address, frame: Bytes) {
         let arrival = self.executor.now().mono + Duration::from_micros(100 + self.executor.random() % 1900);
-        let LinkTable { apart, cut, inboxes, last_frame } = &mut *lock(&self.links.0);
+        let LinkTable { apart, cut, inboxes, last_frame, loss } = &mut *lock(&self.links.0);
+        if *loss > 0.0 && ((self.executor.random() % 1_000_000) as f64) < *loss * 1e6 {
+            return;
+        }
         let is_linked = |inbox: &&mut FrameInbox| {
             apart.contains(&inbox.node) == apart.contains(&self.node)
                 && !(cut.contains(&inbox.node) && cut.contains(&self.node))
