@@ -5,6 +5,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use reknit_actor_sim::parts::arguments::{arguments, seed, seeds};
+
 use crate::outcome::WorldKind;
 use crate::scenario::Scenario;
 use crate::scenario::figures::duration;
@@ -102,7 +104,8 @@ impl Run {
 /// Words with a value.
 const KEYS: [&str; 6] = ["seed", "seeds", "scenario", "world", "until", "mutant"];
 /// Words without a value.
-const FLAGS: [&str; 8] = ["json", "quiet", "verbose", "shrink", "no-shrink", "help", "schema", "faults"];
+const FLAGS: [&str; 9] =
+    ["json", "quiet", "verbose", "shrink", "no-shrink", "keep-going", "help", "schema", "faults"];
 
 /// Parses the arguments of the program.
 ///
@@ -126,22 +129,10 @@ pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, Str
     let mut run = Run::default();
     let mut given: Vec<String> = Vec::new();
     let mut help = None;
-    while let Some(word) = words.next() {
-        let dashed = word.starts_with("--");
-        let bare = word.strip_prefix("--").unwrap_or(&word);
-        let (key, value) = match bare.split_once('=') {
-            Some((key, value)) => (key.to_owned(), Some(value.to_owned())),
-            None if bare.parse::<u64>().is_ok() => ("seed".to_owned(), Some(bare.to_owned())),
-            None => (bare.to_owned(), None),
-        };
+    for (key, value) in arguments(words, &KEYS) {
         if given.contains(&key) {
             return Err(format!("'{key}' is given twice"));
         }
-        let value = match value {
-            // `--seed 7`
-            None if dashed && KEYS.contains(&key.as_str()) => words.next(),
-            value => value,
-        };
         match (key.as_str(), value) {
             ("help", None) => help = Some(SimCommand::Help),
             ("schema", None) => help = Some(SimCommand::Schema),
@@ -150,7 +141,7 @@ pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, Str
             ("scenario" | "scenarios", None) if help.is_some() => help = Some(SimCommand::HelpScenario),
             ("json", None) => run.json = true,
             ("quiet", None) => run.quiet = true,
-            ("verbose", None) => {}
+            ("verbose" | "keep-going", None) => {}
             ("shrink", None) => run.shrink = Some(true),
             ("no-shrink", None) => run.shrink = Some(false),
             (key, None) => return Err(unknown_word(key)),
@@ -183,7 +174,7 @@ fn set(run: &mut Run, key: &str, value: String) -> Result<(), String> {
                 run.seeds = Seeds::One(seed);
             }
         }
-        "seeds" => run.seeds = Seeds::Many(seeds(&value)?),
+        "seeds" => run.seeds = Seeds::Many(seeds(&value, SEEDS_MAX)?),
         "scenario" if value.is_empty() => return Err("'scenario=' needs a name or path".to_owned()),
         "scenario" => run.scenario = Some(value),
         "world" => run.world = Some(world(&value)?),
@@ -208,27 +199,6 @@ fn unknown_word(word: &str) -> String {
     }
     let known = KEYS.iter().chain(&FLAGS).copied();
     format!("unknown word '{word}', {}; see 'sim help'", instead(word, known))
-}
-
-fn seed(text: &str) -> Result<u64, String> {
-    let seed = text.parse().ok().filter(|seed| *seed < u64::MAX);
-    seed.ok_or_else(|| match text.contains("..") {
-        true => format!("'{text}' is not a seed, did you mean 'seeds={text}'?"),
-        false => format!("'{text}' is not a seed; expected a whole number such as 7"),
-    })
-}
-
-fn seeds(text: &str) -> Result<Range<u64>, String> {
-    let ends = text.split_once("..").and_then(|(low, high)| Some((low.parse().ok()?, high.parse().ok()?)));
-    let (low, high): (u64, u64) =
-        ends.ok_or_else(|| format!("'{text}' is not a range of seeds; expected a range such as 0..200"))?;
-    if low >= high {
-        return Err(format!("the range of seeds '{text}' is empty, because it does not include its end"));
-    }
-    if high - low > SEEDS_MAX {
-        return Err(format!("'{text}' has more than {SEEDS_MAX} seeds"));
-    }
-    Ok(low..high)
 }
 
 fn world(text: &str) -> Result<WorldKind, String> {
@@ -274,6 +244,7 @@ Simulates a cluster with faults and checks its promises. The same seed gives the
   just sim seed=7 scenario=rejoin_stale    a scenario from scenarios/, by name or path
   just sim seeds=0..1000                   a sweep: every seed from 0 to 999
   just sim seeds=0..50 scenario=smoke      a scenario with many seeds
+  just sim list [WORD …]                   the scenarios that have these words in their name or text
   just sim scenarios [FOLDER or FILE …]    all scenarios, or these, in both worlds; also takes seeds= and world=
   just sim searches [WORD]                 all crash points of the storage, and the tests of large clusters
   just sim seed=7 shrink                   a random run; if it fails, also a small scenario with the same failure
@@ -293,8 +264,9 @@ Words, in any order, also as --word value or --word=value:
   json               print JSON
   quiet              print only the verdict
   verbose            print all events of a single run, instead of at most 40 lines
-  shrink, no-shrink  whether to shrink the first failure, for a minute at most (default: only for seeds=). The small
+  shrink, no-shrink  whether to shrink the first failure, in up to 3,000 runs (default: only for seeds=). The small
                      scenario is written to shrunk.yaml in the folder of the run
+  keep-going         play all seeds, also after a failure; sweeps of the store always do
   help               this text; 'help scenario' shows the steps and checks of scenarios
   schema             the JSON Schema of scenarios, for editors
   faults             all faults of random runs, and how often they happen

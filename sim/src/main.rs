@@ -8,7 +8,7 @@ use std::io::{Write, stdout};
 use std::os::unix::process::CommandExt;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result, bail};
 use reknit::text::printable;
@@ -21,9 +21,9 @@ use reknit_sim::plan::{self, catalogue};
 use reknit_sim::report::brief::Brief;
 use reknit_sim::report::{self, EventPrinter};
 use reknit_sim::run::{self, RunOptions, RunVerdict, WorldKind};
-use reknit_sim::scenario::Scenario;
 use reknit_sim::scenario::parse::load;
 use reknit_sim::scenario::schema::schema;
+use reknit_sim::scenario::{Scenario, list};
 use reknit_sim::shrink;
 use reknit_sim::sweep::{self, SweepPlan};
 
@@ -38,6 +38,7 @@ fn main() -> ExitCode {
     let played = match std::env::args().nth(1).as_deref() {
         Some("members") => return measure_members(),
         Some("partitions") => return play_partitions(),
+        Some("list") => Ok(list::list(&Vec::from_iter(std::env::args().skip(2)))),
         Some("scenarios") => suite::play(std::env::args().skip(2)),
         Some("searches") => reknit_sim::searches::run(&Vec::from_iter(std::env::args().skip(2)).join(" ")),
         _ => return execute(std::env::args().skip(1)),
@@ -196,9 +197,21 @@ fn run_one(
 
 /// Shrinks a failed scenario and prints the result, to stderr if stdout has JSON.
 fn shrink_failure(options: &Run, scenario: &Scenario, seed: u64, signature: &str) -> Result<()> {
-    let shrunk = shrink::shrink(scenario, seed, options.world(), signature, shrink::TIME_MAX)?;
+    let stop = stop_on_signal()?;
+    let shrunk = shrink::shrink_until(scenario, seed, options.world(), signature, &stop)?;
     let text = match shrunk {
-        Some(shrunk) => shrunk.leave(&run::run_folder(&scenario.name, options.world(), seed))?,
+        Some((shrunk, end)) => {
+            let end = if stop.load(Ordering::Relaxed) {
+                "the search was interrupted".to_owned()
+            } else {
+                end.to_string()
+            };
+            shrunk.leave(&run::run_folder(&scenario.name, options.world(), seed))?.replacen(
+                '\n',
+                &format!("\n        {end}\n"),
+                1,
+            )
+        }
         None => format!("cannot shrink: the failure {signature} did not happen again"),
     };
     if options.json {

@@ -2,14 +2,15 @@
 //!
 //! The search starts from the explicit scenario of the run. First it removes the steps at the end of the timeline,
 //! then network and disk problems, whole kinds of faults and nodes. Then it sifts out faults and requests. A fault is
-//! removed together with its end. Finally it simplifies values and times.
+//! removed together with its end. It simplifies values and times. Finally it names the messages that the failure needs.
 //!
 //! A candidate must fail first for the same [`cause`]. Any other failure is a different bug.
 //!
-//! The result depends on the time limit, so the same seed may shrink to different scenarios.
+//! The search is bounded by runs, so the same seed shrinks to the same scenario.
 
 mod cause;
 mod pieces;
+mod lines;
 mod simpler;
 
 use std::path::Path;
@@ -17,6 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use reknit_actor_sim::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain};
 use reknit_actor_sim::parts::search::{self, Attempts, Shrinker};
 
 use crate::check::Violation;
@@ -32,10 +34,14 @@ pub use pieces::Size;
 
 /// The name of the shrunk scenario in the folder of the failed run.
 const FILE: &str = "shrunk.yaml";
-/// Maximum time for one search.
+/// The time for each search of the mutation test, which has many.
 pub const TIME_MAX: Duration = search::TIME_MAX;
-/// Maximum number of runs of one search.
-const RUNS_MAX: usize = 20_000;
+/// Maximum number of runs that remove and simplify steps. Naming messages gets half as many again.
+const RUNS_MAX: usize = 2_000;
+/// The same for a failure that only the full world has.
+const FULL_RUNS_MAX: usize = 200;
+/// The number of other seeds with which the result should fail.
+const PROBES: u64 = 30;
 /// Candidates with at most this many steps are played with several seeds. Their failures depend mostly on timing, and
 /// their runs are short.
 const FEW_STEPS: usize = 60;
@@ -63,7 +69,7 @@ pub struct Shrunk {
     pub wall: Duration,
 }
 
-/// Shrinks a run that failed with `signature`. Returns `None` if the failure does not repeat.
+/// Like [`shrink_until`], but also ends after `time_max`. The result may then differ from call to call.
 ///
 /// # Errors
 /// A run could not be played.
@@ -74,6 +80,25 @@ pub fn shrink(
     signature: &str,
     time_max: Duration,
 ) -> Result<Option<Shrunk>, RunError> {
+    let (stop, (done, is_done)) = (&Arc::new(AtomicBool::new(false)), mpsc::channel::<()>());
+    std::thread::scope(|scope| {
+        scope.spawn(move || stop.store(is_done.recv_timeout(time_max).is_err(), Ordering::Relaxed));
+        let _done = done;
+        Ok(shrink_until(scenario, seed, world, signature, stop)?.map(|(shrunk, _)| shrunk))
+    })
+}
+
+/// Shrinks a run that failed with `signature`, unless `stop` is set earlier. Returns `None` if the failure does not repeat.
+///
+/// # Errors
+/// A run could not be played.
+pub fn shrink_until(
+    scenario: &Scenario,
+    seed: u64,
+    world: WorldKind,
+    signature: &str,
+    stop: &Arc<AtomicBool>,
+) -> Result<Option<(Shrunk, SearchEnd)>, RunError> {
     let began = run::wall_clock();
     let mut start = scenario.clone();
     start.seed = Some(seed);
@@ -85,40 +110,31 @@ pub fn shrink(
         let Some((violation, cause)) = failure.filter(|(first, _)| first.signature() == signature) else {
             continue;
         };
-        let stop = Arc::new(AtomicBool::new(false));
+        let runs_max = if world == WorldKind::Fast { RUNS_MAX } else { FULL_RUNS_MAX };
         let mut hunt = Hunt {
             cause,
             world,
             best: start.clone(),
             violation,
-            attempts: Attempts::new(RUNS_MAX, began + time_max),
+            attempts: Attempts::of(runs_max),
             stop: stop.clone(),
             failure: None,
         };
-        // The spawned thread stops the current run when the time limit is reached.
-        let (done, is_done) = mpsc::channel::<()>();
-        std::thread::scope(|scope| {
-            let left = time_max.saturating_sub(began.elapsed());
-            scope.spawn(move || {
-                if is_done.recv_timeout(left) == Err(mpsc::RecvTimeoutError::Timeout) {
-                    stop.store(true, Ordering::Relaxed);
-                }
-            });
-            hunt.exhaust(&PASSES);
-            drop(done);
-        });
+        hunt.exhaust(&PASSES);
+        let end = explain(&mut hunt, runs_max / 2, PROBES);
         if let Some(error) = hunt.failure {
             return Err(error);
         }
         let after = Size::of(&hunt.best);
-        return Ok(Some(Shrunk {
+        let shrunk = Shrunk {
             scenario: titled(hunt.best, scenario, seed, &hunt.violation),
             world,
             violation: hunt.violation,
             sizes: (Size::of(scenario), after),
             runs: runs + hunt.attempts.runs() as u64,
             wall: began.elapsed(),
-        }));
+        };
+        return Ok(Some((shrunk, end)));
     }
     Ok(None)
 }
@@ -204,7 +220,7 @@ struct Hunt {
     /// The failure of `best`.
     violation: Violation,
     attempts: Attempts,
-    /// Set when the time is over. It stops the current run.
+    /// Ends the search, and stops the current run.
     stop: Arc<AtomicBool>,
     failure: Option<RunError>,
 }
@@ -237,7 +253,7 @@ impl Shrinker for Hunt {
     }
 
     fn is_over(&self) -> bool {
-        self.failure.is_some() || self.attempts.is_over()
+        self.failure.is_some() || self.stop.load(Ordering::Relaxed) || self.attempts.is_over()
     }
 
     fn accepts(&mut self, candidate: Scenario) -> bool {
@@ -251,12 +267,64 @@ impl Shrinker for Hunt {
     }
 }
 
+impl Explainer for Hunt {
+    fn attempts(&mut self) -> &mut Attempts {
+        &mut self.attempts
+    }
+
+    fn seed(&self) -> u64 {
+        self.best.seed.expect("the search began with one")
+    }
+
+    fn lines(&self) -> Lines {
+        lines::lines(&self.best)
+    }
+
+    fn with_lines(&self, lines: &Lines) -> Option<Scenario> {
+        // An expectation may also fail merely because it comes earlier, or because another fault no longer ends.
+        let others = |scenario: &Scenario| {
+            pieces::keeping(scenario, |_, timed| Kind::of(&timed.step) != Some(Kind::Weather)).timeline
+        };
+        lines::with_lines(&self.best, lines)
+            .filter(|candidate| self.violation.code != EXPECT || others(candidate) == others(&self.best))
+    }
+
+    fn sent(&mut self) -> Vec<Sent> {
+        let (sent, messages) = mpsc::channel();
+        let observer = Box::new(lines::MessageLog { sent, cuts: Default::default() });
+        let options = RunOptions {
+            until: Some(self.best.end()),
+            observer: Some(observer),
+            stops_at_violation: true,
+            ..RunOptions::default()
+        };
+        if let Err(error) = run::run(&self.best, self.seed(), self.world, options) {
+            self.failure = Some(error);
+        }
+        messages.try_iter().collect()
+    }
+
+    fn fails_with(&mut self, candidate: &Scenario, seed: u64) -> bool {
+        self.violation_of(&Scenario { seed: Some(seed), ..candidate.clone() }).is_some()
+    }
+
+    fn adopt(&mut self, candidate: Scenario, seed: u64) {
+        self.best = Scenario { seed: Some(seed), ..candidate };
+        match play(&self.best, self.world, RunOptions::default()) {
+            Ok(failure) => {
+                self.violation = failure.map_or(self.violation.clone(), |(violation, _)| violation)
+            }
+            Err(error) => self.failure = Some(error),
+        }
+    }
+}
+
 impl Hunt {
     /// Like [`Hunt::accepts`], with at most `count` of the first `among` seeds that the candidate has not had yet.
     fn tries(&mut self, candidate: Scenario, count: u64, among: u64) -> bool {
         let mut candidate = pieces::sensible(candidate);
         let is_other = cause::changes_expectation(&self.violation, &self.best, &candidate);
-        if candidate == self.best || candidate.nodes.is_empty() || is_other {
+        if candidate == self.best || candidate.nodes.is_empty() || is_other || self.is_over() {
             return false;
         }
         // With another seed, an expectation may fail for another reason.
@@ -265,11 +333,18 @@ impl Hunt {
         let text = to_yaml(&candidate);
         (0..count).any(|_| {
             candidate.seed = self.attempts.next_seed(&text, own, among);
-            candidate.seed.is_some() && self.failure.is_none() && self.fails(&candidate)
+            candidate.seed.is_some() && self.fails(&candidate)
         })
     }
 
+    /// Makes a candidate the best scenario if it fails.
     fn fails(&mut self, candidate: &Scenario) -> bool {
+        let Some(violation) = self.violation_of(candidate) else { return false };
+        (self.best, self.violation) = (candidate.clone(), violation);
+        true
+    }
+
+    fn violation_of(&mut self, candidate: &Scenario) -> Option<Violation> {
         let delay = self.violation.at.saturating_sub(self.best.end());
         let until = Some(candidate.end() + delay * 2 + DELAY_MAX);
         match play(
@@ -277,14 +352,11 @@ impl Hunt {
             self.world,
             RunOptions { until, stop: Some(self.stop.clone()), ..RunOptions::default() },
         ) {
-            Ok(Some((violation, cause))) if cause == self.cause => {
-                (self.best, self.violation) = (candidate.clone(), violation);
-                return true;
-            }
+            Ok(Some((violation, cause))) if cause == self.cause => return Some(violation),
             Ok(_) => {}
             Err(error) => self.failure = Some(error),
         }
-        false
+        None
     }
 
     /// Removes all steps after the failure, then as many as possible at the end of the rest.

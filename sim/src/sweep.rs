@@ -8,8 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use reknit_actor_sim::parts::progress::ProgressLines;
-use reknit_actor_sim::parts::seeds::{SEEDS_FOR_COVERAGE, each_seed, never_happened};
+use reknit_actor_sim::parts::seeds::{self, SEEDS_FOR_COVERAGE, never_happened};
 use serde::Serialize;
 
 use crate::check::promises;
@@ -144,9 +143,7 @@ pub fn sweep(
     stop: Option<Arc<AtomicBool>>,
 ) -> Result<Sweep, RunError> {
     let began = run::wall_clock();
-    let progress = ProgressLines::new(plan.seeds(), shows_progress);
-    let outcomes = run_all(plan, &progress, stop.as_ref())?;
-    progress.end();
+    let outcomes = run_all(plan, shows_progress, stop.as_ref())?;
     let mut sweep = Sweep {
         scenario: (plan.scenario)(plan.first_seed).name,
         world: plan.world.word(),
@@ -177,13 +174,13 @@ pub fn sweep(
 /// Runs all seeds and returns their outcomes in the order of the seeds.
 fn run_all(
     plan: SweepPlan<'_>,
-    progress: &ProgressLines,
+    shows_progress: bool,
     stop: Option<&Arc<AtomicBool>>,
 ) -> Result<Vec<RunOutcome>, RunError> {
     let is_stopped = || stop.is_some_and(|stop| stop.load(Ordering::Relaxed));
-    let outcomes = each_seed(plan.seeds(), |seed| {
+    let play = |seed| {
         if is_stopped() {
-            return ControlFlow::Break(None);
+            return Ok(ControlFlow::Break(None));
         }
         let run = || plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
         let outcome = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
@@ -191,18 +188,14 @@ fn run_all(
             let world = plan.world.word();
             eprintln!("the simulator itself failed; again: just sim seed={seed}{scenario} world={world}");
             resume_unwind(panic)
-        });
-        match outcome {
-            // An interrupted run has no result.
-            Ok(outcome) if outcome.verdict == RunVerdict::Stopped && is_stopped() => ControlFlow::Break(None),
-            Ok(outcome) => {
-                progress.add(outcome.seed, outcome.violations.first().map(Violation::signature));
-                ControlFlow::Continue(Ok(outcome))
-            }
-            Err(error) => ControlFlow::Break(Some(Err(error))),
-        }
-    });
-    outcomes.into_iter().collect()
+        })?;
+        // An interrupted run has no result.
+        let is_interrupted = outcome.verdict == RunVerdict::Stopped && is_stopped();
+        Ok(if is_interrupted { ControlFlow::Break(None) } else { ControlFlow::Continue(outcome) })
+    };
+    seeds::sweep(plan.seeds(), shows_progress, play, |outcome| {
+        outcome.violations.first().map(Violation::signature)
+    })
 }
 
 impl Sweep {

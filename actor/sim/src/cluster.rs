@@ -10,6 +10,8 @@ use reknit_actor::{Actor, NodeId};
 pub struct Cluster<A: Actor> {
     pub(crate) now: Duration,
     pub(crate) ids: Vec<NodeId>,
+    /// Whether each node has joined and not left.
+    pub(crate) is_member: Vec<bool>,
     /// `None` while a node is down.
     pub(crate) actors: Vec<Option<A>>,
     pub(crate) history: Vec<Call<A::Request, A::Reply>>,
@@ -25,6 +27,11 @@ impl<A: Actor> Cluster<A> {
     /// The nodes that are not down, with their actors.
     pub fn actors(&self) -> impl Iterator<Item = (&NodeId, &A)> {
         self.ids.iter().zip(&self.actors).filter_map(|(id, actor)| Some((id, actor.as_ref()?)))
+    }
+
+    /// The nodes that have joined and not left, also those that are down.
+    pub fn members(&self) -> impl Iterator<Item = &NodeId> {
+        self.ids.iter().zip(&self.is_member).filter_map(|(id, is_member)| is_member.then_some(id))
     }
 
     /// All requests that were sent to a running node, in the order of sending.

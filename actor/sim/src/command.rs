@@ -5,11 +5,10 @@ use std::process::ExitCode;
 
 use reknit_actor::parts::printable;
 
-use crate::action::FAULT_VERBS;
 use crate::manual;
 use crate::options::{Options, is_plain, quoted};
 use crate::parts::words::words;
-use crate::scenario::NODES_MAX;
+use crate::scenario::{NODES_MAX, Scenario};
 use crate::sweep::{Report, Sweep};
 use crate::system::System;
 use crate::verb::Verb;
@@ -84,6 +83,7 @@ fn execute<S: System>(
     shows_progress: bool,
 ) -> Result<Report, String> {
     let report = check_constants::<S>().and_then(|()| Options::read(arguments)).and_then(|options| {
+        let shows_progress = shows_progress && !options.is_quiet;
         let text = match options {
             Options { wants_help: true, .. } => manual::help::<S>(),
             Options { wants_schema: true, .. } => manual::schema::<S>(),
@@ -95,13 +95,19 @@ fn execute<S: System>(
 }
 
 fn check_constants<S: System>() -> Result<(), String> {
-    if S::NODES.is_empty() || *S::NODES.start() == 0 || *S::NODES.end() > NODES_MAX {
-        return Err(format!("System::NODES is {:?}, but a cluster has 1 to {NODES_MAX} nodes", S::NODES));
+    if S::NODES.is_empty() || *S::NODES.start() == 0 || S::NODES.end().saturating_add(S::LATER) > NODES_MAX {
+        return Err(format!(
+            "System::NODES is {:?}, but a cluster has 1 to {NODES_MAX} nodes, including LATER",
+            S::NODES
+        ));
     }
-    let mut names: Vec<&str> = FAULT_VERBS.iter().map(Verb::name).collect();
+    Scenario::default()
+        .add_nodes(S::NAMES.iter().copied())
+        .map_err(|error| format!("System::NAMES: {error}"))?;
+    let mut names: Vec<&str> = Vec::new();
     for name in S::VERBS.iter().map(Verb::name) {
         if names.contains(&name) {
-            return Err(format!("System::VERBS cannot have '{name}': a fault or another verb has this name"));
+            return Err(format!("System::VERBS cannot have '{name}': another verb has this name"));
         }
         names.push(name);
     }

@@ -78,6 +78,7 @@
 pub mod parts;
 mod verb;
 mod cluster;
+mod follow_up;
 mod system;
 mod linearizability;
 mod action;
@@ -85,6 +86,7 @@ mod scenario;
 mod manual;
 mod plan;
 mod trace;
+mod logs;
 mod machine;
 mod world;
 mod play;
@@ -96,6 +98,7 @@ mod command;
 
 pub use cluster::{Call, Cluster, Violation};
 pub use command::{main, run, simulate};
+pub use follow_up::FollowUp;
 pub use linearizability::{Effect, Model, linearizable};
 pub use parts::draws::Draws;
 pub use parts::operands::Operands;

@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit_actor::parts::{Changes, Device, Rows, open_disk};
+use reknit_actor::parts::{Backlog, Changes, Device, Rows, apply, open_disk};
 use reknit_actor::{Actor, Disk, Output, RequestId};
 
-use crate::action::Trap;
 use crate::parts::clocks::{ClockModel, MachineClock};
+use crate::parts::faults::{Moment, Trap};
 use crate::parts::figures::Draw;
 use crate::parts::random::{self, MomentRng};
 use crate::scenario::Scenario;
@@ -20,6 +20,12 @@ pub(crate) struct Machine<A: Actor> {
     pub disk: SimDevice,
     /// The time that each sync takes longer.
     pub sync_time: Duration,
+    /// The factor of the step `slow`.
+    pub slowdown: u32,
+    /// The messages for this node that are in transit or wait for a turn, by sender.
+    pub backlogs: Vec<Backlog>,
+    /// The kind of output before which the node is isolated.
+    pub isolate_on: Option<String>,
     /// The key of this machine's random numbers.
     pub key: u64,
     pub starts: u64,
@@ -36,6 +42,10 @@ pub(crate) struct Machine<A: Actor> {
 pub(crate) struct Process<A: Actor> {
     pub started: Duration,
     pub is_paused: bool,
+    /// Whether the members have changed since the last turn.
+    pub has_new_peers: bool,
+    /// The kind of output after which the power fails.
+    pub crash_on: Option<String>,
     /// Frames with their senders.
     pub frames: VecDeque<(usize, Bytes)>,
     /// Requests, as positions in the history.
@@ -55,6 +65,8 @@ impl<A: Actor> Process<A> {
         Process {
             started,
             is_paused: false,
+            has_new_peers: false,
+            crash_on: None,
             frames: VecDeque::new(),
             requests: VecDeque::new(),
             request_count: 0,
@@ -69,7 +81,7 @@ impl<A: Actor> Process<A> {
         match &self.syncing {
             _ if self.is_paused => None,
             Some((until, _)) => Some(*until),
-            None if self.frames.is_empty() && self.requests.is_empty() => self.wakeup,
+            None if self.frames.is_empty() && self.requests.is_empty() && !self.has_new_peers => self.wakeup,
             None => Some(now),
         }
     }
@@ -85,6 +97,9 @@ impl<A: Actor> Machine<A> {
             clock: MachineClock::new(&model, scenario.seed, name),
             disk: SimDevice::default(),
             sync_time: Duration::ZERO,
+            slowdown: 1,
+            backlogs: vec![Backlog::default(); scenario.nodes.len()],
+            isolate_on: None,
             key,
             starts: 0,
             has_stopped: false,
@@ -105,7 +120,7 @@ pub(crate) struct DeviceState {
     /// The fault that waits for its moment.
     pub armed: Option<Trap>,
     /// The fault that has happened to this process.
-    pub sprung: Option<Trap>,
+    pub sprung: Option<Moment>,
     /// Whether the writes of a sync that returns an error become durable.
     pub keeps_failed_sync: bool,
     /// The number of syncs in the current turn.
@@ -125,7 +140,7 @@ impl SimDevice {
 impl DeviceState {
     /// Whether the power has failed during a sync.
     pub fn has_lost_power(&self) -> bool {
-        matches!(self.sprung, Some(Trap::BeforeSync | Trap::AfterSync))
+        matches!(self.sprung, Some(Moment::BeforeSync | Moment::AfterSync))
     }
 }
 
@@ -137,17 +152,24 @@ impl Device for SimDevice {
             return Ok(());
         }
         state.syncs += 1;
-        let trap = state.armed.take_if(|trap| *trap != Trap::MidSend);
-        state.sprung = trap.or(state.sprung);
-        let fails = trap == Some(Trap::SyncError);
-        if trap != Some(Trap::BeforeSync) && (!fails || state.keeps_failed_sync) {
-            for (name, value) in changes {
-                match value {
-                    Some(value) => state.durable.insert(name.clone(), value.clone()),
-                    None => state.durable.remove(name),
-                };
-            }
+        let is_due = |trap: &mut Trap| {
+            trap.moment != Moment::MidSend
+                && trap.position.as_mut().is_none_or(|left| {
+                    *left -= 1;
+                    *left == 0
+                })
+        };
+        let moment = state.armed.take_if(is_due).map(|trap| trap.moment);
+        state.sprung = moment.or(state.sprung);
+        let (is_kept, result) = match moment {
+            Some(Moment::BeforeSync) => (false, Ok(())),
+            Some(Moment::IoError) => (state.keeps_failed_sync, Err(io::Error::other("simulated disk error"))),
+            Some(Moment::DiskFull) => (false, Err(io::ErrorKind::StorageFull.into())),
+            Some(Moment::AfterSync | Moment::MidSend) | None => (true, Ok(())),
+        };
+        if is_kept {
+            apply(changes, &mut state.durable);
         }
-        if fails { Err(io::Error::other("simulated disk error")) } else { Ok(()) }
+        result
     }
 }

@@ -2,31 +2,59 @@
 
 use serde_json::{Value, json};
 
-use crate::action::FAULT_VERBS;
+use crate::action::marked;
 use crate::options::USAGE;
+use crate::parts::verbs::FAULT_VERBS;
 use crate::scenario::{KEYS, STEPS_MAX};
 use crate::system::System;
-use crate::verb::Verb;
+
+const NOTES: &str = "\
+A step that does not fit the state of its node has no effect. `restart` also cancels a crash that still waits.
+A KIND or POINT is the name with which `Debug` begins for a message. A POINT can also be `reply`, or the name of an event.
+After its boundary, a crash takes a position: `after-sync 2nd` is the second sync from now, and `mid-send 2nd` the first
+output that is not sent. With `at-start` at the end, the node starts anew, and the syncs of `Actor::open` count.";
+
+/// The name, the syntax and the meaning of a verb.
+type Described = (String, String, &'static str);
 
 pub(crate) fn help<S: System>() -> String {
     let keys: String = KEYS.iter().map(|(key, meaning)| format!("  {key:<10} {meaning}\n")).collect();
     format!(
-        "{USAGE}\nKeys of a scenario:\n{keys}\nRequests. Append `expect REPLY` to compare the reply, as `Debug` prints it:\n{}\nFaults:\n{}",
-        listed(S::VERBS),
-        listed(FAULT_VERBS).trim_end()
+        "{USAGE}\nKeys of a scenario:\n{keys}\nRequests. Append `is REPLY` to compare the reply, as `Debug` prints it:\n{}\nFaults:\n{}\n{NOTES}",
+        listed(requests::<S>()),
+        listed(faults::<S>())
     )
 }
 
-fn listed<R>(verbs: &[Verb<R>]) -> String {
-    verbs.iter().map(|verb| format!("  {}\n      {}\n", verb.syntax, verb.meaning)).collect()
+fn requests<S: System>() -> impl Iterator<Item = Described> {
+    S::VERBS.iter().map(|verb| (verb.name().to_owned(), verb.syntax.to_owned(), verb.meaning))
+}
+
+fn faults<S: System>() -> impl Iterator<Item = Described> {
+    FAULT_VERBS
+        .iter()
+        .map(|verb| (marked(verb.word, S::VERBS), marked(&verb.forms.join(", "), S::VERBS), verb.meaning))
+}
+
+fn listed(verbs: impl Iterator<Item = Described>) -> String {
+    verbs.map(|(_, syntax, meaning)| format!("  {syntax}\n      {meaning}\n")).collect()
 }
 
 pub(crate) fn schema<S: System>() -> String {
-    let steps: Vec<Value> = S::VERBS.iter().map(step).chain(FAULT_VERBS.iter().map(step)).collect();
+    let step = |(name, syntax, meaning): Described| {
+        let pattern = format!("^[0-9]\\S* +{name}( |$)");
+        json!({ "type": "string", "pattern": pattern, "title": syntax, "description": meaning })
+    };
+    let mut steps: Vec<Value> = requests::<S>().chain(faults::<S>()).map(step).collect();
+    steps.push(json!({ "type": "object", "propertyNames": { "pattern": "^repeat " } }));
     let mut keys = json!({
         "about": { "type": "string" },
         "seed": { "type": "integer", "minimum": 0 },
-        "nodes": { "type": "string" },
+        "nodes": { "type": ["string", "array"] },
+        "later": { "type": ["string", "array"] },
+        "cluster": { "type": "object" },
+        "network": { "type": "object" },
+        "drawn": { "type": "integer", "minimum": 0 },
         "drift": { "type": ["string", "number"] },
         "timeline": { "type": ["array", "null"], "maxItems": STEPS_MAX, "items": { "anyOf": steps } },
     });
@@ -36,14 +64,9 @@ pub(crate) fn schema<S: System>() -> String {
     let schema = json!({
         "$schema": "http://json-schema.org/draft-07/schema#",
         "type": "object",
-        "required": ["nodes"],
+        "anyOf": [{ "required": ["nodes"] }, { "required": ["cluster"] }],
         "additionalProperties": false,
         "properties": keys,
     });
     format!("{schema:#}")
-}
-
-fn step<R>(verb: &Verb<R>) -> Value {
-    let pattern = format!("^[0-9]\\S* +{}( |$)", verb.name());
-    json!({ "type": "string", "pattern": pattern, "title": verb.syntax, "description": verb.meaning })
 }

@@ -8,7 +8,7 @@ use crate::parts::page::{Delivery, PageData, ViolationRow, micros};
 use crate::parts::{perfetto, shiviz};
 use crate::play::Outcome;
 use crate::scenario::Scenario;
-use crate::trace::{Entry, EntryKind};
+use crate::trace::{Entry, EntryKind, kind_name};
 
 /// Maximum number of kinds of messages. Further kinds share the name of the last one.
 const KINDS_MAX: usize = 32;
@@ -94,8 +94,7 @@ fn add<'a>(page: &mut PageData<'a>, kinds: &mut Vec<String>, Entry { at, node, k
 
 /// The position in `kinds` of the name with which a message begins, such as that of its variant.
 fn kind_of(message: &str, kinds: &mut Vec<String>) -> usize {
-    let name = message.split(|c: char| !c.is_alphanumeric() && c != '_').next();
-    let name = name.filter(|name| name.starts_with(char::is_alphabetic)).unwrap_or("message");
+    let name = kind_name(message);
     kinds.iter().position(|kind| kind == name).unwrap_or_else(|| {
         if kinds.len() < KINDS_MAX {
             kinds.push(if kinds.len() + 1 == KINDS_MAX { "others" } else { name }.to_owned());

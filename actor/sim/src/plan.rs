@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use crate::action::CRASH_MOMENTS;
+use reknit_actor::NodeId;
+
+use crate::action::marked;
 use crate::parts::draws::Draws;
-use crate::parts::figures::{show_duration, show_offset};
+use crate::parts::figures::{show_duration, show_offset, show_ordinal};
 use crate::parts::patterns::{Chance, Partitions, Timeline};
+use crate::parts::verbs::MOMENTS;
 use crate::scenario::{STEPS_MAX, Scenario, Step};
 use crate::system::{Fault, System};
 
@@ -13,21 +16,42 @@ const MILLI: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 
 /// The scenario of a seed. It fails if [`System::draw`] returns an invalid operation.
-pub(crate) fn random_run<S: System>(seed: u64) -> Result<Scenario, String> {
+pub(crate) fn random_run<S: System>(system: &mut S, seed: u64) -> Result<Scenario, String> {
     let mut draws = Draws::of(seed, "cluster");
     let count = draws.number(*S::NODES.start() as u64, *S::NODES.end() as u64) as usize;
-    let nodes = ('a'..='z').take(count).map(String::from).collect();
-    let mut scenario =
-        Scenario { about: format!("The random run of seed {seed}."), seed, nodes, ..Scenario::default() };
+    let letters = ('a'..='z').map(String::from).filter(|letter| !S::NAMES.contains(&letter.as_str()));
+    let nodes: Vec<String> =
+        S::NAMES.iter().map(|name| name.to_string()).chain(letters).take(count + S::LATER).collect();
+    // A value without fields keeps no notes.
+    let (later, drawn) = (nodes[count..].to_vec(), (size_of::<S>() > 0).then_some(seed));
+    let mut scenario = Scenario {
+        about: format!("The random run of seed {seed}."),
+        seed,
+        nodes,
+        later,
+        drawn,
+        ..Scenario::default()
+    };
     let faults: Vec<Fault> = S::FAULTS.iter().copied().filter(|_| draws.chance(55)).collect();
     if faults.contains(&Fault::Clock) {
         scenario.drift = draws.share(0, 50);
     }
-    add_requests::<S>(&mut scenario)?;
+    let changes = member_changes(&scenario, faults.contains(&Fault::Leave), S::RUN_TIME);
+    add_requests(system, &mut scenario, &changes)?;
+    let requests = scenario.timeline.len();
+    scenario
+        .timeline
+        .extend(changes.iter().map(|(at, verb, node)| Step { at: *at, line: format!("{verb} {node}") }));
     for fault in faults {
         match fault {
             Fault::ComplexPartition | Fault::RollingRestart | Fault::CrashLoop => {
                 add_pattern(&mut scenario, fault, S::RUN_TIME)
+            }
+            Fault::Leave => {}
+            Fault::Crash | Fault::DiskError => {
+                let first = scenario.timeline.len();
+                add_faults(&mut scenario, fault, S::RUN_TIME);
+                spread_over_syncs(&mut scenario, first, fault);
             }
             _ => add_faults(&mut scenario, fault, S::RUN_TIME),
         }
@@ -37,22 +61,50 @@ pub(crate) fn random_run<S: System>(seed: u64) -> Result<Scenario, String> {
             "a random run has more than {STEPS_MAX} steps; lower RUN_TIME or REQUESTS_PER_SECOND"
         ));
     }
+    scenario.timeline[requests..].iter_mut().for_each(|step| step.line = marked(&step.line, S::VERBS));
     scenario.timeline.sort_by_key(|step| step.at);
     Ok(scenario)
 }
 
-fn add_requests<S: System>(scenario: &mut Scenario) -> Result<(), String> {
+/// The time, `join` or `leave`, and the node.
+type MemberChange = (Duration, &'static str, String);
+
+fn member_changes(scenario: &Scenario, has_leaves: bool, run_time: Duration) -> Vec<MemberChange> {
+    let (mut draws, mut changes) = (Draws::of(scenario.seed, "members"), Vec::new());
+    for node in &scenario.later {
+        let (mut at, count) = (Duration::ZERO, if has_leaves { draws.number(2, 3) } else { 1 });
+        for verb in ["join", "leave", "join"].into_iter().take(count as usize) {
+            at = draws.between(at, run_time);
+            changes.push((at, verb, node.clone()));
+        }
+    }
+    changes
+}
+
+fn members_at(at: Duration, scenario: &Scenario, changes: &[MemberChange]) -> Vec<NodeId> {
+    let is_member = |node: &&String| {
+        let last = changes.iter().rfind(|(since, _, changed)| *since < at && changed == *node);
+        last.map_or(!scenario.later.contains(node), |(_, verb, _)| *verb == "join")
+    };
+    scenario.nodes.iter().filter(is_member).flat_map(|node| NodeId::new(node)).collect()
+}
+
+fn add_requests<S: System>(
+    system: &mut S,
+    scenario: &mut Scenario,
+    changes: &[MemberChange],
+) -> Result<(), String> {
     let Some(usual) = SECOND.checked_div(S::REQUESTS_PER_SECOND) else { return Ok(()) };
-    let (mut system, mut draws) = (S::default(), Draws::of(scenario.seed, "requests"));
+    let mut draws = Draws::of(scenario.seed, "requests");
     let gap = draws.log_between(usual / 2, usual * 3);
     let mut at = draws.exponential(gap);
     for _ in 0..=STEPS_MAX {
         if at >= S::RUN_TIME {
             break;
         }
-        if let Some(operation) = system.draw(&mut draws) {
+        if let Some((node, operation)) = system.draw_request(&members_at(at, scenario, changes), &mut draws) {
             let (verb, operands) = operation.split_once(' ').unwrap_or((&operation, ""));
-            let line = format!("{verb} {} {operands}", draws.pick(&scenario.nodes)).trim().to_owned();
+            let line = format!("{verb} {node} {operands}").trim().to_owned();
             scenario
                 .check::<S>(&line)
                 .map_err(|error| format!("System::draw returned '{operation}': {error}"))?;
@@ -75,6 +127,35 @@ fn add_faults(scenario: &mut Scenario, fault: Fault, run_time: Duration) {
         let [begin, end] = episode(fault, &draws.shuffled(&scenario.nodes), &mut draws);
         scenario.timeline.extend([Step { at, line: begin }, Step { at: until, line: end }]);
         at = if may_overlap { at } else { until } + draws.exponential(gap);
+    }
+}
+
+/// Moves some of the faults from position `first` on to later syncs. Lets others happen again during the recovery, or during
+/// the very first start. Each of these faults is a pair of steps that ends with a restart.
+fn spread_over_syncs(scenario: &mut Scenario, first: usize, fault: Fault) {
+    let mut draws = Draws::of(scenario.seed, &format!("syncs/{fault:?}"));
+    let position = |draws: &mut Draws, least: u64| {
+        let most = least << draws.weighted(&[(4, 0), (4, 1), (3, 2), (2, 3), (1, 4), (1, 6)]);
+        show_ordinal(draws.number(least, most) as u32)
+    };
+    let at_start = |draws: &mut Draws, restart: &Step| {
+        let moment = if fault == Fault::Crash { draws.pick(&MOMENTS[..2]).0 } else { "io-error" };
+        let crash = restart.line.replacen("restart", "crash", 1);
+        Step { at: restart.at, line: format!("{crash} {moment} {} at-start", position(draws, 1)) }
+    };
+    for (index, pair) in scenario.timeline.split_off(first).chunks_exact(2).enumerate() {
+        let (mut begin, restart) = (pair[0].clone(), pair[1].clone());
+        if index == 0 && draws.chance(40) {
+            let restart = Step { at: Duration::ZERO, ..restart.clone() };
+            scenario.timeline.extend([at_start(&mut draws, &restart), restart]);
+        }
+        let is_at_sync = fault == Fault::DiskError
+            || begin.line.split(' ').nth(2).is_some_and(|moment| moment != "mid-send");
+        if is_at_sync && draws.chance(50) {
+            begin.line += &format!(" {}", position(&mut draws, 2));
+        }
+        let again = draws.chance(30).then(|| at_start(&mut draws, &restart));
+        scenario.timeline.extend([begin].into_iter().chain(again).chain([restart]));
     }
 }
 
@@ -135,6 +216,7 @@ fn episode(fault: Fault, nodes: &[String], draws: &mut Draws) -> [String; 2] {
             let time = show_duration(draws.log_between(20 * MILLI, 2 * SECOND));
             [format!("slow-disk {node} {time}"), format!("slow-disk {node} 0s")]
         }
+        Fault::Leave => pair("leave", "join"),
         Fault::Wipe => pair("wipe", "restart"),
     }
 }
@@ -143,7 +225,7 @@ fn crash(draws: &mut Draws, node: &str) -> String {
     if draws.chance(40) {
         format!("crash {node}")
     } else {
-        format!("crash {node} {}", draws.pick(&CRASH_MOMENTS).0)
+        format!("crash {node} {}", draws.pick(&MOMENTS[..3]).0)
     }
 }
 

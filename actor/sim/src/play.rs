@@ -6,6 +6,7 @@ use std::io::Write;
 use std::sync::mpsc::{self, RecvTimeoutError};
 
 use crate::cluster::Violation;
+use crate::logs::Logs;
 use crate::parts::diff::first_difference;
 use crate::parts::figures::show_duration;
 use crate::parts::panics::catch_panic;
@@ -33,7 +34,7 @@ impl Outcome {
         self.violation.as_ref().map(|violation| violation.code)
     }
 
-    fn equals(&self, other: &Outcome) -> bool {
+    pub fn equals(&self, other: &Outcome) -> bool {
         (self.trace.hash, self.code()) == (other.trace.hash, other.code())
     }
 }
@@ -45,6 +46,7 @@ pub(crate) fn play<S: System>(scenario: &Scenario, is_listed: bool) -> Outcome {
     trace.get().activity.name = "System::default";
     let ((sender, results), shared, own) = (mpsc::channel(), trace.clone(), scenario.clone());
     let run = move || {
+        let _logs = tracing::subscriber::set_default(Logs(shared.clone()));
         let result = catch_panic(|| {
             let mut world = World::<S>::new(&own, shared);
             (world.play(&own).err(), world.counts())

@@ -7,11 +7,12 @@ use std::time::Duration;
 use reknit_actor::NodeId;
 use serde_saphyr::Spanned;
 
-use crate::action::Action;
+use crate::action::{Action, marked};
 use crate::parts::figures::{self, show_duration, show_share};
 use crate::parts::panics::catch_panic;
 use crate::parts::suggest::instead;
 use crate::parts::tree::{self, Tree};
+use crate::parts::verbs::{ROUND, repeat_head};
 use crate::system::System;
 
 pub(crate) const NODES_MAX: usize = 26;
@@ -20,19 +21,29 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 const DRIFT_MAX: f64 = 0.5;
 
 /// The keys of a file, with their meanings.
-pub(crate) const KEYS: [(&str, &str); 5] = [
+pub(crate) const KEYS: [(&str, &str); 9] = [
     ("about", "A description."),
     ("seed", "Decides delays, losses and the seeds of the actors. The default is 0."),
     ("nodes", "The names of 1 to 26 nodes, separated by blanks."),
+    ("later", "The names of further nodes, which start with a step `join`."),
+    ("cluster", "May enclose nodes and later, as in the scenarios of the store."),
+    ("network", "The settings of `set` from the beginning, such as { loss: 1% }."),
+    ("drawn", "The seed of a random run. The checks see the notes that System::draw makes in it."),
     ("drift", "The clocks of each node run fast or slow by up to this share, such as 1%."),
-    ("timeline", "The steps in time order, each as TIME VERB OPERANDS."),
+    (
+        "timeline",
+        "The steps in time order, each as TIME VERB OPERANDS. `repeat 3 every 1s:` takes a list of them.",
+    ),
 ];
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Scenario {
     pub about: String,
     pub seed: u64,
+    /// All nodes, including those in `later`.
     pub nodes: Vec<String>,
+    pub later: Vec<String>,
+    pub drawn: Option<u64>,
     pub drift: f64,
     pub timeline: Vec<Step>,
 }
@@ -69,11 +80,19 @@ impl Scenario {
                 format!("found {}, expected a mapping with nodes and timeline", document.value.kind()),
             ));
         };
-        let (mut scenario, mut steps) = (Scenario::default(), &[][..]);
+        let (mut scenario, mut steps, mut network) = (Scenario::default(), &[][..], &[][..]);
         for (key, value) in entries {
             let line = key.referenced.line();
             match (key.value.as_str(), &value.value) {
                 ("timeline", Tree::List(list)) => steps = list,
+                ("network", Tree::Map(settings)) => network = settings,
+                ("cluster", Tree::Map(entries)) => {
+                    for (key, value) in entries {
+                        scenario
+                            .set(&key.value, &value.value)
+                            .map_err(|mistake| (key.referenced.line(), mistake))?;
+                    }
+                }
                 ("timeline", Tree::Nothing) => {}
                 ("timeline", other) => {
                     return Err((line, format!("found {}, expected a list", other.kind())));
@@ -81,14 +100,50 @@ impl Scenario {
                 (key, value) => scenario.set(key, value).map_err(|mistake| (line, mistake))?,
             }
         }
-        if scenario.nodes.is_empty() {
+        if scenario.first_nodes().is_empty() {
             return Err((1, "there are no nodes; add a line such as `nodes: a b c`".to_owned()));
         }
-        for step in steps {
-            let added = text(&step.value).and_then(|text| scenario.add::<S>(text));
-            added.map_err(|mistake| (step.referenced.line(), mistake))?;
+        for (key, value) in network {
+            let step =
+                text(&value.value).map(|value| marked(&format!("set {} {value}", key.value), S::VERBS));
+            step.and_then(|step| scenario.add::<S>(&format!("0s {step}"), Duration::ZERO))
+                .map_err(|mistake| (key.referenced.line(), mistake))?;
         }
+        steps.iter().try_for_each(|item| scenario.add_item::<S>(item))?;
         Ok(scenario)
+    }
+
+    /// Adds a step, or a block of steps that repeats.
+    fn add_item<S: System>(&mut self, item: &Spanned<Tree>) -> Result<(), Mistake> {
+        let here = |mistake| (item.referenced.line(), mistake);
+        if let Tree::Map(entries) = &item.value
+            && let [(head, Spanned { value: Tree::List(steps), .. })] = &entries[..]
+        {
+            let (count, every) = repeat_head(&head.value).map_err(|error| here(error.message))?;
+            for (round, step) in (0..count).flat_map(|round| steps.iter().map(move |step| (round, step))) {
+                let line = text(&step.value).map(|text| text.replace(ROUND, &round.to_string()));
+                line.and_then(|line| self.add::<S>(&line, every * round))
+                    .map_err(|mistake| (step.referenced.line(), mistake))?;
+            }
+            return Ok(());
+        }
+        text(&item.value).and_then(|text| self.add::<S>(text, Duration::ZERO)).map_err(here)
+    }
+
+    pub fn add_nodes<'a>(&mut self, names: impl IntoIterator<Item = &'a str>) -> Result<(), String> {
+        for name in names {
+            let name = NodeId::new(name).map_err(|error| error.to_string())?.to_string();
+            if self.nodes.contains(&name) || self.nodes.len() == NODES_MAX {
+                return Err(format!("cannot add node {name}: expected up to {NODES_MAX} different names"));
+            }
+            self.nodes.push(name);
+        }
+        Ok(())
+    }
+
+    /// The nodes that start at the beginning.
+    pub fn first_nodes(&self) -> Vec<&str> {
+        self.nodes.iter().filter(|node| !self.later.contains(node)).map(String::as_str).collect()
     }
 
     fn set(&mut self, key: &str, value: &Tree) -> Result<(), String> {
@@ -101,25 +156,28 @@ impl Scenario {
                     return Err(format!("the drift is greater than the limit of {}", show_share(DRIFT_MAX)));
                 }
             }
-            "nodes" => {
-                for name in text(value)?.split_whitespace() {
-                    let name = NodeId::new(name).map_err(|error| error.to_string())?.to_string();
-                    if self.nodes.contains(&name) || self.nodes.len() == NODES_MAX {
-                        return Err(format!(
-                            "cannot add node {name}: expected up to {NODES_MAX} different names"
-                        ));
+            "drawn" => self.drawn = Some(crate::parts::arguments::seed(text(value)?)?),
+            "nodes" | "later" => {
+                let names: Vec<&str> = match value {
+                    Tree::List(items) => {
+                        items.iter().map(|item| text(&item.value)).collect::<Result<_, _>>()?
                     }
-                    self.nodes.push(name);
-                }
+                    _ => text(value)?.split_whitespace().collect(),
+                };
+                self.later.extend(names.iter().filter(|_| key == "later").map(|name| name.to_string()));
+                self.add_nodes(names)?;
+            }
+            "cluster" | "network" => {
+                return Err(format!("found {}, expected a mapping at the top level", value.kind()));
             }
             _ => return Err(format!("unknown key '{key}', {}", instead(key, KEYS.map(|(key, _)| key)))),
         }
         Ok(())
     }
 
-    fn add<S: System>(&mut self, text: &str) -> Result<(), String> {
+    fn add<S: System>(&mut self, text: &str, delay: Duration) -> Result<(), String> {
         let (time, line) = text.trim().split_once(' ').unwrap_or((text, ""));
-        let at = figures::duration(time)?;
+        let at = figures::duration(time)? + delay;
         if at < self.end() {
             return Err(format!("{time} is earlier than the step before it"));
         }
@@ -151,7 +209,9 @@ impl Scenario {
 
     pub fn yaml(&self) -> String {
         let mut lines = vec![format!("about: {}", scalar(&self.about)), format!("seed: {}", self.seed)];
-        lines.push(format!("nodes: {}", scalar(&self.nodes.join(" "))));
+        lines.push(format!("nodes: {}", scalar(&self.first_nodes().join(" "))));
+        lines.extend((!self.later.is_empty()).then(|| format!("later: {}", scalar(&self.later.join(" ")))));
+        lines.extend(self.drawn.map(|seed| format!("drawn: {seed}")));
         lines.extend((self.drift > 0.0).then(|| format!("drift: {}", show_share(self.drift))));
         lines.push("timeline:".to_owned());
         lines.extend(self.steps().iter().map(|step| format!("  - {}", scalar(step))));

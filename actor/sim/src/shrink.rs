@@ -2,27 +2,37 @@
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use crate::action::{FAULT, is_request, marked};
 use crate::cluster::Violation;
-use crate::parts::search::{Attempts, Shrinker, TIME_MAX};
+use crate::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain};
+use crate::parts::page::Delivery;
+use crate::parts::search::{Attempts, Shrinker};
 use crate::play::{HANG, play};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, Step};
 use crate::system::System;
+use crate::trace::{EntryKind, kind_name};
 
-/// Maximum number of runs of one search.
-const RUNS_MAX: usize = 5_000;
+/// Maximum number of runs of each half of a search.
+const RUNS_MAX: usize = 2_500;
+/// Maximum number of events in the runs of each half. It ends the search of a system with very long runs.
+const EVENTS_MAX: u64 = 10_000_000;
+/// The number of other seeds with which the result should fail.
+const PROBES: u64 = 50;
+/// Marks a request in [`Lines`], where its verb could be taken for a fault.
+const REQUEST: &str = "request ";
 /// Candidates with at most this many steps are played with several seeds, and lose pairs of steps.
 const FEW_STEPS: usize = 20;
 /// Such a candidate gets its own seed, and those from 1 to below this one.
 const SEEDS_END: u64 = 4;
 
-/// The smallest scenario that was found, and the number of runs.
-#[expect(clippy::disallowed_methods, reason = "the time limit of the search is real time")]
-pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (Scenario, usize) {
-    let attempts = Attempts::new(RUNS_MAX, Instant::now() + TIME_MAX);
+/// The smallest scenario that was found, the number of runs, and the end of the search.
+pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (Scenario, usize, SearchEnd) {
+    let (best, attempts) = (scenario.clone(), Attempts::of(RUNS_MAX));
     let mut search =
-        Search::<S> { best: scenario.clone(), violation, attempts, has_hung: false, system: PhantomData };
+        Search::<S> { best, violation, attempts, events: 0, has_hung: false, system: PhantomData };
+    search.drop_notes();
     search.exhaust(&[
         Search::drop_drift,
         Search::drop_verbs,
@@ -30,16 +40,28 @@ pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (
         Search::drop_nodes,
         Search::drop_steps,
         Search::drop_pairs,
+        Search::simplify_crashes,
         Search::shorten_gaps,
         Search::simplify_operands,
     ]);
-    (search.best, search.attempts.runs())
+    let is_exhausted = std::mem::take(&mut search.events) > EVENTS_MAX;
+    let end = explain(&mut search, RUNS_MAX, PROBES);
+    // The drift may have served only to let a random fault hit the right message.
+    let even = Scenario { drift: 0.0, ..search.best.clone() };
+    if even != search.best
+        && end.failing == end.probes
+        && (0..PROBES).chain([even.seed]).all(|seed| search.fails_with(&even, seed))
+    {
+        search.best = even;
+    }
+    (search.best, search.attempts.runs(), SearchEnd { gave_up: end.gave_up || is_exhausted, ..end })
 }
 
 struct Search<'a, S> {
     best: Scenario,
     violation: &'a Violation,
     attempts: Attempts,
+    events: u64,
     has_hung: bool,
     system: PhantomData<S>,
 }
@@ -61,12 +83,11 @@ impl<S: System> Shrinker for Search<'_, S> {
     }
 
     fn is_over(&self) -> bool {
-        self.has_hung || self.attempts.is_over()
+        self.has_hung || self.events > EVENTS_MAX || self.attempts.is_over()
     }
 
     fn accepts(&mut self, mut candidate: Scenario) -> bool {
-        let is_valid = || candidate.timeline.iter().all(|step| candidate.check::<S>(&step.line).is_ok());
-        if self.is_over() || candidate == self.best || !is_valid() {
+        if self.is_over() || candidate == self.best || !self.is_valid(&candidate) {
             return false;
         }
         let among = if candidate.timeline.len() <= FEW_STEPS { SEEDS_END } else { 1 };
@@ -75,11 +96,8 @@ impl<S: System> Shrinker for Search<'_, S> {
         while !self.has_hung
             && let Some(seed) = self.attempts.next_seed(&text, self.best.seed, among)
         {
-            candidate.seed = seed;
-            let outcome = play::<S>(&candidate, false);
-            self.has_hung = outcome.code() == Some(HANG);
-            if outcome.violation.is_some_and(|found| found.signature() == self.violation.signature()) {
-                self.best = candidate;
+            if self.fails_with(&candidate, seed) {
+                self.adopt(candidate, seed);
                 return true;
             }
         }
@@ -87,7 +105,82 @@ impl<S: System> Shrinker for Search<'_, S> {
     }
 }
 
+impl<S: System> Explainer for Search<'_, S> {
+    fn attempts(&mut self) -> &mut Attempts {
+        &mut self.attempts
+    }
+
+    fn seed(&self) -> u64 {
+        self.best.seed
+    }
+
+    fn lines(&self) -> Lines {
+        let line = |line: &str| match is_request(line, S::VERBS) {
+            true => format!("{REQUEST}{line}"),
+            false => line.trim_start_matches(FAULT).trim_start().to_owned(),
+        };
+        Lines {
+            nodes: self.best.nodes.clone(),
+            steps: self.best.timeline.iter().map(|step| (step.at, line(&step.line))).collect(),
+        }
+    }
+
+    fn with_lines(&self, lines: &Lines) -> Option<Scenario> {
+        let line =
+            |line: &str| line.strip_prefix(REQUEST).map_or_else(|| marked(line, S::VERBS), str::to_owned);
+        let timeline = lines.steps.iter().map(|(at, text)| Step { at: *at, line: line(text) }).collect();
+        Some(Scenario { timeline, ..self.best.clone() }).filter(|candidate| self.is_valid(candidate))
+    }
+
+    fn sent(&mut self) -> Vec<Sent> {
+        let entries = play::<S>(&self.best, true).trace.entries.into_iter();
+        let sent = entries.filter_map(|entry| {
+            let EntryKind::Message { to, arrives, delivery, .. } = entry.kind else { return None };
+            let (kind, is_cut) = (kind_name(&entry.text).to_owned(), delivery == Delivery::Cut);
+            Some(Sent { at: entry.at, from: entry.node?, to, kind, is_cut, arrives })
+        });
+        sent.collect()
+    }
+
+    fn fails_with(&mut self, candidate: &Scenario, seed: u64) -> bool {
+        if self.has_hung {
+            return false;
+        }
+        let outcome = play::<S>(&Scenario { seed, ..candidate.clone() }, false);
+        self.has_hung = outcome.code() == Some(HANG);
+        self.events += outcome.trace.events;
+        outcome.violation.is_some_and(|found| found.signature() == self.violation.signature())
+    }
+
+    fn adopt(&mut self, candidate: Scenario, seed: u64) {
+        self.best = Scenario { seed, ..candidate };
+    }
+}
+
 impl<S: System> Search<'_, S> {
+    /// Checks that rely on the notes of `draw` would fail merely because a drawn request is missing.
+    fn is_valid(&self, candidate: &Scenario) -> bool {
+        let is_asked = |step: &&Step| is_request(&step.line, S::VERBS);
+        let [ours, theirs] = [candidate, &self.best].map(|it| it.timeline.iter().filter(is_asked));
+        (candidate.drawn.is_none() || ours.eq(theirs))
+            && candidate.timeline.iter().all(|step| candidate.check::<S>(&step.line).is_ok())
+    }
+
+    /// Does without the notes of `draw` if they change nothing: in the run, in the run without faults, and in an empty one.
+    fn drop_notes(&mut self) {
+        let calm = Self::without(&self.best, |step| !is_request(&self.best.timeline[step].line, S::VERBS));
+        let is_same = |with: &Scenario| {
+            let [with, without] =
+                [with, &Scenario { drawn: None, ..with.clone() }].map(|it| play::<S>(it, false));
+            with.equals(&without) && with.violation == without.violation
+        };
+        if self.best.drawn.is_some()
+            && [&self.best, &calm, &Self::without(&calm, |_| true)].into_iter().all(is_same)
+        {
+            self.best.drawn = None;
+        }
+    }
+
     fn drop_drift(&mut self) {
         self.accepts(Scenario { drift: 0.0, ..self.best.clone() });
     }
@@ -109,11 +202,14 @@ impl<S: System> Search<'_, S> {
     fn drop_nodes(&mut self) {
         for node in self.best.nodes.clone().iter().rev() {
             let heirs: Vec<String> = self.best.nodes.iter().filter(|other| *other != node).cloned().collect();
-            if heirs.len() < *S::NODES.start() {
-                return;
+            let is_needed =
+                !self.best.later.contains(node) && self.best.first_nodes().len() <= *S::NODES.start();
+            if is_needed || S::NAMES.contains(&node.as_str()) {
+                continue;
             }
             let candidate = |best: &Scenario, heir: &str| {
                 let mut candidate = Scenario { nodes: heirs.clone(), ..best.clone() };
+                candidate.later.retain(|other| other != node);
                 for step in &mut candidate.timeline {
                     let heir = if step.line.starts_with("partition ") { "" } else { heir };
                     let words = step.line.split(' ').map(|word| if word == node { heir } else { word });
@@ -135,6 +231,15 @@ impl<S: System> Search<'_, S> {
         let count = Some(self.best.timeline.len()).filter(|count| *count <= FEW_STEPS).unwrap_or(0);
         for pair in (0..count).rev().flat_map(|last| (0..last).map(move |first| [first, last])) {
             self.accepts(Self::without(&self.best, |step| pair.contains(&step)));
+        }
+    }
+
+    /// Replaces a crash at a certain moment by a plain one, or moves it to an earlier sync.
+    fn simplify_crashes(&mut self) {
+        for index in (0..self.best.timeline.len()).rev() {
+            let lines = self.lines().plainer_crashes(index);
+            let candidates: Vec<_> = lines.iter().filter_map(|lines| self.with_lines(lines)).collect();
+            self.accepts_any(candidates);
         }
     }
 
@@ -167,7 +272,7 @@ impl<S: System> Search<'_, S> {
             let words: Vec<&str> = line.split(' ').collect();
             let mut lines = vec![words[..words.len() - 1].join(" ")];
             // The last step may be needed only because the faults end after it.
-            lines.extend((index + 1 == self.best.timeline.len()).then(|| "heal".to_owned()));
+            lines.extend((index + 1 == self.best.timeline.len()).then(|| marked("wait", S::VERBS)));
             for (place, word) in words.iter().enumerate() {
                 let Ok(number) = word.parse::<u64>() else { continue };
                 for smaller in [1, 2, number / 2].into_iter().filter(|smaller| (1..number).contains(smaller))

@@ -9,9 +9,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::cluster::Violation;
 use crate::options::Options;
+use crate::parts::figures::show_share;
 use crate::parts::panics::catch_panic;
-use crate::parts::progress::ProgressLines;
-use crate::parts::seeds::{SEEDS_FOR_COVERAGE, each_seed, never_happened};
+use crate::parts::seeds::{SEEDS_FOR_COVERAGE, never_happened, sweep};
 use crate::picture::pictures;
 use crate::plan::random_run;
 use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
@@ -115,13 +115,15 @@ impl<'a> Sweep<'a> {
         let Range { start, end } = self.seeds;
         if failed == 0 && end - start == 1 {
             let scenario = self.scenario::<S>(start)?;
-            let folder = self.folder(start);
-            self.write(
-                &folder,
-                &scenario,
-                &play::<S>(&scenario, true),
-                &self.again(&format!("seed={start}")),
-            )?;
+            let (folder, outcome) = (self.folder(start), play::<S>(&scenario, true));
+            lines.extend(
+                outcome
+                    .trace
+                    .unmet
+                    .iter()
+                    .map(|step| format!("warning `{step}` met no message before the faults ended")),
+            );
+            self.write(&folder, &scenario, &outcome, &self.again(&format!("seed={start}")))?;
             lines.push(format!("picture {}", folder.join("report.html").display()));
         }
         let is_due = failed == 0 && end - start >= SEEDS_FOR_COVERAGE && self.written.is_none();
@@ -146,7 +148,7 @@ impl<'a> Sweep<'a> {
         match &self.written {
             Some(written) => Ok(Scenario { seed, ..written.clone() }),
             None => {
-                let drawn = catch_panic(|| random_run::<S>(seed))
+                let drawn = catch_panic(|| random_run(&mut S::default(), seed))
                     .unwrap_or_else(|panic| Err(format!("System::draw or a verb {panic}")));
                 drawn.map_err(|error| format!("{error}\nagain   {}", self.again(&format!("seed={seed}"))))
             }
@@ -155,22 +157,15 @@ impl<'a> Sweep<'a> {
 
     /// Plays the seeds up to the first one that ends the sweep, however many threads there are.
     fn play_all<S: System>(&self) -> Result<Vec<Played>, String> {
-        let ends_sweep = |run: &Result<Played, String>| match run {
-            Ok(run) => {
-                run.violation.as_ref().is_some_and(|found| !self.options.keeps_going || found.code == HANG)
-            }
-            Err(_) => true,
+        let play = |seed| {
+            let run = self.play_seed::<S>(seed)?;
+            let is_last =
+                run.violation.as_ref().is_some_and(|found| !self.options.keeps_going || found.code == HANG);
+            Ok(if is_last { ControlFlow::Break(Some(run)) } else { ControlFlow::Continue(run) })
         };
-        let progress = ProgressLines::new(self.seeds.clone(), self.options.shows_progress);
-        let mut played = each_seed(self.seeds.clone(), |seed| {
-            let run = self.play_seed::<S>(seed);
-            let violation = run.as_ref().ok().and_then(|run| run.violation.as_ref());
-            progress.add(seed, violation.map(|found| printable(found.code)));
-            if ends_sweep(&run) { ControlFlow::Break(Some(run)) } else { ControlFlow::Continue(run) }
-        });
-        progress.end();
-        played.truncate(played.iter().position(ends_sweep).map_or(usize::MAX, |last| last + 1));
-        played.into_iter().collect()
+        sweep(self.seeds.clone(), self.options.shows_progress, play, |run| {
+            run.violation.as_ref().map(|found| printable(found.code))
+        })
     }
 
     fn play_seed<S: System>(&self, seed: u64) -> Result<Played, String> {
@@ -202,8 +197,14 @@ impl<'a> Sweep<'a> {
         // Any smaller scenario would trivially miss an expected reply.
         if !self.options.skips_shrinking && ![HANG, NOT_DETERMINISTIC, "expect"].contains(&code) {
             let before = scenario.timeline.len();
-            let (shrunk, runs) = shrink::<S>(&scenario, found);
+            let (shrunk, runs, end) = shrink::<S>(&scenario, found);
             lines.push(format!("shrunk  from {before} to {} steps in {runs} runs", shrunk.timeline.len()));
+            lines.push(format!("        {end}"));
+            if shrunk.drawn.is_some() {
+                lines.push(
+                    "        all requests stay, because the checks use notes of System::draw".to_owned(),
+                );
+            }
             scenario = Scenario {
                 about: format!("Shrunk from seed {seed}, in which the check {code} failed."),
                 ..shrunk
@@ -222,7 +223,12 @@ impl<'a> Sweep<'a> {
         self.write(&folder, &scenario, &outcome, &replay)?;
 
         let steps = scenario.steps();
-        lines.push(format!("        nodes: {}", scenario.nodes.join(" ")));
+        lines.push(format!("        nodes: {}", scenario.first_nodes().join(" ")));
+        lines.extend(
+            (!scenario.later.is_empty()).then(|| format!("        later: {}", scenario.later.join(" "))),
+        );
+        lines
+            .extend((scenario.drift > 0.0).then(|| format!("        drift: {}", show_share(scenario.drift))));
         match steps.len() {
             0..=STEPS_SHOWN_MAX => lines.extend(steps.iter().map(|step| format!("        {step}"))),
             count => lines.push(format!("        {count} steps")),

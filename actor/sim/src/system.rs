@@ -5,24 +5,32 @@ use std::time::Duration;
 
 use reknit_actor::{Actor, NodeId, Output};
 
-use crate::cluster::{Cluster, Violation};
+use crate::cluster::{Call, Cluster, Violation};
+use crate::follow_up::FollowUp;
 use crate::parts::draws::Draws;
 use crate::verb::Verb;
 
 pub(crate) type Request<S> = <<S as System>::Actor as Actor>::Request;
+pub(crate) type Reply<S> = <<S as System>::Actor as Actor>::Reply;
 
-/// An actor with its operations and checks. Each run has a value of its own, in which checks can keep notes.
+/// An actor with its operations and checks. Each run has a value of its own, in which `draw`, clients and checks can keep notes.
 ///
 /// A run plays the steps of its scenario. One second after the last step, all faults end and all crashed nodes start
 /// again. After [`System::SETTLE_TIME`], the simulator calls [`System::judge`].
 pub trait System: Default + 'static {
-    /// The actor of all nodes.
+    /// The actor of all nodes. [`roles!`](reknit_actor::roles) declares one that has several kinds.
     type Actor: Actor;
 
     /// The operations of clients.
     const VERBS: &[Verb<<Self::Actor as Actor>::Request>] = &[];
     /// The number of nodes in a random run, from 1 to 26. Their names are `a`, `b` and so on.
     const NODES: RangeInclusive<usize> = 3..=5;
+    /// Other names for the first nodes of a random run, such as `primary`. Shrinking keeps these nodes.
+    const NAMES: &[&str] = &[];
+    /// The number of further nodes, which join during a random run. [`Actor::peers_changed`] tells the others.
+    const LATER: usize = 0;
+    /// The time after which a client gives up a request. A later reply is not in the history. By default, clients wait forever.
+    const TIMEOUT: Option<Duration> = None;
     /// The faults of random runs. Each run has about half of them.
     const FAULTS: &[Fault] = Fault::USUAL;
     /// The time of a random run in which there are faults and requests.
@@ -44,6 +52,23 @@ pub trait System: Default + 'static {
 
     /// Draws the next operation of a random run: a verb and its operands without the node, such as `add 5`.
     fn draw(&mut self, _draws: &mut Draws) -> Option<String> {
+        None
+    }
+
+    /// Like [`System::draw`], but also chooses the node among the current members. By default, each is equally likely.
+    fn draw_request(&mut self, members: &[NodeId], draws: &mut Draws) -> Option<(NodeId, String)> {
+        let operation = self.draw(draws)?;
+        Some((draws.pick(members).clone(), operation))
+    }
+
+    /// Lets a client react to a reply, or to the lack of one after [`System::TIMEOUT`]. `attempt` counts from 1.
+    fn react(
+        &mut self,
+        _call: &Call<Request<Self>, Reply<Self>>,
+        _attempt: u32,
+        _cluster: &Cluster<Self::Actor>,
+        _draws: &mut Draws,
+    ) -> Option<FollowUp<Request<Self>>> {
         None
     }
 
@@ -89,7 +114,7 @@ pub enum Fault {
     Duplicate,
     /// Messages take up to 20 seconds, and overtake each other.
     Delay,
-    /// A node loses power: between turns, around a sync, or while it sends.
+    /// A node loses power: between turns, around any sync, while it sends, or during [`Actor::open`].
     Crash,
     /// A process is suspended and keeps its memory.
     Pause,
@@ -107,6 +132,8 @@ pub enum Fault {
     RollingRestart,
     /// A node loses power several times, each within a second of its start.
     CrashLoop,
+    /// The nodes of [`System::LATER`] leave the cluster again, and some return with their disks.
+    Leave,
 }
 
 impl Fault {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use crate::parts::messages::ANY_KIND;
 use crate::parts::page::Delivery;
 use crate::parts::random::nanos;
 
@@ -22,6 +23,10 @@ pub(crate) struct Trace {
     pub entries: Vec<Entry>,
     /// The number of events that did not fit into the list.
     pub left_out: u64,
+    /// The number of `tracing` events in the list.
+    pub logs: usize,
+    /// The steps that named a message which did not come before the faults ended.
+    pub unmet: Vec<String>,
     /// The last call of the user's code.
     pub activity: Activity,
 }
@@ -103,13 +108,26 @@ impl Trace {
         self.is_listed && self.entries.len() < ENTRIES_MAX
     }
 
-    /// The hashed events as text.
+    /// The events as text.
     pub fn lines<'a>(&'a self, nodes: &'a [String]) -> impl Iterator<Item = String> + 'a {
         self.entries.iter().filter_map(move |Entry { at, node, kind, text }| {
             let text = match kind {
                 EntryKind::Event(_) => text.clone(),
-                EntryKind::Message { to, sum, .. } => {
-                    format!("sends to {}: {text} (hash {sum:016x})", nodes[*to])
+                EntryKind::Message { to, sum, arrives, delivery, .. } => {
+                    let time = |at: &Duration| format!("{:.6}s", at.as_secs_f64());
+                    let fate = match (delivery, &arrives[0]) {
+                        (Delivery::Arrived, Some(at)) if *at > self.activity.at => {
+                            "still in flight at the end".to_owned()
+                        }
+                        (Delivery::Arrived, Some(at)) => format!("arrives at {}", time(at)),
+                        (Delivery::Lost, _) => delivery.word().to_owned(),
+                        _ => format!("lost: {}", delivery.word()),
+                    };
+                    let again = arrives[1]
+                        .as_ref()
+                        .map(|at| format!(", a copy arrives at {}", time(at)))
+                        .unwrap_or_default();
+                    format!("sends to {}: {text} (hash {sum:016x}), {fate}{again}", nodes[*to])
                 }
                 EntryKind::Request(call) => format!("gets request {call}: {text}"),
                 EntryKind::Reply(call) => format!("answers request {call}: {text}"),
@@ -118,6 +136,12 @@ impl Trace {
             Some(format!("{:.6}s {} {text}", at.as_secs_f64(), node.map_or("*", |node| &nodes[node])))
         })
     }
+}
+
+/// The name with which the text of a message begins, such as that of its variant.
+pub(crate) fn kind_name(message: &str) -> &str {
+    let name = message.split(|c: char| !c.is_alphanumeric() && c != '_').next();
+    name.filter(|name| name.starts_with(char::is_alphabetic)).unwrap_or(ANY_KIND)
 }
 
 /// A value as `Debug` prints it, shortened.

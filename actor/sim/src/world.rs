@@ -1,5 +1,6 @@
 //! Plays one scenario in simulated time, on the calling thread.
 
+mod clients;
 mod faults;
 mod outputs;
 mod turns;
@@ -12,15 +13,17 @@ use reknit_actor::parts::decode;
 use reknit_actor::{Actor, NodeId};
 
 use crate::action::Action;
-use crate::cluster::{Call, Cluster, Violation};
+use crate::cluster::{Cluster, Violation};
 use crate::machine::Machine;
 use crate::parts::event_loop::{EventLoop, NextEvent};
+use crate::parts::faults::{FaultStep, SharedStep, Trap};
 use crate::parts::figures::show_duration;
 use crate::parts::links::{NetworkModel, SimLinks};
 use crate::parts::page::Delivery;
 use crate::parts::panics::catch_panic;
+use crate::plan::random_run;
 use crate::scenario::{Scenario, Step};
-use crate::system::{Request, System};
+use crate::system::System;
 use crate::trace::{Activity, EntryKind, SharedTrace, described};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -28,8 +31,8 @@ const SECOND: Duration = Duration::from_secs(1);
 const EVENTS_MAX: u64 = 2_000_000;
 /// Maximum number of turns and arrivals during which no time passes.
 const STANDSTILL_MAX: u64 = 100_000;
-/// Maximum number of frames that wait for one node. Further frames are lost, as in a real network.
-const FRAMES_WAITING_MAX: usize = 1024;
+/// The clients act like a machine with this number.
+const CLIENTS: usize = usize::MAX;
 
 type Checked = Result<(), Violation>;
 
@@ -40,8 +43,7 @@ pub(crate) struct World<S: System> {
     links: SimLinks,
     frames: EventLoop<Frame>,
     bytes_in_transit: usize,
-    /// The replies that the scenario expects and has not got, by position in the history.
-    expected: BTreeMap<usize, String>,
+    clients: clients::Clients<S>,
     events: u64,
     /// The time at which the run ends.
     end: Duration,
@@ -54,6 +56,7 @@ struct Frame {
     bytes: Bytes,
     /// The entry of the trace that notes whether it arrives.
     entry: Option<usize>,
+    is_copy: bool,
 }
 
 impl<S: System> Drop for World<S> {
@@ -71,6 +74,7 @@ impl<S: System> World<S> {
             cluster: Cluster {
                 now: Duration::ZERO,
                 ids: nodes().map(|name| NodeId::new(name).expect("the parser checks names")).collect(),
+                is_member: nodes().map(|name| !scenario.later.contains(name)).collect(),
                 actors: nodes().map(|_| None).collect(),
                 history: Vec::new(),
                 counts: BTreeMap::new().into(),
@@ -79,7 +83,7 @@ impl<S: System> World<S> {
             links: SimLinks::new(&NetworkModel::default(), &scenario.nodes, scenario.seed),
             frames: EventLoop::new(),
             bytes_in_transit: 0,
-            expected: BTreeMap::new(),
+            clients: clients::Clients::new(scenario.seed),
             events: 0,
             end: (scenario.end() + SECOND).saturating_add(S::SETTLE_TIME),
             trace,
@@ -88,14 +92,42 @@ impl<S: System> World<S> {
 
     /// Plays the scenario up to its end or its first violation.
     pub fn play(&mut self, scenario: &Scenario) -> Checked {
-        (0..self.machines.len()).try_for_each(|node| self.start(node))?;
-        for Step { at, line } in &scenario.timeline {
-            self.run_until(*at)?;
-            self.begin(None, "a verb");
-            match Action::read(line, &scenario.nodes, S::VERBS).expect("the step was checked") {
-                Action::Fault(fault) => self.inject(fault, line)?,
-                Action::Request { node, request, expected } => self.ask(node, request, expected, line)?,
+        if let Some(seed) = scenario.drawn {
+            self.begin(None, "System::draw");
+            random_run(&mut self.system, seed).map_err(|error| Violation::new("error", error))?;
+        }
+        self.begin(None, "a verb");
+        let read =
+            |step: &Step| Action::read(&step.line, &scenario.nodes, S::VERBS).expect("the step was checked");
+        // These steps concern the very first start and its messages, so they come before it.
+        let (first, rest): (Vec<_>, Vec<_>) = scenario.timeline.iter().partition(|step| {
+            step.at.is_zero()
+                && matches!(
+                    read(step),
+                    Action::Fault(
+                        FaultStep::Shared(SharedStep::Message(_))
+                            | FaultStep::Crash(_, Some(Trap { is_at_start: true, .. }))
+                    )
+                )
+        });
+        let take = |world: &mut Self, step: &Step| {
+            world.begin(None, "a verb");
+            match read(step) {
+                Action::Fault(fault) => world.inject(fault, &step.line, scenario),
+                Action::Request { node, request, expected } => {
+                    world.begin_operation(node, request, expected, &step.line)
+                }
             }
+        };
+        first.into_iter().try_for_each(|step| take(self, step))?;
+        for node in 0..self.machines.len() {
+            if self.machines[node].starts == 0 {
+                self.start(node)?;
+            }
+        }
+        for step in rest {
+            self.run_until(step.at)?;
+            take(self, step)?;
         }
         self.run_until(scenario.end() + SECOND)?;
         self.end_faults()?;
@@ -113,14 +145,19 @@ impl<S: System> World<S> {
         loop {
             let now = self.cluster.now;
             let machines = self.machines.iter().zip(0..);
-            let timer =
-                machines.filter_map(|(machine, node)| Some((machine.process.acts_at(now)?, node))).min();
+            let timers = machines.filter_map(|(machine, node)| Some((machine.process.acts_at(now)?, node)));
+            let timer = timers.chain(self.clients.acts_at().map(|at| (at, CLIENTS))).min();
             let Some((at, event)) = self.frames.next(timer, until) else { break };
             self.cluster.now = now.max(at);
             self.events += 1;
             standstill = if at > now { 0 } else { standstill + 1 };
             match event {
                 NextEvent::FrameArrives(frame) => self.arrive(frame),
+                NextEvent::MachineActs(CLIENTS) if self.events > EVENTS_MAX => {
+                    let text = format!("the clients are still busy after {} events", self.events);
+                    return Err(Violation::new("endless", text));
+                }
+                NextEvent::MachineActs(CLIENTS) => self.run_client()?,
                 NextEvent::MachineActs(node) if self.events > EVENTS_MAX || standstill > STANDSTILL_MAX => {
                     let (id, at) = (&self.cluster.ids[node], show_duration(at));
                     let text = format!(
@@ -139,38 +176,26 @@ impl<S: System> World<S> {
         Ok(())
     }
 
-    fn arrive(&mut self, Frame { from, to, bytes, entry }: Frame) {
+    fn arrive(&mut self, Frame { from, to, bytes, entry, is_copy }: Frame) {
         self.bytes_in_transit -= bytes.len();
         let waiting = &mut self.machines[to].process.frames;
         let outcome = if !self.links.arrives(from, to) {
             Delivery::CutInFlight
         } else if self.cluster.actors[to].is_none() {
             Delivery::ReceiverDown
-        } else if waiting.len() == FRAMES_WAITING_MAX {
-            Delivery::Lost
         } else {
             return waiting.push_back((from, bytes));
         };
+        self.machines[to].backlogs[from].remove(bytes.len());
         if let Some(entry) = entry
-            && let EntryKind::Message { delivery, .. } = &mut self.trace.get().entries[entry].kind
+            && let EntryKind::Message { delivery, arrives, .. } = &mut self.trace.get().entries[entry].kind
         {
-            *delivery = outcome;
+            if is_copy {
+                arrives[1] = None;
+            } else {
+                *delivery = outcome;
+            }
         }
-    }
-
-    fn ask(&mut self, node: usize, request: Request<S>, expected: Option<String>, line: &str) -> Checked {
-        let (id, call, asked) =
-            (self.cluster.ids[node].clone(), self.cluster.history.len(), self.cluster.now);
-        if self.cluster.actors[node].is_none() {
-            self.note(Some(node), "log", &format!("is down, and misses: {line}"));
-            return expected
-                .map_or(Ok(()), |_| Err(Violation::new("expect", format!("node {id} is down at `{line}`"))));
-        }
-        self.trace.get().record(asked, Some(node), EntryKind::Request(call), line);
-        self.cluster.history.push(Call { node: id, request, asked, answer: None });
-        self.expected.extend(expected.map(|reply| (call, reply)));
-        self.machines[node].process.requests.push_back(call);
-        Ok(())
     }
 
     fn judge(&mut self) -> Checked {
@@ -190,13 +215,7 @@ impl<S: System> World<S> {
             }
         }
         self.begin(None, "System::judge");
-        if let Some((call, expected)) = self.expected.first_key_value() {
-            let Call { node, request, .. } = &self.cluster.history[*call];
-            return Err(Violation::new(
-                "expect",
-                format!("{request:?} to {node} got no reply, expected {expected}"),
-            ));
-        }
+        self.judge_clients()?;
         self.system.judge(&self.cluster)
     }
 

@@ -155,7 +155,17 @@ pub mod scenario_parse {
 }
 
 pub mod scenario_verbs {
-    pub use crate::scenario::operands::{BOUNDARIES, OFFSET_MAX};
+    use crate::scenario::Boundary;
+    pub use crate::scenario::operands::OFFSET_MAX;
+
+    /// The boundaries within a turn, by their earlier words.
+    pub const BOUNDARIES: &[(&str, Boundary)] = &[
+        ("before-persist", Boundary::BeforePersist),
+        ("after-persist", Boundary::AfterPersist),
+        ("mid-send", Boundary::MidSend),
+        ("io-error", Boundary::IoError),
+        ("disk-full", Boundary::DiskFull),
+    ];
 }
 
 pub mod sweep {

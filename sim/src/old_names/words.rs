@@ -25,6 +25,9 @@ pub(crate) const VERBS: RenamedWords = RenamedWords(&[("rot", "corrupt")]);
 /// The fields of `cluster.config`.
 pub(crate) const CONFIG: RenamedWords = RenamedWords(&[("quirks", "buggify")]);
 
+/// The fields of `network`.
+pub(crate) const NETWORK: RenamedWords = RenamedWords(&[("tail", "late")]);
+
 /// The values of `buggify`. A node acknowledges a step by pulling the next one.
 pub(crate) const RARE_BEHAVIOR: RenamedWords = RenamedWords(&[("drop-step-done", "drop-pull")]);
 

@@ -125,6 +125,7 @@ fn kind(step: &Step) -> Option<&'static str> {
         | Step::Delete { .. }
         | Step::Get { .. }
         | Step::Call { .. }
+        | Step::Shared(_)
         | Step::Placement(_)
         | Step::ImportSparse { .. }
         | Step::Copy { .. }

@@ -137,13 +137,17 @@ type KindReader = fn(&mut LineReader<'_>) -> Result<CallKind, SyntaxError>;
 /// Reads `N OPERANDS [is ANSWER]`.
 pub(super) fn read_call(line: &mut LineReader<'_>, read: KindReader) -> Result<Vec<Step>, SyntaxError> {
     let (node, kind) = (line.node()?, read(line)?);
-    let expected = if takes(line, "is") { Some(line.take("an answer")?.text.clone()) } else { None };
+    let expected = if line.operands.skip("is") || line.operands.skip("expect") {
+        Some(line.take("an answer")?.text.clone())
+    } else {
+        None
+    };
     Ok(vec![Step::Call { node, call: StoreCall { kind, expected } }])
 }
 
 pub(super) fn read_list(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
     let (prefix, limit) = (line.prefix()?, read_limit(line)?);
-    Ok(CallKind::List { prefix, limit, is_reverse: takes(line, "reverse") })
+    Ok(CallKind::List { prefix, limit, is_reverse: line.operands.skip("reverse") })
 }
 
 pub(super) fn read_watch(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
@@ -156,7 +160,7 @@ pub(super) fn read_increment(line: &mut LineReader<'_>) -> Result<CallKind, Synt
 
 pub(super) fn read_apply(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
     let mut operations = vec![read_operation(line)?];
-    while takes(line, "and") {
+    while line.operands.skip("and") {
         operations.push(read_operation(line)?);
     }
     Ok(CallKind::Apply(operations))
@@ -164,7 +168,7 @@ pub(super) fn read_apply(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxEr
 
 pub(super) fn read_redis(line: &mut LineReader<'_>) -> Result<CallKind, SyntaxError> {
     let mut commands = Vec::new();
-    while commands.is_empty() || takes(line, "and") {
+    while commands.is_empty() || line.operands.skip("and") {
         let mut words = vec![line.take("a Redis command")?.text.clone()];
         while line.peek().is_some_and(|word| !word.is("and") && !word.is("is")) {
             words.push(line.take("an argument")?.text.clone());
@@ -219,10 +223,6 @@ fn option<T>(
 }
 
 /// Takes the next word if it is this keyword.
-fn takes(line: &mut LineReader<'_>, keyword: &str) -> bool {
-    line.peek().is_some_and(|word| word.is(keyword)) && line.take_word(keyword).is_ok()
-}
-
 /// The operands that follow the node, each after a blank.
 impl fmt::Display for StoreCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -104,7 +104,7 @@ pub const FIELDS: &[Field] = &[
         "policies",
         "log/=history:fail",
         "lww everywhere",
-        "conflict policies by key prefix: PREFIX=POLICY[:STRATEGY], separated by spaces or as a list",
+        "conflict policies by key prefix: PREFIX=POLICY[:STRATEGY], separated by spaces, or a list as in the file of a node",
     ),
     field(
         "config",
@@ -157,7 +157,7 @@ pub const FIELDS: &[Field] = &[
     field("network", "loss", "1%", "0%", "share of messages that are lost"),
     field("network", "duplicate", "0.5%", "0%", "share of messages that arrive twice"),
     field("network", "corrupt", "0.01%", "0%", "share of messages with flipped bits"),
-    field("network", "tail", "1%", "0%", "share of messages that take 1 s to 20 s longer"),
+    field("network", "late", "1%", "0%", "share of messages that take 1 s to 20 s longer"),
     field(
         "network",
         "burst",

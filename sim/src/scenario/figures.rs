@@ -22,19 +22,6 @@ pub fn bytes(text: &str) -> Result<u32, String> {
         .ok_or_else(|| format!("'{text}' is not a positive number of bytes such as 2048"))
 }
 
-/// Parses bytes per second, or `unlimited`.
-///
-/// # Errors
-/// The text is not valid; the message says what was expected.
-pub fn bandwidth(text: &str) -> Result<Option<u64>, String> {
-    if text == "unlimited" {
-        return Ok(None);
-    }
-    let wrong =
-        |_| format!("'{text}' is not a bandwidth; expected bytes per second such as 64000, or unlimited");
-    bytes(text).map_err(wrong).map(|bytes| Some(bytes.into()))
-}
-
 /// Formats a value for [`bandwidth`].
 pub fn show_bandwidth(bandwidth: Option<u64>) -> String {
     bandwidth.map_or_else(|| "unlimited".to_owned(), |bytes| bytes.to_string())
@@ -62,12 +49,13 @@ pub fn buggify(text: &str) -> Result<Vec<RareBehavior>, String> {
 /// The text is not valid; the message says what was expected.
 pub fn policies(text: &str) -> Result<Policies, String> {
     let rule = |word: &str| {
-        let (prefix, policy) = word.split_once('=').ok_or_else(|| {
+        let (prefix, policy) = word.rsplit_once('=').ok_or_else(|| {
             format!("'{word}' is not a prefix with a policy; expected one such as log/=history:fail")
         })?;
         let (name, strategy) =
             policy.split_once(':').map_or((policy, None), |(name, rest)| (name, Some(rest)));
-        let prefix = key::decode(prefix).map_err(|error| error.to_string())?;
+        let prefix =
+            key::decode(prefix.strip_prefix('/').unwrap_or(prefix)).map_err(|error| error.to_string())?;
         let policy = Policy::from_names(name, strategy).map_err(|error| error.to_string())?;
         Ok::<_, String>((prefix, policy))
     };

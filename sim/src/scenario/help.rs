@@ -25,6 +25,11 @@ pub fn manual() -> String {
     for (point, meaning) in POINTS {
         page += &format!("| {} | {} |\n", code(point), cell(meaning));
     }
+    let kinds: Vec<&str> = super::faults::kinds().collect();
+    page += &format!(
+        "\nKinds for `drop`, `delay` and `duplicate`: {}. A long message counts once per frame.\n",
+        codes(&kinds, ", ")
+    );
     page += "\n## Checks\n\n| check | condition | example |\n|---|---|---|\n";
     for check in CHECKS {
         page += &format!("| {} | {} | {} |\n", code(check.form), cell(check.meaning), code(check.example));
@@ -79,6 +84,7 @@ A scenario describes a cluster, its network, clocks and disks, a timeline of ste
 The standing checks (convergence, no lost write, no resurrected delete, …) always run; a scenario adds its own.
 
 ```
+just sim list tombstone                   the scenarios with this word in their name or text
 just sim scenario=rejoin_stale            a scenario from scenarios/, by name or path
 just sim scenario=rejoin_stale seed=7     with another random seed
 just sim scenario=rejoin_stale seeds=0..50
@@ -110,6 +116,11 @@ Unknown words, nodes and fields are errors that name line and column.
 - Nodes start in the listed order, 100 ms apart. The first one is the oldest member.
 - An impossible step is an error, for example a restart of a running node. A node counts as down from its `crash` step
   on, even if the crash waits for a boundary or a point.
+  If no such turn comes, it crashes right before its next power or disk step. `io-error` and `disk-full` end its process.
+- `wipe` needs a node that is off, and `partition` must list every node that is up. With placement rules, `leave` first
+  hands off the partitions.
+- The steps from `crash` to `wait` are also those of [the simulator for actors](actor-simulator.md). `nodes` and `later` may stand
+  at the top level. `before-persist`, `after-persist` and `tail` are other words for `before-sync`, `after-sync` and `late`.
 - `agree within` counts from the end of the timeline, with all faults off. `get` and `count` run after the replicas
   agree. `everywhere` is every node that runs at that time.
 - `skew` and `jump` change wall clocks only. Timers use the monotonic clock, which can drift but never jumps.

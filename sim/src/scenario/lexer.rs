@@ -76,12 +76,7 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// The next token is another one, or the line ends.
     pub fn take_word(&mut self, expected: &str) -> Result<(), SyntaxError> {
-        let word = self.take(&format!("'{expected}'"))?;
-        if word.is(expected) {
-            Ok(())
-        } else {
-            Err(word.error(format!("found '{}', expected '{expected}'", word.text)))
-        }
+        self.operands.keyword(expected)
     }
 
     /// Checks that the line ends here.
@@ -97,7 +92,7 @@ impl<'a> LineReader<'a> {
     /// # Errors
     /// The scenario has no such node.
     pub fn node(&mut self) -> Result<String, SyntaxError> {
-        Ok(self.operands.nodes()[self.operands.node()?].clone())
+        self.operands.name()
     }
 
     /// Whether the scenario has a node of this name.

@@ -4,10 +4,12 @@
 //! run completely.
 
 pub mod calls;
+mod faults;
 pub mod fields;
 pub mod figures;
 pub mod help;
 pub mod lexer;
+pub mod list;
 pub(crate) mod operands;
 pub mod parse;
 pub(crate) mod placement;
@@ -27,6 +29,7 @@ use reknit::node::settings::CollisionRule;
 pub use placement::PlacementStep;
 pub use points::Point;
 pub use reknit_actor_sim::parts::clocks::ClockModel;
+pub use reknit_actor_sim::parts::faults::SharedStep;
 pub use reknit_actor_sim::parts::figures::Draw;
 pub use reknit_actor_sim::parts::links::NetworkModel;
 pub use reknit_actor_sim::parts::tree;
@@ -320,6 +323,8 @@ pub enum Step {
         /// Whether it refuses writes.
         is_read_only: bool,
     },
+    /// `drop`, `delay`, `duplicate`, `set late`, `slow-disk` and `wait`.
+    Shared(SharedStep),
 }
 
 /// The moment within a turn at which a node fails.

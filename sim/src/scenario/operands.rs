@@ -4,10 +4,9 @@ use std::time::Duration;
 
 use reknit::model::{Ack, Lifetime};
 
-use super::figures::{bandwidth, draw, duration, share, show_duration};
+use super::figures::{duration, show_duration};
 use super::lexer::{Keys, LineReader, SyntaxError, numbered};
-use super::points::POINTS;
-use super::{Boundary, CheckedNodes, Expectation, Found, Point, Step, WriteOptions};
+use super::{CheckedNodes, Expectation, Found, Step, WriteOptions};
 use crate::check::cells::PREFIX as CELL_PREFIX;
 
 /// The options of `put` and `delete`: syntax and meaning.
@@ -17,7 +16,7 @@ pub const OPTIONS: &[(&str, &str)] = &[
     ("offset=4", "writes the bytes at this offset of a key with policy history (put of a single key only)"),
     ("size=2000", "fills the value up to this many bytes (put only, before the other options)"),
     ("saw=last", "with the token of the last read of this key, under policy siblings"),
-    ("expect 503", "the response must have this HTTP status"),
+    ("expect 503", "the response must have this HTTP status; also `is 503`"),
 ];
 
 /// Maximum offset of a patch. Scenarios test how patches merge, not large values.
@@ -39,10 +38,9 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
             Ok(vec![Step::Put { node, key, value: filled(value.text.clone(), size), options }])
         }
         Keys::Range(prefix, numbers) => {
-            if let Some(value) = line
-                .peek()
-                .filter(|value| value.quoted || !is_option(&value.text) && !value.text.starts_with("size="))
-            {
+            if let Some(value) = line.peek().filter(|value| {
+                value.quoted || !is_option(&value.text) && !value.is("is") && !value.text.starts_with("size=")
+            }) {
                 let message = "found a value after a range; each key of a range gets its own value";
                 return Err(value.error(message));
             }
@@ -140,7 +138,7 @@ fn read_options(line: &mut LineReader<'_>, with_ttl: bool) -> Result<WriteOption
         line.take("an option")?;
         let figure = |result: Result<_, String>| result.map_err(|message| word.error(message));
         match word.text.split_once('=') {
-            _ if word.is("expect") => {
+            _ if word.is("expect") || word.is("is") => {
                 let status = line.number::<u16>("an HTTP status such as 503")?;
                 if !(100..600).contains(&status) {
                     return Err(word.error(format!("{status} is not an HTTP status")));
@@ -236,67 +234,4 @@ pub(super) fn read_count(line: &mut LineReader<'_>) -> Result<Expectation, Synta
     let prefix = line.prefix()?;
     line.take_word("is")?;
     Ok(Expectation::Count { place, prefix, is: line.number("a number of keys")? })
-}
-
-/// Boundaries within a turn at which a node can fail.
-pub const BOUNDARIES: &[(&str, Boundary)] = &[
-    ("before-persist", Boundary::BeforePersist),
-    ("after-persist", Boundary::AfterPersist),
-    ("mid-send", Boundary::MidSend),
-    ("io-error", Boundary::IoError),
-    ("disk-full", Boundary::DiskFull),
-];
-
-pub(super) fn read_boundary(line: &mut LineReader<'_>) -> Result<Boundary, SyntaxError> {
-    if line.peek().is_none() {
-        return Ok(Boundary::BetweenTurns);
-    }
-    if line.peek().is_some_and(|word| word.is("on")) {
-        let point = read_point(line)?;
-        return Ok(point.map_or(Boundary::BetweenTurns, Boundary::On));
-    }
-    line.operands.choice("boundary", BOUNDARIES)
-}
-
-/// Reads `on POINT`, unless the line ends here.
-pub(super) fn read_point(line: &mut LineReader<'_>) -> Result<Option<Point>, SyntaxError> {
-    if line.peek().is_none() {
-        return Ok(None);
-    }
-    line.take_word("on")?;
-    let word = line.take("a point")?;
-    let unknown = || word.unknown("point", POINTS.iter().map(|(name, _)| *name));
-    Point::named(&word.text).filter(|_| !word.quoted).map(Some).ok_or_else(unknown)
-}
-
-pub(super) fn factor(text: &str) -> Result<u32, String> {
-    const FACTOR_MAX: u32 = 1_000;
-    let factor = text.strip_prefix('x').and_then(|digits| digits.parse().ok());
-    let factor = factor.filter(|factor| (1..=FACTOR_MAX).contains(factor));
-    factor.ok_or_else(|| format!("'{text}' is not a factor; expected one from x1 to x{FACTOR_MAX}"))
-}
-
-pub(super) fn read_partition(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let nodes = line.operands.nodes();
-    let names = |side: Vec<usize>| side.into_iter().map(|node| nodes[node].clone()).collect();
-    Ok(vec![Step::Partition(line.operands.sides()?.into_iter().map(names).collect())])
-}
-
-pub(super) fn read_set(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let word = line.take("'loss', 'duplicate', 'delay' or 'bandwidth'")?;
-    let step = match word.text.as_str() {
-        "loss" => Step::SetLoss(line.figure("a share such as 20%", share)?),
-        "duplicate" => Step::SetDuplicate(line.figure("a share such as 5%", share)?),
-        "delay" => {
-            let at = line.peek().cloned();
-            let text = line.rest();
-            let delay = draw(&text, duration);
-            let complain =
-                |message| at.map_or_else(|| line.ends("a delay such as 5ms..1s"), |word| word.error(message));
-            Step::SetDelay(delay.map_err(complain)?)
-        }
-        "bandwidth" => Step::SetBandwidth(line.figure("bytes per second, or unlimited", bandwidth)?),
-        _ => return Err(word.unknown("figure", ["loss", "duplicate", "delay", "bandwidth"])),
-    };
-    Ok(vec![step])
 }

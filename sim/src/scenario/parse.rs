@@ -5,6 +5,7 @@
 //! and what was expected.
 
 mod placement;
+mod policies;
 mod sites;
 mod timeline;
 
@@ -18,7 +19,7 @@ use reknit::text::printable;
 use serde_saphyr::{Location, Spanned};
 
 use super::fields::names_of;
-use super::figures::{bandwidth, buggify, bytes, draw, duration, policies, rate, share, signed_millis};
+use super::figures::{bandwidth, buggify, bytes, draw, duration, interval, rate, share, signed_millis};
 use super::lexer::{SyntaxError, words};
 use super::tree::{self, Tree};
 use super::{ClockModel, Clocks, Disks, Draw, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload};
@@ -74,7 +75,7 @@ pub fn load(name: &str) -> Result<Scenario, ScenarioError> {
 }
 
 /// Folders in which scenario names are looked up: first in the current directory, then in the source tree.
-fn folders() -> Vec<PathBuf> {
+pub(crate) fn folders() -> Vec<PathBuf> {
     let built = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new("."));
     let roots = [Path::new("scenarios").to_owned(), built.join("scenarios")];
     roots
@@ -228,7 +229,13 @@ impl SourceText<'_> {
 
     fn scenario(&self, root: &Spanned<Tree>, scenario: &mut Scenario) -> ParseResult<()> {
         let fields = self.map(root, "a scenario: a mapping with 'cluster' and 'timeline'")?;
-        let Some((_, cluster)) = fields.iter().find(|(key, _)| key.value == "cluster") else {
+        // As in the scenarios of actors, the nodes may stand at the top level.
+        let short: Vec<MapEntry> =
+            fields.iter().filter(|(key, _)| key.value == "nodes" || key.value == "later").cloned().collect();
+        let short =
+            (!short.is_empty()).then(|| Spanned::new(Tree::Map(short), root.referenced, root.defined));
+        let long = fields.iter().find(|(key, _)| key.value == "cluster").map(|(_, cluster)| cluster);
+        let Some(cluster) = long.or(short.as_ref()) else {
             return Err(self.error(
                 root.referenced,
                 0,
@@ -240,6 +247,7 @@ impl SourceText<'_> {
         for (key, value) in fields {
             match key.value.as_str() {
                 "cluster" => {}
+                "nodes" | "later" if long.is_none() => {}
                 "about" => scenario.about = self.text(value)?.to_owned(),
                 "name" => scenario.name = self.figure(value, name)?,
                 "seed" => scenario.seed = Some(self.figure(value, whole_number)?),
@@ -264,7 +272,7 @@ impl SourceText<'_> {
             return Err(self.error(
                 root.referenced,
                 0,
-                "sites have their own links, so 'network', 'set' and 'clog' do not apply",
+                "sites have their own links, so 'network', 'set' and 'clog' do not apply, nor do faults of single messages",
             ));
         }
         let load = scenario.workload.as_ref().map_or(0.0, |load| load.rate * scenario.end().as_secs_f64());
@@ -348,7 +356,7 @@ impl SourceText<'_> {
                 // These become steps, once all nodes are known.
                 "placement" | "labels" | "capacity" => continue,
                 "policies" => {
-                    config.policies = self.figure(&in_one_line(value), policies)?;
+                    config.policies = self.policies(value)?;
                     continue;
                 }
                 "bootstrap_max_age_hours" => {
@@ -368,13 +376,13 @@ impl SourceText<'_> {
                     continue;
                 }
                 "gossip_interval" => {
-                    let both = Some(self.figure(value, duration)?);
+                    let both = Some(self.figure(value, interval)?);
                     (config.gossip_interval_min, config.gossip_interval_max) = (both, both);
                     continue;
                 }
                 _ => return self.unknown("config", key, &[]),
             };
-            *field = Some(self.figure(value, duration)?);
+            *field = Some(self.figure(value, interval)?);
         }
         match (config.gossip_interval_min, config.gossip_interval_max) {
             (Some(min), Some(max)) if min > max => Err(self.error(
@@ -388,12 +396,12 @@ impl SourceText<'_> {
 
     fn network(&self, value: &Spanned<Tree>, network: &mut NetworkModel) -> ParseResult<()> {
         for (key, value) in self.map(value, "a mapping such as { delay: 1ms..20ms, loss: 1% }")? {
-            match key.value.as_str() {
+            match old_words::NETWORK.current(&key.value) {
                 "delay" => network.delay = self.figure(value, |text| draw(text, duration))?,
                 "loss" => network.loss = self.figure(value, share)?,
                 "duplicate" => network.duplicate = self.figure(value, share)?,
                 "corrupt" => network.corrupt = self.figure(value, share)?,
-                "tail" => network.tail = self.figure(value, share)?,
+                "late" => network.tail = self.figure(value, share)?,
                 "burst" => network.burst = self.figure(value, bytes)?,
                 "bandwidth" => network.bandwidth = self.figure(value, bandwidth)?,
                 _ => return self.unknown("network", key, &[]),

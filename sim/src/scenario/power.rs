@@ -132,6 +132,7 @@ impl PowerStates {
             | Step::Upgrade(_)
             | Step::Downgrade(_)
             | Step::Mode { .. }
+            | Step::Shared(_)
             | Step::StopWorkload => Ok(()),
         }
     }

@@ -19,7 +19,10 @@ pub fn schema() -> String {
     let whole = root.as_object_mut().expect("a section is an object");
     whole.insert("$schema".to_owned(), json!("http://json-schema.org/draft-07/schema#"));
     whole.insert("title".to_owned(), json!("Scenario of the Reknit simulator"));
-    whole.insert("required".to_owned(), json!(["cluster"]));
+    whole.insert("anyOf".to_owned(), json!([{ "required": ["cluster"] }, { "required": ["nodes"] }]));
+    for name in ["nodes", "later"] {
+        whole["properties"][name] = section("cluster")["properties"][name].clone();
+    }
     whole.insert("definitions".to_owned(), json!({ "step": step(), "repeat": repeat(), "check": check() }));
     let mut text = serde_json::to_string_pretty(&root).expect("a schema is plain data");
     text.push('\n');
@@ -33,7 +36,8 @@ fn section(name: &str) -> Value {
         let about = format!("{} (default: {})", field.meaning, field.default);
         let entries = shape.as_object_mut().expect("a shape is an object");
         entries.insert("description".to_owned(), json!(about));
-        for old in old_words::CONFIG.old(field.name).filter(|_| name == "config") {
+        let renamed = if name == "network" { old_words::NETWORK } else { old_words::CONFIG };
+        for old in renamed.old(field.name) {
             let about = format!("The old name of `{}`.", field.name);
             properties.insert(old.to_owned(), json!({ "deprecated": true, "description": about }));
         }
@@ -60,6 +64,7 @@ fn shape(of: &str, name: &str, example: &str) -> Value {
         ("cluster", "nodes" | "later") => json!({
             "type": ["string", "array"], "items": { "type": ["string", "number"] }, "examples": [example]
         }),
+        ("config", "policies") => json!({ "type": ["string", "array"], "examples": [example] }),
         _ if example.starts_with(['[', '{']) => json!({ "examples": [example] }),
         // YAML reads a bare 0, 0.2 or 7 as a number.
         _ if duration(example).is_ok() || share(example).is_ok() => {

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::Step;
 use super::figures::{duration, show_duration};
+use super::{SharedStep, Step};
 
 /// The field `sites`. With any link, only these links exist, and the nodes run their link layer and their real timers.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -37,6 +37,7 @@ pub(crate) fn shapes_network(step: &Step) -> bool {
             | Step::SetDuplicate(_)
             | Step::SetDelay(_)
             | Step::SetBandwidth(_)
+            | Step::Shared(SharedStep::Message(_) | SharedStep::Late(_))
             | Step::Clog(_)
             | Step::Unclog(_)
     )

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use reknit_actor_sim::parts::verbs::{FAULT_VERBS, FaultVerb};
+
 use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_redis, read_watch};
-use super::figures::{duration, signed_millis};
+use super::faults::step_of;
+use super::figures::duration;
 use super::lexer::{LineReader, SyntaxError};
-use super::operands::{
-    factor, read_asked, read_boundary, read_count, read_delete, read_expect, read_get, read_partition,
-    read_point, read_put, read_set,
-};
+use super::operands::{read_asked, read_count, read_delete, read_expect, read_get, read_put};
 use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
 use super::{Expectation, Setting, Step};
 use crate::old_names::words as old_words;
@@ -30,7 +30,23 @@ pub struct Verb {
 }
 
 /// Every verb of the timeline, in the order of the manual.
-pub const VERBS: &[Verb] = &[
+pub const VERBS: &[Verb] = &{
+    let mut all = [const { Verb { ..OWN_VERBS[0] } }; OWN_VERBS.len() + FAULT_VERBS.len()];
+    let mut place = 0;
+    while place < all.len() {
+        all[place] = if place < OWN_VERBS.len() {
+            Verb { ..OWN_VERBS[place] }
+        } else {
+            let FaultVerb { word, forms, meaning, examples, .. } = FAULT_VERBS[place - OWN_VERBS.len()];
+            Verb { word, forms, meaning, examples, read: |_, _| unreachable!("a fault has its own reader") }
+        };
+        place += 1;
+    }
+    all
+};
+
+/// The verbs that only the store has.
+const OWN_VERBS: &[Verb] = &[
     Verb {
         word: "put",
         forms: &["put N KEY VALUE [OPTIONS]", "put N PREFIX1..9 [OPTIONS]"],
@@ -147,47 +163,6 @@ pub const VERBS: &[Verb] = &[
         read: |_, line| read_call(line, read_redis),
     },
     Verb {
-        word: "crash",
-        forms: &[
-            "crash N [before-persist | after-persist | mid-send | io-error | disk-full]",
-            "crash N on POINT",
-        ],
-        meaning: "power loss at N, between two turns. A boundary moves it into N's next turn that writes \
-                  or sends, `on POINT` to right after N's next output of that kind. If no such turn comes, \
-                  N crashes right before its next power or disk step. `io-error` fails a sync and \
-                  `disk-full` a write, and the process ends",
-        examples: &["crash c", "crash c before-persist", "crash c on step", "crash c io-error"],
-        read: |_, line| Ok(vec![Step::Crash { node: line.node()?, boundary: read_boundary(line)? }]),
-    },
-    Verb {
-        word: "restart",
-        forms: &["restart N"],
-        meaning: "powers N on",
-        examples: &["restart c"],
-        read: |_, line| one_node(line, Step::Restart),
-    },
-    Verb {
-        word: "pause",
-        forms: &["pause N"],
-        meaning: "suspends the process of N; its memory is kept",
-        examples: &["pause c"],
-        read: |_, line| one_node(line, Step::Pause),
-    },
-    Verb {
-        word: "resume",
-        forms: &["resume N"],
-        meaning: "continues a paused process",
-        examples: &["resume c"],
-        read: |_, line| one_node(line, Step::Resume),
-    },
-    Verb {
-        word: "wipe",
-        forms: &["wipe N"],
-        meaning: "erases the disk of N, which must be powered off",
-        examples: &["wipe c"],
-        read: |_, line| one_node(line, Step::Wipe),
-    },
-    Verb {
         word: "backup",
         forms: &["backup N"],
         meaning: "saves a copy of all durable data on the disk of N",
@@ -210,90 +185,11 @@ pub const VERBS: &[Verb] = &[
         read: |_, line| Ok(vec![Step::Clone { from: line.node()?, to: line.node()? }]),
     },
     Verb {
-        word: "join",
-        forms: &["join N"],
-        meaning: "starts a node of `cluster.later`, or one that left",
-        examples: &["join d"],
-        read: |_, line| one_node(line, Step::Join),
-    },
-    Verb {
-        word: "leave",
-        forms: &["leave N"],
-        meaning: "N leaves the cluster gracefully and its process ends. With placement rules, it first hands off its \
-                  partitions",
-        examples: &["leave c"],
-        read: |_, line| one_node(line, Step::Leave),
-    },
-    Verb {
         word: "remove",
         forms: &["remove N"],
         meaning: "an operator removes N from the cluster, at any live node",
         examples: &["remove c"],
         read: |_, line| one_node(line, Step::Remove),
-    },
-    Verb {
-        word: "partition",
-        forms: &["partition A B | C D [| …]"],
-        meaning: "only nodes on the same side reach each other. Replaces the previous partition and must \
-                  list every node that is up. A node that is not listed reaches everyone",
-        examples: &["partition a b | c", "partition a | b | c"],
-        read: |_, line| read_partition(line),
-    },
-    Verb {
-        word: "isolate",
-        forms: &["isolate N", "isolate N on POINT"],
-        meaning: "cuts N off in both directions, in addition to all existing cuts. `on POINT` does so when \
-                  N next sends such a message, which is then lost",
-        examples: &["isolate a", "isolate a on durable"],
-        read: |_, line| {
-            let node = line.node()?;
-            let point = read_point(line)?;
-            Ok(vec![
-                point.map_or_else(|| Step::Isolate(node.clone()), |at| Step::IsolateOn(node.clone(), at)),
-            ])
-        },
-    },
-    Verb {
-        word: "cut",
-        forms: &["cut A -> B"],
-        meaning: "drops everything that A sends to B; cuts add up",
-        examples: &["cut a -> b"],
-        read: |_, line| {
-            let from = line.node()?;
-            line.take_word("->")?;
-            Ok(vec![Step::Cut { from, to: line.node()? }])
-        },
-    },
-    Verb {
-        word: "heal",
-        forms: &["heal"],
-        meaning: "removes all partitions, isolations and cuts",
-        examples: &["heal"],
-        read: |_, _| Ok(vec![Step::Heal]),
-    },
-    Verb {
-        word: "clog",
-        forms: &["clog N"],
-        meaning: "holds back all messages from and to N until `unclog`; then they arrive in any order",
-        examples: &["clog b"],
-        read: |_, line| one_node(line, Step::Clog),
-    },
-    Verb {
-        word: "unclog",
-        forms: &["unclog N"],
-        meaning: "releases the messages of N; those that were held back arrive within ten milliseconds",
-        examples: &["unclog b"],
-        read: |_, line| one_node(line, Step::Unclog),
-    },
-    Verb {
-        word: "slow",
-        forms: &["slow N x20"],
-        meaning: "each turn of N takes 20 ms and each persist 20 times as long; `x1` ends it",
-        examples: &["slow b x20", "slow b x1"],
-        read: |_, line| {
-            let node = line.node()?;
-            Ok(vec![Step::Slow(node, line.figure("a factor such as x20", factor)?)])
-        },
     },
     Verb {
         word: "corrupt",
@@ -387,46 +283,6 @@ pub const VERBS: &[Verb] = &[
         read: |_, line| read_copy(line),
     },
     Verb {
-        word: "skew",
-        forms: &["skew N +5s"],
-        meaning: "sets how far the wall clock of N is ahead of true time; timers are not affected",
-        examples: &["skew b +5s", "skew b -1500ms"],
-        read: |_, line| {
-            Ok(vec![Step::Skew(line.node()?, line.figure("an offset such as +5s", signed_millis)?)])
-        },
-    },
-    Verb {
-        word: "jump",
-        forms: &["jump N -10s"],
-        meaning: "moves the wall clock of N by this amount",
-        examples: &["jump b -10s"],
-        read: |_, line| {
-            Ok(vec![Step::Jump(line.node()?, line.figure("an offset such as -10s", signed_millis)?)])
-        },
-    },
-    Verb {
-        word: "freeze",
-        forms: &["freeze N"],
-        meaning: "stops the wall clock of N",
-        examples: &["freeze b"],
-        read: |_, line| one_node(line, Step::Freeze),
-    },
-    Verb {
-        word: "thaw",
-        forms: &["thaw N"],
-        meaning: "restarts a frozen wall clock, at the time that it would show had it never stopped",
-        examples: &["thaw b"],
-        read: |_, line| one_node(line, Step::Thaw),
-    },
-    Verb {
-        word: "set",
-        forms: &["set loss 20%", "set duplicate 5%", "set delay 5ms..1s", "set bandwidth 64000"],
-        meaning: "changes a network setting from now on. Bandwidth is in bytes per second of each link, or \
-                  `unlimited`",
-        examples: &["set loss 20%", "set duplicate 0.5%", "set delay 5ms..1s", "set bandwidth unlimited"],
-        read: |_, line| read_set(line),
-    },
-    Verb {
         word: "stop",
         forms: &["stop workload"],
         meaning: "ends the background load, which otherwise ends with the timeline",
@@ -483,7 +339,11 @@ pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, S
         .iter()
         .find(|verb| word.is(verb.word) || old_words::VERBS.old(verb.word).any(|old| word.is(old)));
     let verb = verb.ok_or_else(|| word.unknown("verb", VERBS.iter().map(|verb| verb.word)))?;
-    let steps = (verb.read)(at, line).map_err(|error| with_form(error, verb, line))?;
+    let steps = match FAULT_VERBS.iter().find(|fault| fault.word == verb.word) {
+        Some(fault) => (fault.read)(&mut line.operands).and_then(|fault| Ok(vec![step_of(fault, word)?])),
+        None => (verb.read)(at, line),
+    };
+    let steps = steps.map_err(|error| with_form(error, verb, line))?;
     line.end()?;
     Ok(steps)
 }

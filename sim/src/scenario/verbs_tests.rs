@@ -55,3 +55,35 @@ fn an_incomplete_line_is_refused_with_the_syntax_of_its_verb() {
     );
     assert!(read("put a k").expect_err("no value").contains("put of a single key needs one"));
 }
+
+#[test]
+fn the_spellings_of_both_simulators_mean_the_same() {
+    for [one, other] in [
+        ["crash a after-sync", "crash a after-persist"],
+        ["set late 1%", "set tail 1%"],
+        ["crash a io-error", "fail-disk a"],
+        ["read a k is v", "read a k expect v"],
+        ["apply a put k v is done", "apply a put k v expect done"],
+        ["put a k v expect 503", "put a k v is 503"],
+        ["drop 1st push a -> b", "drop push a -> b"],
+    ] {
+        assert_eq!(read(other).unwrap()[0].to_string(), one);
+        assert_eq!(read(one), read(other));
+    }
+    assert!(read("drop pusj a -> b").unwrap_err().contains("did you mean 'push'?"));
+}
+
+#[test]
+fn settings_may_be_written_as_in_the_file_of_a_node() {
+    let config = |text: &str| {
+        super::super::parse::parse("x", &format!("cluster: {{ nodes: a, config: {{ {text} }} }}"))
+            .unwrap()
+            .config
+    };
+    assert_eq!(
+        config(
+            "sync_interval: 90, forget_after: 2d, policies: [{prefix: /a b/, policy: history, strategy: fail}, c/=siblings]"
+        ),
+        config("sync_interval: 90s, forget_after: 48h, policies: 'a%20b/=history:fail c/=siblings'")
+    );
+}

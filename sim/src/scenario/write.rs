@@ -8,9 +8,9 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use reknit::model::{Ack, Lifetime};
 use reknit_actor_sim::parts::tree::quoted;
 
+use super::faults::boundary_word;
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
 use super::lexer::{range_of, show_word};
-use super::operands::BOUNDARIES;
 use super::{
     Boundary, CheckedNodes, ClockModel, Expectation, Found, NodeConfig, OnCrash, Scenario, Setting, Step,
     Timed, Workload, WriteOptions,
@@ -74,7 +74,7 @@ fn config(config: &NodeConfig) -> String {
 fn surroundings(scenario: &Scenario) -> String {
     let network = &scenario.network;
     let mut yaml = format!(
-        "\nnetwork: {{ delay: {}, loss: {}, duplicate: {}, corrupt: {}, tail: {}, burst: {}, bandwidth: {} }}\n",
+        "\nnetwork: {{ delay: {}, loss: {}, duplicate: {}, corrupt: {}, late: {}, burst: {}, bandwidth: {} }}\n",
         show_draw(&network.delay, |delay| show_duration(*delay)),
         show_share(network.loss),
         show_share(network.duplicate),
@@ -228,10 +228,8 @@ impl fmt::Display for Step {
             Step::Expect(expectation) => write!(f, "expect {expectation}"),
             Step::Crash { node, boundary: Boundary::BetweenTurns } => write!(f, "crash {node}"),
             Step::Crash { node, boundary: Boundary::On(point) } => write!(f, "crash {node} on {point}"),
-            Step::Crash { node, boundary } => {
-                let name = BOUNDARIES.iter().find(|(_, known)| known == boundary);
-                write!(f, "crash {node} {}", name.expect("every boundary has a name").0)
-            }
+            Step::Crash { node, boundary } => write!(f, "crash {node} {}", boundary_word(*boundary)),
+            Step::Shared(step) => step.fmt(f),
             Step::Restart(node) => write!(f, "restart {node}"),
             Step::Pause(node) => write!(f, "pause {node}"),
             Step::Resume(node) => write!(f, "resume {node}"),

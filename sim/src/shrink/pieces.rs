@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use reknit_actor_sim::parts::messages::EVERY;
+
 use crate::scenario::power::PowerStates;
-use crate::scenario::{CheckedNodes, Expectation, Scenario, Step, Timed};
+use crate::scenario::{CheckedNodes, Expectation, Scenario, SharedStep, Step, Timed};
 
 /// The size of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,6 +93,7 @@ impl Kind {
             | Step::SetDelay(_)
             | Step::SetBandwidth(_)
             | Step::Clog(_)
+            | Step::Shared(_)
             | Step::Unclog(_) => Some(Kind::Weather),
             Step::Slow(..) | Step::Configure(..) => Some(Kind::Pauses),
             Step::Corrupt(..) | Step::Copy { .. } => Some(Kind::Disks),
@@ -140,6 +143,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Get { .. }
             | Step::Call { .. }
             | Step::Expect(_)
+            | Step::Shared(SharedStep::Wait)
             | Step::StopWorkload => {
                 continue;
             }
@@ -167,6 +171,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             Step::Thaw(node) => (format!("frozen {node}"), true),
             Step::Skew(..)
             | Step::Jump(..)
+            | Step::Shared(_)
             | Step::Backup(_)
             | Step::Corrupt(..)
             | Step::Configure(..)
@@ -278,6 +283,10 @@ pub fn sensible(mut scenario: Scenario) -> Scenario {
                 cuts = true;
                 false
             }
+            Step::Shared(SharedStep::Message(fault)) => {
+                cuts |= fault.positions == EVERY;
+                false
+            }
             _ => false,
         };
         !is_idle && harness.play(&timed.step).is_ok()
@@ -319,6 +328,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Thaw(node) => vec![node],
         Step::Clone { from, to } | Step::Cut { from, to } => vec![from, to],
         Step::Placement(step) => step.node_mut().into_iter().collect(),
+        Step::Shared(step) => step.nodes_mut(),
         Step::ImportSparse { node, .. } => vec![node],
         Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
         Step::Partition(sides) => sides.iter_mut().flatten().collect(),

@@ -9,7 +9,7 @@ use super::random::{self, MomentRng};
 /// Additional time that a persist takes if the disk stalls.
 const STALL: RangeInclusive<Duration> = Duration::from_millis(100)..=Duration::from_secs(2);
 /// Time that a slow machine adds to each turn, multiplied by its slowdown minus 1.
-const SLOW_TURN: Duration = Duration::from_millis(1);
+pub(crate) const SLOW_TURN: Duration = Duration::from_millis(1);
 
 /// Model of how long a disk takes to persist.
 #[derive(Clone, Debug)]
@@ -20,6 +20,8 @@ pub struct DiskTiming {
     pub stalls: f64,
     /// Slowdown of the whole machine; 1 is normal speed.
     pub slowdown: u32,
+    /// Time that each persist takes longer.
+    pub extra: Duration,
 }
 
 impl DiskTiming {
@@ -33,7 +35,7 @@ impl DiskTiming {
                 drawn..=drawn
             }
         };
-        DiskTiming { key, persist, stalls, slowdown: 1 }
+        DiskTiming { key, persist, stalls, slowdown: 1, extra: Duration::ZERO }
     }
 
     /// The longest time that a persist takes without a stall.
@@ -46,7 +48,7 @@ impl DiskTiming {
         let mut rng = MomentRng::new(self.key, at, 0);
         let (persist, stalls, stall) =
             (rng.within(&self.persist), rng.happens(self.stalls), rng.within(&STALL));
-        let persist = if writes { persist * self.slowdown } else { Duration::ZERO };
+        let persist = if writes { persist * self.slowdown + self.extra } else { Duration::ZERO };
         let stall = if writes && stalls { stall } else { Duration::ZERO };
         persist + stall + SLOW_TURN * (self.slowdown - 1)
     }

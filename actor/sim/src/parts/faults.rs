@@ -6,6 +6,75 @@ use std::time::Duration;
 use super::clocks::MachineClock;
 use super::figures::{Draw, show_draw, show_duration, show_offset, show_share};
 use super::links::SimLinks;
+use super::messages::MessageFault;
+use super::words::Word;
+
+/// A fault as a scenario writes it. Nodes are given by their names.
+#[derive(Clone, Debug)]
+pub enum FaultStep {
+    Plain(DrawnStep),
+    Shared(SharedStep),
+    Bandwidth(Option<u64>),
+    /// A crash now, or at a moment of a turn.
+    Crash(String, Option<Trap>),
+    /// A crash after the next output of this kind.
+    CrashOn(String, Word),
+    IsolateOn(String, Word),
+    Wipe(String),
+    Join(String),
+    Leave(String),
+}
+
+/// A step that the store's scenarios hold as it is.
+#[derive(Clone, Debug, PartialEq)]
+pub enum SharedStep {
+    Message(MessageFault),
+    /// Sets the share of late messages.
+    Late(f64),
+    SlowDisk(String, Duration),
+    Wait,
+}
+
+/// A fault that waits for a moment of a turn.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Trap {
+    pub moment: Moment,
+    /// The position of the sync from now on, or of the first output that is not sent.
+    pub position: Option<u32>,
+    /// Whether the node starts anew, so that the syncs of its recovery count.
+    pub is_at_start: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Moment {
+    BeforeSync,
+    AfterSync,
+    MidSend,
+    IoError,
+    DiskFull,
+}
+
+impl SharedStep {
+    /// The names of its nodes.
+    pub fn nodes_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            SharedStep::Message(MessageFault { from, to, .. }) => vec![from, to],
+            SharedStep::SlowDisk(node, _) => vec![node],
+            SharedStep::Late(_) | SharedStep::Wait => Vec::new(),
+        }
+    }
+}
+
+impl fmt::Display for SharedStep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SharedStep::Message(fault) => fault.fmt(f),
+            SharedStep::Late(share) => write!(f, "set late {}", show_share(*share)),
+            SharedStep::SlowDisk(node, time) => write!(f, "slow-disk {node} {}", show_duration(*time)),
+            SharedStep::Wait => f.write_str("wait"),
+        }
+    }
+}
 
 /// A change of the links. `N` is the number or the name of a node.
 #[derive(Clone, Debug)]
@@ -48,6 +117,22 @@ pub enum MachineStep {
 pub enum DrawnStep {
     Links(LinkStep<String>),
     Machine(String, MachineStep),
+}
+
+impl LinkStep<String> {
+    pub(crate) fn numbered(self, number: impl Fn(&str) -> usize) -> LinkStep {
+        match self {
+            LinkStep::Partition(sides) => LinkStep::Partition(
+                sides.iter().map(|side| side.iter().map(|node| number(node)).collect()).collect(),
+            ),
+            LinkStep::Isolate(node) => LinkStep::Isolate(number(&node)),
+            LinkStep::Cut(from, to) => LinkStep::Cut(number(&from), number(&to)),
+            LinkStep::Heal => LinkStep::Heal,
+            LinkStep::Loss(share) => LinkStep::Loss(share),
+            LinkStep::Duplicate(share) => LinkStep::Duplicate(share),
+            LinkStep::Delay(delay) => LinkStep::Delay(delay),
+        }
+    }
 }
 
 impl LinkStep {

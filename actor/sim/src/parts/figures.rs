@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Span, SpanRelativeTo};
 
 /// A value that is drawn from a range.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,6 +40,14 @@ pub fn duration(text: &str) -> Result<Duration, String> {
         return Err(format!("'{text}' is longer than the maximum of {}", show_duration(LONGEST)));
     }
     Ok(duration)
+}
+
+/// Like [`duration`], but also takes what the file of a node does: `7d`, or a number of seconds.
+pub fn interval(text: &str) -> Result<Duration, String> {
+    let seconds = || Duration::try_from_secs_f64(text.parse().ok()?).ok();
+    let days =
+        || text.parse::<Span>().ok()?.to_duration(SpanRelativeTo::days_are_24_hours()).ok()?.try_into().ok();
+    duration(text).or_else(|error| seconds().or_else(days).filter(|time| *time <= LONGEST).ok_or(error))
 }
 
 /// Formats a duration in seconds, or in milliseconds if it is shorter than one second.
@@ -134,4 +142,42 @@ pub fn show_draw<T: PartialEq>(draw: &Draw<T>, one: impl Fn(&T) -> String) -> St
         Draw::Each(each) => range(each),
         Draw::Once(once) => format!("any of {}", range(once)),
     }
+}
+
+/// Parses bytes per second, or `unlimited`.
+///
+/// # Errors
+/// The text is not valid; the message says what was expected.
+pub fn bandwidth(text: &str) -> Result<Option<u64>, String> {
+    if text == "unlimited" {
+        return Ok(None);
+    }
+    let wrong =
+        |_| format!("'{text}' is not a bandwidth; expected bytes per second such as 64000, or unlimited");
+    text.parse::<std::num::NonZeroU32>().map_err(wrong).map(|bytes| Some(bytes.get().into()))
+}
+
+/// Parses `x20`.
+pub(super) fn factor(text: &str) -> Result<u32, String> {
+    const FACTOR_MAX: u32 = 1_000;
+    let factor = text.strip_prefix('x').and_then(|digits| digits.parse().ok());
+    let factor = factor.filter(|factor| (1..=FACTOR_MAX).contains(factor));
+    factor.ok_or_else(|| format!("'{text}' is not a factor; expected one from x1 to x{FACTOR_MAX}"))
+}
+
+/// Parses `1st`, `2nd` and so on.
+pub(super) fn ordinal(text: &str) -> Result<u32, String> {
+    let digits = ["st", "nd", "rd", "th"].iter().find_map(|suffix| text.strip_suffix(suffix));
+    let number = digits.unwrap_or(text).parse().ok().filter(|number| *number > 0);
+    number.ok_or_else(|| format!("'{text}' is not a position; expected one such as 1st or 2nd"))
+}
+
+pub(crate) fn show_ordinal(number: u32) -> String {
+    let suffix = match (number % 100, number % 10) {
+        (11..=13, _) | (_, 0 | 4..) => "th",
+        (_, 1) => "st",
+        (_, 2) => "nd",
+        (_, 3) => "rd",
+    };
+    format!("{number}{suffix}")
 }

@@ -14,10 +14,11 @@ use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
 
 use super::figures::Draw;
+use super::messages::{EVERY, Fate, MessageFault, covers};
 use super::random::{self, MomentRng};
 
 /// Additional delay of a frame in the tail of the distribution.
-const TAIL_DELAY: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(20);
+pub(super) const TAIL_DELAY: RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(20);
 /// Delay of a frame after its link was unclogged. Random, so that held frames arrive in any order.
 const UNCLOG_DELAY: RangeInclusive<Duration> = Duration::ZERO..=Duration::from_millis(10);
 /// Maximum time that a frame waits for bandwidth. Frames that would wait longer are lost.
@@ -25,7 +26,7 @@ const QUEUE_MAX: Duration = Duration::from_millis(500);
 /// Maximum number of flipped bits in a damaged frame.
 const FLIPS_MAX: u64 = 4;
 /// Delay of links without faults.
-const BENIGN_DELAY: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_millis(5);
+pub(super) const BENIGN_DELAY: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_millis(5);
 
 /// The links between nodes.
 #[derive(Clone, Debug, PartialEq)]
@@ -130,6 +131,8 @@ struct LinkState {
     free_at: Duration,
     /// The previous frame. Damage can join pieces of two frames.
     previous: Bytes,
+    /// The faults that wait for messages, each with the number of messages of its kind so far.
+    faults: Vec<(MessageFault, u32)>,
 }
 
 impl SimLinks {
@@ -142,6 +145,7 @@ impl SimLinks {
             burst_left: 0,
             free_at: Duration::ZERO,
             previous: Bytes::new(),
+            faults: Vec::new(),
         };
         let mut links = SimLinks {
             nodes: names.len(),
@@ -217,6 +221,54 @@ impl SimLinks {
         [Some(FrameCopy { at, frame, is_damaged }), copy]
     }
 
+    /// Like [`SimLinks::transmit`], with the faults that wait for a message of this kind.
+    pub fn transmit_kind(
+        &mut self,
+        at: Duration,
+        from: usize,
+        to: usize,
+        kind: &str,
+        frame: Bytes,
+    ) -> [Option<FrameCopy>; 2] {
+        let mut copies = self.transmit(at, from, to, frame);
+        self.links[from * self.nodes + to].faults.retain_mut(|(fault, seen)| {
+            if !covers(&fault.kind, kind) {
+                return true;
+            }
+            *seen += 1;
+            if let [Some(first), second] = &mut copies
+                && fault.positions.contains(seen)
+            {
+                match fault.fate {
+                    Fate::Drop => (copies, self.counts.lost) = ([None, None], self.counts.lost + 1),
+                    Fate::Delay(time) => first.at = at + time,
+                    Fate::Duplicate(time) => {
+                        self.counts.duplicated += 1;
+                        *second = Some(FrameCopy { at: at + time, ..first.clone() });
+                    }
+                }
+            }
+            *seen < *fault.positions.end()
+        });
+        self.last_arrival = copies.iter().flatten().fold(self.last_arrival, |last, copy| last.max(copy.at));
+        copies
+    }
+
+    /// Lets a fault wait for the next messages between the nodes with these numbers.
+    pub fn aim(&mut self, from: usize, to: usize, fault: MessageFault) {
+        self.links[from * self.nodes + to].faults.push((fault, 0));
+    }
+
+    pub(crate) fn is_aimed_at(&self, from: usize, to: usize) -> bool {
+        !self.links[from * self.nodes + to].faults.is_empty()
+    }
+
+    /// The faults that still wait for their first message.
+    pub(crate) fn unmet(&self) -> impl Iterator<Item = &MessageFault> {
+        let faults = self.links.iter().flat_map(|link| &link.faults);
+        faults.filter(|(fault, seen)| seen < fault.positions.start()).map(|(fault, _)| fault)
+    }
+
     /// Time of arrival of the last frame so far.
     pub fn last_arrival(&self) -> Duration {
         self.last_arrival
@@ -261,8 +313,9 @@ impl SimLinks {
         self.cuts.insert((from, to));
     }
 
-    /// Ends all partitions, isolations and cuts.
+    /// Ends all partitions, isolations and cuts, and the faults of `every` message.
     pub fn heal(&mut self) {
+        self.links.iter_mut().for_each(|link| link.faults.retain(|(fault, _)| fault.positions != EVERY));
         self.sides.fill(None);
         self.isolated.clear();
         self.cuts.clear();
@@ -290,7 +343,7 @@ impl SimLinks {
         (self.loss, self.duplicate, self.corrupt, self.tail) = (0.0, 0.0, 0.0, 0.0);
         (self.burst, self.bandwidth) = (1, None);
         self.clogs.clear();
-        self.links.iter_mut().for_each(|link| link.burst_left = 0);
+        self.links.iter_mut().for_each(|link| (link.burst_left, link.faults) = (0, Vec::new()));
         self.delay = BENIGN_DELAY;
     }
 

@@ -89,6 +89,26 @@ impl<'a> Operands<'a> {
         found.ok_or_else(|| word.unknown("node", self.nodes.iter().map(String::as_str)))
     }
 
+    /// Takes the name of a node.
+    pub fn name(&mut self) -> Result<String, SyntaxError> {
+        Ok(self.nodes[self.node()?].clone())
+    }
+
+    /// Takes this keyword, which must come next.
+    pub fn keyword(&mut self, expected: &str) -> Result<(), SyntaxError> {
+        let word = self.word(&format!("'{expected}'"))?;
+        if word.is(expected) {
+            Ok(())
+        } else {
+            Err(word.error(format!("found '{}', expected '{expected}'", word.text)))
+        }
+    }
+
+    /// Takes this keyword if it comes next.
+    pub fn skip(&mut self, keyword: &str) -> bool {
+        self.peek().is_some_and(|word| word.is(keyword)) && self.words.split_off_first().is_some()
+    }
+
     /// Takes the two or more groups of nodes in `a b | c`.
     pub fn sides(&mut self) -> Result<Vec<Vec<usize>>, SyntaxError> {
         let mut sides = vec![vec![self.node()?]];

@@ -375,6 +375,7 @@ function violation(nth) {
   if (!D.violations.length) return;
   view.nth = nth % D.violations.length; const v = D.violations[view.nth];
   document.querySelectorAll('#verdict tr').forEach((tr, i) => tr.classList.toggle('on', i === view.nth));
+  $('sequence').hidden = false; $('sequence').innerHTML = sequenceDiagram(D, v, $('sequence').clientWidth - 22, { escape, seconds, name, brief });
   $('story').hidden = false;
   $('story').innerHTML = `<h2>${escape(v.promise)}${v.story.length ? ' Events before it:' : ''}</h2><ol>${v.story.map(([t, text]) => `<li data-t="${t}"><span>${seconds(t)}</span> ${escape(short(text))}</li>`).join('')}</ol>`;
   setKey(v.key); let from = D.has_keys ? v.at - 4e6 : 0;
@@ -436,6 +437,7 @@ map.addEventListener('pointerdown', e => { mapping = true; map.setPointerCapture
 $('rows').addEventListener('scroll', list);
 $('rows').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) pick(shown[+row.dataset.i], true); });
 $('verdict').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) violation(+row.dataset.i); });
+$('sequence').addEventListener('click', e => { const row = e.target.closest('[data-t]'); if (row) { show(row.dataset.t - 3e4, +row.dataset.t + 3e4); $('diagram').scrollIntoView(); } });
 $('story').addEventListener('click', e => { const line = e.target.closest('li'); if (line) show(line.dataset.t - 5e5, +line.dataset.t + 5e5); });
 $('kinds').addEventListener('click', e => { const chip = e.target.closest('.kind'); if (!chip) return; const k = +chip.dataset.k; view.off.has(k) ? view.off.delete(k) : view.off.add(k); kinds(); refilter(); });
 $('kinds').addEventListener('keydown', e => { if (e.key === 'Enter' || e.key === ' ') { e.preventDefault(); e.target.click(); } });

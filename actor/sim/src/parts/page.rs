@@ -12,7 +12,7 @@ use super::random::nanos;
 
 const FRAME: &str = include_str!("page.html");
 const STYLE: &str = include_str!("page.css");
-const SCRIPT: &str = include_str!("page.js");
+const SCRIPT: &str = concat!(include_str!("sequence.js"), include_str!("page.js"));
 
 /// The content of a page.
 #[derive(Default, Serialize)]

@@ -7,32 +7,48 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::sieve::Sieve;
 
-/// Maximum real time of one search. Only a search that reaches it can give different results for the same seed.
+/// A limit of real time for callers that want one. A search that reaches it can give different results for the same seed.
 pub const TIME_MAX: Duration = Duration::from_secs(60);
 
-/// The runs of a search. None is played twice.
+/// The runs of a search.
 pub struct Attempts {
     /// The hash and the seed of each candidate that was played.
     tried: BTreeSet<(u64, u64)>,
     runs_max: usize,
-    until: Instant,
+    until: Option<Instant>,
+    /// The runs that only measure a candidate.
+    probes: usize,
 }
 
 impl Attempts {
     /// Allows this many runs, up to this time.
     pub fn new(runs_max: usize, until: Instant) -> Attempts {
-        Attempts { tried: BTreeSet::new(), runs_max, until }
+        Attempts { until: Some(until), ..Attempts::of(runs_max) }
+    }
+
+    /// Allows this many runs, however long they take.
+    pub fn of(runs_max: usize) -> Attempts {
+        Attempts { tried: BTreeSet::new(), runs_max, until: None, probes: 0 }
+    }
+
+    /// Allows this many runs from now on.
+    pub(super) fn renew(&mut self, runs: usize) {
+        self.runs_max = self.runs() + runs;
+    }
+
+    pub(super) fn count_probe(&mut self) {
+        self.probes += 1;
     }
 
     /// The number of runs so far.
     pub fn runs(&self) -> usize {
-        self.tried.len()
+        self.tried.len() + self.probes
     }
 
     /// Whether a limit is reached.
     #[expect(clippy::disallowed_methods, reason = "the time limit of the search is real time")]
     pub fn is_over(&self) -> bool {
-        self.runs() >= self.runs_max || Instant::now() >= self.until
+        self.runs() >= self.runs_max || self.until.is_some_and(|until| Instant::now() >= until)
     }
 
     /// Books a run of the candidate with this text, and returns its seed: `own`, or else the least one from 1 to below `among`

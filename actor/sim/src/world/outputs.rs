@@ -6,9 +6,11 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Checked, Frame, SECOND, World};
 use crate::cluster::Violation;
+use crate::parts::faults::LinkStep;
+use crate::parts::messages::covers;
 use crate::parts::page::Delivery;
 use crate::system::System;
-use crate::trace::{EntryKind, described};
+use crate::trace::{EntryKind, described, kind_name};
 
 /// Maximum number of frames in transit.
 const IN_TRANSIT_MAX: usize = 100_000;
@@ -18,6 +20,10 @@ const IN_TRANSIT_BYTES_MAX: usize = 256 << 20;
 impl<S: System> World<S> {
     pub(super) fn emit(&mut self, node: usize, output: Output<S::Actor>) -> Checked {
         self.begin(Some(node), "an output");
+        if let Some(point) = self.machines[node].isolate_on.take_if(|point| is_point(point, &output)) {
+            self.note(None, "links", &format!("isolate {} on {point}", self.cluster.ids[node]));
+            self.change_links(LinkStep::Isolate(node));
+        }
         let observed = self.system.observe(&self.cluster.ids[node], &output);
         match output {
             Output::Send { to, message } => self.send(node, &to, &message)?,
@@ -54,56 +60,63 @@ impl<S: System> World<S> {
             let (count, last) = &mut self.machines[from].last_second;
             (*count, *last) = (*count + 1, bytes.clone());
         }
-        let copies = self.links.transmit(at, from, to, bytes.clone());
+        let needs_text = self.trace.get().has_room() || self.links.is_aimed_at(from, to);
+        let text = if needs_text { format!("{message:?}") } else { String::new() };
+        if !self.machines[to].backlogs[from].has_room(bytes.len()) {
+            self.cluster.sometimes("queue-full", true);
+            self.note(
+                Some(from),
+                "log",
+                &format!("queue-full: a message for {} is lost", self.cluster.ids[to]),
+            );
+            return Ok(());
+        }
+        let copies = self.links.transmit_kind(at, from, to, kind_name(&text), bytes.clone());
         let arrives = copies.each_ref().map(|copy| copy.as_ref().map(|copy| copy.at));
         let delivery = match arrives[0] {
             Some(_) => Delivery::Arrived,
             None if self.links.is_cut(from, to) => Delivery::Cut,
             None => Delivery::Lost,
         };
-        let has_room = self.trace.get().has_room();
-        let text = if has_room { format!("{message:?}") } else { String::new() };
         let sum = xxh3_64_with_seed(&bytes, to as u64);
         let mut trace = self.trace.get();
         trace.add_to_hash(at, Some(from), sum);
-        let mut entry = trace.list(
+        let entry = trace.list(
             at,
             Some(from),
             EntryKind::Message { to, bytes: bytes.len(), sum, arrives, delivery },
             &text,
         );
-        for copy in copies.into_iter().flatten() {
+        for (copy, is_copy) in copies.into_iter().flatten().zip([false, true]) {
+            self.machines[to].backlogs[from].add(copy.frame.len());
             self.bytes_in_transit += copy.frame.len();
-            self.frames.send(copy.at, Frame { from, to, bytes: copy.frame, entry: entry.take() });
+            self.frames.send(copy.at, Frame { from, to, bytes: copy.frame, entry, is_copy });
         }
         Ok(())
     }
 
     fn answer(&mut self, node: usize, id: RequestId, reply: <S::Actor as Actor>::Reply) -> Checked {
-        let text = format!("{reply:?}");
         let Some(call) = self.machines[node].process.unanswered.remove(&id) else {
             return Err(self.blame(
                 node,
                 "bad-output",
-                &format!("replies {text} to request {id}, which is not open"),
+                &format!("replies {reply:?} to request {id}, which is not open"),
             ));
         };
-        self.trace.get().record(self.cluster.now, Some(node), EntryKind::Reply(call), &text);
-        self.cluster.history[call].answer = Some((self.cluster.now, reply));
-        match self.expected.remove(&call) {
-            Some(expected) if expected != text && format!("{expected:?}") != text => {
-                let request = &self.cluster.history[call].request;
-                Err(self.blame(
-                    node,
-                    "expect",
-                    &format!("replies {text} to {request:?}, expected {expected}"),
-                ))
-            }
-            _ => Ok(()),
-        }
+        self.deliver_reply(node, call, reply)
     }
 
     fn blame(&self, node: usize, code: &'static str, deed: &str) -> Violation {
         Violation::new(code, format!("node {} {deed}", self.cluster.ids[node]))
+    }
+}
+
+/// Whether an output is the one that `on POINT` waits for.
+pub(super) fn is_point<A: Actor>(point: &str, output: &Output<A>) -> bool {
+    match output {
+        Output::Send { message, .. } => covers(point, kind_name(&format!("{message:?}"))),
+        Output::Reply { .. } => point == "reply",
+        Output::Event(event) => point == event.name,
+        Output::Stop => false,
     }
 }

@@ -3,13 +3,15 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use reknit_actor::parts::{SLEEP_MIN, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, decode, take_turn};
-use reknit_actor::{Actor, Fatal, Input, Output, RequestId, Start};
+use reknit_actor::parts::{SLEEP_MIN, TURN_BYTES_MAX, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, decode, take_turn};
+use reknit_actor::{Actor, Fatal, Input, NodeId, Output, RequestId, Start};
 
+use super::outputs::is_point;
 use super::{Checked, World};
-use crate::action::Trap;
 use crate::cluster::Violation;
-use crate::machine::Process;
+use crate::machine::{Machine, Process};
+use crate::parts::disk_timing::SLOW_TURN;
+use crate::parts::faults::Moment;
 use crate::parts::random::MomentRng;
 use crate::system::System;
 use crate::trace::EntryKind;
@@ -19,13 +21,15 @@ const SYNC_TIME: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration:
 
 impl<S: System> World<S> {
     pub(super) fn start(&mut self, node: usize) -> Checked {
+        if !self.cluster.is_member[node] {
+            return Ok(());
+        }
+        let peers = self.peers(node);
         self.begin(Some(node), "Actor::open");
         self.note(Some(node), "start", "starts");
         let (at, id, machine) = (self.cluster.now, &self.cluster.ids[node], &mut self.machines[node]);
         (machine.starts, machine.has_stopped) = (machine.starts + 1, false);
         machine.process = Process { wakeup: Some(at), ..Process::new(at) };
-        let mut peers: Vec<_> = self.cluster.ids.iter().filter(|peer| *peer != id).cloned().collect();
-        peers.sort();
         let start = Start {
             id: id.clone(),
             peers,
@@ -38,13 +42,23 @@ impl<S: System> World<S> {
         Ok(())
     }
 
+    fn peers(&self, node: usize) -> Vec<NodeId> {
+        let mut peers: Vec<_> =
+            self.cluster.members().filter(|peer| **peer != self.cluster.ids[node]).cloned().collect();
+        peers.sort();
+        peers
+    }
+
     pub(super) fn take_turn(&mut self, node: usize) -> Checked {
         self.begin(Some(node), "a turn");
         let inputs = self.take_inputs(node)?;
+        let peers = std::mem::take(&mut self.machines[node].process.has_new_peers).then(|| self.peers(node));
         let (at, machine) = (self.cluster.now, &mut self.machines[node]);
         let actor = self.cluster.actors[node].as_mut().expect("only a running node acts");
         let now = machine.clock.now(at, machine.process.started);
-        let result = take_turn(actor, now, inputs);
+        let result = peers
+            .map_or(Ok(()), |peers| actor.peers_changed(now, peers))
+            .and_then(|()| take_turn(actor, now, inputs));
         let wakeup =
             result.as_ref().ok().and_then(|_| actor.next_wakeup()).map(|due| due.max(now.mono + SLEEP_MIN));
         machine.process.wakeup = wakeup.map(|due| machine.clock.when(due, machine.process.started));
@@ -52,16 +66,25 @@ impl<S: System> World<S> {
 
         let machine = &mut self.machines[node];
         let syncs = std::mem::take(&mut machine.disk.get().syncs);
-        let takes =
-            (MomentRng::new(machine.key, at, 0).within(&SYNC_TIME) + machine.sync_time).saturating_mul(syncs);
+        let sync =
+            MomentRng::new(machine.key, at, 0).within(&SYNC_TIME) * machine.slowdown + machine.sync_time;
+        let takes = sync.saturating_mul(syncs).saturating_add(SLOW_TURN * (machine.slowdown - 1));
         machine.process.syncing = Some((at.saturating_add(takes), outputs));
-        if syncs == 0 { self.end_turn(node) } else { Ok(()) }
+        if takes.is_zero() { self.end_turn(node) } else { Ok(()) }
     }
 
     fn take_inputs(&mut self, node: usize) -> Result<Vec<Input<S::Actor>>, Violation> {
-        let process = &mut self.machines[node].process;
-        let mut inputs = vec![Input::Tick];
-        for (from, frame) in process.frames.drain(..process.frames.len().min(TURN_FRAMES_MAX)) {
+        let Machine { process, backlogs, .. } = &mut self.machines[node];
+        let (mut inputs, mut bytes) = (vec![Input::Tick], 0);
+        while inputs.len() <= TURN_FRAMES_MAX
+            && bytes < TURN_BYTES_MAX
+            && let Some((from, frame)) = process.frames.pop_front()
+        {
+            backlogs[from].remove(frame.len());
+            bytes += frame.len();
+            if !self.cluster.is_member[from] {
+                continue;
+            }
             let from = self.cluster.ids[from].clone();
             let refused = |error| {
                 Violation::new(
@@ -85,9 +108,9 @@ impl<S: System> World<S> {
     fn survived<T>(&mut self, node: usize, result: Result<T, Fatal>) -> Result<Option<T>, Violation> {
         let sprung = self.machines[node].disk.get().sprung;
         let cause = match (result, sprung) {
-            (_, Some(Trap::BeforeSync)) => "loses power before a sync",
-            (_, Some(Trap::AfterSync)) => "loses power after a sync",
-            (Err(_), Some(Trap::SyncError)) => "ends after an error of its disk",
+            (_, Some(Moment::BeforeSync)) => "loses power before a sync",
+            (_, Some(Moment::AfterSync)) => "loses power after a sync",
+            (Err(_), Some(Moment::IoError | Moment::DiskFull)) => "ends after an error of its disk",
             (Ok(value), _) => {
                 // An error that the actor has handled does not excuse a later one.
                 self.machines[node].disk.get().sprung = None;
@@ -109,16 +132,21 @@ impl<S: System> World<S> {
         let machine = &mut self.machines[node];
         let (_, mut outputs) = machine.process.syncing.take().expect("a turn has begun");
         let sends = outputs.iter().any(|output| matches!(output, Output::Send { .. }));
-        let crashes = machine.disk.get().armed.take_if(|trap| sends && *trap == Trap::MidSend).is_some();
-        if crashes {
-            let count = MomentRng::new(machine.key, self.cluster.now, 1).below(outputs.len() as u64 + 1);
-            outputs.truncate(count as usize);
-        }
+        let trap = machine.disk.get().armed.take_if(|trap| sends && trap.moment == Moment::MidSend);
+        let drawn =
+            || MomentRng::new(machine.key, self.cluster.now, 1).below(outputs.len() as u64 + 1) as usize;
+        let at_point = || {
+            let point = machine.process.crash_on.as_ref()?;
+            Some(outputs.iter().position(|output| is_point(point, output))? + 1)
+        };
+        let crashes_after =
+            trap.map(|trap| trap.position.map_or_else(drawn, |first| first as usize - 1)).or_else(at_point);
+        outputs.truncate(crashes_after.unwrap_or(usize::MAX));
         self.show_state(node);
         outputs.into_iter().try_for_each(|output| self.emit(node, output))?;
         if self.machines[node].has_stopped {
             self.power_off(node, "left", "stops");
-        } else if crashes {
+        } else if crashes_after.is_some() {
             self.power_off(node, "crash", "loses power while it sends");
         }
         self.begin(None, "System::check");
@@ -140,8 +168,9 @@ impl<S: System> World<S> {
     pub(super) fn power_off(&mut self, node: usize, what: &'static str, text: &str) {
         let machine = &mut self.machines[node];
         // Without power, a sync in the actor's `Drop` does not reach the disk.
-        machine.disk.get().sprung = Some(Trap::BeforeSync).filter(|_| what == "crash");
+        machine.disk.get().sprung = Some(Moment::BeforeSync).filter(|_| what == "crash");
         self.cluster.actors[node] = None;
+        machine.process.frames.iter().for_each(|(from, frame)| machine.backlogs[*from].remove(frame.len()));
         machine.process = Process::new(self.cluster.now);
         let mut disk = machine.disk.get();
         (disk.armed, disk.sprung, disk.syncs) = (None, None, 0);

@@ -5,3 +5,4 @@ mod bad_actors;
 mod patterns;
 mod probe;
 mod scenarios;
+mod systems;

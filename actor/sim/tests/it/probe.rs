@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use reknit_actor::{Actor, Fatal, Input, NodeId, Now, Output, Start};
+use reknit_actor::{Actor, Fatal, Input, MESSAGE_BYTES_MAX, NodeId, Now, Output, Start};
 use reknit_actor_sim::{Cluster, Draws, Report, System, Verb, Violation, run};
 
 pub struct Probe {
     start: Start<()>,
     outputs: Vec<Output<Self>>,
-    received: u64,
+    pub received: u64,
     panics_on_drop: bool,
 }
 
@@ -31,6 +31,10 @@ impl Probe {
         match order {
             "write" | "sync" => self.start.disk.put("stored", &(stored + 1))?,
             "received" => return Ok(self.received),
+            "peers" => return Ok(self.start.peers.len() as u64),
+            "log" => tracing::info!(stored, "as ordered"),
+            "burst" => (0..2000).for_each(|_| self.send("")),
+            "overflow" => (0..35).for_each(|_| self.send(&"x".repeat(MESSAGE_BYTES_MAX - 3))),
             "wall" => return Ok(now.wall.0 / 1000 % 3600),
             "mono" => return Ok(now.mono.0.as_secs()),
             "send" | "echo" | "multiply" => self.send(order),
@@ -82,6 +86,11 @@ impl Actor for Probe {
             }
             Input::Tick => {}
         }
+        Ok(())
+    }
+
+    fn peers_changed(&mut self, _: Now, peers: Vec<NodeId>) -> Result<(), Fatal> {
+        self.start.peers = peers;
         Ok(())
     }
 

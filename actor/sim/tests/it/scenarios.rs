@@ -28,6 +28,10 @@ fn only_synced_writes_survive_a_crash() {
         ("1s do a sync, 2s crash a", 1),
         ("1s crash a before-sync, 2s do a sync", 0),
         ("1s crash a after-sync, 2s do a sync", 1),
+        ("1s crash a after-persist, 2s do a sync", 1),
+        ("1s crash a disk-full, 2s do a sync", 0),
+        ("1s crash a on reply, 2s do a sync is 0", 1),
+        ("1s crash a before-sync 3rd, 2s do a sync, 2s do a sync, 2s do a sync", 2),
         ("1s do a sync, 2s wipe a", 0),
     ] {
         assert_passes(&format!("{steps}, 3s restart a, 4s do a read expect {stored}, 4s do a mono expect 1"));
@@ -59,6 +63,22 @@ fn faults_of_links_change_the_number_of_messages_that_arrive() {
         ("set duplicate 100%", 2),
         ("set late 100%", 0),
         ("set delay 2s", 0),
+        ("set tail 100%", 0),
+        ("set bandwidth 1", 0),
+        ("drop message a -> b", 0),
+        ("drop 2nd message a -> b", 1),
+        ("drop Other a -> b", 1),
+        ("drop message b -> a", 1),
+        ("drop every message a -> b, 0s do a send", 0),
+        ("drop every message a -> b, 0s heal", 1),
+        ("delay message a -> b by 1s", 0),
+        ("duplicate message a -> b after 10ms", 2),
+        ("isolate a on message", 0),
+        ("crash a mid-send 1st", 0),
+        ("crash a mid-send 2nd", 1),
+        ("clog b", 0),
+        ("clog b, 0s do a send, 0.5s unclog b", 2),
+        ("slow a x1000", 0),
         ("pause a", 0),
         ("pause a, 1s resume a", 1),
         ("slow-disk a 5s, 0s do a sync", 0),
@@ -131,4 +151,40 @@ fn the_help_and_the_schema_list_the_verbs_of_the_user() {
 
     let schema: serde_json::Value = serde_json::from_str(&run::<Probes>("schema").unwrap().text).unwrap();
     assert_eq!(schema["properties"]["timeline"]["items"]["anyOf"][0]["pattern"], r"^[0-9]\S* +do( |$)");
+}
+
+#[test]
+fn the_queue_for_a_peer_has_the_limits_of_the_runtime() {
+    assert_passes("0s pause b, 1s do a burst, 2s resume b, 3s do b received is 2000");
+    let report = play("1s do a overflow, 2s do b received is 32, 3s do a send, 4s do b received is 33");
+    assert!(report.has_passed && report.text.contains("queue-full 3"), "{}", report.text);
+}
+
+#[test]
+fn nodes_join_and_leave_in_a_scenario_that_is_written_as_for_the_store() {
+    let yaml = "
+cluster: { nodes: [a, b], later: c }
+network: { duplicate: 100% }
+timeline:
+  - 1s do a peers is 1
+  - 2s join c
+  - repeat 3 every 1s: [3s do a send, '3s do a write is {n}']
+  - 6s do c received is 6
+  - 7s leave b
+  - 8s do c peers is 1";
+    let report = sweep::<Probes>("--seed 3", yaml).0.unwrap();
+    assert!(report.has_passed, "{}", report.text);
+}
+
+#[test]
+fn the_trace_has_the_fate_of_each_message_and_the_log_of_the_actors() {
+    let yaml = "nodes: a b\ntimeline: [0s drop 2nd message a -> b, 0s drop Typo a -> b, 1s do a send, 2s do a send, 3s do b log]";
+    let (report, folder) = sweep::<Probes>("", yaml);
+    let run =
+        std::fs::read_dir(folder.path()).unwrap().flatten().find(|entry| entry.path().is_dir()).unwrap();
+    let trace = std::fs::read_to_string(run.path().join("trace.txt")).unwrap();
+    for part in ["), arrives at 1.00", "), lost by the network", "3.000000s b INFO as ordered stored=0"] {
+        assert!(trace.contains(part), "{trace}");
+    }
+    assert!(report.unwrap().text.contains("`drop 1st Typo a -> b` met no message"));
 }

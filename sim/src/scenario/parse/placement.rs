@@ -66,21 +66,30 @@ impl SourceText<'_> {
     /// One rule as text.
     fn rule(&self, item: &Spanned<Tree>) -> ParseResult<String> {
         let Tree::Map(fields) = &item.value else { return Ok(self.text(item)?.to_owned()) };
-        let mut texts = [None; RULE_FIELDS.len()];
-        for (key, value) in fields {
-            let Some(place) = RULE_FIELDS.iter().position(|name| *name == key.value) else {
-                let message =
-                    format!("unknown field '{}' of a rule, {}", key.value, instead(&key.value, RULE_FIELDS));
-                return Err(self.error(key.referenced, 0, message));
-            };
-            texts[place] = Some(self.text(value)?);
-        }
-        let [prefix, partitions, replicas, on] = texts;
+        let [prefix, partitions, replicas, on] = self.rule_fields(fields, RULE_FIELDS)?;
         let prefix =
             prefix.ok_or_else(|| self.error(item.referenced, 0, "a rule needs a 'prefix', such as \"\""))?;
         let replicas = replicas.map_or(String::new(), |replicas| format!("x{replicas}"));
         let on = on.map_or(String::new(), |label| format!("@{label}"));
         Ok(format!("{}={}{replicas}{on}", prefix.replace(' ', "%20"), partitions.unwrap_or("1")))
+    }
+
+    /// The texts of the fields with these names.
+    pub(super) fn rule_fields<'t, const N: usize>(
+        &self,
+        fields: &'t [MapEntry],
+        names: [&str; N],
+    ) -> ParseResult<[Option<&'t str>; N]> {
+        let mut texts = [None; N];
+        for (key, value) in fields {
+            let Some(place) = names.iter().position(|name| *name == key.value) else {
+                let message =
+                    format!("unknown field '{}' of a rule, {}", key.value, instead(&key.value, names));
+                return Err(self.error(key.referenced, 0, message));
+            };
+            texts[place] = Some(self.text(value)?);
+        }
+        Ok(texts)
     }
 
     /// The labels or the capacity of one node.

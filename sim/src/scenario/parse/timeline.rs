@@ -2,20 +2,16 @@
 
 use std::time::Duration;
 
+use reknit_actor_sim::parts::verbs::{ROUND, repeat_head};
 use serde_saphyr::Spanned;
 
 use super::super::figures::{duration, show_duration};
-use super::super::lexer::{LineReader, SyntaxError, Word, words};
+use super::super::lexer::{LineReader, SyntaxError, words};
 use super::super::power::PowerStates;
 use super::super::tree::Tree;
 use super::super::verbs::{read_check, read_step};
 use super::super::{Expectation, Scenario, Timed};
 use super::{ParseResult, STEPS_MAX, SourceText};
-
-/// Placeholder in the steps of a `repeat` block. It is replaced by the number of the repetition, from 0.
-const ROUND: &str = "{n}";
-/// Maximum number of repetitions of a block.
-const ROUNDS_MAX: u32 = 10_000;
 
 /// The steps read so far, and the state of the nodes after them.
 struct TimelineState {
@@ -124,18 +120,4 @@ impl SourceText<'_> {
             Tree::Nothing | Tree::List(_) => self.wrong(item, "a line of text"),
         }
     }
-}
-
-fn repeat_head(text: &str) -> Result<(u32, Duration), SyntaxError> {
-    let words: Vec<Word> = words(text)?;
-    let mut line = LineReader::new(&words, &[]);
-    line.take_word("repeat")?;
-    let count = line.figure("a number of repetitions", |text| {
-        let count = text.parse().ok().filter(|count| (1..=ROUNDS_MAX).contains(count));
-        count.ok_or_else(|| format!("'{text}' is not a number of repetitions from 1 to {ROUNDS_MAX}"))
-    })?;
-    line.take_word("every")?;
-    let every = line.figure("a time such as 400ms", duration)?;
-    line.end()?;
-    Ok((count, every))
 }

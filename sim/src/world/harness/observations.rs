@@ -95,7 +95,7 @@ impl Harness {
         let sent = self.details.as_ref().map(|_| frame.clone());
         let mut arrivals = match self.scenario.sites.are_used() {
             true => [self.carry(at, from, to, frame), None],
-            false => self.links.transmit(at, from, to, frame),
+            false => self.links.transmit_kind(at, from, to, kind, frame),
         };
         if let ([Some(first), Some(second)], "forwarded-request") = (&mut arrivals, kind) {
             // A connection ends with its process, so both copies reach the same one.

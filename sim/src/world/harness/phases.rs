@@ -139,7 +139,7 @@ impl Harness {
         self.links.become_benign();
         self.show_cut_links(at);
         for (number, node) in self.nodes.iter_mut().enumerate() {
-            (node.disk.slowdown, node.disk.stalls) = (1, 0.0);
+            (node.disk.slowdown, node.disk.stalls, node.disk.extra) = (1, 0.0, Duration::ZERO);
             node.isolate_on = None;
             node.clock.thaw();
             if std::mem::take(&mut node.is_crash_armed) {

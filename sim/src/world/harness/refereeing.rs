@@ -76,6 +76,7 @@ impl Harness {
                 Step::SetLoss(_)
                 | Step::SetDelay(_)
                 | Step::SetBandwidth(_)
+                | Step::Shared(_)
                 | Step::Clog(_)
                 | Step::Slow(..)
                 | Step::Downgrade(_) => false,

@@ -14,7 +14,7 @@ use super::progress::{ExpectedCount, Inspection};
 use super::script::Cue;
 use crate::check::promises::EXPECT;
 use crate::check::{Finding, Site};
-use crate::scenario::{Boundary, CheckedNodes, Draw, Expectation, Setting, Step};
+use crate::scenario::{Boundary, CheckedNodes, Draw, Expectation, Setting, SharedStep, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::requests::{self, ExpectedReply};
@@ -82,6 +82,7 @@ impl Harness {
             Step::SetDuplicate(share) => self.change_links(at, step, &LinkStep::Duplicate(*share)),
             Step::SetDelay(delay) => self.change_links(at, step, &LinkStep::Delay(delay.clone())),
             Step::SetBandwidth(bandwidth) => self.set_bandwidth(at, step, *bandwidth),
+            Step::Shared(step) => self.execute_shared(at, step),
             Step::Clog(_) | Step::Unclog(_) => self.clog(at, step),
             Step::Slow(node, factor) => {
                 let node = self.record_disk_action(at, node, if *factor == 1 { "quick" } else { "slow" });
@@ -264,6 +265,22 @@ impl Harness {
         if has_new_cuts {
             self.show_cut_links(at);
         }
+    }
+
+    fn execute_shared(&mut self, at: Duration, step: &SharedStep) {
+        match step {
+            SharedStep::Message(fault) => {
+                self.links.aim(self.number(&fault.from), self.number(&fault.to), fault.clone())
+            }
+            SharedStep::Late(share) => self.links.set_tail(*share),
+            SharedStep::SlowDisk(node, time) => {
+                let node = self.record_disk_action(at, node, if time.is_zero() { "quick" } else { "slow" });
+                self.nodes[node].disk.extra = *time;
+                return;
+            }
+            SharedStep::Wait => return,
+        }
+        self.trace.record(at, None, &TraceEvent::Links { action: &step.to_string() });
     }
 
     fn set_bandwidth(&mut self, at: Duration, step: &Step, bandwidth: Option<u64>) {

@@ -1,0 +1,175 @@
+//! The clients of a run: they send requests, wait, give up, and react.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use reknit_actor::parts::MAILBOX_MAX;
+
+use super::{Checked, World};
+use crate::cluster::{Call, Violation};
+use crate::follow_up::FollowUp;
+use crate::parts::draws::Draws;
+use crate::system::{Reply, Request, System};
+use crate::trace::{EntryKind, described};
+
+pub(super) struct Clients<S: System> {
+    /// The clients that wait for a reply, by the position of their request in the history.
+    waiting: BTreeMap<usize, Client>,
+    /// By time, then in the order of planning.
+    agenda: BTreeMap<(Duration, u64), Deed<S>>,
+    planned: u64,
+    draws: Draws,
+    /// Whether the faults have ended, so that no new operation begins.
+    pub are_finishing: bool,
+}
+
+struct Client {
+    attempt: u32,
+    /// The reply that the scenario expects.
+    expected: Option<String>,
+}
+
+enum Deed<S: System> {
+    Send(Client, usize, Request<S>),
+    /// Gives up the request with this position in the history, unless it has its reply.
+    GiveUp(usize),
+    /// Gives up a request that its node has missed.
+    GiveUpMissed(Client, Call<Request<S>, Reply<S>>),
+}
+
+impl<S: System> Clients<S> {
+    pub fn new(seed: u64) -> Self {
+        Clients {
+            waiting: BTreeMap::new(),
+            agenda: BTreeMap::new(),
+            planned: 0,
+            draws: Draws::of(seed, "clients"),
+            are_finishing: false,
+        }
+    }
+
+    pub fn acts_at(&self) -> Option<Duration> {
+        self.agenda.first_key_value().map(|((at, _), _)| *at)
+    }
+
+    fn plan(&mut self, at: Duration, deed: Deed<S>) {
+        self.planned += 1;
+        self.agenda.insert((at, self.planned), deed);
+    }
+}
+
+impl<S: System> World<S> {
+    pub(super) fn begin_operation(
+        &mut self,
+        node: usize,
+        request: Request<S>,
+        expected: Option<String>,
+        line: &str,
+    ) -> Checked {
+        self.ask(Client { attempt: 1, expected }, node, request, line)
+    }
+
+    fn ask(&mut self, client: Client, node: usize, request: Request<S>, line: &str) -> Checked {
+        let (position, asked) = (self.cluster.history.len(), self.cluster.now);
+        let call = Call { node: self.cluster.ids[node].clone(), request, asked, answer: None };
+        let is_down = self.cluster.actors[node].is_none();
+        let end = if is_down || self.machines[node].process.requests.len() == MAILBOX_MAX {
+            let state = if is_down { "down" } else { "busy" };
+            self.note(Some(node), "log", &format!("is {state}, and misses: {line}"));
+            if S::TIMEOUT.is_none() && client.expected.is_some() {
+                return Err(Violation::new("expect", format!("node {} is {state} at `{line}`", call.node)));
+            }
+            Deed::GiveUpMissed(client, call)
+        } else {
+            self.trace.get().record(asked, Some(node), EntryKind::Request(position), line);
+            self.cluster.history.push(call);
+            self.clients.waiting.insert(position, client);
+            self.machines[node].process.requests.push_back(position);
+            Deed::GiveUp(position)
+        };
+        if let Some(timeout) = S::TIMEOUT {
+            self.clients.plan(asked.saturating_add(timeout), end);
+        }
+        Ok(())
+    }
+
+    /// Carries out the earliest deed of the agenda.
+    pub(super) fn run_client(&mut self) -> Checked {
+        self.begin(None, "a client");
+        match self.clients.agenda.pop_first().expect("a deed is due").1 {
+            Deed::Send(client, node, request) => {
+                let again =
+                    if client.attempt > 1 { format!("attempt {}: ", client.attempt) } else { String::new() };
+                let line = again + &described(&request);
+                self.ask(client, node, request, &line)
+            }
+            Deed::GiveUp(position) => {
+                let Some(client) = self.clients.waiting.remove(&position) else { return Ok(()) };
+                self.note(None, "log", &format!("request {position} times out"));
+                self.react(client, Ok(position))
+            }
+            Deed::GiveUpMissed(client, call) => self.react(client, Err(&call)),
+        }
+    }
+
+    pub(super) fn deliver_reply(&mut self, node: usize, position: usize, reply: Reply<S>) -> Checked {
+        let text = format!("{reply:?}");
+        let Some(client) = self.clients.waiting.remove(&position) else {
+            self.note(Some(node), "log", &format!("answers request {position} too late: {text}"));
+            return Ok(());
+        };
+        self.trace.get().record(self.cluster.now, Some(node), EntryKind::Reply(position), &text);
+        self.cluster.history[position].answer = Some((self.cluster.now, reply));
+        self.react(client, Ok(position))
+    }
+
+    /// `call` is a position in the history, or a call that is not in it.
+    fn react(&mut self, client: Client, call: Result<usize, &Call<Request<S>, Reply<S>>>) -> Checked {
+        let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
+        self.begin(self.cluster.ids.iter().position(|id| *id == call.node), "System::react");
+        let next = self.system.react(call, client.attempt, &self.cluster, &mut self.clients.draws);
+        let Some(FollowUp { node, request, wait, is_retry }) =
+            next.filter(|next| next.is_retry || !self.clients.are_finishing)
+        else {
+            return client.compare(call);
+        };
+        let client = match is_retry {
+            true => Client { attempt: client.attempt + 1, ..client },
+            false => client.compare(call).map(|()| Client { attempt: 1, expected: None })?,
+        };
+        let unknown = || Violation::new("bad-output", format!("a client asks {node}, but that is no node"));
+        let node = self.cluster.ids.iter().position(|id| *id == node).ok_or_else(unknown)?;
+        self.clients.plan(self.cluster.now.saturating_add(wait), Deed::Send(client, node, request));
+        Ok(())
+    }
+
+    /// Fails if a client still lacks a reply that the scenario expects.
+    pub(super) fn judge_clients(&self) -> Checked {
+        self.clients
+            .waiting
+            .iter()
+            .try_for_each(|(position, client)| client.compare(&self.cluster.history[*position]))?;
+        self.clients.agenda.values().try_for_each(|deed| match deed {
+            Deed::Send(client, node, request) => client.compare(&Call::<_, ()> {
+                node: self.cluster.ids[*node].clone(),
+                request,
+                asked: self.cluster.now,
+                answer: None,
+            }),
+            Deed::GiveUpMissed(client, call) => client.compare(call),
+            Deed::GiveUp(_) => Ok(()),
+        })
+    }
+}
+
+impl Client {
+    fn compare<Q: std::fmt::Debug, R: std::fmt::Debug>(&self, call: &Call<Q, R>) -> Checked {
+        let (Some(expected), Call { node, request, .. }) = (&self.expected, call) else { return Ok(()) };
+        let found = match call.reply().map(|reply| format!("{reply:?}")) {
+            Some(text) if text == *expected || text == format!("{expected:?}") => return Ok(()),
+            Some(text) => format!("node {node} replies {text} to {request:?}"),
+            None => format!("{request:?} to {node} got no reply"),
+        };
+        Err(Violation::new("expect", format!("{found}, expected {expected}")))
+    }
+}
