@@ -24,6 +24,10 @@ use crate::links::FrameCopy;
 use crate::scenario::Boundary;
 use crate::world::{Harness, NodeSummary};
 
+/// Links between sites keep the order, as TCP does. madsim shuffles frames that are due sooner than this, or closer together.
+const ORDERED_DELAY_MIN: Duration = Duration::from_millis(3);
+const ORDERED_GAP_MIN: Duration = Duration::from_millis(1);
+
 /// A handle to the shared state.
 #[derive(Clone)]
 pub(super) struct SharedWorld(Arc<WorldState>);
@@ -38,6 +42,8 @@ struct WorldState {
 pub(super) struct FullState {
     pub(super) harness: Harness,
     pub(super) machines: Vec<FullMachine>,
+    /// By sender and receiver, between sites.
+    last_arrivals: BTreeMap<[usize; 2], Duration>,
 }
 
 /// One machine: its disk, and access to the node while it runs.
@@ -71,7 +77,7 @@ impl SharedWorld {
             has_failed_sync: false,
         };
         let machines = harness.names().map(machine).collect();
-        let state = Mutex::new(FullState { harness, machines });
+        let state = Mutex::new(FullState { harness, machines, last_arrivals: BTreeMap::new() });
         SharedWorld(Arc::new(WorldState { state, has_node_failed: Notify::new() }))
     }
 
@@ -177,7 +183,14 @@ impl Surroundings for SharedWorld {
         to: &Address,
         frame: Bytes,
     ) -> Option<(usize, [Option<FrameCopy>; 2])> {
-        self.state().harness.send_frame(at, from, to, frame).map(|sent| (sent.to, sent.arrivals))
+        let state = &mut *self.state();
+        let mut sent = state.harness.send_frame(at, from, to, frame)?;
+        for copy in sent.arrivals.iter_mut().flatten().filter(|_| state.harness.has_sites()) {
+            let last = state.last_arrivals.entry([from, sent.to]).or_default();
+            copy.at = copy.at.max(at + ORDERED_DELAY_MIN).max(*last + ORDERED_GAP_MIN);
+            *last = copy.at;
+        }
+        Some((sent.to, sent.arrivals))
     }
 
     fn arrives(&self, from: usize, to: usize) -> bool {

@@ -19,6 +19,10 @@ const UNREST: Duration = Duration::from_secs(90);
 const METERED_UNREST: Duration = Duration::from_secs(120);
 
 impl Harness {
+    pub(crate) fn has_sites(&self) -> bool {
+        self.scenario.sites.are_used()
+    }
+
     /// Sends a frame between sites. A cut in either direction ends a connection.
     pub(super) fn carry(&mut self, at: Duration, from: usize, to: usize, frame: Bytes) -> Option<FrameCopy> {
         let is_cut = self.links.is_cut(from, to) || self.links.is_cut(to, from) || !self.is_on(to);
