@@ -199,6 +199,37 @@ async fn peers_and_clients_need_the_secret() {
     assert!(open.start(()).await.err().unwrap().to_string().contains("call Service::secret"));
 }
 
+#[cfg(feature = "tls")]
+#[tokio::test]
+async fn with_tls_a_peer_needs_the_certificate_for_its_name() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = |name: &str| folder.path().join(name).with_extension("pem");
+    let [a, b, _] = ["a", "b", "foreign"].map(|id| {
+        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned(), format!("{id}.node.reknit")])
+            .unwrap();
+        std::fs::write(file(id), made.cert.pem() + &made.signing_key.serialize_pem()).unwrap();
+        made.cert.pem()
+    });
+    std::fs::write(file("authority"), a + &b).unwrap();
+    let start = async |id, shown| {
+        service(id, folder.path()).tls(file(shown), file(shown), file("authority")).start(()).await.unwrap()
+    };
+    let (a, b, c) = (start("a", "a").await, start("b", "b").await, start("c", "a").await);
+    for node in [&a, &c] {
+        node.join(b.address().as_str()).await.unwrap();
+        node.ask(Order::Send(1, 100_000)).await.unwrap();
+    }
+    until(async || c.counters()["connections_refused"] == 1).await;
+    receives(&b, 1).await;
+
+    let remote = || Remote::<Probe>::new(b.address().as_str(), Some(SECRET)).unwrap();
+    let with = |shown| remote().tls(file(shown), file(shown), file("authority")).unwrap();
+    assert_eq!(with("a").ask(Order::Received).await, Ok(1));
+    assert!(
+        with("foreign").ask(Order::Received).await.is_err() && remote().ask(Order::Received).await.is_err()
+    );
+}
+
 #[tokio::test]
 async fn members_join_and_leave_and_are_remembered() {
     let (folder, a, b) = pair().await;

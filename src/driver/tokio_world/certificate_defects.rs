@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use reknit_actor::parts::transport::tls::has_name;
+use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
-use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, Error, RootCertStore};
 
 /// A reason for peers to refuse a certificate.
@@ -48,12 +49,6 @@ pub(crate) fn defects(
     let missing = names.iter().filter(|name| !has_name(own, name));
     found.extend(missing.cloned().map(CertificateDefect::Name));
     found
-}
-
-/// Whether a certificate is valid for a host name or an IP address.
-pub(super) fn has_name(certificate: &CertificateDer<'_>, name: &str) -> bool {
-    let (certificate, name) = (ParsedCertificate::try_from(certificate), ServerName::try_from(name));
-    certificate.ok().zip(name.ok()).is_some_and(|(shown, name)| verify_server_name(&shown, &name).is_ok())
 }
 
 /// The defect for an error of a verifier. Names are checked apart, so their errors give `None`.

@@ -10,13 +10,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::{Buf, BufMut, Bytes};
+use reknit_actor::parts::transport::tls::has_name;
 use rustls::SignatureScheme;
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::Signer;
 
-use super::certificate_defects::has_name;
 use crate::model::NodeId;
 
 /// Keeps a seal from being valid as any other signature of the same key.

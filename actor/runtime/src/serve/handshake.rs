@@ -1,4 +1,4 @@
-//! The beginning of a connection. Each part follows its length in four bytes.
+//! The beginning of a connection, after that of TLS. Each part follows its length in four bytes.
 //!
 //! 1. The caller names the protocol, and the listener answers with a challenge.
 //! 2. The caller sends its [`Greeting`] in the first Noise message, which needs the secret.
@@ -11,13 +11,12 @@ use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use super::credentials::{Credentials, Secured, Stream};
 use super::wire::{FRAME_BYTES_MAX, pack, unpack};
-use crate::transport::{ClusterKey, Frames, HANDSHAKE_BYTES_MAX, frames, read_payload, write_payload};
-use crate::{Fatal, NodeId};
+use crate::transport::{Frames, HANDSHAKE_BYTES_MAX, frames, read_payload, write_payload};
+use crate::{Address, NodeId};
 
 const PROTOCOL: &str = "reknit-actor/2";
-/// A shorter secret could be guessed from recorded traffic.
-const SECRET_BYTES_MIN: usize = 32;
 const WRONG_SECRET: &str = "the secrets differ";
 
 #[derive(Serialize, Deserialize)]
@@ -29,15 +28,6 @@ pub(super) enum Greeting {
 /// The random number of the listener's process, or the reason for a refusal.
 type Verdict = Result<u128, String>;
 
-pub(super) fn key(secret: Option<&[u8]>) -> Result<ClusterKey, Fatal> {
-    match secret.map(<[u8]>::len) {
-        Some(bytes @ ..SECRET_BYTES_MIN) => {
-            Err(format!("the secret has {bytes} bytes, but needs {SECRET_BYTES_MIN} random ones").into())
-        }
-        _ => Ok(ClusterKey::of(secret.unwrap_or_default())),
-    }
-}
-
 /// A number that others cannot predict.
 pub(super) fn random() -> u128 {
     let keys = RandomState::new();
@@ -46,41 +36,52 @@ pub(super) fn random() -> u128 {
 
 /// The caller's side. A refusal has the kind `PermissionDenied`.
 pub(super) async fn call(
-    mut stream: TcpStream,
-    key: &ClusterKey,
+    stream: TcpStream,
+    to: &Address,
+    credentials: &Credentials,
     greeting: Greeting,
-) -> io::Result<(Frames<TcpStream>, u128)> {
+) -> io::Result<(Frames<Stream>, u128)> {
+    let Secured { mut stream, may_be } = credentials.connect(to, stream).await?;
+    if let Greeting::Peer { to, .. } = &greeting
+        && !may_be(to)
+    {
+        return Err(refusal(no_certificate(to)));
+    }
     write(&mut stream, PROTOCOL.as_bytes()).await?;
     let challenge = read(&mut stream).await?;
-    let mut noise = key.noise(&prologue(&challenge), true);
+    let mut noise = credentials.key.noise(&prologue(&challenge), true);
     write(&mut stream, &write_payload(&mut noise, &pack(&greeting))).await?;
     let verdict = read_payload(&mut noise, &read(&mut stream).await?).ok_or_else(|| refusal(WRONG_SECRET))?;
     let instance = unpack::<Verdict>(&verdict.into()).flatten().map_err(refusal)?;
-    Ok((frames(stream, key.frame_keys(noise), FRAME_BYTES_MAX), instance))
+    Ok((frames(stream, credentials.key.frame_keys(noise), FRAME_BYTES_MAX), instance))
 }
 
 /// The listener's side. `admit` decides about a caller that knows the secret.
 pub(super) async fn answer<T>(
-    mut stream: TcpStream,
-    key: &ClusterKey,
+    stream: TcpStream,
+    credentials: &Credentials,
     instance: u128,
     admit: impl FnOnce(Greeting) -> Result<T, String>,
-) -> io::Result<(Frames<TcpStream>, T)> {
+) -> io::Result<(Frames<Stream>, T)> {
     stream.set_nodelay(true)?;
+    let Secured { mut stream, may_be } = credentials.accept(stream).await?;
     if read(&mut stream).await? != PROTOCOL.as_bytes() {
         return Err(other_protocol());
     }
     let challenge = random().to_le_bytes();
     write(&mut stream, &challenge).await?;
-    let mut noise = key.noise(&prologue(&challenge), false);
+    let mut noise = credentials.key.noise(&prologue(&challenge), false);
     let Some(greeting) = read_payload(&mut noise, &read(&mut stream).await?) else {
         write(&mut stream, &[]).await?;
         return Err(refusal(WRONG_SECRET));
     };
-    let admitted = unpack(&greeting.into()).and_then(admit);
+    let admitted = unpack(&greeting.into()).and_then(|greeting| match &greeting {
+        Greeting::Peer { from, .. } if !may_be(from) => Err(no_certificate(from)),
+        _ => admit(greeting),
+    });
     let verdict: Verdict = admitted.as_ref().map(|_| instance).map_err(String::clone);
     write(&mut stream, &write_payload(&mut noise, &pack(&verdict))).await?;
-    Ok((frames(stream, key.frame_keys(noise), FRAME_BYTES_MAX), admitted.map_err(refusal)?))
+    Ok((frames(stream, credentials.key.frame_keys(noise), FRAME_BYTES_MAX), admitted.map_err(refusal)?))
 }
 
 /// The name of the protocol keeps a message from being valid at a store with the same secret.
@@ -92,16 +93,21 @@ fn refusal(reason: impl AsRef<[u8]>) -> io::Error {
     io::Error::new(io::ErrorKind::PermissionDenied, crate::terminal::printable(reason))
 }
 
+fn no_certificate(id: &NodeId) -> String {
+    format!("node {id} has shown no certificate for its name")
+}
+
 fn other_protocol() -> io::Error {
     refusal(format!("the other side does not speak {PROTOCOL}"))
 }
 
-async fn write(stream: &mut TcpStream, part: &[u8]) -> io::Result<()> {
-    stream.write_all(&[&(part.len() as u32).to_be_bytes(), part].concat()).await
+async fn write(stream: &mut Stream, part: &[u8]) -> io::Result<()> {
+    stream.write_all(&[&(part.len() as u32).to_be_bytes(), part].concat()).await?;
+    stream.flush().await
 }
 
 /// Reads no byte beyond the part, because encrypted records may follow.
-async fn read(stream: &mut TcpStream) -> io::Result<Vec<u8>> {
+async fn read(stream: &mut Stream) -> io::Result<Vec<u8>> {
     let length = Some(stream.read_u32().await? as usize).filter(|length| *length <= HANDSHAKE_BYTES_MAX);
     let mut part = vec![0; length.ok_or_else(other_protocol)?];
     stream.read_exact(&mut part).await?;

@@ -3,6 +3,7 @@
 
 mod disk_file;
 mod wire;
+mod credentials;
 mod handshake;
 mod members;
 mod node;

@@ -8,15 +8,16 @@ use bytes::Bytes;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
+use super::credentials::{Credentials, Stream};
 use super::handshake::{self, Greeting};
 use super::members::{Addresses, Members};
 use super::wire::{Messages, PACE};
-use crate::transport::{ClusterKey, Connection, DialError, Endpoint, Inbox, Peer, Transport};
+use crate::transport::{Connection, DialError, Endpoint, Inbox, Peer, Transport};
 use crate::{Address, NodeId};
 
 pub(super) struct Node {
     pub transport: Transport<Messages>,
-    pub key: ClusterKey,
+    pub credentials: Credentials,
     /// A random number that shows peers a new process.
     pub instance: u128,
     /// All members, including this node.
@@ -27,14 +28,14 @@ pub(super) struct Node {
 }
 
 impl Node {
-    pub fn new(id: NodeId, members: Members, key: ClusterKey) -> Result<(Arc<Node>, Inbox), String> {
+    pub fn new(id: NodeId, members: Members, credentials: Credentials) -> Result<(Arc<Node>, Inbox), String> {
         let addresses = members.addresses();
         let address =
             addresses.get(&id).ok_or_else(|| format!("the folder belongs to another node than {id}"))?;
         let (transport, inbox) = Transport::new(id, address.clone(), PACE);
         let node = Node {
             transport,
-            key,
+            credentials,
             instance: handshake::random(),
             addresses: watch::Sender::new(addresses),
             members: Mutex::new(members),
@@ -87,7 +88,7 @@ impl Node {
 
 impl Endpoint for Node {
     type Dialect = Messages;
-    type Stream = TcpStream;
+    type Stream = Stream;
 
     fn transport(&self) -> &Transport<Messages> {
         &self.transport
@@ -97,11 +98,11 @@ impl Endpoint for Node {
         self: &Arc<Self>,
         to: &Address,
         stream: TcpStream,
-    ) -> Result<Connection<TcpStream>, DialError> {
+    ) -> Result<Connection<Stream>, DialError> {
         let id = self.addresses.borrow().iter().find(|(_, address)| *address == to).map(|(id, _)| id.clone());
         let id = id.ok_or_else(|| DialError::Postponed("left", "the member has left".into()))?;
         let greeting = Greeting::Peer { from: self.id().clone(), to: id.clone(), instance: self.instance };
-        match handshake::call(stream, &self.key, greeting).await {
+        match handshake::call(stream, to, &self.credentials, greeting).await {
             Ok((frames, instance)) => Ok(Connection {
                 frames,
                 peer: Peer { id, address: to.clone(), instance },

@@ -12,6 +12,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::asks::RemoteAsks;
+use super::credentials::Stream;
 use super::handshake::{self, Greeting};
 use super::node::Node;
 use super::wire::{Answer, CLIENT_IDLE_MAX, Call, PACE, pack, unpack};
@@ -54,8 +55,9 @@ impl Port {
     }
 
     async fn greet(self: Arc<Self>, stream: TcpStream, from: SocketAddr) {
-        let greeted =
-            handshake::answer(stream, &self.node.key, self.node.instance, |greeting| self.admit(greeting));
+        let greeted = handshake::answer(stream, &self.node.credentials, self.node.instance, |greeting| {
+            self.admit(greeting)
+        });
         match timeout(CONNECT_MAX, greeted).await.unwrap_or_else(|late| Err(late.into())) {
             Ok((frames, Caller::Peer(peer, room))) => {
                 drop(tokio::spawn(carry(room, Connection { frames, peer, prepare: Box::new(|_| {}) })))
@@ -91,7 +93,7 @@ impl Port {
     /// Answers calls until the connection ends. A client gives up a request by closing it.
     async fn serve_client(
         self: Arc<Self>,
-        frames: Frames<TcpStream>,
+        frames: Frames<Stream>,
         _room: OwnedSemaphorePermit,
     ) -> Option<()> {
         let (mut reader, mut writer) = frames;

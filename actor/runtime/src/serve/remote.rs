@@ -12,13 +12,14 @@ use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
+use super::credentials::{Credentials, Stream};
 use super::handshake::{self, Greeting};
 use super::members::Addresses;
 use super::wire::{Answer, CLIENT_IDLE_MAX, Call, PACE, pack, unpack};
 use crate::actor::{decode, encode};
 use crate::dialling::CONNECT_MAX;
 use crate::terminal::printable;
-use crate::transport::{ClusterKey, Frames};
+use crate::transport::Frames;
 use crate::{Actor, Address, Fatal, NodeId};
 
 /// Maximum number of requests in flight. Each has a connection.
@@ -30,9 +31,9 @@ const IN_FLIGHT_MAX: usize = 64;
 /// encoded request or reply has at most [`MESSAGE_BYTES_MAX`](crate::MESSAGE_BYTES_MAX).
 pub struct Remote<A> {
     address: Address,
-    key: ClusterKey,
+    credentials: Credentials,
     /// Connections with the time of their last use.
-    idle: Mutex<Vec<(Instant, Frames<TcpStream>)>>,
+    idle: Mutex<Vec<(Instant, Frames<Stream>)>>,
     room: Semaphore,
     actor: PhantomData<fn() -> A>,
 }
@@ -55,13 +56,23 @@ impl<A> Remote<A> {
     /// # Errors
     /// The address is invalid, or the secret is too short.
     pub fn new(address: &str, secret: Option<&[u8]>) -> Result<Self, Fatal> {
-        Ok(Remote::with_key(Address::new(address)?, handshake::key(secret)?))
+        Ok(Remote::with_credentials(Address::new(address)?, Credentials::new(secret)?))
     }
 
-    pub(super) fn with_key(address: Address, key: ClusterKey) -> Self {
+    /// Uses TLS, with files as for [`Service::tls`](crate::Service::tls). The certificate may have any name.
+    ///
+    /// # Errors
+    /// A file cannot be read, or is invalid.
+    #[cfg(feature = "tls")]
+    pub fn tls<P: AsRef<std::path::Path>>(self, certificate: P, key: P, authority: P) -> Result<Self, Fatal> {
+        let files = [&certificate, &key, &authority].map(P::as_ref);
+        Ok(Remote::with_credentials(self.address, self.credentials.with_tls(Some(files))?))
+    }
+
+    pub(super) fn with_credentials(address: Address, credentials: Credentials) -> Self {
         Remote {
             address,
-            key,
+            credentials,
             idle: Mutex::default(),
             room: Semaphore::new(IN_FLIGHT_MAX),
             actor: PhantomData,
@@ -108,7 +119,7 @@ impl<A> Remote<A> {
     }
 
     /// A connection that the node has not closed, and will not close soon.
-    fn take_idle(&self) -> Option<Frames<TcpStream>> {
+    fn take_idle(&self) -> Option<Frames<Stream>> {
         let mut idle = self.idle.lock().expect("no holder panics");
         std::iter::from_fn(|| idle.pop()).find_map(|(used, mut frames)| {
             let is_open =
@@ -117,10 +128,10 @@ impl<A> Remote<A> {
         })
     }
 
-    async fn connect(&self) -> io::Result<Frames<TcpStream>> {
+    async fn connect(&self) -> io::Result<Frames<Stream>> {
         let stream = TcpStream::connect(self.address.as_str()).await?;
         stream.set_nodelay(true)?;
-        Ok(handshake::call(stream, &self.key, Greeting::Client).await?.0)
+        Ok(handshake::call(stream, &self.address, &self.credentials, Greeting::Client).await?.0)
     }
 
     fn failure(&self, answer: Answer) -> RemoteError {
@@ -146,7 +157,7 @@ impl<A> fmt::Debug for Remote<A> {
     }
 }
 
-async fn exchange(frames: &mut Frames<TcpStream>, call: &Call) -> Result<Answer, Fatal> {
+async fn exchange(frames: &mut Frames<Stream>, call: &Call) -> Result<Answer, Fatal> {
     let (reader, writer) = frames;
     timeout(CLIENT_IDLE_MAX, writer.write(&[pack(call)])).await??;
     loop {

@@ -92,7 +92,7 @@ impl<A: Actor> Running<A> {
     }
 
     async fn tell(&self, member: Address, own: Option<Address>) -> Result<BTreeMap<NodeId, Address>, Fatal> {
-        Ok(Remote::<()>::with_key(member, self.node.key.clone())
+        Ok(Remote::<()>::with_credentials(member, self.node.credentials.clone())
             .set_member(self.node.id().clone(), own)
             .await?)
     }

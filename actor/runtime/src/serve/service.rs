@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use tokio::sync::{Semaphore, oneshot, watch};
 
 use super::asks::{Asks, RemoteAsks};
-use super::handshake;
+use super::credentials::Credentials;
 use super::members::{Addresses, Members};
 use super::node::Node;
 use super::port::{CLIENTS_MAX, Port};
@@ -65,6 +65,7 @@ pub struct Service<A: Actor> {
     data_dir: PathBuf,
     listen: Option<String>,
     secret: Option<Vec<u8>>,
+    tls: Option<[PathBuf; 3]>,
     is_insecure: bool,
     takes_clients: bool,
     restarts: Option<Restarts<A::Config>>,
@@ -85,6 +86,7 @@ impl<A: Actor<Config: Send, Request: Send, Reply: Send> + 'static> Service<A> {
             data_dir: data_dir.as_ref().to_owned(),
             listen: None,
             secret: None,
+            tls: None,
             is_insecure: false,
             takes_clients: true,
             restarts: None,
@@ -103,7 +105,14 @@ impl<A: Actor<Config: Send, Request: Send, Reply: Send> + 'static> Service<A> {
         Service { secret: Some(secret.into()), ..self }
     }
 
-    /// Allows a port that other hosts can reach although there is no secret.
+    /// Uses TLS with these PEM files, which are read at the start. Needs the feature `tls`. Peers and clients must show a
+    /// certificate of the authority, and each of them can change the members. That of a node names its host and `ID.node.reknit`.
+    #[cfg(feature = "tls")]
+    pub fn tls<P: AsRef<Path>>(self, certificate: P, key: P, authority: P) -> Self {
+        Service { tls: Some([certificate, key, authority].map(|path| path.as_ref().to_owned())), ..self }
+    }
+
+    /// Allows a port that other hosts can reach without a secret or TLS.
     pub fn insecure(self) -> Self {
         Service { is_insecure: true, ..self }
     }
@@ -149,12 +158,15 @@ impl<A: Actor<Config: Send, Request: Send, Reply: Send> + 'static> Service<A> {
 
     /// Runs the connections until the actor has ended. They have a runtime of their own, so that a busy caller delays no keepalive.
     fn run(self, config: A::Config, started: &mut Option<oneshot::Sender<Started<A>>>) -> Result<(), Fatal> {
-        let (id, key) = (NodeId::new(&self.id)?, handshake::key(self.secret.as_deref())?);
+        let (id, credentials) = (NodeId::new(&self.id)?, Credentials::new(self.secret.as_deref())?);
+        #[cfg(feature = "tls")]
+        let credentials =
+            credentials.with_tls(self.tls.as_ref().map(|files| files.each_ref().map(PathBuf::as_path)))?;
         let (listener, given) = self.bind()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let entered = runtime.enter();
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let (node, inbox) = Node::new(id, Members::open(&self.data_dir, given)?, key)?;
+        let (node, inbox) = Node::new(id, Members::open(&self.data_dir, given)?, credentials)?;
         drop(entered);
 
         let (mailbox, requests) = mailbox();
@@ -205,7 +217,7 @@ impl<A: Actor<Config: Send, Request: Send, Reply: Send> + 'static> Service<A> {
             TcpListener::bind(listen).map_err(|error| format!("cannot listen on {listen}: {error}"))?;
         listener.set_nonblocking(true)?;
         let local = listener.local_addr()?;
-        if self.secret.is_none() && !local.ip().to_canonical().is_loopback() {
+        if self.secret.is_none() && self.tls.is_none() && !local.ip().to_canonical().is_loopback() {
             let risk = format!("everybody who reaches {local} can act as a member");
             if !self.is_insecure {
                 return Err(format!("{risk}; call Service::secret, or Service::insecure").into());

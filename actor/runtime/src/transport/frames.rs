@@ -50,6 +50,10 @@ pub struct FrameWriter<W> {
     records: Vec<u8>,
 }
 
+/// Any connection, encrypted or not.
+pub trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
+
 /// The two halves of a connection.
 pub type Frames<T> = (FrameReader<ReadHalf<T>>, FrameWriter<WriteHalf<T>>);
 

@@ -8,6 +8,8 @@
 mod dialect;
 mod counters;
 mod secret;
+#[cfg(feature = "tls")]
+pub mod tls;
 mod frames;
 mod queue;
 mod registry;
@@ -19,7 +21,7 @@ pub use connection::Connection;
 pub use counters::PeerCounter;
 pub use dialect::{Dialect, LaneLimit};
 pub use endpoint::{ConnectionPermit, DialError, Endpoint, carry, send};
-pub use frames::{FrameReader, FrameWriter, Frames, frame_codec, frames};
+pub use frames::{FrameReader, FrameWriter, Frames, Io, frame_codec, frames};
 pub use queue::{BATCH_BYTES_MAX, Queue};
 pub use registry::{Peer, ROUTES_MAX, Registry};
 pub use secret::{ClusterKey, FrameKeys, HANDSHAKE_BYTES_MAX, read_payload, write_payload};

@@ -1,0 +1,146 @@
+//! TLS with one authority for all nodes. Both ends show their certificates, and the caller also checks the host name.
+
+use std::io;
+use std::path::Path;
+use std::sync::Arc;
+
+use rustls::client::verify_server_name;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::server::danger::ClientCertVerifier;
+use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
+use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use tokio::net::TcpStream;
+use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
+
+use crate::NodeId;
+
+/// Maximum size of a PEM file, in bytes.
+pub const FILE_BYTES_MAX: u64 = 4 << 20;
+
+/// One reading of the certificate files.
+pub struct TlsKeys {
+    /// The own certificate, and those up to the authority.
+    pub chain: Vec<CertificateDer<'static>>,
+    /// The key of the own certificate.
+    pub key: PrivateKeyDer<'static>,
+    /// The authority.
+    pub roots: Arc<RootCertStore>,
+    /// Checks the certificates of callers.
+    pub verifier: Arc<dyn ClientCertVerifier>,
+    server: TlsAcceptor,
+    client: TlsConnector,
+}
+
+/// An invalid certificate file: its path and the reason.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}: {1}")]
+pub struct TlsError(String, String);
+
+/// A certificate with the name `ID.node.reknit` belongs to the node with this id. Ordinary certificates never have
+/// such a name.
+pub const NODE_DOMAIN: &str = "node.reknit";
+
+/// The certificate that the other side has shown, if any. The authority has signed it.
+#[derive(Clone, Debug)]
+pub struct PeerCertificate(Option<CertificateDer<'static>>);
+
+impl TlsKeys {
+    /// Reads the files of the chain, the key and the authority with `read`. They are in PEM format.
+    ///
+    /// # Errors
+    /// Fails with the path of the invalid file and the reason.
+    pub fn read(
+        files: [&Path; 3],
+        read: impl Fn(&Path) -> Result<String, String>,
+    ) -> Result<TlsKeys, TlsError> {
+        let [certificate, key, authority] = files;
+        let pem = |path| read(path).map_err(|error| failed(path, error));
+        let certificates = |path| {
+            let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem(path)?.as_bytes()).collect();
+            let all = all.map_err(|error| failed(path, error))?;
+            if all.is_empty() { Err(failed(path, "there is no certificate in it")) } else { Ok(all) }
+        };
+        let chain = certificates(certificate)?;
+        let key = PrivateKeyDer::from_pem_slice(pem(key)?.as_bytes()).map_err(|error| failed(key, error))?;
+        let mut roots = RootCertStore::empty();
+        for root in certificates(authority)? {
+            roots.add(root).map_err(|error| failed(authority, error))?;
+        }
+        let (roots, provider) = (Arc::new(roots), Arc::new(rustls::crypto::ring::default_provider()));
+
+        let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
+        let verifier = verifier.allow_unauthenticated().build().map_err(|error| failed(authority, error))?;
+        let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
+            .with_safe_default_protocol_versions()
+            .and_then(|builder| {
+                builder
+                    .with_client_cert_verifier(verifier.clone())
+                    .with_single_cert(chain.clone(), key.clone_key())
+            });
+        let mut server = server.map_err(|error| failed(certificate, error))?;
+        server.alpn_protocols = vec![b"http/1.1".to_vec()];
+
+        let client = ClientConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()
+            .and_then(|builder| {
+                builder
+                    .with_root_certificates(roots.clone())
+                    .with_client_auth_cert(chain.clone(), key.clone_key())
+            });
+        let client = client.map_err(|error| failed(certificate, error))?;
+        let (server, client) = (TlsAcceptor::from(Arc::new(server)), TlsConnector::from(Arc::new(client)));
+        Ok(TlsKeys { chain, key, roots, verifier, server, client })
+    }
+
+    /// Accepts a connection, also of a caller without a certificate.
+    ///
+    /// # Errors
+    /// The caller does not use TLS, or shows a certificate that the authority has not signed.
+    pub async fn accept(&self, stream: TcpStream) -> io::Result<server::TlsStream<TcpStream>> {
+        self.server.accept(stream).await
+    }
+
+    /// Connects to the node at this `host:port`.
+    ///
+    /// # Errors
+    /// Its certificate is for another host or from another authority.
+    pub async fn connect(&self, to: &str, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
+        let name = ServerName::try_from(host(to).to_owned());
+        let name = name.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
+        self.client.connect(name, stream).await
+    }
+}
+
+impl PeerCertificate {
+    /// The certificate of the other side. The TLS handshake has already checked its signature.
+    pub fn of(connection: &rustls::CommonState) -> PeerCertificate {
+        PeerCertificate(connection.peer_certificates().and_then(|shown| shown.first()).cloned())
+    }
+
+    /// No certificate.
+    pub fn none() -> PeerCertificate {
+        PeerCertificate(None)
+    }
+
+    /// Whether the certificate belongs to the node with this id.
+    pub fn names(&self, id: &NodeId) -> bool {
+        self.0.as_ref().is_some_and(|shown| has_name(shown, &format!("{id}.{NODE_DOMAIN}")))
+    }
+}
+
+/// Whether a certificate is valid for a host name or an IP address.
+pub fn has_name(certificate: &CertificateDer<'_>, name: &str) -> bool {
+    let (certificate, name) = (ParsedCertificate::try_from(certificate), ServerName::try_from(name));
+    certificate.ok().zip(name.ok()).is_some_and(|(shown, name)| verify_server_name(&shown, &name).is_ok())
+}
+
+/// The host of `host:port`, without the brackets of an IPv6 address.
+pub fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']'])
+}
+
+/// The error for a file.
+pub fn failed(path: &Path, why: impl std::fmt::Display) -> TlsError {
+    TlsError(path.display().to_string(), why.to_string())
+}
