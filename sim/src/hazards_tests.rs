@@ -68,8 +68,10 @@ fn ids(text: &str) -> BTreeSet<String> {
 #[test]
 fn every_hazard_has_a_unique_id_and_guards_that_exist() {
     let root = root();
-    let code: String =
-        ["src", "tests", "sim/src"].iter().map(|folder| texts(&root.join(folder), &["rs"])).collect();
+    let code: String = ["src", "tests", "sim/src", "actor/runtime"]
+        .iter()
+        .map(|folder| texts(&root.join(folder), &["rs"]))
+        .collect();
     let mut seen = BTreeSet::new();
     for Hazard { id, guards } in hazards() {
         assert!(ids(&id).into_iter().all(|one| seen.insert(one)), "{id} is defined twice");
@@ -96,8 +98,10 @@ fn every_hazard_has_a_unique_id_and_guards_that_exist() {
 fn every_hazard_id_in_documents_scenarios_and_comments_is_defined() {
     let root = root();
     let defined: BTreeSet<String> = hazards().into_iter().flat_map(|hazard| ids(&hazard.id)).collect();
-    let code: String =
-        ["src", "tests", "sim/src"].iter().map(|folder| texts(&root.join(folder), &["rs"])).collect();
+    let code: String = ["src", "tests", "sim/src", "actor/runtime"]
+        .iter()
+        .map(|folder| texts(&root.join(folder), &["rs"]))
+        .collect();
     let comments: String = code.lines().filter(|line| line.trim_start().starts_with("//")).collect();
     let documents = texts(&root.join("docs"), &["md"]);
     let scenarios: String =

@@ -22,7 +22,7 @@ fn plan(scenario: &(dyn Fn(u64) -> Scenario + Sync), end_seed: u64) -> SweepPlan
 
 #[test]
 fn outcomes_are_in_the_order_of_their_seeds() {
-    let outcomes = run_all(plan(&scenario, 10), &ProgressLines::new(0..10, false), None).unwrap();
+    let outcomes = run_all(plan(&scenario, 10), false, None).unwrap();
 
     let seeds: Vec<u64> = outcomes.iter().map(|outcome| outcome.seed).collect();
     assert_eq!(seeds, (0..10).collect::<Vec<_>>());

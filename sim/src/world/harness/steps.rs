@@ -14,7 +14,7 @@ use super::progress::{ExpectedCount, Inspection};
 use super::script::Cue;
 use crate::check::promises::EXPECT;
 use crate::check::{Finding, Site};
-use crate::scenario::{Boundary, CheckedNodes, Draw, Expectation, Setting, SharedStep, Step};
+use crate::scenario::{Boundary, CheckedNodes, Draw, Expectation, Point, Setting, SharedStep, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::requests::{self, ExpectedReply};
@@ -74,10 +74,7 @@ impl Harness {
             Step::Copy { from, to, are_acquainted } => self.order_copy(at, from, to, *are_acquainted),
             Step::Remove(node) => self.request_removal(at, node),
             Step::Partition(_) | Step::Isolate(_) | Step::Cut { .. } | Step::Heal => self.cut_links(at, step),
-            Step::IsolateOn(node, point) => {
-                let node = self.number(node);
-                self.nodes[node].isolate_on = Some(*point);
-            }
+            Step::IsolateOn(node, point) => self.isolate_on(self.number(node), *point),
             Step::SetLoss(share) => self.change_links(at, step, &LinkStep::Loss(*share)),
             Step::SetDuplicate(share) => self.change_links(at, step, &LinkStep::Duplicate(*share)),
             Step::SetDelay(delay) => self.change_links(at, step, &LinkStep::Delay(delay.clone())),
@@ -265,6 +262,10 @@ impl Harness {
         if has_new_cuts {
             self.show_cut_links(at);
         }
+    }
+
+    fn isolate_on(&mut self, node: usize, point: Point) {
+        self.nodes[node].isolate_on = Some(point);
     }
 
     fn execute_shared(&mut self, at: Duration, step: &SharedStep) {
