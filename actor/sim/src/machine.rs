@@ -28,6 +28,8 @@ pub(crate) struct Machine<A: Actor> {
     pub isolate_on: Option<String>,
     /// The key of this machine's random numbers.
     pub key: u64,
+    /// The key of its drift and of the seeds of its actor.
+    pub actor_key: u64,
     pub starts: u64,
     /// Whether the actor has ended its process itself.
     pub has_stopped: bool,
@@ -89,9 +91,10 @@ impl<A: Actor> Process<A> {
 
 impl<A: Actor> Machine<A> {
     pub fn new(scenario: &Scenario, name: &str) -> Self {
-        let key = random::key(scenario.seed, &format!("node/{name}"));
+        let [key, actor_key] = [None, scenario.node_seed]
+            .map(|seed| random::key(seed.unwrap_or(scenario.seed), &format!("node/{name}")));
         let most = (scenario.drift * 1e6) as u64;
-        let drift_ppm = MomentRng::new(key, Duration::MAX, 0).below(2 * most + 1) as i64 - most as i64;
+        let drift_ppm = MomentRng::new(actor_key, Duration::MAX, 0).below(2 * most + 1) as i64 - most as i64;
         let model = ClockModel { skew: Draw::Each(0..=0), granularity: Duration::from_millis(1), drift_ppm };
         Machine {
             clock: MachineClock::new(&model, scenario.seed, name),
@@ -101,6 +104,7 @@ impl<A: Actor> Machine<A> {
             backlogs: vec![Backlog::default(); scenario.nodes.len()],
             isolate_on: None,
             key,
+            actor_key,
             starts: 0,
             has_stopped: false,
             state: String::new(),

@@ -54,6 +54,7 @@ pub(crate) fn schema<S: System>() -> String {
         "later": { "type": ["string", "array"] },
         "cluster": { "type": "object" },
         "network": { "type": "object" },
+        "node_seed": { "type": "integer", "minimum": 0 },
         "drawn": { "type": "integer", "minimum": 0 },
         "drift": { "type": ["string", "number"] },
         "timeline": { "type": ["array", "null"], "maxItems": STEPS_MAX, "items": { "anyOf": steps } },

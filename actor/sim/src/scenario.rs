@@ -8,6 +8,7 @@ use reknit_actor::NodeId;
 use serde_saphyr::Spanned;
 
 use crate::action::{Action, marked};
+use crate::parts::arguments::seed;
 use crate::parts::figures::{self, show_duration, show_share};
 use crate::parts::panics::catch_panic;
 use crate::parts::suggest::instead;
@@ -21,9 +22,13 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 const DRIFT_MAX: f64 = 0.5;
 
 /// The keys of a file, with their meanings.
-pub(crate) const KEYS: [(&str, &str); 9] = [
+pub(crate) const KEYS: [(&str, &str); 10] = [
     ("about", "A description."),
     ("seed", "Decides delays, losses and the seeds of the actors. The default is 0."),
+    (
+        "node_seed",
+        "Decides the seeds and the drifts of the actors in place of seed, such as who wins an election.",
+    ),
     ("nodes", "The names of 1 to 26 nodes, separated by blanks."),
     ("later", "The names of further nodes, which start with a step `join`."),
     ("cluster", "May enclose nodes and later, as in the scenarios of the store."),
@@ -40,6 +45,7 @@ pub(crate) const KEYS: [(&str, &str); 9] = [
 pub(crate) struct Scenario {
     pub about: String,
     pub seed: u64,
+    pub node_seed: Option<u64>,
     /// All nodes, including those in `later`.
     pub nodes: Vec<String>,
     pub later: Vec<String>,
@@ -156,7 +162,8 @@ impl Scenario {
                     return Err(format!("the drift is greater than the limit of {}", show_share(DRIFT_MAX)));
                 }
             }
-            "drawn" => self.drawn = Some(crate::parts::arguments::seed(text(value)?)?),
+            "node_seed" => self.node_seed = Some(seed(text(value)?)?),
+            "drawn" => self.drawn = Some(seed(text(value)?)?),
             "nodes" | "later" => {
                 let names: Vec<&str> = match value {
                     Tree::List(items) => {
@@ -209,6 +216,7 @@ impl Scenario {
 
     pub fn yaml(&self) -> String {
         let mut lines = vec![format!("about: {}", scalar(&self.about)), format!("seed: {}", self.seed)];
+        lines.extend(self.node_seed.map(|seed| format!("node_seed: {seed}")));
         lines.push(format!("nodes: {}", scalar(&self.first_nodes().join(" "))));
         lines.extend((!self.later.is_empty()).then(|| format!("later: {}", scalar(&self.later.join(" ")))));
         lines.extend(self.drawn.map(|seed| format!("drawn: {seed}")));

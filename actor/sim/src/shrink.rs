@@ -14,10 +14,10 @@ use crate::scenario::{Scenario, Step};
 use crate::system::System;
 use crate::trace::{EntryKind, kind_name};
 
-/// Maximum number of runs of each half of a search.
+/// Maximum number of runs of each of the three stages of a search.
 const RUNS_MAX: usize = 2_500;
-/// Maximum number of events in the runs of each half. It ends the search of a system with very long runs.
-const EVENTS_MAX: u64 = 10_000_000;
+/// Maximum number of events in the runs of the first stage, and of the other two. It ends the search of a system with very long runs.
+const EVENTS_MAX: u64 = 5_000_000;
 /// The number of other seeds with which the result should fail.
 const PROBES: u64 = 50;
 /// Marks a request in [`Lines`], where its verb could be taken for a fault.
@@ -45,7 +45,18 @@ pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (
         Search::simplify_operands,
     ]);
     let is_exhausted = std::mem::take(&mut search.events) > EVENTS_MAX;
-    let end = explain(&mut search, RUNS_MAX, PROBES);
+    let mut end = explain(&mut search, RUNS_MAX, PROBES);
+    // The failure may depend on the random numbers of the actors themselves.
+    if end.failing < end.probes && !search.is_over() {
+        let free = search.best.clone();
+        search.best.node_seed.get_or_insert(free.seed);
+        match explain(&mut search, RUNS_MAX, PROBES) {
+            pinned if pinned.failing > end.failing => {
+                end = SearchEnd { gave_up: end.gave_up || pinned.gave_up, ..pinned }
+            }
+            _ => search.best = free,
+        }
+    }
     // The drift may have served only to let a random fault hit the right message.
     let even = Scenario { drift: 0.0, ..search.best.clone() };
     if even != search.best

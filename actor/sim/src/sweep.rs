@@ -229,6 +229,7 @@ impl<'a> Sweep<'a> {
         );
         lines
             .extend((scenario.drift > 0.0).then(|| format!("        drift: {}", show_share(scenario.drift))));
+        lines.extend(scenario.node_seed.map(|seed| format!("        node_seed: {seed}")));
         match steps.len() {
             0..=STEPS_SHOWN_MAX => lines.extend(steps.iter().map(|step| format!("        {step}"))),
             count => lines.push(format!("        {count} steps")),

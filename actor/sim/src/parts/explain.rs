@@ -14,6 +14,8 @@ const MESSAGE_STEPS_MAX: usize = 16;
 const VARIED_STEPS_MAX: usize = 40;
 /// The first of the seeds that measure a scenario.
 const FIRST_PROBE: u64 = 1000;
+/// A search that has reached its limit still measures its result with this many seeds.
+const PROBES_MIN: u64 = 5;
 /// A variation is given up if it fails with none of this many seeds with which the best scenario passes.
 const HOPELESS_AFTER: usize = 4;
 /// Maximum number of seeds from whose runs the messages are taken.
@@ -106,6 +108,13 @@ fn name_messages(search: &mut impl Explainer) -> bool {
     for named in [false, true].into_iter().filter_map(|keeps_delay| lines.named(&sent, keeps_delay)) {
         if search.with_lines(&named).is_some_and(|candidate| search.accepts(candidate)) {
             remove_messages(search);
+            if message_steps(&search.lines()).len() > MESSAGE_STEPS_MAX {
+                for step in 0..search.lines().steps.len() {
+                    let _ =
+                        search.lines().merged(step).iter().any(|lines| takes_with_own_seed(search, lines));
+                }
+                remove_messages(search);
+            }
             if message_steps(&search.lines()).len() <= MESSAGE_STEPS_MAX {
                 return true;
             }
@@ -124,17 +133,19 @@ fn remove_messages(search: &mut impl Explainer) {
     let mut size = message_steps(&search.lines()).len();
     while size > 0 {
         for group in message_steps(&search.lines()).rchunks(size) {
-            let (mut lines, seed) = (search.lines(), search.seed());
+            let mut lines = search.lines();
             group.iter().rev().for_each(|step| drop(lines.steps.remove(*step)));
-            if let Some(candidate) = search.with_lines(&lines)
-                && !search.is_over()
-                && probe(search, &candidate, seed)
-            {
-                search.adopt(candidate, seed);
-            }
+            takes_with_own_seed(search, &lines);
         }
         size /= 2;
     }
+}
+
+fn takes_with_own_seed(search: &mut impl Explainer, lines: &Lines) -> bool {
+    let seed = search.seed();
+    let failing =
+        search.with_lines(lines).filter(|candidate| !search.is_over() && probe(search, candidate, seed));
+    failing.map(|candidate| search.adopt(candidate, seed)).is_some()
 }
 
 /// Varies the best scenario while it gets simpler, or fails with more seeds.
@@ -183,9 +194,14 @@ fn takes(search: &mut impl Explainer, lines: &Lines, score: &mut Score, must_gai
 }
 
 fn measure<E: Explainer>(search: &mut E, scenario: &E::Scenario, probes: u64) -> Score {
-    let (failing, passing) =
-        (FIRST_PROBE..FIRST_PROBE + probes).partition(|seed| probe(search, scenario, *seed));
-    Score { passing, failing }
+    let mut score = Score::default();
+    for seed in FIRST_PROBE..FIRST_PROBE + probes {
+        if search.is_over() && seed >= FIRST_PROBE + PROBES_MIN {
+            break;
+        }
+        if probe(search, scenario, seed) { &mut score.failing } else { &mut score.passing }.push(seed);
+    }
+    score
 }
 
 fn probe<E: Explainer>(search: &mut E, scenario: &E::Scenario, seed: u64) -> bool {

@@ -110,21 +110,31 @@ impl Lines {
         (since, MessageFault { fate, positions: position..=position, kind, from, to }.to_string())
     }
 
+    /// Lets a `drop` take the place of the later ones of its kind and link: of all, or else of those at its own time.
+    pub(super) fn merged(&self, step: usize) -> Vec<Lines> {
+        let Some(fault) = self.message_fault(step).filter(|fault| fault.fate == Fate::Drop) else {
+            return Vec::new();
+        };
+        let with = |positions| MessageFault { positions, ..fault.clone() };
+        let later =
+            (step + 1..self.steps.len()).filter_map(|other| Some((other, self.message_fault(other)?)));
+        let alike: Vec<_> = later.filter(|(_, other)| *other == with(other.positions.clone())).collect();
+        let near = &alike[..alike.partition_point(|(other, _)| self.steps[*other].0 == self.steps[step].0)];
+        let last =
+            near.iter().fold(*fault.positions.end(), |last, (_, other)| last.max(*other.positions.end()));
+        let forms = [(&alike[..], EVERY), (near, *fault.positions.start()..=last)];
+        let forms = forms.into_iter().filter(|(others, _)| !others.is_empty()).map(|(others, positions)| {
+            self.replaced(step, with(positions))
+                .changed(|steps| others.iter().rev().for_each(|(other, _)| drop(steps.remove(*other))))
+        });
+        forms.collect()
+    }
+
     /// Forms of a step that are easier to read, the simplest first.
     pub(super) fn simpler(&self, step: usize) -> Vec<Lines> {
         let mut forms = vec![self.changed(|steps| drop(steps.remove(step)))];
         let Some(fault) = self.message_fault(step) else { return forms };
-        for other in (0..self.steps.len()).filter(|other| *other != step) {
-            let is_alike =
-                |it: &MessageFault| (&it.kind, &it.from, &it.to) == (&fault.kind, &fault.from, &fault.to);
-            if let Some(MessageFault { positions, .. }) = self.message_fault(other).filter(is_alike) {
-                let both = *fault.positions.start().min(positions.start())
-                    ..=*fault.positions.end().max(positions.end());
-                let merged = [both, EVERY]
-                    .map(|positions| self.replaced(step, MessageFault { positions, ..fault.clone() }));
-                forms.extend(merged.map(|lines| lines.changed(|steps| drop(steps.remove(other)))));
-            }
-        }
+        forms.extend(self.merged(step).into_iter().rev());
         forms.push(self.replaced(step, MessageFault { positions: 1..=1, ..fault.clone() }));
         let units = [1000 * MILLI, 100 * MILLI, 10 * MILLI, MILLI];
         let rounded = retimed(&fault, |time| {

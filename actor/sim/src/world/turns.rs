@@ -35,7 +35,7 @@ impl<S: System> World<S> {
             peers,
             config: S::config(id),
             disk: machine.disk.open(),
-            seed: MomentRng::new(machine.key, Duration::MAX, machine.starts).draw(),
+            seed: MomentRng::new(machine.actor_key, Duration::MAX, machine.starts).draw(),
             now: machine.clock.now(at, at),
         };
         self.cluster.actors[node] = self.survived(node, S::Actor::open(start))?;

@@ -35,6 +35,7 @@ impl Probe {
             "log" => tracing::info!(stored, "as ordered"),
             "burst" => (0..2000).for_each(|_| self.send("")),
             "overflow" => (0..35).for_each(|_| self.send(&"x".repeat(MESSAGE_BYTES_MAX - 3))),
+            "gamble" => assert_ne!(self.start.seed % 4, 0),
             "wall" => return Ok(now.wall.0 / 1000 % 3600),
             "mono" => return Ok(now.mono.0.as_secs()),
             "send" | "echo" | "multiply" => self.send(order),
@@ -103,7 +104,7 @@ impl Actor for Probe {
 #[derive(Default)]
 pub struct Probes<const RARE: usize = 0>;
 
-pub const ORDERS: [&str; 4] = ["sync", "panic", "read", "explode now"];
+pub const ORDERS: [&str; 5] = ["sync", "panic", "read", "explode now", "gamble"];
 
 impl<const RARE: usize> System for Probes<RARE> {
     type Actor = Probe;

@@ -179,3 +179,8 @@ fn a_random_fault_of_the_network_shrinks_to_a_step_that_names_its_message() {
     assert_eq!(shrunk::<Trusting<true>>(), "fault drop 1st message a -> b, drop a");
     assert_eq!(shrunk::<Trusting<false>>(), "duplicate 1st message a -> b after 1s, drop a");
 }
+
+#[test]
+fn a_failure_that_depends_on_the_random_numbers_of_an_actor_repeats_with_other_seeds() {
+    assert!(shrunk::<Probes<4>>().ends_with(" gamble"));
+}
