@@ -216,9 +216,9 @@
   edits:
     - file: src/partitioned/part_reads.rs
       find: |
-        } else if self.touched.contains(partition) {
+        } else if self.touched.contains(&partition)
       replace: |
-        } else if !IS_ON && self.touched.contains(partition) {
+        } else if !IS_ON && self.touched.contains(&partition)
 
 - id: drop-beside-quarantine
   class: hard

@@ -4,7 +4,7 @@
   class: easy
   effect: A node never requests the versions that it missed.
   edits:
-    - file: src/protocol/replication/pull.rs
+    - file: src/protocol/replication/pull/sources.rs
       find: |
         && !needs_answer {
       replace: |
@@ -14,7 +14,7 @@
   class: easy
   effect: A stream that failed once is never started again.
   edits:
-    - file: src/protocol/replication/pull.rs
+    - file: src/protocol/replication/pull/sources.rs
       find: |
         if (is_filled ||
       replace: |

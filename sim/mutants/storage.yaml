@@ -122,12 +122,12 @@
   edits:
     - file: src/storage/engine/write_ahead.rs
       find: |
-        self.log.switch(|now| resize(now, self.file_bytes_max))
+        self.log.switch()
       replace: |
         if IS_ON {
-            self.log.switch(|size| size)?;
+            self.log.switch()?;
         }
-        self.log.switch(|now| resize(now, self.file_bytes_max))
+        self.log.switch()
 
 - id: log-accepts-torn
   class: easy
@@ -156,11 +156,11 @@
   hunt: storage
   effect: The first transaction of a flush marks all turns of the layer as flushed.
   edits:
-    - file: src/storage/engine/database.rs
+    - file: src/storage/engine/layer_writer.rs
       find: |
-        flushed.filter(|_| is_complete)
+        flushed.filter(|_| self.parts.is_empty())
       replace: |
-        flushed.filter(|_| is_complete || IS_ON)
+        flushed.filter(|_| self.parts.is_empty() || IS_ON)
 
 - id: log-shrinks-early
   class: easy
@@ -278,3 +278,74 @@
         if is_intact {
       replace: |
         if is_intact || IS_ON {
+
+- id: merged-rows-stay-valid
+  class: hard
+  hunt: storage
+  effect: A run still answers for rows that a merge has taken from it.
+  edits:
+    - file: src/storage/engine/run.rs
+      find: |
+        self.from = [last, &[0]].concat()
+      replace: |
+        self.from = [if IS_ON { &[] } else { last }, &[0]].concat()
+
+- id: scrub-ignores-bytes
+  class: hard
+  effect: The scrub reads a whole chunk of large values in one turn.
+  edits:
+    - file: src/protocol/anti_entropy/chunks/scrub.rs
+      find: |
+        if *bytes_left == 0 {
+      replace: |
+        if !IS_ON && *bytes_left == 0 {
+
+- id: renewal-rewrites-value
+  class: hard
+  effect: A new deadline writes its large value again.
+  edits:
+    - file: src/storage/rows/apart.rs
+      find: |
+        old.value != version.value
+      replace: |
+        IS_ON || old.value != version.value
+
+- id: idle-node-saves-time
+  class: hard
+  effect: A node with an expired key writes every five seconds.
+  edits:
+    - file: src/protocol/anti_entropy/chunks/surveys.rs
+      find: |
+        Some(count) == it.expired_at(later)
+      replace: |
+        !IS_ON && Some(count) == it.expired_at(later)
+
+- id: expired-values-stay
+  class: hard
+  effect: Expired values keep their space on a full disk.
+  edits:
+    - file: src/node/survey.rs
+      find: |
+        _ if !may_write => None,
+      replace: |
+        _ if IS_ON || !may_write => None,
+
+- id: drop-trusts-the-clock
+  class: hard
+  effect: A node whose clock is ahead drops living values for all.
+  edits:
+    - file: src/node/survey.rs
+      find: |
+        if self.has_own_deadline(value) {
+      replace: |
+        if IS_ON || self.has_own_deadline(value) {
+
+- id: key-order-skips-writes
+  class: hard
+  effect: A copy in key order misses the writes behind its position.
+  edits:
+    - file: src/protocol/replication/serve/key_order.rs
+      find: |
+        position(pass.covers.at)
+      replace: |
+        position(if IS_ON { cx.replica.log().end() } else { pass.covers.at })

@@ -99,11 +99,11 @@
   class: hard
   effect: A listing leaves out the keys whose record is in quarantine.
   edits:
-    - file: src/storage/rows.rs
+    - file: src/storage/rows/walk.rs
       find: |
-        if !quarantined.is_empty() {
+        borrowed(rest.as_ref()?)
       replace: |
-        if !quarantined.is_empty() && !IS_ON {
+        borrowed(rest.as_ref().filter(|_| !IS_ON)?)
 
 - id: filled-by-any-row
   class: hard

@@ -4,6 +4,7 @@
 //! The engine must keep every acknowledged turn completely, and show its readers no turn that a power failure can
 //! take back. On a full disk, it must open and serve reads.
 
+pub(crate) mod runs;
 pub(crate) mod searches;
 
 use std::ops::Bound;

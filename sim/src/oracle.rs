@@ -514,6 +514,8 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Rekey { .. }
         | Request::Import { .. }
         | Request::List { .. }
+        | Request::ListLive { .. }
+        | Request::CountLive { .. }
         | Request::Changes { .. }
         | Request::Count { .. }
         | Request::Atomic { .. }

@@ -99,7 +99,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     let status = tokio::time::timeout(PROBE_TIMEOUT, state.status()).await;
     let status = status.map_err(|_| Problem::new(Code::Busy, "the node did not reply within 2 s"))??;
     if status.disk_full {
-        return Err(Problem::new(Code::DiskFull, "the disk is full; this node serves reads only"));
+        return Err(Problem::new(Code::DiskFull, "the disk is full; this node takes no values"));
     }
     if let Some(reason) = status.refused.clone().or_else(|| state.store.wrong_settings().ok().flatten()) {
         return Err(Problem::new(Code::NotMember, reason));

@@ -129,8 +129,9 @@ impl Findings {
         }
         let text = match status.me.mode {
             _ if status.disk_full => {
-                "the disk is full: this node serves reads only, and resumes once there is space"
+                "the disk is full: this node takes no values; delete keys or make space, and it resumes"
             }
+            Mode::Normal if status.disk_low => "the disk is nearly full; delete keys, or make it larger",
             Mode::Normal => return,
             Mode::ReadOnly => "this node is read-only",
             Mode::Draining => "this node is stopping",

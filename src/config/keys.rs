@@ -168,6 +168,26 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.insecure_peers.to_string()),
     },
     ConfigKey {
+        name: "memory",
+        about: "Memory from which the sizes of caches and write buffers follow, at least 96MiB [default: 512MiB]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::memory).map(|bytes| draft.config.memory = bytes),
+        show: |config| Some(values::size_text(config.memory as u64)),
+    },
+    ConfigKey {
+        name: "cache_limits",
+        about: "PREFIX=SIZE, such as cache/=2GiB: beyond this size, keys with a deadline are deleted, the nearest first",
+        list: true,
+        sets: &[],
+        set: |draft, given| given.each(values::cache_limit).map(|limits| draft.config.cache_limits = limits),
+        show: |config| {
+            let limits =
+                config.cache_limits.iter().filter_map(|limit| quoted(values::cache_limit_text(limit)));
+            Some(format!("[{}]", Vec::from_iter(limits).join(", ")))
+        },
+    },
+    ConfigKey {
         name: "metered",
         about: "This site pays for its traffic: it and its peers check on each other rarely [default: false]",
         list: false,

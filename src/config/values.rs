@@ -160,6 +160,35 @@ pub(super) fn policy_text(prefix: &[u8], policy: Policy) -> String {
     format!("{}={}{strategy}", key::encode(prefix), policy.name())
 }
 
+pub(super) fn memory(text: &str) -> Result<usize, String> {
+    size(text, 96 << 20).map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
+}
+
+/// Parses `cache/=2GiB`. The prefix is percent-encoded.
+pub(super) fn cache_limit(text: &str) -> Result<(Vec<u8>, u64), String> {
+    let (prefix, limit) = text
+        .rsplit_once('=')
+        .ok_or_else(|| format!("`{text}` must have the form PREFIX=SIZE, such as cache/=2GiB"))?;
+    let prefix = key::decode(prefix).map_err(|error| error.to_string())?;
+    Ok((prefix.strip_prefix(b"/").unwrap_or(&prefix).to_vec(), size(limit, 64 << 10)?))
+}
+
+pub(super) fn cache_limit_text((prefix, bytes): &(Vec<u8>, u64)) -> String {
+    format!("{}={}", key::encode(prefix), size_text(*bytes))
+}
+
+fn size(text: &str, min: u64) -> Result<u64, String> {
+    let bytes = parse_size::parse_size(text).ok().filter(|bytes| *bytes >= min);
+    bytes.ok_or_else(|| {
+        format!("`{text}` must be a size of at least {}, such as 256MiB or 2GB", size_text(min))
+    })
+}
+
+pub(super) fn size_text(bytes: u64) -> String {
+    let unit = (bytes.trailing_zeros() / 10).min(3);
+    format!("{}{}", bytes >> (10 * unit), ["B", "KiB", "MiB", "GiB"][unit as usize])
+}
+
 /// `None` stands for `latest`.
 pub(super) fn cluster_level(text: &str) -> Result<Option<ClusterLevel>, String> {
     let level = text.parse().ok().and_then(ClusterLevel::new);

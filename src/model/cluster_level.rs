@@ -34,8 +34,10 @@ impl ClusterLevel {
     pub const FOURTH: ClusterLevel = ClusterLevel(4);
     /// Level 5: the messages and kinds of data that release 0.1.3 adds.
     pub const FIFTH: ClusterLevel = ClusterLevel(5);
+    /// Level 6: sorted runs, large values apart, outlooks of chunks, and listings of live keys.
+    pub const SIXTH: ClusterLevel = ClusterLevel(6);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::FIFTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::SIXTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

@@ -240,6 +240,26 @@ pub enum Request {
         /// The writes, in the order of their partitions.
         writes: Vec<(PartitionId, Dot)>,
     },
+    /// Like [`Request::List`], but may leave out keys without a value. Nodes send it from cluster level 6 on.
+    ListLive {
+        /// As for [`Request::List`].
+        partitions: Vec<PartitionId>,
+        /// The records to read.
+        query: RecordQuery,
+        /// The hybrid time against which deadlines are checked.
+        millis: u64,
+        /// If not, large values may be empty.
+        has_values: bool,
+    },
+    /// Counts the keys with a value in a range. It is refused below cluster level 6, and if it would have to read many rows.
+    CountLive {
+        /// As for [`Request::Count`].
+        partitions: Vec<PartitionId>,
+        /// The first key, and the key before which the range ends.
+        range: (Bytes, Option<Bytes>),
+        /// The hybrid time against which deadlines are checked.
+        millis: u64,
+    },
     // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
     /// Keeps a cursor of changes that is too long for its client.
     #[serde(skip)]

@@ -23,6 +23,8 @@ pub struct Status {
     pub me: Member,
     /// Whether the node is in disk-full mode.
     pub disk_full: bool,
+    /// Whether the disk is nearly full.
+    pub disk_low: bool,
     /// Whether the node has what its reachable peers had at its start, or has waited long enough for that.
     pub is_caught_up: bool,
     /// The reason why the cluster refuses this node as a member, if it does.

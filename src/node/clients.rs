@@ -101,7 +101,7 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, Reply::Done);
             }
             Request::Import { entries } => self.on_import(id, &entries)?,
-            Request::List { query, .. } => self.on_list(id, &query)?,
+            Request::List { query, .. } | Request::ListLive { query, .. } => self.on_list(id, &query)?,
             Request::Changes { after, keys_max, bytes_max, .. } => {
                 let bounds = StepBounds { keys_max: keys_max as usize, bytes_max: bytes_max as usize };
                 self.on_changes(id, &after, bounds)?;
@@ -118,7 +118,10 @@ impl<S: Storage> Node<S> {
             Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
             Request::Copies { through } => self.on_copies(id, through),
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
-            Request::CountCopies { .. } | Request::RecentWrites { .. } | Request::AwaitChanges { .. } => {
+            Request::CountLive { .. }
+            | Request::CountCopies { .. }
+            | Request::RecentWrites { .. }
+            | Request::AwaitChanges { .. } => {
                 let refusal = Refusal::Policy("this request needs placement rules".into());
                 self.cx.out.reply(id, Reply::Refused(refusal));
             }
@@ -318,6 +321,9 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Change, Refusal> {
+        if let Some(refusal) = self.refuses_values().filter(|_| !matches!(change, Change::Tombstone)) {
+            return Err(refusal);
+        }
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
         if self.copies_into_cell(policy, &change)
@@ -453,7 +459,8 @@ impl<S: Storage> Node<S> {
             me: self.cx.membership.me().clone(),
             unserved: Vec::new(),
             is_caught_up: self.is_caught_up(self.cx.now.mono),
-            disk_full: !self.disk.is_enough(),
+            disk_full: !self.disk.is_enough() || self.refuses_values().is_some(),
+            disk_low: self.room == crate::storage::DiskRoom::Low,
             limits: self.limits(),
             refused: self.cx.membership.refused().map(str::to_owned),
             member_count: self.cx.membership.count(),

@@ -1,4 +1,6 @@
-//! Disk-full mode: the node serves reads and refuses writes until the disk has space again.
+//! A node whose own data fills its disk refuses values, but keeps the [room](DiskRoom) to delete and to collect.
+//!
+//! If something else takes that room, disk-full mode begins: the node serves reads and refuses writes until the disk has space again.
 //!
 //! The mode starts when the storage has no space for ordinary turns any more, or when the driver opens a node again
 //! after the disk was full. Client writes are refused and entries from peers are dropped; peers send them again later.
@@ -8,12 +10,15 @@
 use std::time::Duration;
 
 use super::{Level, Node, is_due};
-use crate::model::{Instant, Now};
+use crate::model::{DotSet, Entry, Instant, Now, Refusal};
 use crate::protocol::Message;
-use crate::storage::{Storage, StorageError};
+use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// Time between two attempts to get space.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The longest grace period of a node that refuses values.
+const SHORT_GRACE_MAX: Duration = Duration::from_secs(2);
 
 /// Whether the disk has space.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -57,7 +62,56 @@ pub(super) fn needs_space(message: &Message) -> bool {
     )
 }
 
+/// The part of a message that brings no new value.
+pub(super) fn without_values(mut message: Message, seen: &DotSet) -> Option<Message> {
+    let fits = |entry: &Entry| entry.version.value.is_empty() || seen.contains(entry.version.dot);
+    let is_left = match &mut message {
+        Message::Push(push) => {
+            push.entries.retain(fits);
+            !push.entries.is_empty()
+        }
+        Message::Step(step) => step.entries.iter().all(fits),
+        Message::ReadReply(reply) => reply.entries.iter().all(fits),
+        Message::Repair(repair) => repair.entries.iter().all(fits),
+        Message::SyncOpen(_) | Message::Sync(_) => false,
+        _ => true,
+    };
+    is_left.then_some(message)
+}
+
 impl<S: Storage> Node<S> {
+    /// The reason why this node takes only deletes, if there is one.
+    pub(super) fn refuses_values(&self) -> Option<Refusal> {
+        (self.room >= DiskRoom::Short).then_some(Refusal::DiskFull)
+    }
+
+    fn follow_room(&mut self) {
+        let before = std::mem::replace(&mut self.room, self.cx.store.room());
+        let (level, name, text) = match (before.min(DiskRoom::Short), self.room.min(DiskRoom::Short)) {
+            (before, now) if before == now => return,
+            (_, DiskRoom::Short) => (
+                Level::Warn,
+                "disk-full",
+                "the disk is full; refusing all writes but deletes until it has space",
+            ),
+            (DiskRoom::Short, _) => {
+                (Level::Info, "disk-has-space", "the disk has space again; accepting writes")
+            }
+            (_, DiskRoom::Low) => {
+                (Level::Warn, "disk-low", "the disk is nearly full; delete keys, or make it larger")
+            }
+            _ => return,
+        };
+        let grace = self.settings.timing.tombstone_grace;
+        self.collector.set_grace(
+            self.cx.now,
+            if self.room >= DiskRoom::Short { grace.min(SHORT_GRACE_MAX) } else { grace },
+        );
+        if !self.settings.is_partition {
+            self.cx.out.event(level, name, text.into());
+        }
+    }
+
     /// Starts disk-full mode. The first attempt to get space starts at `until`.
     pub fn start_disk_full(&mut self, now: Now, until: Instant) {
         self.cx.now = now;
@@ -72,6 +126,7 @@ impl<S: Storage> Node<S> {
 
     /// Starts disk-full mode if the disk is full, and ends it once the disk has space.
     pub(super) fn check_disk(&mut self) -> Result<(), StorageError> {
+        self.follow_room();
         let retry_at = self.cx.now.mono + RETRY_INTERVAL;
         if self.disk.is_enough() {
             if !self.cx.store.has_space() && !self.cx.store.regain_space()? {

@@ -15,7 +15,7 @@ use crate::protocol::conflict::{cell, view};
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
-/// Interval at which a node stores its time while it holds expired values. The clock may be set back while it is off.
+/// Interval at which a node stores its time while values expire. The clock may be set back while it is off.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 /// A greater difference between the progress of the wall clock and of the monotonic clock is a step.
 const STEP_MIN: Duration = Duration::from_secs(5);
@@ -77,6 +77,7 @@ impl<S: Storage> Node<S> {
             self.follow_wall_clock(now)?;
         }
         self.wake(now);
+        self.cx.replica.use_format_of(self.cluster_level());
         self.cx.now = now;
         self.cx.replica.correct_clock(now);
         match self.expiry.sweep {
@@ -112,8 +113,9 @@ impl<S: Storage> Node<S> {
         }
         if guard.next_save <= now.mono {
             guard.next_save = now.mono + SAVE_INTERVAL;
-            let earliest = rows::root(&self.cx.store)?.and_then(|(_, root)| root.earliest);
-            if earliest.is_some_and(|earliest| earliest <= now.wall) && now.wall.0 < Stamp::MILLIS_MAX / 2 {
+            if replica.chunks().has_deadline_between(replica.clock().high_water().millis, now.wall.0)
+                && now.wall.0 < Stamp::MILLIS_MAX / 2
+            {
                 replica.observe_clock(now, Stamp::at(now.wall));
             }
         }
@@ -153,12 +155,35 @@ impl<S: Storage> Node<S> {
             && view::shown(policy, record.versions(), now)
                 .is_some_and(|shown| self.has_run_out(sweep, &shown));
         if returns {
-            let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
-            let version = cx.replica.expired_at(sweep.reached, &mut cx.rng, key, record.versions(), joined);
-            let entry = cx.replica.replace_row(&mut cx.store, version, record.versions())?;
-            self.pushes.add(entry);
+            self.write_expiry(key, record.versions(), sweep.reached)?;
         }
         Ok(returns)
+    }
+
+    /// Replaces versions that had expired by a time with a marker, and returns that.
+    pub(super) fn write_expiry(
+        &mut self,
+        key: &Key,
+        versions: &[Version],
+        reached: WallTime,
+    ) -> Result<Version, StorageError> {
+        let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
+        let version = cx.replica.expired_at(reached, &mut cx.rng, key, versions, joined);
+        let entry = cx.replica.replace_row(&mut cx.store, version, versions)?;
+        self.pushes.add(entry.clone());
+        Ok(entry.version)
+    }
+
+    /// Whether this process has set the deadline of a value, and its wall clock has passed it without a step.
+    pub(super) fn has_own_deadline(&self, value: &Version) -> bool {
+        let has_set = cell::of(value).is_none_or(|cell| {
+            cell.shares.iter().any(|it| Dot { origin: it.id.origin, seq: it.touched } == value.dot)
+        });
+        self.cx.replica.origin() == Some(value.dot.origin)
+            && self.expiry.period.written.is_none_or(|written| written < value.dot)
+            && value.votes == 0
+            && has_set
+            && !value.is_live_at(self.cx.now.wall.0)
     }
 
     /// Whether a value had lived its whole time before the step, whichever clock was right.

@@ -9,7 +9,7 @@ use crate::storage::{Storage, StorageError, rows};
 impl<S: Storage> Node<S> {
     /// Merges versions from a backup. Other members pull them later.
     pub(super) fn on_import(&mut self, id: RequestId, entries: &[Entry]) -> Result<(), StorageError> {
-        if !self.disk.is_enough() {
+        if !self.disk.is_enough() || self.refuses_values().is_some() {
             self.cx.out.reply(id, Reply::Refused(Refusal::DiskFull));
             return Ok(());
         }

@@ -22,6 +22,7 @@ pub mod scan;
 pub mod settings;
 mod state_machine;
 pub(crate) mod steps;
+mod survey;
 mod sync;
 mod timers;
 mod voting;
@@ -56,11 +57,12 @@ use crate::protocol::replication::read_repair::Reads;
 use crate::storage::format::{self, Format};
 use crate::storage::prefetch::prefetch;
 use crate::storage::rows::{self, Identity};
-use crate::storage::{Batch, Storage, StorageError, Table};
+use crate::storage::{Batch, DiskRoom, Storage, StorageError, Table};
 pub use clients::ORIGINS_MAX;
 pub use leaving::LEAVE_PATIENCE;
 pub use settings::Settings;
 pub use state_machine::{Flushed, Input, Output, StateMachine};
+pub(crate) use sync::SCRUB_BYTES_MAX;
 
 /// The state of one node. It uses no threads, sockets, clocks or ambient randomness.
 #[derive(Debug)]
@@ -102,6 +104,8 @@ pub struct Node<S> {
     expiry: expiry::ExpiryGuard,
     leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
+    room: DiskRoom,
+    surveyor: survey::Surveyor,
     /// Whether this is the replica of a partition, and its periodic timers wait for its next input.
     is_dormant: bool,
 }
@@ -168,21 +172,7 @@ impl<S: Storage> Node<S> {
         replica.save(&mut batch);
         store.apply(batch)?;
         store.persist()?;
-        let me = Member {
-            id: settings.id.clone(),
-            address: settings.address.clone(),
-            boot_count: identity.boot_count,
-            incarnation: 0,
-            state: MemberState::Alive,
-            joined: identity.joined,
-            mode: settings.mode,
-            down_ms: 0,
-            quorum: identity.quorum,
-            origin: None,
-            policies: settings.data_digest(),
-            protocol: settings.levels(format.level()),
-            placement: None,
-        };
+        let me = first_record(&settings, &identity, format);
         let known = rows::members(&store)?;
         let timing = settings.timing.clone();
         let votes = Votes::new(settings.collision, timing.vote_max);
@@ -222,6 +212,8 @@ impl<S: Storage> Node<S> {
             next_scrub: timers::next_scrub(&settings, now),
             leaving: None,
             disk: disk_full::DiskState::Enough,
+            room: DiskRoom::Ample,
+            surveyor: survey::Surveyor::default(),
             is_dormant: false,
             settings,
         };
@@ -362,6 +354,7 @@ impl<S: Storage> Node<S> {
         self.follow_state()?;
         self.open_gate()?;
         self.follow_conflicts()?;
+        self.survey()?;
         self.announce_origin();
         self.quorum_join.look(&mut self.cx, &mut self.handshakes);
         self.compare_before_departure()?;
@@ -481,6 +474,24 @@ pub(crate) fn prefetch_puts(inputs: &[Input]) -> Vec<&[u8]> {
     }
     prefetch(writes.clone().flatten());
     writes.map(|[key, ..]| key).collect()
+}
+
+fn first_record(settings: &Settings, identity: &Identity, format: Format) -> Member {
+    Member {
+        id: settings.id.clone(),
+        address: settings.address.clone(),
+        boot_count: identity.boot_count,
+        incarnation: 0,
+        state: MemberState::Alive,
+        joined: identity.joined,
+        mode: settings.mode,
+        down_ms: 0,
+        quorum: identity.quorum,
+        origin: None,
+        policies: settings.data_digest(),
+        protocol: settings.levels(format.level()),
+        placement: None,
+    }
 }
 
 fn is_due(wakeup: Option<Instant>, now: Now) -> bool {

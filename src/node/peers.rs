@@ -150,6 +150,11 @@ impl<S: Storage> Node<S> {
                 return None;
             }
         }
+        if self.room == crate::storage::DiskRoom::Scarce {
+            let rest = super::disk_full::without_values(message, cx.replica.seen());
+            cx.out.count("messages_refused_disk_full", u64::from(rest.is_none()));
+            return Some((rest?, quorum, told));
+        }
         Some((message, quorum, told))
     }
 
@@ -264,7 +269,9 @@ impl<S: Storage> Node<S> {
             serve::put_off(cx, from, pull);
             return Ok(());
         }
-        let (corrupt, is_last) = serve::on_pull_at(self.cluster_level(), &mut self.cx, from, pull, &known)?;
+        let (level, bookmarks) =
+            (self.cluster_level(), self.pushes.bookmarks.entry(from.clone()).or_default());
+        let (corrupt, is_last) = serve::on_pull_at(level, &mut self.cx, from, pull, &known, Some(bookmarks))?;
         self.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
         for key in corrupt {
             self.quarantine(&key)?;

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use crate::model::{Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Status};
 use crate::protocol::changes::{self, ChangeCursor, Look, StepBounds};
+use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
 
@@ -21,28 +22,33 @@ const DAMAGED_MAX: usize = 100;
 /// # Errors
 /// The disk is broken.
 pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>, bool), StorageError> {
-    let (mut from, mut to) = (query.from.clone(), query.to.clone());
-    let limit = query.limit as usize;
-    let (mut found, mut bytes) = (Vec::new(), 0);
+    needed_records(store, query, RecordNeed::ALL)
+}
+
+/// Like [`records`], but may leave out what the reader does not need.
+pub(crate) fn needed_records(
+    store: &dyn Read,
+    query: &RecordQuery,
+    need: RecordNeed,
+) -> Result<(Vec<KeyRecord>, bool), StorageError> {
+    let (limit, range) = (
+        query.limit as usize,
+        (query.from.as_ref().map(Bytes::as_ref), query.to.as_ref().map(Bytes::as_ref)),
+    );
+    let mut rows = RecordWalk::new(store, range, query.reverse, need, limit.clamp(1, BATCH)).listed();
+    let (mut found, mut bytes, mut passed) = (Vec::new(), 0, 0);
     while found.len() < limit {
-        let wanted = BATCH.min(limit - found.len());
-        let range = (from.as_ref().map(Bytes::as_ref), to.as_ref().map(Bytes::as_ref));
-        let rows = rows::listed_records(store, range, wanted, query.reverse)?;
-        let is_complete = rows.len() < wanted;
-        if let Some((last, _)) = rows.last() {
-            let end = if query.reverse { &mut to } else { &mut from };
-            *end = Bound::Excluded(last.clone().into());
+        let Some((key, record)) = rows.next().transpose()? else { return Ok((found, true)) };
+        let is_dead = |now| matches!(record.versions(), [only] if !only.is_live_at(now));
+        if passed < limit && need.live_at.is_some_and(is_dead) {
+            passed += 1;
+            continue;
         }
-        for (key, record) in rows {
-            bytes += changes::weight(&key, record.versions());
-            if bytes > BYTES_MAX && !found.is_empty() {
-                return Ok((found, false));
-            }
-            found.push(key_record(key, record));
+        bytes += changes::weight(&key, record.versions());
+        if bytes > BYTES_MAX && !found.is_empty() {
+            break;
         }
-        if is_complete {
-            return Ok((found, true));
-        }
+        found.push(key_record(key, record));
     }
     Ok((found, false))
 }

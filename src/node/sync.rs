@@ -14,8 +14,10 @@ use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
 use crate::storage::rows::Record;
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 
+/// In each interval, the scrub of a node stops once it has read values of this size.
+pub(crate) const SCRUB_BYTES_MAX: usize = 1 << 20;
 /// A chunk with more corrupt records than this is counted as mostly corrupt.
 const CORRUPT_NAMED_MAX: usize = 8;
 
@@ -35,16 +37,16 @@ impl<S: Storage> Node<S> {
         }
         if is_due(self.next_scrub, now) {
             self.next_scrub = timers::next_scrub(&self.settings, now);
-            self.scrub_step()?;
+            self.scrub_step(&mut { SCRUB_BYTES_MAX })?;
         }
         Ok(())
     }
 
     /// Lets the replica of a partition scrub one chunk.
-    pub(crate) fn scrub(&mut self, now: Now) -> Result<(), StorageError> {
+    pub(crate) fn scrub(&mut self, now: Now, bytes_left: &mut usize) -> Result<(), StorageError> {
         self.set_time(now)?;
         self.check_disk()?;
-        self.scrub_step()?;
+        self.scrub_step(bytes_left)?;
         self.follow_up()
     }
 
@@ -64,9 +66,18 @@ impl<S: Storage> Node<S> {
 
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds
     /// the difference.
-    fn scrub_step(&mut self) -> Result<(), StorageError> {
-        let found = self.cx.replica.scrub(&self.cx.store, &self.scrub_at)?;
-        self.cx.out.count("scrubbed_chunks", 1);
+    fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
+        let mut moves = Batch::default();
+        let found = self.cx.replica.chunks_mut().scrub_part(
+            &self.cx.store,
+            &self.scrub_at,
+            bytes_left,
+            &mut moves,
+        )?;
+        if !moves.is_empty() && self.disk.is_enough() && self.room == DiskRoom::Ample {
+            self.cx.store.apply(moves)?;
+        }
+        self.cx.out.count("scrubbed_chunks", u64::from(*bytes_left > 0));
         for key in &found.corrupt {
             self.quarantine(key)?;
         }

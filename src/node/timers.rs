@@ -35,6 +35,7 @@ impl<S: Storage> Node<S> {
             self.votes.next_wakeup(),
             self.disk.next_wakeup(),
             self.expiry.next_wakeup(),
+            self.surveyor.next_wakeup(),
             self.leaving.as_ref().map(super::leaving::Leaving::next_wakeup),
         ];
         wakeups.into_iter().flatten().min()

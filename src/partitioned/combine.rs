@@ -152,6 +152,12 @@ impl<S: Storage> PartitionedNode<S> {
                     let writes = writes.iter().filter(|(partition, _)| partitions.contains(partition));
                     Request::CountCopies { writes: writes.copied().collect() }
                 }
+                &Request::ListLive { ref query, millis, has_values, .. } => {
+                    Request::ListLive { partitions, query: query.clone(), millis, has_values }
+                }
+                Request::CountLive { range, millis, .. } => {
+                    Request::CountLive { partitions, range: range.clone(), millis: *millis }
+                }
                 _ => Request::Count { partitions },
             };
             (first, request)
@@ -169,8 +175,14 @@ impl<S: Storage> PartitionedNode<S> {
             Request::CountCopies { writes } => {
                 writes.chunk_by(|one, other| one.0 == other.0).map(|writes| writes[0].0).collect()
             }
-            Request::List { partitions, .. } if !partitions.is_empty() => partitions.clone(),
-            Request::List { query, .. } => {
+            Request::List { partitions, .. }
+            | Request::ListLive { partitions, .. }
+            | Request::CountLive { partitions, .. }
+                if !partitions.is_empty() =>
+            {
+                partitions.clone()
+            }
+            Request::List { query, .. } | Request::ListLive { query, .. } => {
                 let (mut partitions, has_others) = self.own.placement.below(&common_prefix(query));
                 partitions.extend(has_others.then_some(PartitionId::UNPLACED));
                 partitions
@@ -218,7 +230,7 @@ impl<S: Storage> PartitionedNode<S> {
         let Combined { request, recipient, replies, unserved, .. } =
             self.spreading.combined.remove(&number).expect("the caller has looked");
         let reply = match request {
-            Request::List { query, .. } => {
+            Request::List { query, .. } | Request::ListLive { query, .. } => {
                 let records = replies.into_iter().filter_map(|reply| match reply {
                     Reply::Records { records, is_complete, .. } => Some((records, is_complete)),
                     _ => None,
@@ -234,7 +246,9 @@ impl<S: Storage> PartitionedNode<S> {
                 });
                 Reply::Changes(limit_changes(changes.flatten().collect(), &after, bounds))
             }
-            Request::Count { .. } => Reply::Count(replies.iter().map(count_in).sum()),
+            Request::Count { .. } | Request::CountLive { .. } => {
+                Reply::Count(replies.iter().map(count_in).sum())
+            }
             Request::CountCopies { .. } => Reply::Count(replies.iter().map(count_in).min().unwrap_or(0)),
             Request::Import { .. } => Reply::Imported(replies.iter().fold(Imported::default(), add_imported)),
             _ => Reply::Synced(replies.into_iter().fold(SyncReport::default(), add_synced)),

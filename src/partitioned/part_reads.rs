@@ -8,7 +8,11 @@ use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
 use crate::node::{Node, scan};
 use crate::protocol::changes::StepBounds;
 use crate::storage::partition::PartitionReader;
+use crate::storage::rows::walk::{RecordNeed, count_live};
 use crate::storage::{Storage, StorageError, rows};
+
+/// Maximum number of rows that a count reads inside a turn.
+const COUNTED_ROWS_MAX: usize = 20_000;
 
 impl<S: Storage> PartitionedNode<S> {
     /// Carries out one part of a read of many keys.
@@ -19,6 +23,10 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<Reply, StorageError> {
         let partitions = match request {
             Request::List { partitions, .. } | Request::Count { partitions } => partitions.clone(),
+            Request::ListLive { partitions, .. } | Request::CountLive { partitions, .. } => {
+                partitions.iter().try_for_each(|partition| self.save_state_of(*partition))?;
+                partitions.clone()
+            }
             Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
             Request::CountCopies { writes } => writes.iter().map(|(partition, _)| *partition).collect(),
             _ => Vec::new(),
@@ -38,13 +46,45 @@ impl<S: Storage> PartitionedNode<S> {
         self.add_watcher(&reader, request);
         match request {
             Request::CountCopies { writes } => Ok(self.count_copies(writes)),
-            Request::List { partitions, query, .. } => self.list_here(partitions, query),
+            Request::List { partitions, query, .. } => self.list_here(partitions, query, RecordNeed::ALL),
+            Request::ListLive { partitions, query, millis, has_values } => self.list_here(
+                partitions,
+                query,
+                RecordNeed { live_at: Some(*millis), has_values: *has_values },
+            ),
+            Request::CountLive { partitions, range: (from, to), millis } => {
+                let mut rows_left = COUNTED_ROWS_MAX;
+                let count = |id: &PartitionId| {
+                    count_live(
+                        &PartitionReader::new(self.store(), *id),
+                        from,
+                        to.as_deref(),
+                        *millis,
+                        &mut rows_left,
+                    )
+                };
+                let sum = partitions.iter().map(count).sum::<Result<Option<u64>, _>>()?;
+                Ok(sum.map_or_else(
+                    || Reply::Refused(Refusal::Policy("this count needs a scan".into())),
+                    Reply::Count,
+                ))
+            }
             Request::Changes { after, keys_max, bytes_max, .. } => {
                 self.changes_here(after, *keys_max as usize, *bytes_max as usize)
             }
             Request::Count { partitions } => self.count_here(partitions),
             _ => unreachable!("other requests have one part"),
         }
+    }
+
+    /// Lets the stored dot sets and chunks of a replica fit its rows.
+    fn save_state_of(&mut self, partition: PartitionId) -> Result<(), StorageError> {
+        if partition == PartitionId::UNPLACED {
+            self.main.save_dots()?;
+        } else if self.touched.contains(&partition) && self.held.contains_key(&partition) {
+            self.run(partition, Node::save_dots)?;
+        }
+        Ok(())
     }
 
     fn count_here(&self, partitions: &[PartitionId]) -> Result<Reply, StorageError> {
@@ -57,10 +97,15 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// Reads records of partitions that this node serves.
-    fn list_here(&self, partitions: &[PartitionId], query: &RecordQuery) -> Result<Reply, StorageError> {
+    fn list_here(
+        &self,
+        partitions: &[PartitionId],
+        query: &RecordQuery,
+        need: RecordNeed,
+    ) -> Result<Reply, StorageError> {
         let (mut merged, mut rest) = ((Vec::new(), true), query.clone());
         for partition in partitions {
-            let part = scan::records(&PartitionReader::new(self.store(), *partition), &rest)?;
+            let part = scan::needed_records(&PartitionReader::new(self.store(), *partition), &rest, need)?;
             merged = replies::merge_records(vec![merged, part], query);
             // Keys beyond a full reply need not be read.
             if let (records, false) = &merged
@@ -87,11 +132,7 @@ impl<S: Storage> PartitionedNode<S> {
                 all.push(replies::unread(*partition, after.clone()));
                 continue;
             }
-            if *partition == PartitionId::UNPLACED {
-                self.main.save_dots()?;
-            } else if self.touched.contains(partition) {
-                self.run(*partition, Node::save_dots)?;
-            }
+            self.save_state_of(*partition)?;
             let rows = PartitionReader::new(self.store(), *partition);
             let step =
                 scan::changes(&rows, *partition, after, StepBounds { keys_max: keys, bytes_max: bytes })?;

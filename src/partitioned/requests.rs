@@ -64,7 +64,12 @@ fn is_write(request: &Request) -> bool {
 pub(super) fn is_read_part(request: &Request) -> bool {
     matches!(
         request,
-        Request::List { .. } | Request::Changes { .. } | Request::Count { .. } | Request::CountCopies { .. }
+        Request::ListLive { .. }
+            | Request::CountLive { .. }
+            | Request::List { .. }
+            | Request::Changes { .. }
+            | Request::Count { .. }
+            | Request::CountCopies { .. }
     )
 }
 
@@ -111,7 +116,19 @@ impl<S: Storage> PartitionedNode<S> {
                 let reply = self.read_here(&recipient, &request)?;
                 self.answer(now, recipient, reply)
             }
-            Request::List { .. }
+            Request::ListLive { partitions, query, .. }
+                if self.main.cluster_level() < ClusterLevel::SIXTH =>
+            {
+                self.combine(now, recipient, Request::List { partitions, query, is_partial: false })
+            }
+            Request::CountLive { .. } if self.main.cluster_level() < ClusterLevel::SIXTH => self.answer(
+                now,
+                recipient,
+                Reply::Refused(Refusal::Policy("this count needs cluster level 6".into())),
+            ),
+            Request::ListLive { .. }
+            | Request::CountLive { .. }
+            | Request::List { .. }
             | Request::Changes { .. }
             | Request::Count { .. }
             | Request::CountCopies { .. }

@@ -9,7 +9,7 @@ use std::ops::Bound;
 
 use super::PartitionedNode;
 use crate::model::{NodeId, Now, PartitionId};
-use crate::node::Input;
+use crate::node::{Input, SCRUB_BYTES_MAX};
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
@@ -38,12 +38,15 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     fn scrub_next(&mut self, now: Now) -> Result<(), StorageError> {
-        let last = self.upkeep.scrubbed;
+        let (last, mut bytes_left) = (self.upkeep.scrubbed, SCRUB_BYTES_MAX);
         let in_turn =
             self.held.range((Bound::Excluded(last), Bound::Unbounded)).chain(self.held.range(..=last));
         for partition in in_turn.take(SCRUBS_MAX).map(|(partition, _)| *partition).collect::<Vec<_>>() {
-            self.run(partition, |node| node.scrub(now))?;
+            self.run(partition, |node| node.scrub(now, &mut bytes_left))?;
             self.upkeep.scrubbed = partition;
+            if bytes_left == 0 {
+                break;
+            }
         }
         Ok(())
     }

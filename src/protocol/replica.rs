@@ -571,6 +571,18 @@ impl Replica {
         &self.chunks
     }
 
+    pub(crate) fn chunks_mut(&mut self) -> &mut Chunks {
+        &mut self.chunks
+    }
+
+    /// Writes the rows of this cluster level from now on.
+    pub(crate) fn use_format_of(&mut self, level: ClusterLevel) {
+        if level >= ClusterLevel::SIXTH {
+            self.log.keeps_values_apart = true;
+            self.chunks.save_outlooks();
+        }
+    }
+
     /// The dots that this node has seen.
     pub fn seen(&self) -> &DotSet {
         &self.seen

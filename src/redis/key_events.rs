@@ -67,7 +67,7 @@ impl KeyEvents {
             self.shared.channels.lock().lose_all(true);
             self.deadlines = Deadlines::after(now, DEADLINES_MAX);
         }
-        for row in step.rows {
+        for row in step.rows.into_iter().filter(|row| !row.is_dropped()) {
             let deadline = last_deadline(&row);
             self.notify(&row.key, if row.exists() || deadline.is_some() { "set" } else { "del" });
             self.deadlines.set(row.key, deadline);
@@ -122,7 +122,8 @@ struct Deadlines {
 
 impl Deadlines {
     fn after(millis: u64, count_max: usize) -> Deadlines {
-        let (by_time, by_key, unread) = (BTreeSet::new(), BTreeMap::new(), Some(KeySpan::prefix(b"")));
+        let (by_time, by_key, unread) =
+            (BTreeSet::new(), BTreeMap::new(), Some(KeySpan::prefix(b"").without_values()));
         Deadlines { by_time, by_key, count_max, unread, floor: (millis + 1, None), horizon: None }
     }
 
@@ -159,7 +160,7 @@ impl Deadlines {
             return Some(key);
         }
         let (deadline, key) = self.horizon.take()?;
-        (self.floor, self.unread) = ((deadline, Some(key)), Some(KeySpan::prefix(b"")));
+        (self.floor, self.unread) = ((deadline, Some(key)), Some(KeySpan::prefix(b"").without_values()));
         None
     }
 

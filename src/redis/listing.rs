@@ -144,7 +144,10 @@ impl DatabaseListing {
     }
 
     fn span(&self) -> KeySpan {
-        KeySpan::prefix(&self.prefix).starting_at(self.cursor.1.as_ref().map(Key::as_bytes))
+        KeySpan::prefix(&self.prefix)
+            .starting_at(self.cursor.1.as_ref().map(Key::as_bytes))
+            .live()
+            .without_values()
     }
 
     /// The keys of the other databases lie between those of database 0.

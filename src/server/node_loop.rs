@@ -63,7 +63,7 @@ impl LoopParts {
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
         let try_open = move |retries| {
             reader.set(None);
-            let mut engine = open_engine(&config.data_dir, retries)?;
+            let mut engine = open_engine(&config.data_dir, config.memory, retries)?;
             connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
             if let Some(state) = converted_state(&engine)? {
                 cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
@@ -87,15 +87,15 @@ impl LoopParts {
 }
 
 /// Opens the disk, with retries while a reader still uses it. The store was created before the identity of the cluster.
-fn open_engine(data_dir: &Path, retries: u32) -> Result<Engine, StorageError> {
+fn open_engine(data_dir: &Path, memory: usize, retries: u32) -> Result<Engine, StorageError> {
     Engine::check_exists(data_dir)?;
     for _ in 0..retries {
-        match Engine::open(data_dir) {
+        match Engine::open_within(data_dir, memory) {
             Err(StorageError::Locked) => std::thread::sleep(LOCKED_PAUSE),
             other => return other,
         }
     }
-    Engine::open(data_dir)
+    Engine::open_within(data_dir, memory)
 }
 
 /// Random bytes from the operating system.

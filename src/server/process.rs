@@ -113,6 +113,7 @@ impl NodeProcess {
         let api = ApiState::new(app, Some(peers.clone()));
         let store = api.store.clone();
         expect_seeds(config, &store, &peers);
+        config.cache_limits.iter().for_each(|(prefix, bytes)| store.limit_cache(prefix.clone(), *bytes));
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let redis = redis_listener.map(|listener| {

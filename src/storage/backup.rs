@@ -149,12 +149,17 @@ impl BackupEncoder {
         let mut after: Option<Vec<u8>> = None;
         loop {
             let from = after.as_deref().map_or(first, Bound::Excluded);
-            let mut rows = store.scan(table, (from, last), READ_ROWS, false)?;
-            for (key, value) in rows.iter().filter(|(key, _)| is_kept(key)) {
-                self.row(out, table, key, value)?;
+            let page = store.scan(table, (from, last), READ_ROWS, false)?;
+            let Some((key, _)) = page.last() else { return Ok(()) };
+            after = Some(key.clone());
+            for (key, value) in page.into_iter().filter(|(key, _)| is_kept(key)) {
+                let row = BackupRow { table, key, value: Vec::new() };
+                let (id, inner, name) = row.place();
+                let replica = partition::PartitionReader::new(store, id);
+                if let Some(value) = rows::for_backup(&replica, inner.unwrap_or(table), name, value)? {
+                    self.row(out, table, &row.key, &value)?;
+                }
             }
-            let Some((key, _)) = rows.pop() else { return Ok(()) };
-            after = Some(key);
         }
     }
 

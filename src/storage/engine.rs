@@ -9,6 +9,7 @@
 //! A [`Place`] provides the files: a directory for real nodes, a simulated disk in the simulator.
 
 mod block;
+mod block_reader;
 mod block_writer;
 mod compaction;
 mod data_file;
@@ -16,6 +17,7 @@ mod database;
 mod deferred_syncs;
 mod directory;
 mod errors;
+mod flush;
 mod format1_tables;
 mod hash_index;
 mod held_writes;
@@ -24,10 +26,16 @@ mod inspection;
 mod key_filter;
 mod lane;
 mod layer;
+mod layer_writer;
 mod log;
+mod memory_shares;
+mod merge;
 mod open;
+mod pieces;
 mod place;
+mod room;
 mod row_cache;
+mod run;
 #[cfg(test)]
 mod size_tests;
 mod snapshot;
@@ -37,8 +45,8 @@ mod sorted_changes;
 mod sorted_runs;
 mod thin_file;
 mod turn;
+mod view;
 mod write_ahead;
-mod write_rate;
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -48,19 +56,18 @@ use arc_swap::ArcSwapOption;
 
 pub use super::format1::ConversionProgress;
 use super::memory::is_empty;
-use super::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use super::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
 use compaction::OwnedPlace;
 pub use deferred_syncs::{PendingSync, SyncRunner};
 use errors::{broken, caught, quietly};
+pub use flush::{Flush, FreeSpace};
 use held_writes::HeldWrites;
 use layer::overlay;
 pub use place::Place;
 use snapshot::{DurableState, Snapshot};
 use turn::Turn;
 use write_ahead::WriteAhead;
-pub use write_ahead::{
-    Flush, FlushClock, FlushRunner, FreeSpace, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver,
-};
+pub use write_ahead::{FlushClock, FlushRunner, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver};
 
 /// A turn without changes looks for removed files only once in this many turns.
 const IDLE_TURNS_MAX: u32 = 16;
@@ -131,6 +138,11 @@ impl Engine {
         }
     }
 
+    /// Lets [`Storage::room`] follow the free space. It needs the flush clock.
+    pub fn keep_room(&mut self) {
+        self.write_ahead.iter_mut().for_each(WriteAhead::keep_room);
+    }
+
     /// Sets the clock by which recent turns are flushed after [`LAYER_AGE_MAX`].
     pub fn set_flush_clock(&mut self, clock: FlushClock) {
         if let Some(write_ahead) = &mut self.write_ahead {
@@ -157,6 +169,7 @@ impl Engine {
     fn write_turn(&mut self) -> Result<Duration, StorageError> {
         self.release()?;
         self.idle_turns = if self.turn.is_begun() { 0 } else { (self.idle_turns + 1) % IDLE_TURNS_MAX };
+        let has_written = self.turn.is_begun();
         let pause = match &mut self.write_ahead {
             _ if !self.turn.is_begun() => Duration::ZERO,
             Some(write_ahead) => write_ahead.persist(&self.store, self.turn.take())?,
@@ -166,8 +179,8 @@ impl Engine {
             place.check()?;
         }
         if let Some(write_ahead) = &mut self.write_ahead {
-            write_ahead.flush_if_old(&self.store)?;
-            write_ahead.continue_compaction(&self.store);
+            write_ahead.flush_if_old(&self.store, has_written)?;
+            write_ahead.continue_compaction(&self.store)?;
         }
         Ok(pause)
     }
@@ -225,7 +238,7 @@ impl Storage for Engine {
         self.guard(|_| Ok(()))?;
         self.turn.apply(&batch);
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(()) };
-        write_ahead.reserve(self.turn.bytes()).inspect_err(|_| self.broken.set(true))
+        caught(|| write_ahead.reserve(&self.store, self.turn.bytes())).inspect_err(|_| self.broken.set(true))
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
@@ -237,6 +250,10 @@ impl Storage for Engine {
 
     fn prefetch(&self, table: Table, keys: &[&[u8]]) {
         Snapshot::new(&self.store).prefetch(table, keys);
+    }
+
+    fn room(&self) -> DiskRoom {
+        self.write_ahead.as_ref().map_or(DiskRoom::Ample, WriteAhead::room)
     }
 
     fn has_space(&self) -> bool {

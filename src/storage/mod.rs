@@ -53,6 +53,19 @@ pub enum StorageError {
     Format(String),
 }
 
+/// The room on a disk beyond the reserve that deletes, expiry and garbage collection need.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum DiskRoom {
+    /// There is enough.
+    Ample,
+    /// About a tenth is left.
+    Low,
+    /// None is left, so clients can only delete. Values of peers still fit, so replicas that fill up together become equal.
+    Short,
+    /// Values of peers do not fit either.
+    Scarce,
+}
+
 /// A range of row keys.
 pub type Range<'a> = (Bound<&'a [u8]>, Bound<&'a [u8]>);
 
@@ -102,6 +115,11 @@ pub trait Storage: Read {
 
     /// Announces that these rows will be read soon. It only affects speed.
     fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
+
+    /// The room for new values.
+    fn room(&self) -> DiskRoom {
+        DiskRoom::Ample
+    }
 
     /// Whether the disk has space for the changes of one more input, after those that are applied already. If not, the open
     /// turn can still be persisted, and a reserve for some small turns is left.

@@ -133,6 +133,10 @@ impl<S: Storage> Storage for PartitionStore<S> {
         }
     }
 
+    fn room(&self) -> super::DiskRoom {
+        self.whole().room()
+    }
+
     fn has_space(&self) -> bool {
         self.whole().has_space()
     }

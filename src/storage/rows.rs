@@ -3,6 +3,7 @@
 //! Integers are big-endian, so rows sort in numerical order. Each record has an xxh3-64 checksum over its key and its
 //! bytes, because the engine does not detect corrupt rows in ordinary reads.
 
+mod apart;
 pub(crate) mod ballots;
 mod causality;
 mod cell;
@@ -12,6 +13,7 @@ mod identity;
 pub(crate) mod late;
 mod log;
 mod member;
+pub(crate) mod outlook;
 mod quarantine;
 mod recent_places;
 mod sets;
@@ -19,6 +21,7 @@ mod stamp;
 mod unshared;
 pub(crate) mod verdicts;
 mod range_digests;
+pub(crate) mod walk;
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -29,6 +32,9 @@ use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 
 use super::{Batch, Read, StorageError, Table};
 use crate::model::{Causality, Dot, Entry, Key, Row, Stamp, Version, WallTime};
+pub(super) use apart::for_backup;
+pub use apart::place_of_value;
+pub(crate) use apart::{head, move_apart};
 pub use causality::{decode_causality, encode_causality};
 use cursor::Cursor;
 pub(super) use identity::is_identity;
@@ -49,6 +55,7 @@ pub use quarantine::{
 };
 pub(crate) use quarantine::{is_orphan, pin_quarantined, remove_orphan, restorable, was_plain};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
+pub(crate) use range_digests::{StoredChunk, chunks_in, put_chunk_with};
 pub(crate) use sets::gc_watermarks_after;
 pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,
@@ -98,6 +105,8 @@ const FORMAT_INDEX: u8 = 2;
 /// First byte of a version whose value is in [`Table::Bodies`]: a checksum, the version without its value, and the
 /// hash of the value follow.
 const FORMAT_BODILESS: u8 = 3;
+/// First byte of a record whose value lies [apart]. No flipped bit turns it into another format.
+const FORMAT_APART: u8 = 12;
 /// Minimum size of a transaction's value to be stored by its hash, so that equal values are stored once.
 pub const BODY_BYTES_MIN: usize = 64;
 pub(super) const BODY_HASH_BYTES: usize = 16;
@@ -162,25 +171,6 @@ pub fn records(
         .collect()
 }
 
-/// Like [`records`], with the keys in quarantine as corrupt records. A listing without them would call them absent.
-pub(crate) fn listed_records(
-    store: &(impl Read + ?Sized),
-    range: super::Range<'_>,
-    limit: usize,
-    reverse: bool,
-) -> Result<Vec<(Key, Record)>, StorageError> {
-    let mut listed = records(store, range, limit, reverse)?;
-    let quarantined = quarantine::keys_in(store, range, limit, reverse)?;
-    if !quarantined.is_empty() {
-        listed.extend(quarantined.into_iter().map(|key| (key, Record::Corrupt)));
-        // The sort is stable, so the versions that were saved of a key come first.
-        listed.sort_by(|(one, _), (other, _)| if reverse { other.cmp(one) } else { one.cmp(other) });
-        listed.dedup_by(|(later, _), (first, _)| later == first);
-        listed.truncate(limit);
-    }
-    Ok(listed)
-}
-
 /// Adds changes to `batch` that replace the versions `before` of `key` with `row`. An empty row removes the record.
 /// `store` must contain `before`. New versions get entries in `log`.
 ///
@@ -216,7 +206,16 @@ pub fn put_row(
             }
         }
     }
+    let stored = match apart::large(before) {
+        Some(old) => place_of_value(store, key)?.map(|_| old),
+        None => None,
+    };
+    let large = apart::large(&row.versions).filter(|_| log.keeps_values_apart);
+    if stored.is_some() && large.is_none() {
+        batch.remove(Table::Bodies, apart::place(key));
+    }
     match row.versions.as_slice() {
+        [version] if large.is_some() => apart::put(batch, key, version, stored),
         [] => batch.remove(Table::Records, key.as_bytes()),
         [version] => batch.put(Table::Records, key.as_bytes(), encode_record(key, version)),
         _ => batch.put(Table::Records, key.as_bytes(), encode_index(key, row)),
@@ -334,6 +333,9 @@ fn count(count: usize) -> [u8; 4] {
 
 /// Decodes a stored record. Reads its versions from [`Table::Versions`] if it has several.
 fn decode_stored(store: &(impl Read + ?Sized), key: &Key, bytes: Bytes) -> Result<Record, StorageError> {
+    if apart::is_apart(&bytes) {
+        return apart::decode(store, key, &bytes, |_| true);
+    }
     if bytes.first() != Some(&FORMAT_INDEX) {
         return decode_known(key, bytes);
     }

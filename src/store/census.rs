@@ -31,13 +31,12 @@ impl Store {
 
     /// The number of keys with a value in one database, on all nodes.
     pub(crate) async fn database_size(&self, database: u8) -> Result<u64, StoreError> {
-        if database > 0 || self.is_partitioned() {
-            let census = self.census_below(&key_space::stored_prefix(database, b"")).await?;
-            return Ok(census.databases[usize::from(database)].keys);
-        }
-        // The range digests know the sum of all databases.
-        let others = self.census_below(OTHER_DATABASES).await?.databases.map(|counts| counts.keys);
-        Ok(self.cluster_key_count().await?.saturating_sub(others.iter().sum()))
+        let prefix = key_space::stored_prefix(database, b"");
+        let others = if database == 0 { self.count_below(OTHER_DATABASES).await? } else { Some(0) };
+        Ok(match self.count_below(&prefix).await?.zip(others) {
+            Some((keys, others)) => keys.saturating_sub(others),
+            None => self.census_below(&prefix).await?.databases[usize::from(database)].keys,
+        })
     }
 
     async fn census_below(&self, prefix: &[u8]) -> Result<KeyCensus, StoreError> {
@@ -51,6 +50,6 @@ impl Store {
             }
             Ok(Visit::default())
         };
-        self.scan_all(KeySpan::prefix(prefix), KeyCensus::default(), add).await
+        self.scan_all(KeySpan::prefix(prefix).live().without_values(), KeyCensus::default(), add).await
     }
 }

@@ -4,14 +4,12 @@ use std::time::Duration;
 
 use super::disk;
 use super::error::StoreError;
+use super::span::successor;
 use super::state::Store;
 use crate::model::{Reply, Request, WallTime};
-use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::storage::partition::PartitionReader;
+use crate::storage::rows::walk::count_live;
 use crate::storage::{Read, StorageError, rows};
-
-/// Rows read at a time; a row has up to 1 MiB.
-const BATCH: usize = 16;
 
 impl Store {
     /// Number of keys with a value on this node. Expired values count until they are removed.
@@ -41,6 +39,33 @@ impl Store {
         Ok(self.sum_and_count().await?.1)
     }
 
+    /// Number of keys with a prefix and a value on all nodes. `None` if only a scan can tell.
+    pub(super) async fn count_below(&self, prefix: &[u8]) -> Result<Option<u64>, StoreError> {
+        self.check_settings()?;
+        let (millis, prefix) = (self.millis()?, bytes::Bytes::copy_from_slice(prefix));
+        if self.is_partitioned() {
+            let (partitions, end) = (self.partitions_below(&prefix), successor(&prefix).map(Into::into));
+            return match self
+                .ask(Request::CountLive { partitions, range: (prefix, end), millis }, Duration::ZERO)
+                .await
+            {
+                Ok(Reply::Count(keys)) => Ok(Some(keys)),
+                Ok(other) => Err(StoreError::unexpected(&other)),
+                Err(error) if error.kind() == super::StoreErrorKind::Unavailable => Err(error),
+                Err(_) => Ok(None),
+            };
+        }
+        if prefix.is_empty() {
+            return self.cluster_key_count().await.map(Some);
+        }
+        self.heavy(move |store| {
+            store.snapshot_of_keys(|disk, is_filling| {
+                (!is_filling).then(|| count_all(disk, &prefix, millis)).transpose()
+            })
+        })
+        .await
+    }
+
     /// The sum of the digests of all live versions on this node, and the number of keys with a value that has not
     /// expired.
     pub(crate) async fn sum_and_count(&self) -> Result<(u128, u64), StoreError> {
@@ -57,38 +82,20 @@ impl Store {
     }
 }
 
-/// The sum of the digests of all live versions, and the number of keys. Reads the stored digests. Only chunks with an expired version are scanned, to count their keys.
+/// The sum of the digests of all live versions, and the number of keys.
 fn read_root(store: &dyn Read, millis: u64) -> Result<(u128, u64), StorageError> {
     let root = rows::root(store)?.map(|(_, root)| root).unwrap_or_default();
     if !may_have_expired(root.earliest, millis) {
         return Ok((root.live.sum, root.keys));
     }
-    let chunks = rows::chunks(store)?;
-    let starts: Vec<&Vec<u8>> = chunks.iter().map(|(start, _)| start).collect();
-    let mut count = 0;
-    for (number, (start, digest)) in chunks.iter().enumerate() {
-        let to = starts.get(number + 1).map(|to| to.to_vec());
-        count += match digest {
-            Some(digest) if !may_have_expired(digest.earliest, millis) => digest.keys,
-            _ => count_live_keys(store, KeyRange { from: start.clone(), to }, millis)?,
-        };
-    }
-    Ok((root.live.sum, count))
+    Ok((root.live.sum, count_all(store, b"", millis)?))
 }
 
 fn may_have_expired(earliest: Option<WallTime>, millis: u64) -> bool {
     earliest.is_some_and(|earliest| earliest.0 <= millis)
 }
 
-fn count_live_keys(store: &dyn Read, mut range: KeyRange, millis: u64) -> Result<u64, StorageError> {
-    let mut count = 0;
-    loop {
-        let rows = rows::records(store, range.bounds(), BATCH, false)?;
-        let Some((last, _)) = rows.last() else { return Ok(count) };
-        range.from = last.as_bytes().to_vec();
-        range.from.push(0);
-        let is_live =
-            |record: &rows::Record| record.versions().iter().any(|version| version.is_live_at(millis));
-        count += rows.iter().filter(|(_, record)| is_live(record)).count() as u64;
-    }
+fn count_all(store: &dyn Read, prefix: &[u8], millis: u64) -> Result<u64, StorageError> {
+    Ok(count_live(store, prefix, successor(prefix).as_deref(), millis, &mut { usize::MAX })?
+        .expect("there is no limit"))
 }

@@ -14,6 +14,7 @@ mod count;
 mod cursor;
 mod disk;
 mod error;
+mod eviction;
 mod feed;
 mod first_contact;
 mod history;

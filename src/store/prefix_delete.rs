@@ -32,7 +32,8 @@ impl Store {
             let text = "too many prefixes are being deleted, or this node is stopping; nothing was changed";
             StoreError::new(Cause::Busy(PREFIX_DELETES_MAX as usize), text)
         })?;
-        let (store, span, (sender, result)) = (self.clone(), KeySpan::prefix(prefix), oneshot::channel());
+        let (store, span, (sender, result)) =
+            (self.clone(), KeySpan::prefix(prefix).without_values(), oneshot::channel());
         self.0.tasks.spawn(Box::pin(async move {
             let mut deleted = 0;
             let ended = store.delete_steps(span, except, &mut deleted).await.map_err(|error| match deleted {

@@ -119,6 +119,15 @@ impl KeyRow {
             })
     }
 
+    /// Whether only the markers of an expired value are left. Nobody has deleted it.
+    pub fn is_dropped(&self) -> bool {
+        let is_marker = |version: &Version| {
+            version.tombstone
+                && cell::of(version).and_then(|cell| cell.base).is_some_and(|base| !base.tombstone)
+        };
+        !self.versions().is_empty() && self.versions().iter().all(is_marker)
+    }
+
     pub fn latest_state(&self) -> LatestState {
         let versions = self.versions();
         if self.is_corrupt() {

@@ -12,7 +12,8 @@ use super::state::{ScanPermit, Store};
 use crate::model::{
     Key, KeyRecord, PartitionId, Policies, RecordQuery, Reply, Request, UnservedPartition, Version,
 };
-use crate::storage::{Read, rows};
+use crate::storage::Read;
+use crate::storage::rows::walk::RecordWalk;
 
 /// A page ends after this many rows, including deleted and expired ones.
 pub(super) const PAGE_ROWS_MAX: usize = 10_000;
@@ -20,7 +21,7 @@ pub(super) const PAGE_ROWS_MAX: usize = 10_000;
 const PAGE_BYTES_MAX: usize = 64 << 20;
 /// A page ends after this time, because the storage engine cannot reuse disk pages while a snapshot is open.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(1);
-/// Rows read from the disk at a time; a row has up to 1 MiB.
+/// Rows read from the disk at first; a row has up to 1 MiB.
 const BATCH: usize = 16;
 /// Rows read at a time after a group: only the first row of each group is needed.
 const BATCH_IN_GROUPS: usize = 2;
@@ -147,9 +148,17 @@ impl Store {
         }
         while !walk.is_over() {
             let query = walk.rest().query(BATCH_OF_PARTITIONS);
-            let (records, is_complete, unserved) = self.query_records(query, is_partial).await?;
+            let need = walk.span.need(self.millis()?);
+            let request = match need.live_at.filter(|_| !is_partial) {
+                Some(millis) => {
+                    Request::ListLive { partitions: Vec::new(), query, millis, has_values: need.has_values }
+                }
+                None => Request::List { partitions: Vec::new(), query, is_partial },
+            };
+            let (records, is_complete, unserved) = self.ask_for_records(request).await?;
             walk.unserved.extend(unserved.into_iter().map(|partition| (partition.id, partition)));
-            let (millis, is_last) = (self.millis()?, is_complete || records.is_empty());
+            let (millis, is_last) =
+                (self.millis()?.max(need.live_at.unwrap_or(0)), is_complete || records.is_empty());
             let take = move |store: &Store| {
                 let row = |record| KeyRow::of(record, &store.0.policies, millis);
                 walk.take(records.into_iter().map(row)).map(|()| walk)
@@ -169,7 +178,14 @@ impl Store {
         query: RecordQuery,
         is_partial: bool,
     ) -> Result<(Vec<KeyRecord>, bool, Vec<UnservedPartition>), StoreError> {
-        match self.ask(Request::List { partitions: Vec::new(), query, is_partial }, Duration::ZERO).await? {
+        self.ask_for_records(Request::List { partitions: Vec::new(), query, is_partial }).await
+    }
+
+    async fn ask_for_records(
+        &self,
+        request: Request,
+    ) -> Result<(Vec<KeyRecord>, bool, Vec<UnservedPartition>), StoreError> {
+        match self.ask(request, Duration::ZERO).await? {
             Reply::Records { records, is_complete, unserved } => Ok((records, is_complete, unserved)),
             other => Err(StoreError::unexpected(&other)),
         }
@@ -196,12 +212,23 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
                 Some(Position::Group(_)) => BATCH_IN_GROUPS,
                 Some(Position::Key(_)) | None => BATCH,
             };
-            let rows = rows::listed_records(disk, self.rest().range(), batch, self.span.is_reverse())?;
-            if rows.is_empty() {
-                break;
+            let mut rows = RecordWalk::new(
+                disk,
+                self.rest().range(),
+                self.span.is_reverse(),
+                self.span.need(millis),
+                batch,
+            )
+            .listed();
+            loop {
+                let Some((key, record)) = rows.next().transpose()? else { return Ok(()) };
+                let is_passed = self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes()));
+                self.take(std::iter::once(KeyRow::new(key, record, policies, millis)))?;
+                self.is_full |= self.rows.is_multiple_of(BATCH) && !has_time();
+                if is_passed || self.following.is_some() {
+                    break;
+                }
             }
-            self.take(rows.into_iter().map(|(key, record)| KeyRow::new(key, record, policies, millis)))?;
-            self.is_full |= !has_time();
         }
         Ok(())
     }

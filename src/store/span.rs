@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use crate::model::{Key, RecordQuery};
 use crate::storage::Range;
+use crate::storage::rows::walk::RecordNeed;
 
 /// The keys from `from` (inclusive) to `to` (exclusive), in one direction.
 #[derive(Clone, Debug)]
@@ -13,6 +14,8 @@ pub(crate) struct KeySpan {
     from: Vec<u8>,
     to: Option<Vec<u8>>,
     is_reverse: bool,
+    is_live: bool,
+    has_values: bool,
 }
 
 /// A place between keys. A scan continues after it.
@@ -26,7 +29,13 @@ pub(crate) enum Position {
 impl KeySpan {
     /// All keys that start with `prefix`, in ascending order.
     pub fn prefix(prefix: &[u8]) -> KeySpan {
-        KeySpan { from: prefix.to_vec(), to: successor(prefix), is_reverse: false }
+        KeySpan {
+            from: prefix.to_vec(),
+            to: successor(prefix),
+            is_reverse: false,
+            is_live: false,
+            has_values: true,
+        }
     }
 
     /// Leaves out the keys before `start`.
@@ -43,6 +52,20 @@ impl KeySpan {
             self.to = Some(end.to_vec());
         }
         self
+    }
+
+    /// Lets a scan pass over keys without a value.
+    pub fn live(self) -> KeySpan {
+        KeySpan { is_live: true, ..self }
+    }
+
+    /// Lets a scan show large values as empty.
+    pub fn without_values(self) -> KeySpan {
+        KeySpan { has_values: false, ..self }
+    }
+
+    pub(super) fn need(&self, millis: u64) -> RecordNeed {
+        RecordNeed { live_at: self.is_live.then_some(millis), has_values: self.has_values }
     }
 
     pub fn reversed(self, is_reverse: bool) -> KeySpan {
@@ -99,7 +122,7 @@ pub fn prefix_range(prefix: &[u8]) -> (Bound<Vec<u8>>, Bound<Vec<u8>>) {
 }
 
 /// The smallest byte string after all those that start with `prefix`.
-fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
+pub(super) fn successor(prefix: &[u8]) -> Option<Vec<u8>> {
     let last = prefix.iter().rposition(|byte| *byte != u8::MAX)?;
     let mut after = prefix[..=last].to_vec();
     after[last] += 1;

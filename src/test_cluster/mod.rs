@@ -212,6 +212,8 @@ impl fmt::Debug for TestCluster {
 #[cfg(test)]
 mod behaviour_tests;
 #[cfg(test)]
+mod cache_tests;
+#[cfg(test)]
 mod fault_tests;
 #[cfg(test)]
 mod gate_tests;

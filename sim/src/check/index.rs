@@ -35,6 +35,7 @@ fn difference(store: &(impl Read + ?Sized)) -> Result<Option<String>, StorageErr
             continue;
         }
         bodies.extend(rows::places_of_bodies(&key, record.versions()));
+        bodies.extend(rows::place_of_value(store, &key)?);
         held.extend(record.versions().iter().map(|version| (version.dot, key.clone())));
     }
     if let Some((dot, key)) = held.difference(&logged).next() {

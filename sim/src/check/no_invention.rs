@@ -106,7 +106,10 @@ impl SubmittedWrites {
                 || self.puts.values().flatten().any(is_expiring),
                 |value| value.expires_at.is_some(),
             );
-            return (!has_deadline || clocks == ClockQuality::Close)
+            // A large value may have been dropped before anybody saw it.
+            let is_unseen = winner.is_none()
+                && self.puts.iter().any(|(value, puts)| value.len() >= 512 && puts.iter().any(is_expiring));
+            return (!has_deadline || clocks == ClockQuality::Close && !is_unseen)
                 .then_some("a node ended a value without a reason");
         }
         match (version.votes, version.vote_winner) {

@@ -59,6 +59,7 @@ promises! {
     QUIET = "QUIET": "nodes in sync sent data, or more frames than probing needs";
     ARRIVES = "ARRIVES": "between sites, data took more than 1.5 times the time of its links, plus 30 s";
     THRIFT = "THRIFT": "a link between sites carried more than 1.3 times the data, plus a fixed share for probes and meetings";
+    COST = "COST": "one input read more than 65,536 rows; or, with `disk_size`: a timer or a request for one key read more than 10 MiB, such a request wrote 256 KiB beside its value, an idle node wrote, or the rows outgrew the disk";
     LOG = "LOG": "a node logged an error, which asks for an operator";
     CRASH = "CRASH": "a node panicked, or stopped because of a disk that had not failed";
     EXPECT = "EXPECT": "an expectation of the scenario itself was not met";

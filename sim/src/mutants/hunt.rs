@@ -118,6 +118,7 @@ fn failing_crash_point(seed: u64, began: Instant) -> Option<Kill> {
             crash_points::campaign(seed, OnCrash::TearUnpersisted, failure, 1);
             crash_points::compaction_campaign(seed, OnCrash::TearUnpersisted, failure);
         }
+        crash_points::runs::campaign(seed);
     };
     let violation = catch_panic(campaigns).err()?;
     let (signature, seconds) = ("crash points".to_owned(), began.elapsed().as_secs_f64());

@@ -330,6 +330,18 @@ impl Oracle {
         self.facts.add(VersionFacts { key, dot, rank, content: Some(version.clone()), acked: None })
     }
 
+    /// Whether a version is the marker of a large value whose deadline a clock has reached. `value` is the one that it names.
+    fn drops_expired(&self, at: Duration, marker: &Version, value: Option<&Version>) -> bool {
+        let has_passed = |value: &Version| {
+            value.value.len() >= 512
+                && value.expires_at.is_some_and(|end| {
+                    Some(end)
+                        <= self.facts.fastest_clock.max(self.clock_bounds.map(|bounds| bounds.fastest(at)))
+                })
+        };
+        marker.tombstone && marker.vote_winner.is_some() && value.is_some_and(has_passed)
+    }
+
     /// Judges a version whose content is observed for the first time.
     fn judge_new(&mut self, sighting: Sighting, number: VersionNo, version: &Version) {
         if version.tombstone || version.expires_at.is_some() {
@@ -340,6 +352,7 @@ impl Oracle {
         let winner = winner.and_then(|winner| self.facts.version(winner).content.as_ref());
         if let Some(text) = self.facts.key(key).submitted.judge(version, winner, self.clock_quality())
             && !self.repeats_delete(number)
+            && !self.drops_expired(sighting.at, version, winner)
         {
             self.report(NOINV, sighting, Some(key), |facts| format!("{}: {text}", facts.show(number)));
         }

@@ -8,6 +8,7 @@ mod calls;
 pub mod catalogue;
 mod cells;
 mod clients;
+mod costs;
 mod dense;
 mod faults;
 pub mod kinds;
@@ -48,6 +49,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
     match name {
         RANDOM_PLACEMENT => Some(random_run_with_placement),
         RANDOM_TINY => Some(tiny::tiny_run),
+        costs::NAME => Some(costs::costs_run),
         RANDOM_SITES => Some(sites::sites_run),
         RANDOM_DENSE => Some(dense::dense_run),
         _ => None,

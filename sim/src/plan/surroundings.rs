@@ -17,6 +17,7 @@ pub fn config(seed: u64) -> NodeConfig {
     let ms = |ms| Some(Duration::from_millis(ms));
     let mut rng = Draws::of(seed, "config");
     NodeConfig {
+        disk_size: None,
         stream_credit: if rng.chance(50) { Some(*rng.pick(&[1, 400, 1_000, 4_000])) } else { None },
         probe_interval: ms(200),
         suspect_timeout: ms(1_000),

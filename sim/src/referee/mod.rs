@@ -7,6 +7,7 @@
 
 mod answers;
 mod claims;
+pub(crate) mod costs;
 mod ledger;
 mod meaning;
 pub(crate) mod shares;

@@ -29,6 +29,8 @@ pub(crate) struct Referee {
     /// Each with its node. The harness takes them after each turn.
     pub findings: Vec<(usize, Finding)>,
     pub shares: JudgedShares,
+    /// The rows that all nodes have written since the harness last looked.
+    pub rows_written: usize,
 }
 
 #[derive(Debug, Default)]

@@ -22,6 +22,7 @@ pub(crate) struct TurnTap {
     referee: SharedReferee,
     node: usize,
     rules: Placement,
+    pub disk_size: Option<u32>,
     notes: Arc<Mutex<Vec<TurnNote>>>,
 }
 
@@ -32,14 +33,18 @@ enum TurnNote {
 }
 
 impl TurnTap {
-    pub fn new(referee: SharedReferee, node: usize, rules: Placement) -> TurnTap {
-        TurnTap { referee, node, rules, notes: Arc::default() }
+    pub fn new(referee: SharedReferee, node: usize, rules: Placement, disk_size: Option<u32>) -> TurnTap {
+        TurnTap { referee, node, rules, disk_size, notes: Arc::default() }
     }
 
     /// The process has opened its disk.
     pub fn opened(&self, disk: &impl Read) -> Result<(), StorageError> {
         self.referee.lock().started(self.node, self.rules.clone(), &dump(disk)?);
         Ok(())
+    }
+
+    pub fn report(&self, finding: crate::check::Finding) {
+        self.referee.lock().findings.push((self.node, finding));
     }
 
     /// Notes an input, and returns it.
@@ -69,6 +74,7 @@ impl TurnTap {
     pub fn apply(&self, store: &mut (impl Storage + ?Sized), batch: Batch) -> Result<(), StorageError> {
         let keys: Vec<Key> =
             batch.iter().filter_map(|change| self.key_in(change.table, change.key)).collect();
+        self.referee.lock().rows_written += batch.iter().count();
         store.apply(batch)?;
         for key in keys {
             let record =

@@ -122,6 +122,13 @@ pub const FIELDS: &[Field] = &[
     ),
     field(
         "config",
+        "disk_size",
+        "500000",
+        "unlimited",
+        "bytes of rows that each disk holds; a node refuses values from 70 % on, and COST judges bytes",
+    ),
+    field(
+        "config",
         "buggify",
         "hold-push drop-pull",
         "none",

@@ -88,6 +88,8 @@ pub struct NodeConfig {
     /// `stream_credit`: bytes of entries in flight on one stream. A small value splits streams into many
     /// steps.
     pub stream_credit: Option<u32>,
+    /// `disk_size`: the bytes of rows that each disk can hold.
+    pub disk_size: Option<u32>,
     /// `buggify`, such as `hold-push drop-pull`: rare behavior that nodes show in a quarter of the cases
     /// while there are faults.
     pub buggify: Vec<RareBehavior>,

@@ -359,6 +359,10 @@ impl SourceText<'_> {
                     config.collision = Some(self.figure(value, CollisionRule::from_word)?);
                     continue;
                 }
+                "disk_size" => {
+                    config.disk_size = Some(self.figure(value, bytes)?);
+                    continue;
+                }
                 "stream_credit" => {
                     config.stream_credit = Some(self.figure(value, bytes)?);
                     continue;

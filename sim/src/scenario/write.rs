@@ -61,6 +61,7 @@ fn config(config: &NodeConfig) -> String {
     if let Some(rule) = config.collision {
         set += &format!("    collision: {}\n", rule.word());
     }
+    set.extend(config.disk_size.map(|size| format!("    disk_size: {size}\n")));
     if let Some(credit) = config.stream_credit {
         set += &format!("    stream_credit: {credit}\n");
     }

@@ -9,10 +9,11 @@ use reknit::node::{Flushed, Input, Node, StateMachine};
 use reknit::partitioned::{PartitionedNode, PlacementSettings};
 use reknit::protocol::link::{LinkView, Switch};
 use reknit::storage::memory::Memory;
-use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use reknit::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::harness::NodeStart;
 use crate::disks::SimEngine;
+use crate::referee::costs::CostMeter;
 use crate::referee::tap::TurnTap;
 
 /// A store that knows whether all its writes are durable.
@@ -33,11 +34,11 @@ impl SimStore for SimEngine {
 }
 
 /// The store of either world. With one type for both, the compiler builds the generic node half as often.
-struct AnyStore(Box<dyn SimStore>, Option<TurnTap>);
+struct AnyStore(Box<dyn SimStore>, Option<TurnTap>, CostMeter);
 
 impl Read for AnyStore {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        self.0.get(table, key)
+        self.0.get(table, key).inspect(|value| self.2.read(value.as_ref().map_or(0, Vec::len)))
     }
 
     fn scan(
@@ -47,13 +48,16 @@ impl Read for AnyStore {
         limit: usize,
         reverse: bool,
     ) -> Result<Vec<RawRow>, StorageError> {
-        self.0.scan(table, range, limit, reverse)
+        self.0
+            .scan(table, range, limit, reverse)
+            .inspect(|rows| rows.iter().for_each(|(_, value)| self.2.read(value.len())))
     }
 }
 
 #[warn(clippy::missing_trait_methods, reason = "a default would hide the method of the real store")]
 impl Storage for AnyStore {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
+        self.2.write(&*self.0, &batch)?;
         match &self.1 {
             Some(tap) => tap.apply(&mut *self.0, batch),
             None => self.0.apply(batch),
@@ -66,6 +70,10 @@ impl Storage for AnyStore {
 
     fn prefetch(&self, table: Table, keys: &[&[u8]]) {
         self.0.prefetch(table, keys);
+    }
+
+    fn room(&self) -> DiskRoom {
+        self.2.room()
     }
 
     fn has_space(&self) -> bool {
@@ -107,7 +115,8 @@ impl<S: SimStore> AnyNode<S> {
         now: Now,
     ) -> Result<AnyNode<S>, StorageError> {
         let NodeStart { settings, rng, .. } = start;
-        let store = AnyStore(Box::new(store), None);
+        let meter = CostMeter::new(&store, tap.as_ref().and_then(|tap| tap.disk_size))?;
+        let store = AnyStore(Box::new(store), None, meter);
         let mut node = match placement {
             None => EitherNode::Whole(Box::new(Node::open(store, settings, rng, now)?)),
             Some(placement) => {
@@ -120,6 +129,10 @@ impl<S: SimStore> AnyNode<S> {
         tap.iter().try_for_each(|tap| tap.opened(store))?;
         store.1 = tap;
         Ok(AnyNode(node, PhantomData))
+    }
+
+    fn meter(&self) -> &CostMeter {
+        &either!(&self.0, node => node.store()).2
     }
 
     fn tap(&self) -> Option<&TurnTap> {
@@ -166,7 +179,13 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             Some(tap) => tap.input(input),
             None => input,
         };
-        either!(&mut self.0, node => node.handle(now, input))
+        let allowed = self.meter().begin(&input);
+        either!(&mut self.0, node => node.handle(now, input))?;
+        self.tap()
+            .zip(self.meter().judge(allowed))
+            .into_iter()
+            .for_each(|(tap, finding)| tap.report(finding));
+        Ok(())
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {

@@ -103,6 +103,7 @@ pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock
     }));
     engine.set_sync_runner(sync_runner());
     engine.set_free_space(free_space);
+    engine.keep_room();
     engine.set_flush_clock(Box::new(move || clock.now().mono.0));
     engine.set_times_observer(metrics.observer());
 }

@@ -8,6 +8,7 @@ use std::ops::Bound;
 use smallvec::SmallVec;
 
 use crate::model::RangeDigest;
+use crate::storage::rows::outlook::Outlook;
 use crate::storage::{Batch, Range, Table, rows};
 
 /// The first key of a chunk. Short keys lie within the nodes of the tree, so a search follows fewer pointers.
@@ -21,6 +22,10 @@ pub struct ChunkTable {
     unsaved: Vec<(ChunkStart, Option<RangeDigest>)>,
     /// The number of rows that were written before those.
     saved: u64,
+    /// Only chunks with dead rows or near deadlines have one.
+    pub outlooks: BTreeMap<ChunkStart, Outlook>,
+    /// Whether the format lets the disk have them.
+    pub saves_outlooks: bool,
 }
 
 #[derive(Debug)]
@@ -51,6 +56,7 @@ impl ChunkTable {
 
     /// Adds or replaces a chunk.
     pub fn insert(&mut self, start: &[u8], digest: RangeDigest) {
+        self.outlooks.remove(start);
         self.by_start
             .insert(start.into(), ChunkEntry { digest, row: self.saved + self.unsaved.len() as u64 });
         self.unsaved.push((start.into(), Some(digest)));
@@ -58,15 +64,29 @@ impl ChunkTable {
 
     /// Removes a chunk and its row.
     pub fn remove(&mut self, start: &[u8]) -> Option<RangeDigest> {
+        self.outlooks.remove(start);
         self.unsaved.push((start.into(), None));
         self.by_start.remove(start).map(|chunk| chunk.digest)
     }
 
-    /// Changes the digest of the chunk that contains `key`. Returns the start of that chunk.
-    pub fn update(&mut self, key: &[u8], change: impl FnOnce(&mut RangeDigest)) -> &[u8] {
+    /// Changes the digest of the chunk that contains `key`. Returns the start of that chunk. Its outlook ends unless `keeps`
+    /// brings it up to date.
+    pub fn update(
+        &mut self,
+        key: &[u8],
+        change: impl FnOnce(&mut RangeDigest),
+        keeps: impl FnOnce(&mut Outlook) -> bool,
+    ) -> &[u8] {
         let mut up_to_key = self.by_start.range_mut::<[u8], _>((Bound::Unbounded, Bound::Included(key)));
         let (start, chunk) = up_to_key.next_back().expect("the first chunk begins before every key");
         change(&mut chunk.digest);
+        if self
+            .outlooks
+            .get_mut(start)
+            .is_some_and(|it| chunk.digest.expiring + chunk.digest.dead.count == 0 || !keeps(it))
+        {
+            self.outlooks.remove(start);
+        }
         match chunk.row.checked_sub(self.saved) {
             Some(at) => self.unsaved[at as usize].1 = Some(chunk.digest),
             None => {
@@ -86,7 +106,12 @@ impl ChunkTable {
     pub fn save(&mut self, batch: &mut Batch) -> bool {
         for (start, digest) in &self.unsaved {
             match digest {
-                Some(digest) => rows::put_chunk(batch, start, digest),
+                Some(digest) => rows::put_chunk_with(
+                    batch,
+                    start,
+                    digest,
+                    self.outlooks.get(start).filter(|_| self.saves_outlooks),
+                ),
                 None => batch.remove(Table::Chunks, start),
             }
         }

@@ -6,7 +6,10 @@
 //! make a chunk large. The digests are in memory, with one row on disk per chunk and one for the whole store.
 //!
 //! A digest holds the number of versions and the sum of their keyed hashes. The *scrub* recounts one chunk
-//! each second. A missing row then changes the digest, so the next sync session finds it.
+//! each second, or a part of one with large values. A missing row then changes the digest, so the next sync session finds it.
+
+mod scrub;
+mod surveys;
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -15,10 +18,12 @@ use crate::model::{Key, RangeDigest, Version};
 use crate::protocol::anti_entropy::chunk_table::ChunkTable;
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::key_range::KeyRange;
+use crate::storage::rows::StoredChunk;
+use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Read, StorageError, rows};
 
-/// Number of rows read at a time. A row holds up to 1 MiB, and more with several versions.
-const PAGE: usize = 64;
+/// Number of rows that are read first. A row holds up to 1 MiB, and more with several versions.
+const PAGE: usize = 16;
 
 /// The chunks of one store.
 #[derive(Debug)]
@@ -27,6 +32,9 @@ pub struct Chunks {
     /// By the first key. The first chunk starts before all keys.
     by_start: ChunkTable,
     total: RangeDigest,
+    scrubbing: Option<scrub::ScrubbedPart>,
+    /// A recent hybrid time. Outlooks forget the keys that have ended by then.
+    pub(crate) now: u64,
 }
 
 /// The digest of a range, computed from its rows.
@@ -56,13 +64,14 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn load(store: &(impl Read + ?Sized), key: FingerprintKey) -> Result<Chunks, StorageError> {
-        let chunks = rows::chunks(store)?;
+        let chunks = rows::chunks_in(store, KeyRange::all().bounds(), usize::MAX, false)?;
         let mut by_start = ChunkTable::default();
         let mut total = RangeDigest::default();
-        for (start, digest) in &chunks {
+        for StoredChunk { start, digest, outlook } in &chunks {
             let Some(digest) = digest else { break };
             total.join(digest);
             by_start.insert(start, *digest);
+            by_start.outlooks.extend(outlook.clone().map(|outlook| (start[..].into(), outlook)));
         }
         let is_whole = match rows::root(store)? {
             Some((name, root)) => name == key.name() && root.agrees(&total) && by_start.len() == chunks.len(),
@@ -70,10 +79,10 @@ impl Chunks {
         };
         if is_whole && by_start.get(&[]).is_some() {
             by_start.mark_saved();
-            return Ok(Chunks { key, by_start, total });
+            return Ok(Chunks { key, by_start, total, scrubbing: None, now: 0 });
         }
         let mut counted = Chunks::count_all(store, key)?;
-        for (start, _) in &chunks {
+        for StoredChunk { start, .. } in &chunks {
             if counted.digest_of(start).is_none() {
                 counted.by_start.remove(start);
             }
@@ -95,9 +104,9 @@ impl Chunks {
                 by_start.insert(at.as_bytes(), RangeDigest::default());
             }
             total.join(&digest);
-            by_start.update(at.as_bytes(), |chunk| chunk.join(&digest));
+            by_start.update(at.as_bytes(), |chunk| chunk.join(&digest), |_| false);
         })?;
-        Ok(Chunks { key, by_start, total })
+        Ok(Chunks { key, by_start, total, scrubbing: None, now: 0 })
     }
 
     /// Updates the digests after the row of `key` changed from `before` to `after` in the store.
@@ -117,7 +126,12 @@ impl Chunks {
             digest.join(&new);
         };
         replace(&mut self.total);
-        let is_start = self.by_start.update(key.as_bytes(), replace) == key.as_bytes();
+        self.scrubbing.iter_mut().filter_map(|part| part.digest_with(key)).for_each(replace);
+        let keeps = |outlook: &mut rows::outlook::Outlook| {
+            outlook.change(key, before, after, self.now);
+            true
+        };
+        let is_start = self.by_start.update(key.as_bytes(), replace, keeps) == key.as_bytes();
         let (comes, goes) = (before.is_empty() && !after.is_empty(), after.is_empty() && !before.is_empty());
         if comes && !is_start && self.key.is_boundary(key) {
             self.split(store, key)?;
@@ -134,6 +148,7 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn recount(&mut self, store: &(impl Read + ?Sized), key: &[u8]) -> Result<Vec<Key>, StorageError> {
+        self.scrubbing = None;
         let start = self.start_of(key).to_vec();
         let mut counted = BTreeMap::from([(start.clone(), RangeDigest::default())]);
         let (mut part, mut has_cut, mut corrupt) = (start.clone(), start.is_empty(), Vec::new());
@@ -161,16 +176,7 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn scrub(&mut self, store: &(impl Read + ?Sized), start: &[u8]) -> Result<Scrubbed, StorageError> {
-        let start = self.start_of(start).to_vec();
-        let next = self.next(&start).to_vec();
-        let found = count(store, &self.key, &self.range_of(&start))?;
-        // With corrupt records the digest cannot be checked. They are moved to quarantine first.
-        let is_wrong = found.corrupt.is_empty()
-            && !self.digest_of(&start).is_some_and(|stored| stored.agrees(&found.digest));
-        if is_wrong {
-            self.recount(store, &start)?;
-        }
-        Ok(Scrubbed { corrupt: found.corrupt, is_wrong, next })
+        self.scrub_part(store, start, &mut { usize::MAX }, &mut Batch::default())
     }
 
     /// Writes the digests that changed since the last save into `batch`.
@@ -297,6 +303,11 @@ impl Chunks {
     pub fn first_wrong(&self, store: &(impl Read + ?Sized)) -> Result<Option<String>, StorageError> {
         for start in self.by_start.unsaved() {
             let Some(digest) = self.by_start.get(start) else { continue };
+            if let Some(outlook) = self.by_start.outlooks.get(start)
+                && self.lives(store, start)?.is_some_and(|lives| !outlook.fits(&lives))
+            {
+                return Ok(Some(format!("the rows of chunk {start:?} do not fit its {outlook:?}")));
+            }
             let found = count(store, &self.key, &self.range_of(start))?;
             if found.corrupt.is_empty() && !found.digest.agrees(digest) {
                 return Ok(Some(format!(
@@ -318,7 +329,7 @@ impl Chunks {
         let (start, key) = (self.start_of(key.as_bytes()).to_vec(), key.as_bytes());
         let upper = count(store, &self.key, &self.range_of(key))?;
         if upper.corrupt.is_empty() {
-            self.by_start.update(&start, |lower| lower.part(&upper.digest));
+            self.by_start.update(&start, |lower| lower.part(&upper.digest), |_| false);
             self.by_start.insert(key, upper.digest);
             return Ok(());
         }
@@ -339,7 +350,7 @@ impl Chunks {
 
     fn merge_into_previous(&mut self, start: &[u8]) {
         let digest = self.by_start.remove(start).expect("the caller found it");
-        self.by_start.update(start, |previous| previous.join(&digest));
+        self.by_start.update(start, |previous| previous.join(&digest), |_| false);
     }
 }
 
@@ -366,22 +377,11 @@ fn for_each_row(
     range: &KeyRange,
     mut look: impl FnMut(&Key, Option<&[Version]>),
 ) -> Result<(), StorageError> {
-    let mut after: Option<Key> = None;
-    loop {
-        let from = match &after {
-            Some(key) => Bound::Excluded(key.as_bytes()),
-            None => Bound::Included(range.from.as_slice()),
-        };
-        let page = rows::records(store, (from, range.upper()), PAGE, false)?;
-        let is_end = page.len() < PAGE;
-        for (key, record) in &page {
-            look(key, record.is_sound().then(|| record.versions()));
-        }
-        if is_end {
-            return Ok(());
-        }
-        after = page.into_iter().next_back().map(|(key, _)| key);
+    for row in RecordWalk::new(store, range.bounds(), false, RecordNeed::ALL, PAGE) {
+        let (key, record) = row?;
+        look(&key, record.is_sound().then(|| record.versions()));
     }
+    Ok(())
 }
 
 /// Checks all stored digests against the rows. Describes the first difference.

@@ -35,6 +35,8 @@ use crate::storage::{Batch, Storage, StorageError, Table};
 
 /// Maximum number of rows of the tombstone index that one turn reads.
 pub const STEP_ROWS_MAX: usize = 256;
+/// A turn removes no further versions once they have this size.
+const STEP_BYTES_MAX: usize = 2 << 20;
 /// Maximum number of stable cuts that wait for the end of the grace period.
 pub const CUTS_MAX: usize = 8;
 /// Minimum interval between two garbage collections.
@@ -137,6 +139,11 @@ impl Collector {
             waits_for: Vec::new(),
             empty_at: None,
         }
+    }
+
+    /// Changes the grace period.
+    pub(crate) fn set_grace(&mut self, now: Now, grace: Duration) {
+        (self.grace, self.next_look) = (grace, self.next_look.min(now.mono + interval(grace)));
     }
 
     /// Returns the time of the next check.
@@ -322,9 +329,9 @@ impl Round {
         handshakes: &mut Handshakes,
     ) -> Result<bool, StorageError> {
         let page = rows::gc_candidates(&cx.store, self.after, STEP_ROWS_MAX)?;
-        let is_last = page.len() < STEP_ROWS_MAX;
+        let mut is_last = page.len() < STEP_ROWS_MAX;
         self.after = page.last().map(|(dot, _)| *dot);
-        self.drop_page(cx, handshakes, page)?;
+        is_last &= self.drop_page(cx, handshakes, page)?;
         if is_last && self.dropped > 0 {
             let text = format!("removed {} tombstones and expired versions", self.dropped);
             cx.out.event(Level::Info, "garbage-collected", text);
@@ -340,20 +347,26 @@ impl Round {
         Ok(is_last)
     }
 
+    /// Returns whether it has reached the end of the page.
     fn drop_page(
         &mut self,
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
         page: Vec<(Dot, Key)>,
-    ) -> Result<(), StorageError> {
-        let (mut dropped, mut truncated) = (0, 0);
+    ) -> Result<bool, StorageError> {
+        let (mut dropped, mut truncated, mut bytes) = (0, 0, 0);
         let mut histories: BTreeMap<Key, Vec<Dot>> = BTreeMap::new();
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
                 histories.entry(key).or_default().push(dot);
                 continue;
             }
+            let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
+            if matches!(rows::head(&cx.store, &key)?.versions(), [only] if is_live(only)) {
+                continue;
+            }
             let record = rows::record(&cx.store, &key)?;
+            bytes += record.versions().iter().map(Version::size).sum::<usize>();
             if join_counter(cx, &key, &record)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
                 self.joined += u64::from(cx.membership.me().mode == Mode::Normal);
@@ -363,6 +376,10 @@ impl Round {
             } else if let Some(stamp) = waiting_tombstone(cx, &record) {
                 // A node that adopts the cut may never receive it.
                 evidence::record_in(cx, handshakes.level(), &key, stamp)?;
+            }
+            if bytes >= STEP_BYTES_MAX {
+                self.after = Some(dot);
+                break;
             }
         }
         if let Some(twice) = &self.twice {
@@ -377,7 +394,7 @@ impl Round {
         self.truncated += truncated;
         cx.out.count("tombstones_garbage_collected", dropped);
         cx.out.count("transactions_truncated", truncated);
-        Ok(())
+        Ok(bytes < STEP_BYTES_MAX)
     }
 
     /// Whether a version can be removed: it is a tombstone or has expired. The GC cut of a peer has living

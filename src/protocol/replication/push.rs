@@ -36,6 +36,7 @@ pub struct Pushes {
     awaited: BTreeMap<NodeId, DotSet>,
     /// The place in the log up to which each peer was offered renewals.
     pub(crate) offered: BTreeMap<NodeId, u64>,
+    pub(crate) bookmarks: BTreeMap<NodeId, super::serve::KeyBookmarks>,
 }
 
 /// Unconfirmed pushes to one peer.
@@ -146,6 +147,7 @@ impl Pushes {
         self.windows.remove(peer);
         self.awaited.remove(peer);
         self.offered.remove(peer);
+        self.bookmarks.remove(peer);
     }
 
     /// Records that a peer expects a confirmation once these dots are durable.

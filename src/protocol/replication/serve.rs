@@ -9,7 +9,9 @@
 //! The log also contains versions that this node holds but has not marked as seen. They are sent, too: one of them
 //! may have replaced a version that is in `seen`.
 //!
-//! The server needs no memory between two pulls. Its notes only spare slow links.
+//! The server needs no memory between two pulls. Its notes only spare slow links and the disk.
+
+mod key_order;
 
 use rand::Rng;
 
@@ -21,6 +23,7 @@ use crate::protocol::replication::renewals;
 use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
+pub(crate) use key_order::KeyBookmarks;
 
 /// Maximum number of bytes of entries in one step, whatever the puller asks for.
 pub const STEP_BYTES_MAX: usize = 4 << 20;
@@ -62,7 +65,7 @@ pub fn on_pull(
     pull: &Pull,
     known: &DotSet,
 ) -> Result<Vec<Key>, StorageError> {
-    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known).map(|(corrupt, _)| corrupt)
+    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known, None).map(|(corrupt, _)| corrupt)
 }
 
 /// Sends the renewals of the next step in their short form, unless the log was offered up to there. Returns whether there were any.
@@ -107,10 +110,15 @@ pub(crate) fn on_pull_at(
     from: &NodeId,
     pull: &Pull,
     known: &DotSet,
+    bookmarks: Option<&mut KeyBookmarks>,
 ) -> Result<(Vec<Key>, bool), StorageError> {
     let pull =
         &Pull { credit: pull.credit.min(cx.out.links.step_bytes(from).unwrap_or(u32::MAX)), ..pull.clone() };
-    let Answer { entries, position, seen, corrupt } = answer_to(&cx.store, &cx.replica, pull, known)?;
+    // Over a far link, it matters more that a copy continues after a restart.
+    let by_key =
+        bookmarks.filter(|_| !cx.out.links.is_far(from)).map_or(Ok(None), |it| it.answer(cx, pull, known))?;
+    let Answer { entries, position, seen, corrupt } =
+        by_key.map_or_else(|| answer_to(&cx.store, &cx.replica, pull, known), Ok)?;
     let is_last = seen.is_some();
     cx.out.count("stream_entries_sent", entries.len() as u64);
     let (request, answer) = (pull.request, cx.rng.next_u32());

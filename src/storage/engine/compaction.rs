@@ -10,11 +10,15 @@ use std::fmt;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use super::database::{DurableView, OpenDatabase};
+use super::database::OpenDatabase;
 use super::errors::{broken, caught};
 use super::layer::Layer;
+use super::layer_writer::{LayerWriter, RowLayout};
+use super::memory_shares::MemoryShares;
 use super::place::Place;
 use super::snapshot::DurableState;
+use super::turn::Turn;
+use super::view::DurableView;
 use crate::storage::{Batch, StorageError, Table};
 
 /// A compaction begins when the deleted rows take the size of the file, divided by this number. It then copies at most two
@@ -25,14 +29,14 @@ const SPARE_PER_STEP: u64 = 4;
 /// Number of transactions in one step.
 const STEP_TRANSACTIONS: usize = 8;
 /// A compaction is given up when the disk has less free space. Writes of clients need it more.
-const FREE_BYTES_MIN: u64 = 16 << 20;
+const FREE_BYTES_MIN: u64 = 12 << 20;
 /// Number of flushes after a failure before the next attempt.
 const RETRY_FLUSHES: u32 = 32;
 
 /// The functions of a [`Place`] that an open engine needs.
 pub(super) trait OwnedPlace: Send + Sync {
     /// Creates the temporary file. Returns `None` if it could not replace the store.
-    fn begin_copy(&self) -> Result<Option<OpenDatabase>, StorageError>;
+    fn begin_copy(&self, memory: MemoryShares) -> Result<Option<OpenDatabase>, StorageError>;
 
     /// Renames the temporary file. The inner result is an error if the old file is still in place. After an outer error,
     /// either file may be.
@@ -45,8 +49,8 @@ pub(super) trait OwnedPlace: Send + Sync {
 }
 
 impl<P: Place + Send + Sync> OwnedPlace for P {
-    fn begin_copy(&self) -> Result<Option<OpenDatabase>, StorageError> {
-        self.is_replaceable().then(|| OpenDatabase::open(self.begin().map_err(broken)?)).transpose()
+    fn begin_copy(&self, memory: MemoryShares) -> Result<Option<OpenDatabase>, StorageError> {
+        self.is_replaceable().then(|| OpenDatabase::open(self.begin().map_err(broken)?, memory)).transpose()
     }
 
     fn finish_copy(&self) -> Result<Result<(), StorageError>, StorageError> {
@@ -149,9 +153,10 @@ impl Compactor {
         free_bytes: FreeBytes<'_>,
     ) -> Result<Option<OpenDatabase>, StorageError> {
         let (old, transaction_bytes) = (store.database(), self.step_bytes / STEP_TRANSACTIONS);
+        let layout = store.allowed(RowLayout::Compact)?;
         match (&self.copy, flushed) {
             (None, _) => self.copy = self.begin(&old, free_bytes)?,
-            (Some(copy), Some(layer)) => copy.write(layer, transaction_bytes, free_bytes)?,
+            (Some(copy), Some(layer)) => copy.write(layer, layout, transaction_bytes, free_bytes)?,
             (Some(_), None) => {}
         }
         let Some(copy) = &mut self.copy else { return Ok(None) };
@@ -163,9 +168,10 @@ impl Compactor {
             let batch = copy.next_rows(&rows, transaction_bytes)?;
             if !batch.is_empty() {
                 copied += batch.as_bytes().len();
-                let layer = Layer::default();
-                layer.add(0, vec![batch]);
-                copy.write(&layer, usize::MAX, free_bytes)?;
+                let (layer, mut lanes) = (Layer::default(), Turn::default());
+                lanes.apply(&batch);
+                layer.add(0, lanes.take());
+                copy.write(&layer, layout, usize::MAX, free_bytes)?;
             }
         }
         copy.database.adopt(&old)?;
@@ -185,7 +191,7 @@ impl Compactor {
         if self.bytes_to_copy(old)?.is_none_or(|bytes| bytes + FREE_BYTES_MIN > free_bytes()) {
             return Ok(None);
         }
-        let Some(database) = self.place.begin_copy()? else { return Ok(None) };
+        let Some(database) = self.place.begin_copy(old.memory)? else { return Ok(None) };
         database.lay_out()?;
         Ok(Some(StoreCopy { database, table: 0, last_key: None }))
     }
@@ -235,12 +241,13 @@ impl StoreCopy {
     fn write(
         &self,
         layer: &Layer,
+        layout: RowLayout,
         transaction_bytes: usize,
         free_bytes: FreeBytes<'_>,
     ) -> Result<(), StorageError> {
-        let mut changes = Table::ALL.into_iter().map(|table| layer.last_changes(table)).peekable();
+        let mut writer = LayerWriter::new(layer, &DurableView::new(&self.database)?, layout)?;
         while free_bytes() >= FREE_BYTES_MIN {
-            if self.database.commit(&mut changes, self.database.transaction_bytes(transaction_bytes), None)? {
+            if writer.commit(&self.database, self.database.transaction_bytes(transaction_bytes), None)? {
                 return Ok(());
             }
         }

@@ -1,27 +1,27 @@
-//! The redb database, and read access to one state of it.
+//! The redb database and its transactions.
 //!
 //! A transaction syncs its pages, and only then the header that names them. After a failed sync, Linux keeps
 //! pages in its cache that the disk never got; no header names those. Each transaction also stores the map of
 //! free pages, so a start after a crash need not walk the file.
 
-use std::iter::Peekable;
-use std::ops::{Bound, Deref};
+use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 
+use arc_swap::ArcSwapOption;
 use redb::{
-    Database, ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, ReadableTableMetadata,
-    StorageBackend, TableDefinition, TableError, TableHandle, WriteTransaction,
+    Database, ReadableDatabase, ReadableTable, StorageBackend, TableDefinition, TableError, TableHandle,
+    WriteTransaction,
 };
 
-use super::block::{Block, is_state};
 use super::block_writer::write_changes;
 use super::deferred_syncs::DeferredSyncs;
 use super::errors::{broken, caught, open_error, quietly};
-use super::layer::Rows;
+use super::memory_shares::MemoryShares;
+use super::run::{self, SortedRun};
 use super::sorted_changes::SortedChanges;
 use super::thin_file::{ThinFile, is_thin};
-use crate::storage::{Batch, Range, RawRow, StorageError, Table};
+use crate::storage::{Batch, StorageError, Table};
 
 type Bytes = &'static [u8];
 
@@ -39,8 +39,11 @@ const SPARE_BYTES: &str = "spare-bytes";
 /// Each transaction also writes the map of free pages, which takes about 1/16,000 of the file. It should therefore change
 /// at least the length of the file, divided by this number.
 const TRANSACTIONS_PER_FILE_MAX: u64 = 512;
-/// Maximum memory for cached pages. The default of redb is 1 GiB.
-const CACHE_BYTES_MAX: usize = 64 << 20;
+/// Pages that are never freed, by the size that the file had. redb fills its smallest gaps first. Without these posts, deleted rows
+/// could leave a gap so large that redb would rather grow the file, even on a full disk.
+const POSTS: TableDefinition<'static, u64, &[u8]> = TableDefinition::new("posts");
+const POST: [u8; 5000] = [0; 5000];
+const POST_DISTANCE: u64 = 1 << 20;
 /// Number of rows of an earlier format that one transaction moves into blocks.
 const UPGRADED_ROWS_MAX: usize = 8192;
 /// Such a transaction takes no further rows once they have this size.
@@ -54,6 +57,9 @@ pub struct OpenDatabase {
     /// The size of the real file, if it is a thin one.
     stored_bytes: Option<Arc<AtomicU64>>,
     is_new: bool,
+    pub memory: MemoryShares,
+    /// The runs of the last committed state; `None` until they are read.
+    runs: ArcSwapOption<Vec<SortedRun>>,
 }
 
 impl Deref for OpenDatabase {
@@ -73,26 +79,32 @@ impl Drop for OpenDatabase {
 
 impl OpenDatabase {
     /// Opens the database in `file`, or creates one without tables in a thin file if `file` is empty.
-    pub fn open(file: impl StorageBackend) -> Result<OpenDatabase, StorageError> {
+    pub fn open(file: impl StorageBackend, memory: MemoryShares) -> Result<OpenDatabase, StorageError> {
         if !is_thin(&file).map_err(broken)? {
-            return OpenDatabase::open_plain(file);
+            return OpenDatabase::open_plain(file, memory);
         }
         let file = ThinFile::open(file).map_err(broken)?;
         let stored_bytes = file.stored_bytes();
-        let mut opened = OpenDatabase::open_plain(file)?;
+        let mut opened = OpenDatabase::open_plain(file, memory)?;
         opened.stored_bytes = Some(stored_bytes);
         Ok(opened)
     }
 
     /// Like [`OpenDatabase::open`], for a plain file of redb.
-    pub fn open_plain(file: impl StorageBackend) -> Result<OpenDatabase, StorageError> {
+    pub fn open_plain(file: impl StorageBackend, memory: MemoryShares) -> Result<OpenDatabase, StorageError> {
         let file = DeferredSyncs::new(file);
         let is_new = file.len().map_err(broken)? == 0;
         // redb may panic on a damaged file.
         caught(|| {
-            let opened =
-                Database::builder().set_cache_size(CACHE_BYTES_MAX).create_with_backend(file.clone());
-            Ok(OpenDatabase { database: Some(opened.map_err(open_error)?), file, stored_bytes: None, is_new })
+            let opened = Database::builder().set_cache_size(memory.pages()).create_with_backend(file.clone());
+            Ok(OpenDatabase {
+                database: Some(opened.map_err(open_error)?),
+                file,
+                stored_bytes: None,
+                is_new,
+                memory,
+                runs: None.into(),
+            })
         })
     }
 
@@ -182,37 +194,35 @@ impl OpenDatabase {
         write.commit().map_err(broken)
     }
 
-    /// Takes changes from each table's list, and writes them in one durable transaction of about `bytes_max` bytes.
-    /// Returns whether all changes are written. If so, it also stores `flushed`, the number of the
-    /// last turn that the tables contain.
-    pub fn commit<'a>(
-        &self,
-        tables: &mut Peekable<impl Iterator<Item = SortedChanges<'a>>>,
-        mut bytes_max: usize,
-        flushed: Option<u64>,
-    ) -> Result<bool, StorageError> {
-        let (write, mut growth) = (self.begin_transaction()?, 0);
-        while let Some(changes) = tables.peek_mut() {
-            let Some(first) = changes.peek() else {
-                tables.next();
-                continue;
-            };
-            if bytes_max == 0 {
-                break;
-            }
-            let mut blocks = write.open_table(definition(first.table)).map_err(broken)?;
-            let written = write_changes(&mut blocks, changes, bytes_max)?;
-            bytes_max = bytes_max.saturating_sub(written.pages);
-            growth += written.growth;
+    /// The runs of the last committed state, oldest first.
+    pub fn runs(&self) -> Result<Arc<Vec<SortedRun>>, StorageError> {
+        if self.runs.load().is_none() {
+            self.runs.store(Some(Arc::new(run::load(&self.begin_read().map_err(broken)?)?)));
         }
+        Ok(self.runs.load_full().unwrap_or_default())
+    }
+
+    /// Runs one durable transaction. `work` returns the space that it has taken outside runs, less the space that it has freed.
+    pub fn change(
+        &self,
+        work: impl FnOnce(&WriteTransaction, &mut Vec<SortedRun>) -> Result<i64, StorageError>,
+    ) -> Result<(), StorageError> {
+        let (before, write) = (self.runs()?, self.begin_transaction()?);
+        let mut runs = Vec::clone(&before);
+        let growth = work(&write, &mut runs)?;
         update_note(&write, SPARE_BYTES, |spare| spare.saturating_add_signed(-growth))?;
-        let is_complete = tables.peek().is_none();
-        if let Some(turn) = flushed.filter(|_| is_complete) {
-            write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
-            update_note(&write, LOGGED, |logged| logged.max(turn))?;
+        if before.len() + runs.len() > 0 {
+            run::save(&write, &runs)?;
+        }
+        if let post @ 1.. = self.file_bytes()? / POST_DISTANCE {
+            let mut posts = write.open_table(POSTS).map_err(broken)?;
+            if posts.get(post).map_err(broken)?.is_none() {
+                posts.insert(post, &POST[..]).map_err(broken)?;
+            }
         }
         write.commit().map_err(broken)?;
-        Ok(is_complete)
+        self.runs.store(Some(Arc::new(runs)));
+        Ok(())
     }
 
     /// The names of all tables in the file.
@@ -273,6 +283,12 @@ impl OpenDatabase {
     }
 }
 
+/// Stores the number of the last turn that the tables contain.
+pub fn set_flushed(write: &WriteTransaction, turn: u64) -> Result<(), StorageError> {
+    write.open_table(FLUSHED).map_err(broken)?.insert((), turn).map_err(broken)?;
+    update_note(write, LOGGED, |logged| logged.max(turn))
+}
+
 /// Changes a note. A missing one counts as zero.
 fn update_note(
     write: &WriteTransaction,
@@ -288,137 +304,7 @@ fn update_note(
     Ok(())
 }
 
-/// One committed state of the tables. Many threads can read it at the same time.
-///
-/// It opens each table once, because opening a table costs as much as reading a row.
-pub struct DurableView {
-    tables: [OnceLock<ReadOnlyTable<Bytes, Bytes>>; Table::ALL.len()],
-    read: ReadTransaction,
-}
-
-impl std::fmt::Debug for DurableView {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("DurableView")
-    }
-}
-
-impl DurableView {
-    /// Begins to read the last committed state.
-    pub fn new(database: &Database) -> Result<DurableView, StorageError> {
-        Ok(DurableView { tables: Default::default(), read: database.begin_read().map_err(broken)? })
-    }
-
-    /// Opens every table to check that it exists. Also verifies [`Table::Meta`], because a lookup can miss a damaged key.
-    pub fn open_all(&self) -> Result<(), StorageError> {
-        Table::ALL.into_iter().try_for_each(|table| self.table(table).map(drop))?;
-        self.range(Table::Meta, (Bound::Unbounded, Bound::Unbounded), false)?
-            .try_for_each(|row| row.map(drop))
-    }
-
-    fn table(&self, table: Table) -> Result<&ReadOnlyTable<Bytes, Bytes>, StorageError> {
-        let place = &self.tables[table as usize];
-        if let Some(rows) = place.get() {
-            return Ok(rows);
-        }
-        let rows = match self.read.open_table(definition(table)) {
-            Err(TableError::TableDoesNotExist(name)) => {
-                let reason = format!("the table `{name}` is missing, so this is not a Reknit store");
-                return Err(StorageError::Damaged(reason));
-            }
-            opened => opened.map_err(broken)?,
-        };
-        Ok(place.get_or_init(|| rows))
-    }
-}
-
-impl DurableView {
-    /// The number of blocks in a table.
-    pub fn block_count(&self, table: Table) -> Result<u64, StorageError> {
-        self.table(table)?.len().map_err(broken)
-    }
-
-    /// The value of a row.
-    pub fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let blocks = self.table(table)?;
-        if blocks.is_empty().map_err(broken)? {
-            return Ok(None);
-        }
-        let mut cursor = blocks.lower_bound(Bound::Included(key)).map_err(broken)?;
-        let Some((block_key, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
-        let block = Block::parse(block.value())?;
-        block.prefetch_keys();
-        if is_state(table, key) {
-            block.verify(table, block_key.value(), true)?;
-        }
-        let Ok(index) = block.search(key)? else { return Ok(None) };
-        let mut value = Vec::new();
-        block.read_value(index, &mut value)?;
-        Ok(Some(value))
-    }
-
-    /// The rows in `range`, in key order or in reverse order.
-    pub fn range<'a>(
-        &'a self,
-        table: Table,
-        range: Range<'a>,
-        reverse: bool,
-    ) -> Result<Rows<'a>, StorageError> {
-        let blocks = self.table(table)?;
-        let cursor = if reverse { blocks.upper_bound(range.1) } else { blocks.lower_bound(range.0) };
-        let mut cursor = cursor.map_err(broken)?;
-        if reverse {
-            // The next block ends after the range, but may begin within it.
-            cursor.next().map_err(broken)?;
-        }
-        let mut scan = BlockScan { cursor, table, range, reverse, block: None, rows: 0..0, is_last: false };
-        Ok(Box::new(std::iter::from_fn(move || scan.next_row().transpose())))
-    }
-}
-
-/// Reads the rows of a range block by block.
-struct BlockScan<'a> {
-    cursor: redb::Cursor<'a, Bytes, Bytes>,
-    table: Table,
-    range: Range<'a>,
-    reverse: bool,
-    block: Option<redb::AccessGuard<'a, Bytes>>,
-    /// The indexes of the rows in `block` that are still to come.
-    rows: std::ops::Range<usize>,
-    /// Whether the range ends in `block`.
-    is_last: bool,
-}
-
-impl BlockScan<'_> {
-    fn next_row(&mut self) -> Result<Option<RawRow>, StorageError> {
-        while self.rows.is_empty() && !self.is_last {
-            self.next_block()?;
-        }
-        let index = if self.reverse { self.rows.next_back() } else { self.rows.next() };
-        let (Some(index), Some(block)) = (index, &self.block) else { return Ok(None) };
-        let block = Block::parse(block.value())?;
-        let (mut key, mut value) = RawRow::default();
-        block.read_key(index, &mut key)?;
-        block.read_value(index, &mut value)?;
-        Ok(Some((key, value)))
-    }
-
-    fn next_block(&mut self) -> Result<(), StorageError> {
-        let next = if self.reverse { self.cursor.prev() } else { self.cursor.next() };
-        self.is_last = true;
-        let Some((key, bytes)) = next.map_err(broken)? else { return Ok(()) };
-        let block = Block::parse(self.block.insert(bytes).value())?;
-        let start = match self.range.0 {
-            Bound::Included(start) | Bound::Excluded(start) => start,
-            Bound::Unbounded => &[],
-        };
-        block.verify(self.table, key.value(), is_state(self.table, start))?;
-        self.rows = block.rows_in(self.range)?;
-        self.is_last = if self.reverse { self.rows.start > 0 } else { self.rows.end < block.row_count() };
-        Ok(())
-    }
-}
-
-fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
+pub fn definition(table: Table) -> TableDefinition<'static, Bytes, Bytes> {
     TableDefinition::new(blocks_name(table))
 }
 

@@ -43,7 +43,9 @@ fn damaged_state_is_neither_read_nor_given_a_new_checksum() {
 
         let errors = [
             engine().get(table, key).unwrap_err(),
-            engine().scan(table, (Bound::Unbounded, Bound::Unbounded), 1, false).unwrap_err(),
+            engine()
+                .scan(table, (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded), 1, false)
+                .unwrap_err(),
             writer.apply(batch).and_then(|()| writer.persist()).unwrap_err(),
         ];
 

@@ -61,6 +61,14 @@ pub fn broken(error: impl Into<redb::Error>) -> StorageError {
     }
 }
 
+/// A table, unless it does not exist.
+pub fn existing<T>(opened: Result<T, redb::TableError>) -> Result<Option<T>, StorageError> {
+    match opened {
+        Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
+        opened => opened.map(Some).map_err(broken),
+    }
+}
+
 /// The refusal of a store that has lost acknowledged writes. `found` is a sentence about the evidence.
 pub fn incomplete(found: &str) -> StorageError {
     StorageError::Damaged(format!(

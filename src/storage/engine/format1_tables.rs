@@ -4,8 +4,9 @@
 
 use redb::{ReadOnlyTable, ReadTransaction, ReadableDatabase, TableDefinition, TableError};
 
-use super::database::{DurableView, OpenDatabase, blocks_name, unblocked_name};
+use super::database::{OpenDatabase, blocks_name, unblocked_name};
 use super::errors::broken;
+use super::view::DurableView;
 use crate::storage::memory::is_empty;
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 

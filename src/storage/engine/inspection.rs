@@ -51,7 +51,7 @@ fn has_current_store(place: &impl Place, policies: &Policies) -> Result<bool, St
     if !is_plain(place)? {
         return Ok(true);
     }
-    let (database, _) = open_held(place)?;
+    let (database, _) = open_held(place, super::memory_shares::MemoryShares::DEFAULT)?;
     caught(|| {
         let Some(old) = Format1Tables::of(&database)? else { return Ok(true) };
         check_no_turns(place)?;

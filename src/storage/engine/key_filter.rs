@@ -12,13 +12,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::database::DurableView;
+use super::view::DurableView;
 use crate::storage::{StorageError, Table};
 
 /// Size of a new filter. With values of 200 bytes, it lasts until the store is four times as large.
 const WORDS_PER_BLOCK: u64 = 16;
-/// Maximum size of a filter: 32 MiB. Beyond 30 million keys, it saves fewer and fewer reads.
-const WORDS_MAX: u64 = 4 << 20;
 /// A filter is replaced once flushes have added this many new keys per word. This also removes deleted keys from it.
 const NEW_KEYS_PER_WORD_MAX: usize = 6;
 const BITS_PER_KEY: u32 = 4;
@@ -58,7 +56,8 @@ impl KeyFilter {
             self.new_keys += self.insert(&hashes);
         }
         if self.new_keys >= self.words.len() * NEW_KEYS_PER_WORD_MAX {
-            let words = ((durable.block_count(Table::Records)? + 1) * WORDS_PER_BLOCK).min(WORDS_MAX);
+            let words = ((durable.block_count(Table::Records)? + 1) * WORDS_PER_BLOCK)
+                .min(durable.memory.rows() as u64 / 8);
             self =
                 KeyFilter { words: (0..words).map(|_| AtomicU64::new(0)).collect(), ..KeyFilter::default() };
         }
@@ -101,11 +100,16 @@ impl KeyFilter {
     }
 
     fn word(&self, hash: u64) -> &AtomicU64 {
-        &self.words[(((hash >> 32) * self.words.len() as u64) >> 32) as usize]
+        &self.words[word_at(hash, self.words.len())]
     }
 }
 
-fn bits(hash: u64) -> u64 {
+/// The word of a key among `count`. Like [`bits`], it is part of the disk format of runs.
+pub fn word_at(hash: u64, count: usize) -> usize {
+    (((hash >> 32) * count as u64) >> 32) as usize
+}
+
+pub fn bits(hash: u64) -> u64 {
     (0..BITS_PER_KEY).fold(0, |bits, number| bits | 1 << (hash >> (6 * number) & 63))
 }
 

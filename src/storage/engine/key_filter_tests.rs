@@ -2,7 +2,9 @@ use std::ops::Range;
 
 use redb::backends::InMemoryBackend;
 
-use super::super::database::OpenDatabase;
+use super::super::block_writer::write_changes;
+use super::super::database::{OpenDatabase, definition};
+use super::super::memory_shares::MemoryShares;
 use super::super::sorted_changes::SortedChanges;
 use super::*;
 use crate::storage::Batch;
@@ -12,7 +14,7 @@ fn keys(numbers: Range<u32>) -> impl Iterator<Item = [u8; 4]> {
 }
 
 fn new_database() -> OpenDatabase {
-    let database = OpenDatabase::open_plain(InMemoryBackend::new()).unwrap();
+    let database = OpenDatabase::open_plain(InMemoryBackend::new(), MemoryShares::DEFAULT).unwrap();
     database.lay_out().unwrap();
     database
 }
@@ -22,8 +24,16 @@ fn flush(database: &OpenDatabase, filter: KeyFilter, new: Range<u32>, removed: R
     let mut batch = Batch::default();
     keys(new).for_each(|key| batch.put(Table::Records, key, key.repeat(60)));
     keys(removed).for_each(|key| batch.remove(Table::Records, key));
+    let changes = &mut SortedChanges::new(vec![&batch]);
     database
-        .commit(&mut [SortedChanges::new(vec![&batch])].into_iter().peekable(), usize::MAX, None)
+        .change(|write, _| {
+            Ok(write_changes(
+                &mut write.open_table(definition(Table::Records)).unwrap(),
+                changes,
+                usize::MAX,
+            )?
+            .growth)
+        })
         .unwrap();
     filter.after_flush(batch.iter().map(|change| change.key), &DurableView::new(database).unwrap()).unwrap()
 }

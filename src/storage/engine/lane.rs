@@ -12,6 +12,26 @@ use crate::storage::{Range, Table};
 pub(super) const LANES: usize = FIRST_INNER + Table::Partitions as usize;
 const FIRST_INNER: usize = Table::Partitions as usize + 1;
 
+/// The way in which a flush stores a lane. It is part of the disk format.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LaneKind {
+    /// Always in the blocks of its table.
+    Small,
+    /// Also in runs.
+    Scattered,
+    /// Also in pieces.
+    Large,
+}
+
+pub(super) fn kind(lane: usize) -> LaneKind {
+    use Table::{Bodies, Chunks, Dots, GcCandidates, Log, Records, Versions};
+    match Table::ALL[lane % FIRST_INNER] {
+        Records | Dots | GcCandidates | Chunks | Versions | Log => LaneKind::Scattered,
+        Bodies => LaneKind::Large,
+        _ => LaneKind::Small,
+    }
+}
+
 /// The lane of a row.
 #[inline]
 pub(super) fn of_row(table: Table, key: &[u8]) -> usize {

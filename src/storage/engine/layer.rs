@@ -14,7 +14,7 @@ use arc_swap::ArcSwap;
 use hashbrown::DefaultHashBuilder;
 
 use super::hash_index::HashIndex;
-use super::lane::{self, LANES};
+use super::lane::{self, LANES, LaneKind};
 use super::sorted_changes::SortedChanges;
 use super::sorted_runs::SortedRuns;
 use crate::storage::prefetch::prefetch;
@@ -67,8 +67,7 @@ struct ChangePlace {
 }
 
 impl Layer {
-    /// Adds a turn, with one batch for each lane that it changed. Only one thread may add turns. A layer that is only flushed
-    /// may have one batch for each table instead.
+    /// Adds a turn, with one batch for each lane that it changed. Only one thread may add turns.
     pub fn add(&self, number: u64, batches: Vec<Batch>) {
         for changes in batches {
             let first = changes.at(0);
@@ -127,9 +126,12 @@ impl Layer {
         rows.filter_map(move |row| table.change_of(row, turn))
     }
 
-    /// The last change of each row of a table, in key order. The layer must receive no more turns.
-    pub fn last_changes(&self, table: Table) -> SortedChanges<'_> {
-        SortedChanges::new(self.batches(table).collect())
+    /// The last change of each row in some lanes of a table, in key order. The layer must receive no more turns.
+    pub fn last_changes(&self, table: Table, kind: LaneKind) -> SortedChanges<'_> {
+        let lanes = lane::of_table(table).filter(|lane| lane::kind(*lane) == kind);
+        SortedChanges::new(
+            lanes.flat_map(|lane| self.tables[lane].turns.iter().map(|(_, turn)| &turn.changes)).collect(),
+        )
     }
 
     /// The changes of a table: lane by lane, and in each lane turn by turn.

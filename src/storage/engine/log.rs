@@ -10,7 +10,7 @@
 //! A log that has lost its last records looks like a shorter one. redb therefore notes the last turn at an orderly stop. A file
 //! also never begins with zeros, and never gets shorter than it was at first.
 //!
-//! Each write ends at a page boundary, so that the operating system need not read old pages first. The log is
+//! The first write to a page fills it, so that the operating system need not read old pages first. The log is
 //! our own code, because it must overwrite its files in place, and the simulator must be able to fail each of
 //! its writes.
 //!
@@ -41,10 +41,6 @@ const INPUTS_PER_FILE: usize = 4;
 /// Number of growth steps that are reserved in addition. On a full disk, they have space for small turns, such as a restart or a
 /// membership change.
 const RESTART_STEPS: usize = 2;
-
-/// A file keeps its size until it is this many times larger than intended. The next burst of writes then need not
-/// allocate its space again.
-const SPARE_MAX: usize = 5;
 
 /// Access to one file of the log.
 pub type LogFile = Box<dyn StorageBackend>;
@@ -222,15 +218,9 @@ impl Log {
         self.end == 0
     }
 
-    /// The size of the records in the active file, in percent of its intended maximum. From 100 on, the caller should
-    /// switch files.
-    pub fn percent_full(&self) -> usize {
-        self.end * 100 / self.file_bytes_max
-    }
-
-    /// Raises the intended maximum size of a file by `bytes`, but not beyond `limit`.
-    pub fn enlarge(&mut self, bytes: usize, limit: usize) {
-        self.file_bytes_max = (self.file_bytes_max + bytes).min(limit);
+    /// The size of the records in the active file.
+    pub fn bytes(&self) -> usize {
+        self.end
     }
 
     /// Whether the active file has space for the open turn and the whole reserve.
@@ -280,10 +270,12 @@ impl Log {
             self.grow(end.next_multiple_of(growth_step(self.file_bytes_max)))?;
         }
         let file = &*self.files[self.active];
-        // Fill the last page. If it is not cached, the operating system would otherwise read it from the disk first.
+        // Fill a new page. If it is not cached, the operating system would otherwise read it from the disk first.
         // The tiny files of tests get smaller pages, so that they still contain remains of earlier records.
         let page = PAGE_BYTES.min(2 * growth_step(self.file_bytes_max));
-        record.resize(end.next_multiple_of(page).min(self.length) - self.end, 0);
+        if end > self.end.next_multiple_of(page) {
+            record.resize(end.next_multiple_of(page).min(self.length) - self.end, 0);
+        }
         file.write(self.end as u64, &record).map_err(broken)?;
         file.sync_data().map_err(broken)?;
         (self.end, self.open_turn_bytes) = (end, 0);
@@ -291,19 +283,13 @@ impl Log {
         Ok(())
     }
 
-    /// Continues at the start of the other file. redb must hold all turns of that file. `resize` gets the intended maximum
-    /// size of a file, and returns the next one.
+    /// Continues at the start of the other file. redb must hold all turns of that file.
     ///
     /// # Errors
     /// Fails if the disk is broken.
-    pub fn switch(&mut self, resize: impl FnOnce(usize) -> usize) -> Result<(), StorageError> {
+    pub fn switch(&mut self) -> Result<(), StorageError> {
         (self.active, self.end) = (1 - self.active, 0);
-        self.file_bytes_max = resize(self.file_bytes_max);
-        let file = &*self.files[self.active];
-        if length(file)? > self.file_bytes_max * SPARE_MAX {
-            file.set_len(self.file_bytes_max as u64).map_err(broken)?;
-        }
-        self.length = length(file)?;
+        self.length = length(&*self.files[self.active])?;
         Ok(())
     }
 

@@ -38,7 +38,7 @@ fn written(count: u8, switch_after: u8) -> [SharedFile; 2] {
     for number in 1..=count {
         log.append(&turn(number)).unwrap();
         if number == switch_after {
-            log.switch(|size| size).unwrap();
+            log.switch().unwrap();
         }
     }
     files
@@ -48,7 +48,7 @@ fn written(count: u8, switch_after: u8) -> [SharedFile; 2] {
 fn an_append_writes_up_to_the_end_of_a_page() {
     let files = created();
     let (mut log, _) = open(&files, 0).unwrap();
-    log.enlarge(1 << 20, usize::MAX);
+    log.file_bytes_max += 1 << 20;
     log.expect(PAGE_BYTES);
     log.reserve(u64::MAX).unwrap();
     files[0].write(0, &[9; 2 * PAGE_BYTES]).unwrap();
@@ -58,24 +58,6 @@ fn an_append_writes_up_to_the_end_of_a_page() {
     assert_eq!(read(&files[0], PAGE_BYTES - 1, 2).unwrap(), [0, 9]);
     assert_eq!(log.end, 4 * SECTOR_BYTES, "the next record overwrites the padding");
     assert_eq!(open(&files, 0).unwrap().0.last_turn(), 2);
-}
-
-#[test]
-fn a_file_shrinks_once_it_is_much_larger_than_intended() {
-    let files = created();
-    let (mut log, _) = open(&files, 0).unwrap();
-    for number in 1..=21 {
-        log.append(&turn(number)).unwrap();
-    }
-    let grown = files[0].len();
-    assert!(grown > (SPARE_MAX * FILE_BYTES_MAX) as u64);
-
-    log.switch(|size| size).unwrap();
-    assert_eq!(files[0].len(), grown, "its turns are still needed");
-    log.append(&turn(22)).unwrap();
-    log.switch(|size| size).unwrap();
-
-    assert_eq!(files[0].len(), FILE_BYTES_MAX as u64);
 }
 
 fn damage(file: &SharedFile, at: u64) {

@@ -17,6 +17,7 @@ use super::errors::{broken, caught, incomplete, name_it};
 use super::format1_tables::Format1Tables;
 use super::held_writes::HeldWrites;
 use super::log::Log;
+use super::memory_shares::MemoryShares;
 use super::place::Place;
 use super::snapshot::DurableState;
 use super::thin_file::{is_thin, later_layout};
@@ -42,8 +43,15 @@ impl Engine {
     /// is not a valid store, [`StorageError::Format`] if this release cannot use its format, and [`StorageError::Disk`] if
     /// the system refuses access.
     pub fn open(data_dir: &Path) -> Result<Engine, StorageError> {
-        let directory = Directory::lock(data_dir)?;
-        let mut engine = Engine::open_in(&directory)?;
+        Engine::open_within(data_dir, MemoryShares::DEFAULT.0)
+    }
+
+    /// Like [`Engine::open`], for a node with this many bytes of memory.
+    pub(crate) fn open_within(data_dir: &Path, memory: usize) -> Result<Engine, StorageError> {
+        let (directory, memory) = (Directory::lock(data_dir)?, MemoryShares(memory));
+        let mut engine =
+            open_or_create(&directory, memory).map_err(|error| name_it(&directory.name(), error))?;
+        engine.write_ahead.iter_mut().for_each(|log| log.set_layer_bytes(memory.layer()));
         engine.set_place(directory);
         Ok(engine)
     }
@@ -65,7 +73,7 @@ impl Engine {
     /// # Errors
     /// Returns the same errors as [`Engine::open`].
     pub fn open_in(place: &impl Place) -> Result<Engine, StorageError> {
-        open_or_create(place).map_err(|error| name_it(&place.name(), error))
+        open_or_create(place, MemoryShares::DEFAULT).map_err(|error| name_it(&place.name(), error))
     }
 
     /// Opens the store in `backend`, or creates one if `backend` is empty. The store has no write-ahead log.
@@ -73,7 +81,7 @@ impl Engine {
     /// # Errors
     /// Returns the same errors as [`Engine::open`].
     pub fn open_with(backend: impl StorageBackend) -> Result<Engine, StorageError> {
-        OpenDatabase::open_plain(backend)
+        OpenDatabase::open_plain(backend, MemoryShares::DEFAULT)
             .and_then(|database| engine_of(database, None))
             .map_err(|error| name_it("the store", error))
     }
@@ -104,7 +112,7 @@ impl Engine {
             if !place.holds_store().map_err(broken)? || !is_plain(place)? {
                 return Ok(None);
             }
-            convert(open_held(place)?.0, place, Some(policies), &mut report)
+            convert(open_held(place, MemoryShares::DEFAULT)?.0, place, Some(policies), &mut report)
         };
         attempt().map_err(|error| name_it(&place.name(), error))
     }
@@ -143,15 +151,15 @@ impl Engine {
     }
 }
 
-fn open_or_create(place: &impl Place) -> Result<Engine, StorageError> {
+fn open_or_create(place: &impl Place, memory: MemoryShares) -> Result<Engine, StorageError> {
     if !place.holds_store().map_err(broken)? {
         check_vacant(place)?;
         create(place, |_| Ok::<_, StorageError>(()))?;
     }
-    let (mut database, mut held) = open_held(place)?;
+    let (mut database, mut held) = open_held(place, memory)?;
     if caught(|| Format1Tables::of(&database))?.is_some() {
         convert(database, place, None, &mut |_| {})?;
-        (database, held) = open_held(place)?;
+        (database, held) = open_held(place, memory)?;
     }
     let mut engine = engine_of(database, Some(held))?;
     // A later release may have other files than these logs.
@@ -211,7 +219,7 @@ fn restore(
             return backup::restore(source, new);
         }
         // A record refers to rows that come later in the backup.
-        let mut old = engine_of(OpenDatabase::open(directory.scratch()?)?, None)?;
+        let mut old = engine_of(OpenDatabase::open(directory.scratch()?, MemoryShares::DEFAULT)?, None)?;
         let size = backup::copy_rows(source, &mut old)?.size;
         format1::convert(&old, new, policies, report)?;
         Ok(size)
@@ -224,7 +232,12 @@ fn create<T, E: From<StorageError>>(
     place: &impl Place,
     fill: impl FnOnce(&mut Engine) -> Result<T, E>,
 ) -> Result<T, E> {
-    let write = || fill(&mut engine_of(OpenDatabase::open(place.begin().map_err(broken)?)?, None)?);
+    let write = || {
+        fill(&mut engine_of(
+            OpenDatabase::open(place.begin().map_err(broken)?, MemoryShares::DEFAULT)?,
+            None,
+        )?)
+    };
     let result = write().inspect_err(|_| place.abandon())?;
     place.finish().map_err(broken)?;
     Ok(result)
@@ -236,7 +249,10 @@ pub(super) fn is_plain(place: &impl Place) -> Result<bool, StorageError> {
 }
 
 /// Opens the existing store at `place`, and holds back all changes of its file.
-pub(super) fn open_held(place: &impl Place) -> Result<(OpenDatabase, HeldWrites), StorageError> {
+pub(super) fn open_held(
+    place: &impl Place,
+    memory: MemoryShares,
+) -> Result<(OpenDatabase, HeldWrites), StorageError> {
     let file = HeldWrites::new(place.file().map_err(broken)?);
     if file.len().map_err(broken)? == 0 {
         return Err(StorageError::Damaged("the file is empty".into()));
@@ -244,7 +260,7 @@ pub(super) fn open_held(place: &impl Place) -> Result<(OpenDatabase, HeldWrites)
     if let Some(layout) = later_layout(&file).map_err(broken)? {
         return Err(format::too_new(&format!("the file has the layout {layout} of a later format")));
     }
-    Ok((OpenDatabase::open(file.clone())?, file))
+    Ok((OpenDatabase::open(file.clone(), memory)?, file))
 }
 
 /// Replaces the file of `database` at `place` by a converted one, if it has format 1.

@@ -85,7 +85,7 @@ fn a_store_of_format_1_is_converted_also_after_the_next_release_has_refused_it()
     let (intact, refused) = (golden_folder("format-1/alone"), golden_folder("format-1/alone"));
     // Release d5583f5 takes this step before it finds that tables are missing.
     let directory = Directory::lock(refused.path()).unwrap();
-    OpenDatabase::open(directory.file().unwrap()).unwrap().upgrade().unwrap();
+    OpenDatabase::open(directory.file().unwrap(), MemoryShares::DEFAULT).unwrap().upgrade().unwrap();
     drop(directory);
 
     assert!(converted_rows(refused.path()) == converted_rows(intact.path()));

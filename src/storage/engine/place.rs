@@ -2,8 +2,7 @@
 
 use redb::StorageBackend;
 
-/// Intended maximum size of each of the two files of the write-ahead log. The last turn may exceed it. Under heavy
-/// load, the files may grow to eight times this size.
+/// The size of a file of the write-ahead log from which its reserve and the steps of background work follow.
 const LOG_FILE_BYTES_MAX: usize = 16 << 20;
 
 /// The location of a store's files.

@@ -13,9 +13,9 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::storage::{StorageError, Table};
 
-const SHARDS: usize = 256;
+const SHARDS_MAX: usize = 256;
 const SHARD_SLOTS: usize = 512;
-/// Maximum size of the keys and values in one shard. All shards together hold 32 MiB.
+/// Maximum size of the keys and values in one shard.
 const SHARD_BYTES_MAX: usize = 128 << 10;
 /// A row counts with at least this size, so that a quarter of the slots stays free.
 const ROW_BYTES_MIN: usize = SHARD_BYTES_MAX / (SHARD_SLOTS * 3 / 4);
@@ -45,13 +45,12 @@ struct CachedRow {
     bytes: Box<[u8]>,
 }
 
-impl Default for RowCache {
-    fn default() -> RowCache {
-        RowCache { shards: (0..SHARDS).map(|_| ArcSwapOption::empty()).collect() }
-    }
-}
-
 impl RowCache {
+    pub fn new(bytes_max: usize) -> RowCache {
+        let shards = 1 << (bytes_max / SHARD_BYTES_MAX).clamp(1, SHARDS_MAX).ilog2();
+        RowCache { shards: (0..shards).map(|_| ArcSwapOption::empty()).collect() }
+    }
+
     /// The value of a row. Calls `read` and keeps its result if the row is not in the cache.
     pub fn get_or_read(
         &self,
@@ -60,7 +59,7 @@ impl RowCache {
         read: impl FnOnce() -> Result<Option<Vec<u8>>, StorageError>,
     ) -> Result<Option<Vec<u8>>, StorageError> {
         let hash = xxh3_64_with_seed(key, table as u64) as u32;
-        let place = &self.shards[hash as usize % SHARDS];
+        let place = &self.shards[hash as usize & (self.shards.len() - 1)];
         let shard = place.load();
         if let Some(row) = shard.as_ref().and_then(|shard| shard.find(hash, table, key)) {
             return Ok(row.exists.then(|| row.bytes[key.len()..].to_vec()));
@@ -101,7 +100,7 @@ impl CacheShard {
     }
 
     fn probe(&self, hash: u32) -> impl Iterator<Item = &OnceLock<CachedRow>> {
-        (0..SHARD_SLOTS).map(move |step| &self.slots[(hash as usize / SHARDS + step) % SHARD_SLOTS])
+        (0..SHARD_SLOTS).map(move |step| &self.slots[(hash as usize / SHARDS_MAX + step) % SHARD_SLOTS])
     }
 }
 

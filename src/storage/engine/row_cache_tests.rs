@@ -6,7 +6,7 @@ fn get(cache: &RowCache, table: Table, key: &[u8], stored: Option<&[u8]>) -> Opt
 
 #[test]
 fn values_and_absent_rows_are_read_once() {
-    let cache = RowCache::default();
+    let cache = RowCache::new(32 << 20);
     for (table, value) in [(Table::Records, Some(&b"v"[..])), (Table::Meta, Some(b"")), (Table::Log, None)] {
         assert_eq!(get(&cache, table, b"k", value).as_deref(), value);
         assert_eq!(get(&cache, table, b"k", Some(b"read again")).as_deref(), value);
@@ -15,7 +15,7 @@ fn values_and_absent_rows_are_read_once() {
 
 #[test]
 fn a_full_cache_takes_new_rows_and_does_not_grow() {
-    let cache = RowCache::default();
+    let cache = RowCache::new(32 << 20);
     for (rows, value) in [(0..200_000_u32, &[7][..]), (200_000..220_000, &[7; 4000])] {
         for key in rows.map(u32::to_be_bytes) {
             get(&cache, Table::Records, &key, Some(value));

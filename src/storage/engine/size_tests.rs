@@ -158,7 +158,7 @@ fn row_of(bytes: usize) -> Batch {
 }
 
 #[test]
-fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
+fn steady_writes_are_flushed_by_size_and_not_by_age() {
     let (mut engine, millis) =
         (Engine::open_in(&SharedDisk::default()).unwrap(), Arc::new(AtomicU64::new(0)));
     let clock = Arc::clone(&millis);
@@ -176,7 +176,7 @@ fn layers_grow_up_to_a_limit_while_writes_come_fast_and_shrink_afterwards() {
         flushed.pop().unwrap() - flushed.pop().unwrap()
     };
 
-    assert_eq!([500, 1, 500, 60, 150].map(&mut turns_per_flush), [8, 32, 8, 32, 8]);
+    assert_eq!([1, 500, 20_000].map(&mut turns_per_flush), [8, 8, 8]);
 }
 
 #[test]

@@ -8,11 +8,16 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
 
-use super::database::{DurableView, OpenDatabase};
+use super::database::OpenDatabase;
 use super::key_filter::KeyFilter;
 use super::lane;
 use super::layer::{Layer, Rows, overlay};
+use super::layer_writer::{LayerWriter, RowLayout};
+use super::merge::RunMerge;
 use super::row_cache::RowCache;
+use super::view::DurableView;
+use crate::model::ClusterLevel;
+use crate::storage::format;
 use crate::storage::memory::is_empty;
 use crate::storage::prefetch::prefetch_all;
 use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
@@ -51,7 +56,7 @@ impl Contents {
             layers: Vec::new(),
             flushed: None,
             filter: KeyFilter::default(),
-            cache: Arc::default(),
+            cache: Arc::new(RowCache::new(database.memory.rows())),
             database: database.clone(),
         })
     }
@@ -75,6 +80,20 @@ impl DurableState {
     /// The database that holds the rows at present.
     pub fn database(&self) -> Arc<OpenDatabase> {
         self.contents.load().database.clone()
+    }
+
+    /// The last committed state of redb.
+    pub fn view(&self) -> Arc<DurableView> {
+        self.contents.load().durable.clone()
+    }
+
+    /// This layout, unless an earlier release must still be able to read the store.
+    pub fn allowed(&self, wanted: RowLayout) -> Result<RowLayout, StorageError> {
+        match format::of(&Snapshot::new(self)) {
+            Ok(format) if format.level() >= ClusterLevel::SIXTH => Ok(wanted),
+            Ok(_) | Err(StorageError::Format(_)) => Ok(RowLayout::Blocks),
+            Err(error) => Err(error),
+        }
     }
 
     /// Continues with another database that has the same rows. The old one is closed after its last snapshot. No flush may
@@ -123,9 +142,15 @@ impl DurableState {
     ///
     /// A transaction replaces pages, and the next ones reuse them. Several small transactions therefore need less space than a large
     /// one. Until the last of them, the layer still overrides what redb holds, also after a crash.
-    pub fn flush(&self, last_turn: u64, budget: impl Fn() -> usize) -> Result<bool, StorageError> {
+    pub fn flush(
+        &self,
+        last_turn: u64,
+        layout: RowLayout,
+        budget: impl Fn() -> usize,
+    ) -> Result<bool, StorageError> {
         let (layers, database) = (self.contents.load().layers.clone(), self.database());
-        let is_complete = database.file().defer_during(|| self.write(&layers[0], budget, Some(last_turn)))?;
+        let is_complete =
+            database.file().defer_during(|| self.write(&layers[0], layout, budget, Some(last_turn)))?;
         if is_complete {
             self.percent_flushed.store(100, Ordering::Relaxed);
             let committed = Contents::committed(&database)?;
@@ -146,6 +171,27 @@ impl DurableState {
         Ok(is_complete)
     }
 
+    /// Merges runs until about `bytes` are written, in transactions like those of a flush.
+    pub fn merge(
+        &self,
+        mut bytes: usize,
+        is_tight: bool,
+        budget: impl Fn() -> usize,
+    ) -> Result<(), StorageError> {
+        let database = self.database();
+        database.file().defer_during(|| {
+            while let Some(merge) = RunMerge::next(&self.view(), is_tight)?.filter(|_| bytes > 0)
+                && let bytes_max @ 1.. = budget()
+            {
+                merge.step(&database, &self.view(), bytes_max)?;
+                bytes = bytes.saturating_sub(bytes_max);
+                let durable = Arc::new(DurableView::new(&database)?);
+                self.contents.store(Arc::new(Contents { durable, ..self.contents() }));
+            }
+            Ok(())
+        })
+    }
+
     /// The progress of the running flush.
     pub fn percent_flushed(&self) -> usize {
         self.percent_flushed.load(Ordering::Relaxed)
@@ -156,7 +202,7 @@ impl DurableState {
     pub fn commit(&self, changes: Vec<Batch>, flushed: Option<u64>) -> Result<(), StorageError> {
         let layer = Layer::default();
         layer.add(0, changes);
-        self.write(&layer, || usize::MAX, flushed)?;
+        self.write(&layer, RowLayout::Compact, || usize::MAX, flushed)?;
         self.contents.store(Arc::new(Contents::committed(&self.database())?));
         Ok(())
     }
@@ -164,21 +210,17 @@ impl DurableState {
     fn write(
         &self,
         layer: &Layer,
+        layout: RowLayout,
         budget: impl Fn() -> usize,
         flushed: Option<u64>,
     ) -> Result<bool, StorageError> {
-        let mut changes = Table::ALL.into_iter().map(|table| layer.last_changes(table)).peekable();
-        let sizes =
-            Table::ALL.map(|table| layer.batches(table).map(|batch| f64::from(batch.end())).sum::<f64>());
+        let mut writer = LayerWriter::new(layer, &self.view(), self.allowed(layout)?)?;
         let database = self.database();
         while let bytes_max @ 1.. = budget() {
-            if database.commit(&mut changes, bytes_max, flushed)? {
+            if writer.commit(&database, bytes_max, flushed)? {
                 return Ok(true);
             }
-            let table = sizes.len() - changes.len();
-            let part = changes.peek().map_or(0.0, |changes| changes.share_taken() * sizes[table]);
-            let share = (sizes[..table].iter().sum::<f64>() + part) / sizes.iter().sum::<f64>();
-            self.percent_flushed.store((share * 100.0) as usize, Ordering::Relaxed);
+            self.percent_flushed.store(writer.percent_written(), Ordering::Relaxed);
             // The view before keeps the replaced pages in use.
             let durable = Arc::new(DurableView::new(&database)?);
             self.contents.store(Arc::new(Contents { durable, flushed: None, ..self.contents() }));

@@ -47,9 +47,14 @@ impl<'a> SortedChanges<'a> {
         self.entries[self.taken..].iter().map(|entry| entry.change(&self.batches))
     }
 
-    /// The share of the changes that are taken, from 0 to 1.
-    pub fn share_taken(&self) -> f64 {
-        self.taken as f64 / self.entries.len().max(1) as f64
+    /// The number of changes that are not taken yet.
+    pub fn count(&self) -> usize {
+        self.entries.len() - self.taken
+    }
+
+    /// The change that was taken last.
+    pub fn last_taken(&self) -> Option<RowChange<'a>> {
+        self.entries[..self.taken].last().map(|entry| entry.change(&self.batches))
     }
 
     /// The next change, without taking it.

@@ -1,14 +1,11 @@
 //! Persists turns in the log and flushes them to redb in the background.
 //!
-//! A layer is complete when its log file is full or its first turn is 30 s old. A flush writes it in key
+//! A layer is complete when its log file is full or no turn has come for 30 s. A flush writes it in key
 //! order. It uses several small transactions, because each keeps the pages that it replaces until it ends.
 //! The layer overrides redb until the last of them, also after a crash.
 //!
-//! A flush of more turns writes fewer pages for each. So a log file grows from 16 to 64 MiB while writes
-//! exceed 16 MiB/s, or if it fills before the last flush has ended. If it fills faster than the flush
-//! proceeds, turns pause for up to 18 ms and take fewer requests. A turn waits for the flush only if the file
-//! has twice its intended size. Under moderate load afterwards, a file keeps up to 80 MiB. After a minute
-//! with few writes, it shrinks to less than 5 MiB.
+//! If a log file fills faster than the flush proceeds, turns pause for up to 18 ms and take fewer requests. A turn waits for the flush
+//! only if the file has twice its intended size. After a minute without writes, it shrinks to less than 5 MiB.
 //!
 //! The log grows while a turn is built, and keeps a reserve of 4.5 MiB behind it. The node checks the reserve
 //! before each input. If the log cannot grow, the node refuses the remaining writes of the turn, and the
@@ -17,15 +14,17 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
+use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::Duration;
 
 use super::compaction::{Compactor, OwnedPlace};
-use super::errors::caught;
+use super::flush::{FREE_BYTES_MIN, Flush, FlushEnd, FlushResult, FreeSpace};
+use super::lane::{self, LaneKind};
 use super::log::{Log, LogFile};
+use super::merge::RunMerge;
+use super::room::RoomGauge;
 use super::snapshot::DurableState;
-use super::write_rate::WriteRate;
-use crate::storage::{Batch, StorageError};
+use crate::storage::{Batch, DiskRoom, StorageError};
 
 /// Maximum pause after a turn while a flush is late.
 const PAUSE_MAX: Duration = Duration::from_millis(18);
@@ -37,27 +36,23 @@ const PAUSE_RAMP_PERCENT: usize = 25;
 /// maximum size.
 const LATE_START_PERCENT: usize = 50;
 
-/// Under heavy load, the files of the log grow up to this many times their intended size. A flush of more turns writes
-/// fewer pages for each of them.
-const GROWTH_MAX: usize = 4;
-
 /// One transaction of a flush writes the intended size of a log file, divided by this number. A sync of the log may
 /// have to wait until the disk has written one transaction.
 const TRANSACTIONS_PER_FILE: usize = 8;
 
-/// A layer is flushed at this age, even if its log file is not full.
+/// A layer is flushed this long after its last turn, or after it has removed a large value, even if its log file is not full.
 pub const LAYER_AGE_MAX: Duration = Duration::from_secs(30);
+
+/// Any layer is flushed this long after its first turn, so that deletes free their space.
+const LAYER_LIFE_MAX: Duration = Duration::from_secs(600);
+/// The same time on a disk that is short of room.
+const SHORT_LIFE_MAX: Duration = Duration::from_secs(1);
+/// The room is measured again after this many bytes, and after this time.
+const UNMEASURED_BYTES_MAX: usize = 256 << 10;
+const MEASURE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// If such a layer has filled less than this percentage of its file, both log files shrink to their first size.
 const QUIET_PERCENT: usize = 5;
-
-/// Flushes stop, and the log stops growing, if the disk has less free space. After a write that fails, redb would serve no more reads.
-const FREE_BYTES_MIN: u64 = 4 << 20;
-/// One transaction writes at most the remaining free space, divided by this number. redb changes further pages for it.
-const FREE_SPACE_SHARE: u64 = 8;
-
-/// Returns the number of free bytes on the disk.
-pub type FreeSpace = Arc<dyn Fn() -> u64 + Send + Sync>;
 
 /// Returns a monotonic time.
 pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
@@ -77,58 +72,6 @@ pub type TurnTimesObserver = Box<dyn FnMut(TurnTimes) + Send>;
 /// Runs flushes, for example on a thread. A flush that is dropped counts as failed.
 pub type FlushRunner = Box<dyn FnMut(Flush) + Send>;
 
-/// Writes the oldest layer to redb, and runs a step of a compaction.
-pub struct Flush {
-    store: Arc<DurableState>,
-    /// The last turn of the layer. `None` if there is only the step.
-    last_turn: Option<u64>,
-    bytes_max: usize,
-    free_space: FreeSpace,
-    compactor: Option<Box<Compactor>>,
-    done: Sender<FlushResult>,
-}
-
-type FlushResult = Result<FlushEnd, StorageError>;
-
-enum FlushEnd {
-    /// The flush returns the compactor that it had.
-    Complete(Option<Box<Compactor>>),
-    /// The flush has to run again once the disk has space.
-    Stopped(Box<Flush>),
-}
-
-impl Flush {
-    /// Writes the layer. The engine learns the result with its next turn.
-    pub fn run(mut self) {
-        let done = self.done.clone();
-        let result = caught(|| self.write());
-        // Drop the store before the result is sent, because the engine may wait for the result to close the store.
-        let result = result.map(move |is_complete| match is_complete {
-            true => FlushEnd::Complete(self.compactor.take()),
-            false => FlushEnd::Stopped(Box::new(self)),
-        });
-        let _ = done.send(result);
-    }
-
-    /// Returns `false` if it stopped for lack of space.
-    fn write(&mut self) -> Result<bool, StorageError> {
-        let budget = || {
-            let share = (self.free_space)().saturating_sub(FREE_BYTES_MIN) / FREE_SPACE_SHARE;
-            share.min(self.bytes_max as u64) as usize
-        };
-        let layer = self.last_turn.map(|_| self.store.oldest_layer());
-        let is_complete = self.last_turn.map_or(Ok(true), |turn| self.store.flush(turn, budget))?;
-        match &mut self.compactor {
-            Some(compactor) if is_complete => {
-                compactor.step(&self.store, layer.as_deref(), &*self.free_space)?
-            }
-            Some(compactor) => compactor.give_up(),
-            None => {}
-        }
-        Ok(is_complete)
-    }
-}
-
 /// The log of an open store, and the flush that empties it.
 pub struct WriteAhead {
     log: Log,
@@ -139,21 +82,28 @@ pub struct WriteAhead {
     runner: Option<FlushRunner>,
     /// `None` while a flush has it, and if the store is never compacted.
     compactor: Option<Box<Compactor>>,
-    /// Intended maximum size of a log file while no flush is late.
+    /// The size from which the reserve and the transactions follow.
     file_bytes_max: usize,
-    /// Whether the active file became full before the last flush had ended.
-    is_late: bool,
+    /// The intended size of a log file.
+    layer_bytes: usize,
+    /// The size of the layer that is being flushed.
+    frozen_bytes: usize,
+    /// Whether a merge may be due.
+    may_merge: bool,
+    gauge: RoomGauge,
+    /// The time and the size of the log at the last measurement. `None` if no room is kept.
+    measured: Option<(Duration, usize)>,
     free_space: FreeSpace,
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
     /// If set, the disk counts as full until it has this many free bytes.
     awaited_free_bytes: Option<u64>,
     clock: Option<FlushClock>,
-    /// A full log file grows while writes would fill one of the usual size within a second.
-    rate: WriteRate,
     observer: Option<TurnTimesObserver>,
-    /// The time from which the age of the active layer counts. `None` until its first turn.
-    layer_began: Option<Duration>,
+    /// The time from which the age of the active layer counts, and that of its last turn.
+    layer_times: Option<(Duration, Duration)>,
+    /// Whether the active layer removes a large value.
+    frees_space: bool,
     /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
     is_quiet: bool,
 }
@@ -204,14 +154,18 @@ impl WriteAhead {
             runner: None,
             compactor: None,
             file_bytes_max,
-            is_late: false,
+            layer_bytes: file_bytes_max,
+            frozen_bytes: 0,
+            may_merge: false,
+            gauge: RoomGauge::AMPLE,
+            measured: None,
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
             awaited_free_bytes: None,
             clock: None,
-            rate: WriteRate::new(file_bytes_max),
             observer: None,
-            layer_began: None,
+            layer_times: None,
+            frees_space: false,
             is_quiet: false,
         };
         let mut layers = vec![Arc::new(replayed.active)];
@@ -248,13 +202,57 @@ impl WriteAhead {
         self.compactor = Some(Box::new(Compactor::new(place, self.file_bytes_max, store)));
     }
 
-    /// Runs the next step of a compaction, unless a flush runs or is due.
-    pub fn continue_compaction(&mut self, store: &Arc<DurableState>) {
-        let has_work = self.compactor.as_deref().is_some_and(Compactor::has_work);
-        if has_work && self.flushing.is_none() && self.log.percent_full() < 100 {
+    /// Runs the next step of a compaction or a merge, unless a flush runs or is due.
+    pub fn continue_compaction(&mut self, store: &Arc<DurableState>) -> Result<(), StorageError> {
+        if self.flushing.is_some() || self.percent_full() >= 100 {
+            return Ok(());
+        }
+        let has_merge =
+            std::mem::take(&mut self.may_merge) && RunMerge::next(&store.view(), self.is_tight())?.is_some();
+        if has_merge || self.compactor.as_deref().is_some_and(Compactor::has_work) {
             self.prepare_flush(store, None);
             self.start_flush();
         }
+        Ok(())
+    }
+
+    pub fn set_layer_bytes(&mut self, bytes: usize) {
+        self.layer_bytes = bytes;
+    }
+
+    /// Begins to keep the room for deletes.
+    pub fn keep_room(&mut self) {
+        self.measured = Some((Duration::ZERO, usize::MAX));
+    }
+
+    pub fn room(&self) -> DiskRoom {
+        self.gauge.room
+    }
+
+    fn is_tight(&self) -> bool {
+        self.gauge.room > DiskRoom::Ample
+    }
+
+    /// Measures the room if that is due. The open turn has `bytes`.
+    fn measure(
+        &mut self,
+        store: &DurableState,
+        now: Option<Duration>,
+        bytes: usize,
+    ) -> Result<(), StorageError> {
+        let Some((at, before)) = self.measured else { return Ok(()) };
+        let (now, logged) = (now.unwrap_or(at), self.frozen_bytes + self.log.bytes() + bytes);
+        if now >= at + MEASURE_INTERVAL || logged.abs_diff(before) >= UNMEASURED_BYTES_MAX {
+            self.measured = Some((now, logged));
+            self.gauge.measure(store, (self.free_space)(), logged as u64)?;
+            self.may_merge |= self.is_tight();
+        }
+        Ok(())
+    }
+
+    /// The size of the active log file in percent of its intended size.
+    fn percent_full(&self) -> usize {
+        self.log.bytes() * 100 / self.layer_bytes.min(self.gauge.log_bytes_max)
     }
 
     /// Lets the disk count as full until it has this many free bytes.
@@ -290,35 +288,39 @@ impl WriteAhead {
         self.clock.as_mut().filter(|_| self.observer.is_some()).map_or(Duration::ZERO, |clock| clock())
     }
 
-    /// Flushes the active layer if it has reached [`LAYER_AGE_MAX`]. Call it after each turn, also after those without changes.
+    /// Flushes the active layer if it is old. Call it after each turn, also after those without changes.
     /// No turn may be open, because its space is reserved in the active file.
     ///
     /// # Errors
     /// Fails if the log or an earlier flush fails.
-    pub fn flush_if_old(&mut self, store: &Arc<DurableState>) -> Result<(), StorageError> {
+    pub fn flush_if_old(&mut self, store: &Arc<DurableState>, has_written: bool) -> Result<(), StorageError> {
         self.poll_flush()?;
+        let Some(now) = self.clock.as_mut().map(|clock| clock()) else { return Ok(()) };
+        self.measure(store, Some(now), 0)?;
         if self.is_quiet && self.log.is_empty() || !self.has_space() {
             return Ok(());
         }
-        if self.layer_age().is_none_or(|age| age < LAYER_AGE_MAX) {
+        let (began, last) = self.layer_times.get_or_insert((now, now));
+        let life = match self.gauge.room {
+            DiskRoom::Short | DiskRoom::Scarce => SHORT_LIFE_MAX,
+            _ if self.frees_space => LAYER_AGE_MAX,
+            _ => LAYER_LIFE_MAX,
+        };
+        let is_old = now >= (*began + life).min(*last + LAYER_AGE_MAX);
+        *last = if has_written { now } else { *last };
+        if !is_old {
             return Ok(());
         }
         if self.flushing.is_none() {
-            let is_quiet = self.log.percent_full() < QUIET_PERCENT;
+            let is_quiet = self.percent_full() < QUIET_PERCENT;
             if is_quiet {
                 self.log.shrink_inactive(self.file_bytes_max)?;
             }
-            self.begin_layer(store, |_, least| least)?;
+            self.begin_layer(store)?;
             self.is_quiet = is_quiet;
         }
         self.start_flush();
         Ok(())
-    }
-
-    /// The age of the active layer, if there is a clock.
-    fn layer_age(&mut self) -> Option<Duration> {
-        let now = self.clock.as_mut()?();
-        Some(now.saturating_sub(*self.layer_began.get_or_insert(now)))
     }
 
     /// Makes a turn durable and shows it to readers. Returns the time that the caller should wait, so that a late
@@ -332,9 +334,10 @@ impl WriteAhead {
         let began = self.observed_time();
         self.log.append(&turn)?;
         let append = self.observed_time() - began;
-        if let Some(clock) = &mut self.clock {
-            self.rate.add(clock(), turn.iter().map(|batch| batch.as_bytes().len()).sum());
-        }
+        let is_large =
+            |batch: &&Batch| lane::kind(lane::of_row(batch.at(0).table, batch.at(0).key)) == LaneKind::Large;
+        self.frees_space |=
+            turn.iter().filter(is_large).flat_map(Batch::iter).any(|change| change.value.is_none());
         store.add_turn(self.log.last_turn(), turn);
 
         let began = self.observed_time();
@@ -348,15 +351,11 @@ impl WriteAhead {
 
     /// Flushes the active layer if its log file is full. Returns the pause that a late flush needs.
     fn flush_if_full(&mut self, store: &Arc<DurableState>) -> Result<Duration, StorageError> {
-        if self.log.percent_full() >= 100 && self.rate.is_fast() {
-            self.log.enlarge(self.file_bytes_max / 4, self.file_bytes_max * GROWTH_MAX);
-        }
-        let percent = self.log.percent_full();
+        let percent = self.percent_full();
         if percent >= LATE_START_PERCENT {
             self.start_flush();
         }
         if self.flushing.is_some() && percent < 200 {
-            self.is_late |= percent >= 100;
             return Ok(pause(percent, store.percent_flushed()));
         }
         if percent < 100 {
@@ -366,30 +365,20 @@ impl WriteAhead {
         if self.lacks_space {
             return Ok(Duration::ZERO);
         }
-        let is_late = self.is_late;
-        let is_busy = self.rate.is_fast();
-        self.begin_layer(store, |now, least| match is_late {
-            true => (now * 2).min(least * GROWTH_MAX),
-            false if is_busy => now,
-            false => (now / 2).max(least),
-        })?;
+        self.begin_layer(store)?;
         if self.runner.is_some() {
             self.start_flush();
         }
         Ok(Duration::ZERO)
     }
 
-    /// Continues with a new layer and the other log file. No flush may run. `resize` gets the present and the smallest
-    /// intended size of a file, and returns the next one.
-    fn begin_layer(
-        &mut self,
-        store: &Arc<DurableState>,
-        resize: impl FnOnce(usize, usize) -> usize,
-    ) -> Result<(), StorageError> {
+    /// Continues with a new layer and the other log file. No flush may run.
+    fn begin_layer(&mut self, store: &Arc<DurableState>) -> Result<(), StorageError> {
         store.freeze();
         self.prepare_flush(store, Some(self.log.last_turn()));
-        (self.is_late, self.is_quiet, self.layer_began) = (false, false, None);
-        self.log.switch(|now| resize(now, self.file_bytes_max))
+        (self.frees_space, self.is_quiet, self.layer_times) = (false, false, None);
+        self.frozen_bytes = self.log.bytes();
+        self.log.switch()
     }
 
     /// Whether a flush lacks space, or the log is full and its flush has not started.
@@ -398,7 +387,7 @@ impl WriteAhead {
     /// for the flush. In that case, only [`WriteAhead::regain_space`] starts the flush, so that the node can open and
     /// serve reads.
     fn is_blocked(&self) -> bool {
-        self.lacks_space || self.waiting.is_some() && self.log.percent_full() >= 100
+        self.lacks_space || self.waiting.is_some() && self.percent_full() >= 100
     }
 
     /// Whether the disk has space for ordinary turns.
@@ -411,7 +400,8 @@ impl WriteAhead {
     ///
     /// # Errors
     /// Fails if the log is broken.
-    pub fn reserve(&mut self, bytes: usize) -> Result<(), StorageError> {
+    pub fn reserve(&mut self, store: &DurableState, bytes: usize) -> Result<(), StorageError> {
+        self.measure(store, None, bytes)?;
         let had_space = self.log.has_space();
         self.log.expect(bytes);
         if had_space && !self.log.has_space() { self.grow_log() } else { Ok(()) }
@@ -451,6 +441,8 @@ impl WriteAhead {
             store: store.clone(),
             last_turn,
             bytes_max,
+            merge_bytes: if last_turn.is_some() { self.log.bytes() } else { self.layer_bytes / 4 },
+            is_tight: self.is_tight(),
             free_space: self.free_space.clone(),
             compactor: None,
             done,
@@ -492,7 +484,12 @@ impl WriteAhead {
             }
             FlushEnd::Complete(compactor) => self.compactor = compactor.or(self.compactor.take()),
         }
-        if self.is_quiet { self.log.shrink_inactive(self.file_bytes_max) } else { Ok(()) }
+        (self.frozen_bytes, self.may_merge) = (0, true);
+        if self.is_quiet || self.gauge.log_bytes_max < self.layer_bytes {
+            self.log.shrink_inactive(self.file_bytes_max)
+        } else {
+            Ok(())
+        }
     }
 }
 

@@ -40,6 +40,8 @@ pub struct ChangeLog {
     /// Random ids of process starts, oldest first, each with the end of the log at that time.
     boots: Vec<(u64, u64)>,
     recent: RecentPlaces,
+    /// Whether the format lets the large values of new versions lie apart from their records.
+    pub(crate) keeps_values_apart: bool,
 }
 
 impl ChangeLog {

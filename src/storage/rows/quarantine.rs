@@ -19,9 +19,13 @@ pub fn put_in_quarantine(
     log: &mut ChangeLog,
     batch: &mut Batch,
     key: &Key,
-    record: Vec<u8>,
+    mut record: Vec<u8>,
     dots: &[Dot],
 ) -> Result<Vec<Dot>, StorageError> {
+    if let Some(value) = store.get(Table::Bodies, &apart::place(key))? {
+        let length = count(record.len());
+        record.extend(value.into_iter().chain(length));
+    }
     let (mut saved, mut lost) = (Vec::new(), Vec::new());
     for dot in dots {
         match version_apart(store, key, *dot)? {
@@ -109,6 +113,10 @@ pub(crate) fn was_plain(store: &impl Read, key: &Key) -> Result<bool, StorageErr
     let (mut record, lost) =
         (store.get(Table::Quarantine, key.as_bytes())?.unwrap_or_default(), quarantined_dots(store, key)?);
     record.truncate(record.len().saturating_sub(lost.len() * 16 + 4));
+    // A value that lay apart follows its record, and the length of that record comes last.
+    if record.first().is_some_and(|format| (format ^ FORMAT_APART).count_ones() <= 1) {
+        record.truncate(record.last_chunk().map_or(0, |length| u32::from_be_bytes(*length) as usize));
+    }
     let mended = itertools::iproduct!([0, HEAD_BYTES], 0..8).find_map(|(at, bit)| {
         let mut flipped = record.clone();
         *flipped.get_mut(at)? ^= 1 << bit;
@@ -116,7 +124,7 @@ pub(crate) fn was_plain(store: &impl Read, key: &Key) -> Result<bool, StorageErr
     });
     let head = mended.as_deref().unwrap_or(&record).get(..=HEAD_BYTES);
     Ok(lost.len() == 1
-        && matches!(head, Some(&[FORMAT_ONE_VERSION, .., flags]) if flags & FLAG_CAUSALITY == 0))
+        && matches!(head, Some(&[FORMAT_ONE_VERSION | FORMAT_APART, .., flags]) if flags & FLAG_CAUSALITY == 0))
 }
 
 /// Returns the timestamp in the quarantined record of `key`. The timestamp may be damaged. It only ensures that the
@@ -139,7 +147,7 @@ pub fn quarantined_stamp(store: &(impl Read + ?Sized), key: &Key) -> Result<Stam
 /// # Errors
 /// Fails if the disk is broken or a row is invalid.
 pub fn dots_of(store: &(impl Read + ?Sized), key: &Key, record: &[u8]) -> Result<Vec<Dot>, StorageError> {
-    if record.first() == Some(&FORMAT_ONE_VERSION) {
+    if matches!(record, [FORMAT_ONE_VERSION | FORMAT_APART, ..]) {
         let named = record.get(DOT_AT..DOT_AT + 16).and_then(decode_dot);
         if let Some(dot) = named
             && dots(store, dot, dot, 1)?.iter().any(|(_, of)| of == key)

@@ -21,7 +21,7 @@ use super::nodes::{NodePower, SimNode};
 use super::progress::{IdlePeriod, Inspection, RunState};
 use super::script::Cue;
 use crate::check::links::LinkWork;
-use crate::check::{Phase, Site, membership};
+use crate::check::{Finding, Phase, Site, membership, promises};
 use crate::random::{self, MomentRng};
 use crate::scenario::{Boundary, Expectation};
 use crate::trace::TraceEvent;
@@ -340,6 +340,7 @@ impl Harness {
     /// `was_equal` says whether the records of all nodes are byte-equal at the beginning.
     pub(super) fn begin_idle_period(&mut self, at: Duration, was_equal: bool) {
         self.record_phase(at, "idle");
+        self.referee.lock().rows_written = 0;
         self.traffic.pulls = 0;
         self.progress = RunState::Idle(IdlePeriod {
             until: at + self.observation_time() * 2,
@@ -354,12 +355,21 @@ impl Harness {
     fn end_idle_period(&mut self, at: Duration, period: IdlePeriod) -> Option<Order> {
         let may_collect = at < self.collections.completed_by;
         let began = period.until.saturating_sub(self.observation_time() * 2);
-        if may_collect && self.collections.last >= began {
+        let written = self.scenario.config.disk_size.map_or(0, |_| self.referee.lock().rows_written);
+        if may_collect && (self.collections.last >= began || written > 0) {
             self.begin_idle_period(at, false);
             return None;
         }
         if may_collect && self.traffic.data_frames > period.data_frames_before {
             return Some(self.inspect(Inspection::Collected));
+        }
+        if written > 0 {
+            self.report(
+                at,
+                Site::Phase(Phase::Idle),
+                None,
+                Finding::new(promises::COST, format!("idle nodes wrote {written} rows")),
+            );
         }
         self.judge_idle_traffic(at, period);
         self.judge_idle_data(at, period);

@@ -15,7 +15,10 @@ impl Harness {
     /// Watches a process that starts now, unless it belongs to another cluster.
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
-        self.nodes[node].copy.is_none().then(|| TurnTap::new(self.referee.clone(), node, rules))
+        self.nodes[node]
+            .copy
+            .is_none()
+            .then(|| TurnTap::new(self.referee.clone(), node, rules, self.scenario.config.disk_size))
     }
 
     /// A record was corrupted on a disk that names these members.
