@@ -22,9 +22,6 @@ pub(super) struct CommandCall<'a, 't> {
     pub rights: &'a ClientRights,
     pub database: u8,
     pub effects: CallEffects,
-    /// Runs a command for a script, which may be limited to reads.
-    #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts call commands"))]
-    pub run_for_script: fn(&mut CommandCall<'_, '_>, &[Bytes], bool) -> ReplyResult,
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts take steps"))]
     pub script_use: Option<ScriptUse>,
 }

@@ -211,34 +211,6 @@ fn unknown(name: &[u8]) -> ReplyError {
     ReplyError(format!("ERR unknown command {}; {reason}", quoted(name)))
 }
 
-/// Runs a command that a script calls.
-pub(super) fn run_for_script(
-    call: &mut CommandCall<'_, '_>,
-    request: &[Bytes],
-    is_read_only: bool,
-) -> ReplyResult {
-    let spec = admit(request, Some(call.rights)).map_err(|error| {
-        match request.first().and_then(|name| find(name)) {
-            None => ReplyError(error.0.replacen(
-                "unknown command",
-                "Unknown Redis command called from script:",
-                1,
-            )),
-            Some(spec) if !spec.takes(request.len()) => {
-                "ERR Wrong number of args calling Redis command from script".into()
-            }
-            Some(_) => error,
-        }
-    })?;
-    let function = spec.function().filter(|_| spec.right != Script);
-    let function = function.ok_or("ERR This Redis command is not allowed from script")?;
-    if is_read_only && spec.writes() {
-        return Err("ERR Write commands are not allowed from read-only scripts.".into());
-    }
-    call.transaction.begin_command(spec.writes());
-    function(call, &mut CommandArguments::new(spec.name, request))
-}
-
 impl CommandSpec {
     pub fn takes(&self, words: usize) -> bool {
         if self.arity < 0 { words as i64 >= -self.arity } else { words as i64 == self.arity }
@@ -250,7 +222,7 @@ impl CommandSpec {
     }
 
     /// The right that a request needs. The option `GET` makes `SET` read.
-    fn right_for(&self, request: &[Bytes]) -> NeededRight {
+    pub fn right_for(&self, request: &[Bytes]) -> NeededRight {
         let has_get = || request.iter().skip(3).any(|word| word.eq_ignore_ascii_case(b"get"));
         if self.name == "set" && has_get() { ReadWrite } else { self.right }
     }

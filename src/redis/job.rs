@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::arguments::CommandArguments;
 use super::call::{CallEffects, CommandCall};
-use super::catalogue::{self, CommandSpec};
+use super::catalogue::CommandSpec;
 use super::reply::{REPLY_BYTES_MAX, RedisReply};
 use super::rights::ClientRights;
 use super::shared::RedisShared;
@@ -77,9 +77,8 @@ impl RedisJob {
         rights: &ClientRights,
         database: u8,
     ) -> JobOutcome {
-        let (effects, run_for_script) = (CallEffects::default(), catalogue::run_for_script);
-        let mut call =
-            CommandCall { transaction, shared, rights, database, effects, run_for_script, script_use: None };
+        let effects = CallEffects::default();
+        let mut call = CommandCall { transaction, shared, rights, database, effects, script_use: None };
         let reply = match self {
             RedisJob::Single(command) => command.run(&mut call),
             RedisJob::Exec { commands, watched } => {

@@ -102,6 +102,40 @@ async fn a_protected_call_can_have_many_results() {
     }
 }
 
+/// Keys with equal hashes stand in a table in an order that does not depend on their bytes.
+#[tokio::test]
+async fn each_byte_of_a_long_string_changes_its_hash() {
+    let script = "
+        local function order(length, place, first)
+          local set, numbers = {}, {}
+          for n = 1, 12 do set[('x'):rep(place - 1) .. string.char(first + n) .. ('x'):rep(length - place)] = n end
+          for _, n in pairs(set) do numbers[#numbers + 1] = n end
+          return table.concat(numbers, ' ')
+        end
+        local length, place = ARGV[1], ARGV[2]
+        return order(length, place, 0) ~= order(length, place, 100)";
+    let bed = Bed::new();
+    let mut client = service(&bed).connect();
+    for length in [32, 33, 100] {
+        for place in 1..=length {
+            let words = ["EVAL", script, "0", &length.to_string(), &place.to_string()]
+                .map(|word| word.to_owned().into());
+            assert_eq!(client.ask(words.into()).await[0].to_string(), "1", "byte {place} of {length}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_check_of_rights_needs_a_whole_command() {
+    let bed = Bed::new();
+    let mut client = service(&bed).connect();
+    for (words, error) in [("", "at least one"), ("'nope'", "Invalid command"), ("'publish'", "Wrong number")]
+    {
+        let reply = eval(&mut client, &format!("redis.acl_check_cmd({words})")).await;
+        assert!(reply.contains(error), "{reply}");
+    }
+}
+
 fn with_clock(bed: &Bed, time_max: Duration, processor_time: fn() -> Duration) -> RedisSession {
     let scripts = ScriptLimits { time_max, processor_time: Some(processor_time), ..Default::default() };
     RedisService::with(bed.state.store.clone(), 1, RedisSettings { scripts, ..Default::default() }).connect()

@@ -85,7 +85,7 @@ impl ScriptBudget {
         if passed > WALL_TIME_MAX { Err(self.exceed("30 seconds with all waits")) } else { Ok(()) }
     }
 
-    /// Creates one of many strings. Lua 5.1 hashes at most 32 bytes of it, and may then compare it with all others.
+    /// Creates one of many strings. Lua hashes it, and compares it with all others of that hash.
     pub fn string(&self, lua: &Lua, bytes: &[u8]) -> mlua::Result<Value> {
         self.check(1)?;
         lua.create_string(bytes).map(Value::String)

@@ -3,6 +3,7 @@
 //! A script sees only what `sandbox.lua` gives it, and can change none of it. So scripts cannot reach each other.
 
 mod budget;
+mod commands;
 mod convert;
 mod json;
 mod json_decoder;
@@ -18,6 +19,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use mlua::{Function, HookTriggers, Lua, LuaOptions, StdLib, Table, Value, VmState};
+use reknit_lua as _;
 
 use super::call::CommandCall;
 use super::reply::{RedisReply, ReplyError, ReplyResult};
@@ -171,18 +173,21 @@ impl Interpreter {
         let (keys, values) =
             (convert::strings(lua, budget, script.keys)?, convert::strings(lua, budget, script.values)?);
         let (is_ok, result): (bool, Value) = lua.scope(|scope| {
-            let command = scope.create_function_mut(|lua, (words, count): (Table, usize)| {
-                let reply = convert::request(&words, count)?
-                    .and_then(|request| (call.run_for_script)(call, &request, script.is_read_only));
-                if call.transaction.has_failed() {
-                    return Err(budget.exceed("reads and writes"));
-                }
-                budget.check(COMMAND_STEPS)?;
-                if let Err(error) = &reply {
-                    *failed = current_line(lua).map(|line| (error.0.clone(), line));
-                }
-                convert::to_lua(lua, budget, reply.into())
-            })?;
+            let command =
+                scope.create_function_mut(|lua, (words, count, only_checks): (Table, usize, bool)| {
+                    let reply = convert::request(&words, count)?.and_then(|request| match only_checks {
+                        true => commands::is_allowed(call, &request),
+                        false => commands::run(call, &request, script.is_read_only),
+                    });
+                    if call.transaction.has_failed() {
+                        return Err(budget.exceed("reads and writes"));
+                    }
+                    budget.check(COMMAND_STEPS)?;
+                    if let Err(error) = &reply {
+                        *failed = current_line(lua).map(|line| (error.0.clone(), line));
+                    }
+                    convert::to_lua(lua, budget, reply.into())
+                })?;
             self.enter.call((function, command, keys, values, seed))
         })?;
         Ok((is_ok, convert::to_reply(result, budget)?))

@@ -353,6 +353,12 @@ function redis.call(...)
   return reply
 end
 
+function redis.acl_check_cmd(...)
+  local reply = command({ ... }, select("#", ...), true)
+  if type(reply) == "table" then error(reply) end
+  return reply == 1
+end
+
 function redis.error_reply(message)
   message = text(message, 1, "error_reply")
   if sub(message, 1, 1) == "-" then message = sub(message, 2) end

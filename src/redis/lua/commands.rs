@@ -1,0 +1,54 @@
+//! The commands that a script calls, and its rights to them.
+
+use bytes::Bytes;
+
+use crate::redis::arguments::CommandArguments;
+use crate::redis::call::CommandCall;
+use crate::redis::catalogue::{CommandKind, admit, find};
+use crate::redis::listing::DatabaseListing;
+use crate::redis::reply::{ReplyError, ReplyResult, count};
+use crate::redis::rights::NeededRight::Script;
+
+/// Runs a command that a script calls.
+pub(super) fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_only: bool) -> ReplyResult {
+    let spec = admit(request, Some(call.rights)).map_err(|error| {
+        match request.first().and_then(|name| find(name)) {
+            None => ReplyError(error.0.replacen(
+                "unknown command",
+                "Unknown Redis command called from script:",
+                1,
+            )),
+            Some(spec) if !spec.takes(request.len()) => {
+                "ERR Wrong number of args calling Redis command from script".into()
+            }
+            Some(_) => error,
+        }
+    })?;
+    let function = spec.function().filter(|_| spec.right != Script);
+    let function = function.ok_or("ERR This Redis command is not allowed from script")?;
+    if is_read_only && spec.writes() {
+        return Err("ERR Write commands are not allowed from read-only scripts.".into());
+    }
+    call.transaction.begin_command(spec.writes());
+    function(call, &mut CommandArguments::new(spec.name, request))
+}
+
+/// `redis.acl_check_cmd`: 1 if the client's token allows a command with its keys, otherwise 0.
+pub(super) fn is_allowed(call: &CommandCall<'_, '_>, request: &[Bytes]) -> ReplyResult {
+    let spec = request.first().and_then(|name| find(name));
+    let spec = spec.ok_or("ERR Invalid command passed to redis.acl_check_cmd()")?;
+    if !spec.takes(request.len()) {
+        return Err("ERR Wrong number of args for redis.acl_check_cmd()".into());
+    }
+    let keys = match spec.kind {
+        CommandKind::Listing => {
+            let mut arguments = CommandArguments::new(spec.name, request);
+            DatabaseListing::read(call.shared, call.rights, call.database, &mut arguments).map(drop)
+        }
+        _ if spec.name == "publish" => call.rights.allow_keys(&request[1]).map_err(ReplyError::from),
+        _ => call.keys(spec.key_names(request)).map(drop),
+    };
+    // Other errors concern the arguments, not the token.
+    let is_refused = keys.is_err_and(|error| error.0.starts_with("NOPERM"));
+    Ok(count(!is_refused && call.rights.allow(spec.right_for(request)).is_ok()))
+}
