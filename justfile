@@ -60,13 +60,19 @@ soak minutes="30":
 upgrade-test *args:
     @.ci/upgrade/main.py "$@"
 
-# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench speed | just bench counts | just bench against PROGRAM
+# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench plain speed | just bench counts | just bench against PROGRAM
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
     if [[ "${1-}" == links ]]; then
         cargo build --quiet --release --bin reknit
         exec bench/links.py target/release/reknit
+    fi
+    # The build that `cargo install` makes. Only the part `simulator` needs that program.
+    if [[ "${1-}" == plain ]]; then
+        if [[ $# == 1 || "${*:2}" == quick || "$*" == *simulator* ]]; then cargo build --quiet --release -p reknit-sim; fi
+        cargo build --quiet --release -p reknit-bench -p reknit --bin bench --bin reknit
+        exec target/release/bench "${@:2}"
     fi
     # These need no profile-guided build.
     if [[ "${1-}" == quick || "${1-}" == counts || "${1-}" == against ]]; then

@@ -5,8 +5,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
 use bytes::Bytes;
 use hdrhistogram::Histogram;
 use http_body_util::{BodyExt, Full};
@@ -18,6 +16,8 @@ use rand_chacha::ChaCha8Rng;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufStream};
 use tokio::net::TcpStream;
 
+use crate::etcd::EtcdClient;
+
 /// Size of a value.
 pub const VALUE_BYTES: usize = 200;
 /// Maximum recorded response time, in microseconds.
@@ -28,7 +28,7 @@ const RESPONSE_MICROS_MAX: u64 = 60_000_000;
 pub enum Protocol {
     /// `PUT` and `GET /kv/{key}`.
     Rest,
-    /// The JSON gateway of etcd.
+    /// The gRPC service of etcd.
     Etcd,
     /// The protocol of redis.
     Redis,
@@ -146,7 +146,7 @@ async fn one(mut client: LoadClient, at: u64, load: &Load, began: Instant) -> Re
 /// One connection.
 pub enum LoadClient {
     Rest(SendRequest<Full<Bytes>>),
-    Etcd(SendRequest<Full<Bytes>>),
+    Etcd(EtcdClient),
     Redis(BufStream<TcpStream>),
 }
 
@@ -157,10 +157,13 @@ impl LoadClient {
         if protocol == Protocol::Redis {
             return Ok(LoadClient::Redis(BufStream::new(stream)));
         }
+        if protocol == Protocol::Etcd {
+            return EtcdClient::open(stream).await.map(LoadClient::Etcd);
+        }
         let (sender, connection) = handshake(TokioIo::new(stream)).await?;
         // The task ends with the connection. If the connection fails, the next request returns an error.
         tokio::spawn(connection);
-        Ok(if protocol == Protocol::Rest { LoadClient::Rest(sender) } else { LoadClient::Etcd(sender) })
+        Ok(LoadClient::Rest(sender))
     }
 
     pub async fn put(&mut self, key: &str, value: &Bytes) -> Result<()> {
@@ -169,12 +172,7 @@ impl LoadClient {
                 let (status, _) = ask(sender, Method::PUT, &format!("/kv/{key}"), value.clone()).await?;
                 ensure!(status == StatusCode::OK, "a write was answered with {status}");
             }
-            LoadClient::Etcd(sender) => {
-                let body =
-                    format!(r#"{{"key":"{}","value":"{}"}}"#, BASE64.encode(key), BASE64.encode(value));
-                let (status, _) = ask(sender, Method::POST, "/v3/kv/put", body.into()).await?;
-                ensure!(status == StatusCode::OK, "a write was answered with {status}");
-            }
+            LoadClient::Etcd(client) => client.put(key, value).await?,
             LoadClient::Redis(stream) => {
                 command(stream, &[b"SET", key.as_bytes(), value]).await?;
                 ensure!(line(stream).await?.starts_with("+OK"), "a write was refused");
@@ -196,11 +194,7 @@ impl LoadClient {
                 let (status, body) = ask(sender, Method::GET, &format!("/kv/{key}"), Bytes::new()).await?;
                 Ok(status == StatusCode::OK && body.len() == VALUE_BYTES)
             }
-            LoadClient::Etcd(sender) => {
-                let body = format!(r#"{{"key":"{}"}}"#, BASE64.encode(key));
-                let (_, body) = ask(sender, Method::POST, "/v3/kv/range", body.into()).await?;
-                Ok(body.len() > VALUE_BYTES)
-            }
+            LoadClient::Etcd(client) => Ok(client.get(key).await? > VALUE_BYTES),
             LoadClient::Redis(stream) => {
                 command(stream, &[b"GET", key.as_bytes()]).await?;
                 let head = line(stream).await?;

@@ -4,7 +4,7 @@
 //!
 //! The parts are `speed`, `bulk`, `lag`, `rejoin`, `partitions`, `sync`, `simulator`, `overload` and `scale`.
 //! The last one measures what 0 to a million keys, and 1 to 7 nodes, cost in start time, memory, disk and
-//! speed. `docs/results.md` describes the figures. `quick` and `counts` do not use the optimized build of
+//! speed. `docs/results.md` describes the figures. `plain`, `quick` and `counts` do not use the optimized build of
 //! `deploy/build`.
 //!
 //! Times depend on the machine and on its other work. Compare ratios within one run first, then processor
@@ -16,6 +16,7 @@ mod against;
 mod bare;
 mod bulk;
 mod counts;
+mod etcd;
 mod lag;
 mod load;
 mod other_schemes;
