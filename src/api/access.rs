@@ -1,7 +1,7 @@
 //! Authorization of HTTP requests.
 //!
-//! Once a node has tokens, they guard every route except a few that reveal no data. [`required_scope`] lists
-//! what each route requires.
+//! Once a node has tokens, they guard every route except a few that reveal no data. The table of routes gives
+//! each its [`RouteAccess`].
 
 use std::sync::Arc;
 
@@ -10,6 +10,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method};
 
 use super::problem::{Code, Problem};
+use super::routes::Route;
 use crate::model::key;
 use crate::store::{Grant, TokenScope, Tokens};
 
@@ -51,16 +52,37 @@ impl Tokens {
     }
 }
 
-/// The scope that a route requires; `None` for a public route.
-pub fn required_scope(method: &Method, route: &str) -> Option<TokenScope> {
-    match route {
-        "/health" | "/livez" | "/readyz" | "/version" | "/openapi.json" | "/ui" | "/ui/" | "/" | "/peer"
-        | "/v1/status/leader" => None,
-        "/members/join" | "/members/leave" | "/members/remove" | "/members/mode" => Some(TokenScope::Admin),
-        "/backup" | "/export" | "/import" | "/restore" | "/sync" => Some(TokenScope::Admin),
-        "/batch" => Some(TokenScope::Write),
-        _ if *method == Method::GET || *method == Method::HEAD => Some(TokenScope::Read),
-        _ => Some(TokenScope::Write),
+/// The token that a route requires. Unless a variant says otherwise, the method decides between `read` and `write`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RouteAccess {
+    /// None.
+    Public,
+    /// One with any prefix, because the route names no key.
+    NoKeys,
+    /// One for the key in the path.
+    Key,
+    /// One for the parameter `prefix`.
+    Prefix,
+    /// One that reads or writes. The handler checks each operation.
+    EachOperation,
+    /// One without a prefix.
+    AllKeys,
+    /// One with the scope `admin`, for the parameter `prefix`.
+    AdminOfPrefix,
+    /// One with the scope `admin`, and without a prefix.
+    Admin,
+}
+
+impl RouteAccess {
+    /// The scope for a method; `None` for a public route.
+    pub fn scope(self, method: &Method) -> Option<TokenScope> {
+        match self {
+            RouteAccess::Public => None,
+            RouteAccess::Admin | RouteAccess::AdminOfPrefix => Some(TokenScope::Admin),
+            RouteAccess::EachOperation => Some(TokenScope::Write),
+            _ if *method == Method::GET || *method == Method::HEAD => Some(TokenScope::Read),
+            _ => Some(TokenScope::Write),
+        }
     }
 }
 
@@ -68,10 +90,10 @@ pub fn required_scope(method: &Method, route: &str) -> Option<TokenScope> {
 ///
 /// # Errors
 /// The request is of this kind.
-pub fn check_origin(parts: &Parts, route: &str) -> Result<(), Problem> {
+pub(super) fn check_origin(parts: &Parts, access: RouteAccess) -> Result<(), Problem> {
     let site = || parts.headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
     let is_foreign = || site().is_some_and(|site| site != b"same-origin" && site != b"none");
-    let is_costly = required_scope(&parts.method, route) == Some(TokenScope::Admin);
+    let is_costly = access.scope(&parts.method) == Some(TokenScope::Admin);
     if is_costly && is_foreign() && !parts.headers.contains_key(AUTHORIZATION) {
         return Err(Problem::new(Code::Forbidden, "web pages of other sites cannot use this route"));
     }
@@ -112,16 +134,20 @@ impl Grant {
     /// # Errors
     /// The token does not allow the request.
     pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
-        let Some(scope) = required_scope(&parts.method, route) else { return Ok(()) };
-        if matches!(route, "/batch" | "/v1/txn") {
+        self.check_access(parts, Route::find(route).access)
+    }
+
+    pub(super) fn check_access(&self, parts: &Parts, access: RouteAccess) -> Result<(), Problem> {
+        let Some(scope) = access.scope(&parts.method) else { return Ok(()) };
+        if access == RouteAccess::EachOperation {
             return self.check(TokenScope::Read).or_else(|_| self.check(scope));
         }
         self.check(scope)?;
         if !self.has_prefix() {
             return Ok(());
         }
-        match route {
-            "/kv/{*key}" | "/v1/kv/{*key}" | "/v1/kv/" => {
+        match access {
+            RouteAccess::Key => {
                 let path =
                     parts.uri.path().trim_start_matches("/v1").strip_prefix("/kv/").unwrap_or_default();
                 // The handler decodes the key before it removes a leading slash. This check must do the same, because
@@ -129,14 +155,13 @@ impl Grant {
                 let key = key::decode(path).unwrap_or_default();
                 self.check_keys(key.strip_prefix(b"/").unwrap_or(&key))
             }
-            "/kv" | "/kv/" | "/changes" | "/export" | "/conflicts" | "/sizes" => {
+            RouteAccess::Prefix | RouteAccess::AdminOfPrefix => {
                 let query = parts.uri.query().unwrap_or_default();
                 let prefix = query.split('&').find_map(|pair| pair.strip_prefix("prefix="));
                 let prefix = key::decode(&prefix.unwrap_or_default().replace('+', " ")).unwrap_or_default();
                 self.check_keys(prefix.strip_prefix(b"/").unwrap_or(&prefix))
             }
-            // These routes name no key.
-            "/members" | "/members/" | "/metrics" | "/v1/agent/self" => Ok(()),
+            RouteAccess::NoKeys => Ok(()),
             _ => Err(Problem::new(
                 Code::Forbidden,
                 "a token that is limited to a key prefix cannot use this route",

@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use super::level::LevelDocument;
 use super::media::json;
-use super::metrics;
 use super::problem::{Code, Problem};
+use super::routes::ROUTES;
 use super::state::ApiState;
 use super::sync::SyncReportDocument;
 use super::usage::Usage;
@@ -128,7 +128,7 @@ pub struct ProgramVersion {
     commit: &'static str,
     protocol_version: u16,
     /// The routes of this version, for clients that support several.
-    routes: &'static [&'static str],
+    routes: Vec<&'static str>,
 }
 
 /// `GET /version`
@@ -139,7 +139,7 @@ pub async fn version(State(state): State<Arc<ApiState>>) -> Response {
         version,
         commit: crate::model::release::COMMIT,
         protocol_version: PROTOCOL_VERSION,
-        routes: &metrics::ROUTES,
+        routes: ROUTES.iter().map(|route| route.path).collect(),
     })
 }
 

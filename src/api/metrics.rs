@@ -4,7 +4,6 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use axum::extract::MatchedPath;
 use axum::http::{Method, StatusCode};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
@@ -13,76 +12,10 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 
+use super::routes::KEY_ROUTE;
 use crate::driver::tokio_world::StorageMetrics;
 use crate::http::server::ConnectionMetrics;
 use crate::model::NodeId;
-
-/// All routes, as labels.
-pub const ROUTES: [&str; 36] = [
-    "/kv",
-    "/kv/",
-    "/kv/{*key}",
-    "/",
-    "/ui",
-    "/batch",
-    "/changes",
-    "/conflicts",
-    "/export",
-    "/import",
-    "/backup",
-    "/restore",
-    "/sizes",
-    "/members",
-    "/members/",
-    "/members/join",
-    "/members/leave",
-    "/members/remove",
-    "/members/mode",
-    "/events",
-    "/merkle_tree/root",
-    "/partitions",
-    "/health",
-    "/livez",
-    "/readyz",
-    "/version",
-    "/status",
-    "/sync",
-    "/metrics",
-    "/openapi.json",
-    "/peer",
-    "/v1/kv/",
-    "/v1/kv/{*key}",
-    "/v1/txn",
-    "/v1/status/leader",
-    "/v1/agent/self",
-];
-
-/// A route as a label.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Route(&'static str);
-
-impl Route {
-    /// The route of one key.
-    pub const KEY: Route = Route("/kv/{*key}");
-
-    /// The route that axum matched; `none` for an unknown path.
-    pub fn of(path: Option<&MatchedPath>) -> Route {
-        let known = path.and_then(|path| ROUTES.iter().find(|route| **route == path.as_str()));
-        Route(known.copied().unwrap_or("none"))
-    }
-
-    /// Whether the route reads or writes keys.
-    pub(super) fn needs_keys(self) -> bool {
-        let starts =
-            ["/kv", "/v1/kv", "/v1/txn", "/batch", "/changes", "/conflicts", "/export", "/import", "/backup"];
-        starts.iter().any(|start| self.0.starts_with(start))
-    }
-
-    /// The route's path, such as `/kv/{*key}`.
-    pub fn name(self) -> &'static str {
-        self.0
-    }
-}
 
 /// A method as a label.
 fn method_label(method: &Method) -> &'static str {
@@ -167,16 +100,16 @@ impl ApiMetrics {
     }
 
     /// Counts an answered request.
-    pub fn answered(&self, Route(route): Route, method: &Method, code: StatusCode, took: Duration) {
+    pub fn answered(&self, route: &'static str, method: &Method, code: StatusCode, took: Duration) {
         let method = method_label(method);
         let series = || {
             let requests =
                 self.requests.get_or_create(&RequestLabels { route, method, code: code.as_u16() }).clone();
             (requests, self.durations.get_or_create(&RouteLabel { route }).clone())
         };
-        let (requests, durations) = match (Route(route), method, code) {
-            (Route::KEY, "GET", StatusCode::OK) => self.frequent[0].get_or_init(series),
-            (Route::KEY, "PUT", StatusCode::OK) => self.frequent[1].get_or_init(series),
+        let (requests, durations) = match (route == KEY_ROUTE.path, method, code) {
+            (true, "GET", StatusCode::OK) => self.frequent[0].get_or_init(series),
+            (true, "PUT", StatusCode::OK) => self.frequent[1].get_or_init(series),
             _ => &series(),
         };
         requests.inc();

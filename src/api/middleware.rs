@@ -20,8 +20,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::access as auth;
-use super::metrics::Route;
 use super::problem::{self, Code, Problem};
+use super::routes::Route;
 use super::state::ApiState;
 use crate::model::key;
 use crate::store::Grant;
@@ -33,7 +33,7 @@ const REQUEST_ID_BYTES_MAX: usize = 128;
 
 /// [`handle`] as the outermost layer of a router.
 pub async fn layer(State(state): State<Arc<ApiState>>, mut request: Request, next: Next) -> Response {
-    let route = Route::of(request.extensions().get::<MatchedPath>());
+    let route = Route::find(request.extensions().get().map_or("", MatchedPath::as_str));
     handle(&state, route, &mut request, |request| next.run(std::mem::take(request))).await
 }
 
@@ -41,7 +41,7 @@ pub async fn layer(State(state): State<Arc<ApiState>>, mut request: Request, nex
 /// future that owned it would keep a copy.
 pub async fn handle<'a, F: Future<Output = Response>>(
     state: &ApiState,
-    route: Route,
+    route: &Route,
     request: &'a mut Request,
     handler: impl FnOnce(&'a mut Request) -> F,
 ) -> Response {
@@ -75,25 +75,25 @@ pub async fn handle<'a, F: Future<Output = Response>>(
         // The end of the body is uncertain, so the following bytes must not be parsed as a request.
         response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     }
-    state.metrics.answered(route, &method, response.status(), began.elapsed());
+    state.metrics.answered(route.path, &method, response.status(), began.elapsed());
     response
 }
 
 /// Checks the request's token, host and origin. If the request has a token, adds its [`Grant`] to the request.
-fn authorize(state: &ApiState, request: &mut Request, route: Route) -> Result<(), Problem> {
+fn authorize(state: &ApiState, request: &mut Request, route: &Route) -> Result<(), Problem> {
     let (mut parts, body) = std::mem::take(request).into_parts();
-    let is_public = auth::required_scope(&parts.method, route.name()).is_none();
+    let is_public = route.access == auth::RouteAccess::Public;
     let has_tokens = !state.app.tokens.is_empty();
     let grant = match has_tokens.then(|| grant(state, &parts)) {
         Some(Err(_)) if is_public => None,
         grant => grant.transpose()?,
     };
-    grant.iter().try_for_each(|grant| grant.check_request(&parts, route.name()))?;
+    grant.iter().try_for_each(|grant| grant.check_access(&parts, route.access))?;
     let host = host(&parts)?;
     if !is_public && !has_tokens {
         check_host_name(host.as_ref(), &state.app.info.host_names)?;
     }
-    auth::check_origin(&parts, route.name())?;
+    auth::check_origin(&parts, route.access)?;
     check_key_before_body(&parts)?;
     if let Some(grant) = grant {
         parts.extensions.insert(grant);
@@ -214,14 +214,14 @@ fn request_id(state: &ApiState, headers: &HeaderMap) -> String {
 
 /// Logs bugs and disk failures as errors. Overload and timeouts are counted in the metrics and only logged
 /// for debugging.
-fn log_failure(state: &ApiState, id: &str, route: Route, response: &Response) {
+fn log_failure(state: &ApiState, id: &str, route: &Route, response: &Response) {
     let node = &state.app.info.id;
     let Some(problem) = response.extensions().get::<Problem>() else { return };
     match problem.code() {
         Code::Internal | Code::CorruptRecord | Code::StorageFailed => {
-            tracing::error!(%node, request = id, route = route.name(), event = "request-failed", "{problem}");
+            tracing::error!(%node, request = id, route = route.path, event = "request-failed", "{problem}");
         }
-        _ => tracing::debug!(%node, request = id, route = route.name(), "{problem}"),
+        _ => tracing::debug!(%node, request = id, route = route.path, "{problem}"),
     }
 }
 

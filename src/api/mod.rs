@@ -42,6 +42,7 @@ mod placed_tests;
 pub(crate) mod problem;
 mod read;
 mod restore;
+mod routes;
 pub(crate) mod schemas;
 mod scrape;
 #[cfg(test)]
@@ -69,7 +70,7 @@ use axum::extract::Request;
 use axum::http::Method;
 use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
-use axum::routing::{get, post, put};
+use axum::routing::get;
 
 use crate::driver::tokio_world::{Peers, peers};
 use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
@@ -79,6 +80,7 @@ pub use crate::store::{
 };
 pub use problem::{Code, Problem};
 pub(crate) use restore::RestoreSummary;
+use routes::{KEY_ROUTE, ROUTES, RouteGroup};
 pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
@@ -109,7 +111,7 @@ impl RequestHandler for ApiRouter {
         let answer = |request, body| kv::read_or_write(state, request, body);
         let limited =
             |request| state.limiter.run(request, &connection.closing, state.app.value_bytes_max, answer);
-        middleware::handle(state, metrics::Route::KEY, request, limited).await
+        middleware::handle(state, &KEY_ROUTE, request, limited).await
     }
 }
 
@@ -127,55 +129,19 @@ pub fn router_with_peers(state: Arc<ApiState>, peers: Peers) -> ApiRouter {
 
 /// The routes, grouped by their limits.
 fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
-    let keys = Router::new()
-        .route("/kv", get(list::list))
-        .route("/kv/", get(list::list).put(kv::put).post(kv::add).delete(kv::delete))
-        .route("/kv/{*key}", get(kv::get).put(kv::put).post(kv::add).delete(kv::delete))
-        .route("/v1/kv/", get(consul::kv).put(consul::kv).delete(consul::kv))
-        .route("/v1/kv/{*key}", get(consul::kv).put(consul::kv).delete(consul::kv))
-        .route("/v1/txn", put(consul_txn::txn))
-        .route("/conflicts", get(conflicts::conflicts))
-        .route("/sizes", get(sizes::sizes))
-        .route("/merkle_tree/root", get(merkle::root))
-        .route("/partitions", get(partitions::partitions))
-        .route("/sync", post(sync::sync));
-    let batches = Router::new().route("/batch", post(batch::batch));
-    let members = Router::new()
-        .route("/members", get(cluster::members))
-        .route("/members/", get(cluster::members))
-        .route("/members/join", post(cluster::join))
-        .route("/members/leave", post(cluster::leave))
-        .route("/members/remove", post(cluster::remove))
-        .route("/members/mode", post(cluster::mode));
-    let watches =
-        Router::new().route("/changes", get(changes::changes)).route("/events", get(events::events));
-    let transfers = Router::new()
-        .route("/export", get(transfer::export))
-        .route("/import", post(transfer::import))
-        .route("/restore", post(restore::restore))
-        .route("/backup", get(backup::backup));
-    // Probes and metrics have to answer on an overloaded node, too.
-    let unlimited = Router::new()
-        .route("/", get(ui::root))
-        .route("/ui", get(ui::page))
-        .route("/openapi.json", get(openapi::openapi))
-        .route("/health", get(health::health))
-        .route("/v1/status/leader", get(consul::leader))
-        .route("/v1/agent/self", get(consul::agent))
-        .route("/livez", get(health::livez))
-        .route("/readyz", get(health::readyz))
-        .route("/version", get(health::version))
-        .route("/status", get(health::status))
-        .route("/metrics", get(scrape::metrics));
-
-    let batches = limiter.limit_requests(batches, batch::BODY_BYTES_MAX);
+    let of = |group| {
+        let routes = ROUTES.iter().filter(|route| route.group == group);
+        routes.fold(Router::new(), |router, route| router.route(route.path, (route.handlers)()))
+    };
+    let batches = limiter.limit_requests(of(RouteGroup::Batches), batch::BODY_BYTES_MAX);
+    let transfers = limiter.limit_streams(of(RouteGroup::Transfers), TRANSFERS_MAX);
     limiter
-        .limit_requests_and_watchers(keys, app.value_bytes_max, consul::is_blocking)
-        .merge(limiter.limit_requests(members, cluster::BODY_BYTES_MAX))
-        .merge(limiter.limit_response_memory(limiter.limit_streams(watches, WATCHES_MAX)))
+        .limit_requests_and_watchers(of(RouteGroup::Values), app.value_bytes_max, consul::is_blocking)
+        .merge(limiter.limit_requests(of(RouteGroup::Members), cluster::BODY_BYTES_MAX))
+        .merge(limiter.limit_response_memory(limiter.limit_streams(of(RouteGroup::Watches), WATCHES_MAX)))
         .merge(batches.route_layer(from_fn(run_to_completion)))
-        .merge(limiter.limit_streams(transfers, TRANSFERS_MAX).route_layer(from_fn(run_to_completion)))
-        .merge(unlimited)
+        .merge(transfers.route_layer(from_fn(run_to_completion)))
+        .merge(of(RouteGroup::Unlimited))
         .fallback(no_route)
 }
 

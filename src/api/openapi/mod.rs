@@ -4,8 +4,8 @@
 //! Tests compare it with the router: every route and parameter is described, and random requests only get
 //! responses that the document allows. `docs/openapi.json` is a copy.
 
-mod operation;
-mod operations;
+pub(super) mod operation;
+pub(super) mod operations;
 mod parameters;
 
 use std::collections::BTreeMap;
@@ -18,9 +18,9 @@ use serde_json::{Map, Value as Json, json};
 
 use super::media;
 use super::problem::ProblemDocument;
+use super::routes::ROUTES;
 use crate::old_names;
 use operation::{Generators, REQUEST_ID, RETRY_AFTER, header_of};
-use operations::OPERATIONS;
 
 /// The place of the schemas within the document.
 const SCHEMAS: &str = "/components/schemas";
@@ -45,10 +45,12 @@ fn document() -> Json {
         responses: SchemaSettings::draft2020_12().with(configure).for_serialize().into_generator(),
     };
     let mut paths: BTreeMap<String, Map<String, Json>> = BTreeMap::new();
-    for operation in OPERATIONS {
-        let described = operation.describe(&mut generators);
-        let path = paths.entry(operation.path.replace("{*", "{")).or_default();
-        path.insert(operation.method.to_owned(), described);
+    for route in ROUTES {
+        for operation in route.operations {
+            let described = operation.describe(route, &mut generators);
+            let path = paths.entry(route.path.replace("{*", "{")).or_default();
+            path.insert(operation.method.to_owned(), described);
+        }
     }
     let problem = generators.responses.subschema_for::<ProblemDocument<'static>>();
     let mut schemas = generators.requests.take_definitions(true);

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 
+use crate::api::TokenScope;
 use crate::api::problem::{Code, ProblemDocument};
-use crate::api::{TokenScope, access as auth};
+use crate::api::routes::Route;
 use crate::model::Key;
 
 /// A header of every response.
@@ -18,8 +19,6 @@ pub const RETRY_AFTER: (&str, &str) = ("Retry-After", "Seconds to wait before a 
 /// One method of one path.
 pub struct ApiOperation {
     pub method: &'static str,
-    /// The path as the router has it.
-    pub path: &'static str,
     /// The operation's name for code generators.
     pub id: &'static str,
     pub about: &'static str,
@@ -89,12 +88,12 @@ pub struct Generators {
 
 impl ApiOperation {
     /// The operation as an OpenAPI operation object.
-    pub fn describe(&self, generators: &mut Generators) -> Json {
-        let scope = auth::required_scope(&self.method.to_uppercase().parse().expect("a method"), self.path);
+    pub(super) fn describe(&self, route: &Route, generators: &mut Generators) -> Json {
+        let scope = route.access.scope(&self.method.to_uppercase().parse().expect("a method"));
         let mut described = json!({
             "operationId": self.id,
             "summary": self.about,
-            "parameters": self.describe_parameters(),
+            "parameters": self.describe_parameters(route.path),
             "responses": self.describe_responses(generators, scope),
         });
         if let Some(scope) = scope {
@@ -112,8 +111,8 @@ impl ApiOperation {
         described
     }
 
-    fn describe_parameters(&self) -> Vec<Json> {
-        let key = self.path.contains("{*key}").then(|| {
+    fn describe_parameters(&self, path: &str) -> Vec<Json> {
+        let key = path.contains("{*key}").then(|| {
             json!({
                 "name": "key",
                 "in": "path",

@@ -1,4 +1,4 @@
-//! All operations of the API, in the order of the documentation.
+//! The descriptions to which the table of routes refers.
 
 use schemars::{Schema, SchemaGenerator};
 use serde_json::json;
@@ -111,11 +111,9 @@ const SIBLINGS: &[(&str, &str)] = &[
     VALUE_HEADERS[3],
 ];
 
-/// All operations.
-pub static OPERATIONS: &[ApiOperation] = &[
+pub const KEY: &[ApiOperation] = &[
     ApiOperation {
         method: "put",
-        path: "/kv/{*key}",
         id: "put",
         about: "Stores the body and its Content-Type under a key",
         parameters: &[&ACK, &TIMEOUT, &TTL, &OFFSET, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT],
@@ -144,7 +142,6 @@ pub static OPERATIONS: &[ApiOperation] = &[
     },
     ApiOperation {
         method: "get",
-        path: "/kv/{*key}",
         id: "get",
         about: "Returns the value of a key byte for byte, or its history",
         parameters: READ_PARAMETERS,
@@ -173,7 +170,6 @@ pub static OPERATIONS: &[ApiOperation] = &[
     },
     ApiOperation {
         method: "head",
-        path: "/kv/{*key}",
         id: "head",
         about: "Returns the headers of a read, without the value",
         parameters: READ_PARAMETERS,
@@ -194,7 +190,6 @@ pub static OPERATIONS: &[ApiOperation] = &[
     },
     ApiOperation {
         method: "post",
-        path: "/kv/{*key}",
         id: "add",
         about: "Adds to the value of a key, or changes its time to live",
         parameters: &[&ADD, &NEW_TTL],
@@ -225,7 +220,6 @@ pub static OPERATIONS: &[ApiOperation] = &[
     },
     ApiOperation {
         method: "delete",
-        path: "/kv/{*key}",
         id: "delete",
         about: "Deletes a key by writing a tombstone, even if it has no value",
         parameters: &[&ACK, &TIMEOUT, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT],
@@ -233,455 +227,436 @@ pub static OPERATIONS: &[ApiOperation] = &[
         responses: &[ResponseSpec { status: 204, about: "Deleted", content: &[], headers: DELETE_HEADERS }],
         problems: &[KEYS, PARAMETERS, HEADERS, CONDITIONS, NODE, WRITES],
     },
-    ApiOperation {
-        method: "get",
-        path: "/kv",
-        id: "list",
-        about: "Lists keys in order, page by page",
-        parameters: &[
-            &PREFIX,
-            &DELIMITER,
-            &START,
-            &END,
-            &LIMIT_KEYS,
-            &REVERSE,
-            &KEYS_ONLY,
-            &CURSOR,
-            &PARTIAL,
-        ],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "A page. In NDJSON, one line per key and the cursor in the last line",
-            &[
-                (media::JSON, BodyShape::Json(of::<list::Listing>)),
-                (NDJSON, BodyShape::JsonStream(of::<list::ListingLine>)),
-            ],
-        )],
-        problems: &[PARAMETERS, DISK, &[Code::KeyTooLong, Code::BadCursor]],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/conflicts",
-        id: "conflicts",
-        about: "Lists conflicts, orphaned versions and corrupt records",
-        parameters: &[&PREFIX, &START, &LIMIT_CONFLICTS],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "A page",
-            &[(media::JSON, BodyShape::Json(of::<conflicts::Conflicts>))],
-        )],
-        problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/batch",
-        id: "batch",
-        about: "Executes up to 1000 operations, each on its own, or all or none",
-        parameters: &[&ACK, &TIMEOUT, &ATOMIC, &IDEMPOTENCY_KEY],
-        body: Some(RequestBody {
-            media_type: NDJSON,
-            about: "One operation per line",
-            shape: BodyShape::JsonStream(of::<batch::BatchOperation>),
-            is_required: true,
-        }),
-        responses: &[ResponseSpec {
-            status: 200,
-            about: "One outcome per line, in the order of the operations",
-            content: &[(NDJSON, BodyShape::JsonStream(of::<batch::BatchOutcome>))],
-            headers: &[("Idempotency-Replayed", "`true` if the batch was executed by an earlier request")],
-        }],
-        problems: &[
-            KEYS,
-            PARAMETERS,
-            HEADERS,
-            CONDITIONS,
-            BODIES,
-            NODE,
-            WRITES,
-            &[Code::IdempotencyKeyReused, Code::InvalidJson],
-        ],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/changes",
-        id: "changes",
-        about: "Returns the keys that changed since a cursor, as a long poll or a stream",
-        parameters: &[&SINCE, &PREFIX, &WAIT, &LIMIT_CHANGES, &LAST_EVENT_ID],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The changes, as server-sent events if the client accepts them",
-            &[
-                (media::JSON, BodyShape::Json(of::<changes::ChangesPage>)),
-                (EVENT_STREAM, BodyShape::JsonStream(of::<changes::ChangedKey>)),
-            ],
-        )],
-        problems: &[
-            PARAMETERS,
-            HEADERS,
-            DISK,
-            &[Code::BadCursor, Code::KeyTooLong, Code::Busy, Code::Draining],
-        ],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/export",
-        id: "export",
-        about: "Exports all versions with their metadata, tombstones included",
-        parameters: &[&PREFIX, &ORPHANED, &OLD_ORPHANED],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "One line per key, for /import",
-            &[(NDJSON, BodyShape::JsonStream(of::<transfer::ExportedKey>))],
-        )],
-        problems: &[PARAMETERS, DISK, &[Code::KeyTooLong, Code::Busy]],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/import",
-        id: "import",
-        about: "Imports the versions of an export that this node has not seen",
-        parameters: &[],
-        body: Some(RequestBody {
-            media_type: NDJSON,
-            about: "The lines of an export",
-            shape: BodyShape::JsonStream(of::<transfer::ExportedKey>),
-            is_required: true,
-        }),
-        responses: &[ResponseSpec::new(
-            200,
-            "Number of versions by outcome",
-            &[(media::JSON, BodyShape::Json(of::<transfer::ImportSummary>))],
-        )],
-        problems: &[
-            PARAMETERS,
-            BODIES,
-            NODE,
-            &[
-                Code::ReadOnly,
-                Code::NotMember,
-                Code::DiskFull,
-                Code::Draining,
-                Code::Syncing,
-                Code::PolicyRefused,
-            ],
-        ],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/backup",
-        id: "backup",
-        about: "Returns a snapshot of the whole disk, for `reknit serve --restore FILE`",
-        parameters: &[&BACKUP_PARTITIONS, &STREAM],
-        body: None,
-        responses: &[ResponseSpec {
-            status: 200,
-            about: "The backup, with a checksum at its end",
-            content: &[("application/vnd.reknit.backup", BodyShape::Bytes)],
-            headers: &[
-                ("X-Reknit-Rows", "Number of rows in the backup"),
-                ("X-Reknit-Partial", "Present if the node lacks keys of its cluster; says which"),
-            ],
-        }],
-        problems: &[PARAMETERS, DISK],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/restore",
-        id: "restore",
-        about: "Writes the values of an export again, as new writes, to keys that have no value",
-        parameters: &[&OVERWRITE],
-        body: Some(RequestBody {
-            media_type: NDJSON,
-            about: "The lines of an export",
-            shape: BodyShape::JsonStream(of::<transfer::ExportedKey>),
-            is_required: true,
-        }),
-        responses: &[ResponseSpec::new(
-            200,
-            "Number of keys by outcome",
-            &[(media::JSON, BodyShape::Json(of::<restore::RestoreSummary>))],
-        )],
-        problems: &[PARAMETERS, BODIES, NODE, WRITES],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/sizes",
-        id: "sizes",
-        about: "Counts keys and bytes by prefix, and names the largest keys",
-        parameters: &[&PREFIX, &DELIMITER, &START],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The sizes of one page of keys",
-            &[(media::JSON, BodyShape::Json(of::<sizes::SizesPage>))],
-        )],
-        problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/members/",
-        id: "members",
-        about: "Lists the members as this node sees them, itself included",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "One entry per member",
-            &[(media::JSON, BodyShape::Json(of::<Vec<cluster::MemberDocument>>))],
-        )],
-        problems: &[PARAMETERS, NODE],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/members/join",
-        id: "join",
-        about: "Makes this node join the cluster of the node at an address",
-        parameters: &[&JOIN_WAIT],
-        body: Some(RequestBody {
-            media_type: media::JSON,
-            about: "The address of any member",
-            shape: BodyShape::Json(of::<cluster::JoinRequest>),
-            is_required: true,
-        }),
-        responses: &[
-            ResponseSpec::new(
-                200,
-                "The node has joined within `wait`",
-                &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
-            ),
-            ResponseSpec::new(
-                202,
-                "Started; `/members` shows when the node has joined",
-                &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
-            ),
-        ],
-        problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE, &[Code::PeerUnreachable]],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/members/leave",
-        id: "leave",
-        about: "Makes this node leave the cluster and stop",
-        parameters: &[],
-        body: Some(RequestBody {
-            media_type: media::JSON,
-            about: "Options",
-            shape: BodyShape::Json(of::<cluster::LeaveRequest>),
-            is_required: false,
-        }),
-        responses: &[ResponseSpec::new(
-            200,
-            "The node has left",
-            &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
-        )],
-        problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/members/remove",
-        id: "remove",
-        about: "Removes a member that is down and will not return",
-        parameters: &[],
-        body: Some(RequestBody {
-            media_type: media::JSON,
-            about: "The name of the member",
-            shape: BodyShape::Json(of::<cluster::RemoveRequest>),
-            is_required: true,
-        }),
-        responses: &[ResponseSpec::new(
-            200,
-            "Removed",
-            &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
-        )],
-        problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/members/mode",
-        id: "mode",
-        about: "Makes this node read-only, or normal again, until its next start",
-        parameters: &[],
-        body: Some(RequestBody {
-            media_type: media::JSON,
-            about: "The mode",
-            shape: BodyShape::Json(of::<cluster::ModeRequest>),
-            is_required: true,
-        }),
-        responses: &[ResponseSpec::new(
-            200,
-            "The node has the new mode",
-            &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
-        )],
-        problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/events",
-        id: "events",
-        about: "Returns the node's events, as a list or a stream",
-        parameters: &[&EVENTS_SINCE, &EVENT, &LAST_EVENT_ID],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The events, as server-sent events if the client accepts them",
-            &[
-                (media::JSON, BodyShape::Json(of::<events::Events>)),
-                (EVENT_STREAM, BodyShape::JsonStream(of::<events::EventDocument>)),
-            ],
-        )],
-        problems: &[PARAMETERS, HEADERS, &[Code::Busy, Code::Draining]],
-    },
-    ApiOperation {
-        method: "post",
-        path: "/sync",
-        id: "sync",
-        about: "Compares this node with a peer now, and repairs the differences",
-        parameters: &[&PEER, &PREFIX, &DRY_RUN],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The result of the sync session",
-            &[(media::JSON, BodyShape::Json(of::<sync::SyncReportDocument>))],
-        )],
-        problems: &[PARAMETERS, NODE, &[Code::MemberRefused, Code::KeyTooLong]],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/merkle_tree/root",
-        id: "root",
-        about: "Returns a digest that is equal on nodes with the same live versions",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The digest",
-            &[(media::JSON, BodyShape::Json(of::<merkle::Root>))],
-        )],
-        problems: &[PARAMETERS, DISK],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/partitions",
-        id: "partitions",
-        about: "Lists the partitions with their owners and replicas; none without placement rules",
-        parameters: &[&WITHOUT],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The partitions",
-            &[(media::JSON, BodyShape::Json(of::<Vec<partitions::PartitionDocument>>))],
-        )],
-        problems: &[PARAMETERS, NODE],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/health",
-        id: "health",
-        about: "Returns a summary of the node's state",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The node answers",
-            &[(media::JSON, BodyShape::Json(of::<health::Health>))],
-        )],
-        problems: &[NODE],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/livez",
-        id: "livez",
-        about: "Liveness probe: fails only if a restart helps",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The node is alive",
-            &[(media::JSON, BodyShape::Json(of::<health::ProbeOk>))],
-        )],
-        problems: &[&[Code::Stopped]],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/readyz",
-        id: "readyz",
-        about: "Readiness probe: whether a load balancer should send clients to this node",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The node is ready",
-            &[(media::JSON, BodyShape::Json(of::<health::ProbeOk>))],
-        )],
-        problems: &[NODE, &[Code::Draining, Code::Syncing, Code::NotMember, Code::DiskFull]],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/version",
-        id: "version",
-        about: "Returns the version of the program and its routes",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The version",
-            &[(media::JSON, BodyShape::Json(of::<health::ProgramVersion>))],
-        )],
-        problems: &[],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/status",
-        id: "status",
-        about: "Returns the node's replication state, peers and counters",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "The status",
-            &[(media::JSON, BodyShape::Json(of::<health::NodeStatus>))],
-        )],
-        problems: &[NODE],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/metrics",
-        id: "metrics",
-        about: "Returns metrics for Prometheus",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(
-            200,
-            "OpenMetrics if the client accepts it, otherwise the older text format",
-            &[(scrape::OPEN_METRICS, BodyShape::Bytes), (scrape::PLAIN, BodyShape::Bytes)],
-        )],
-        problems: &[],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/ui",
-        id: "ui",
-        about: "A web page that shows the node and its cluster",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(200, "The page", &[(HTML, BodyShape::Bytes)])],
-        problems: &[],
-    },
-    ApiOperation {
-        method: "get",
-        path: "/openapi.json",
-        id: "openapi",
-        about: "Returns this document",
-        parameters: &[],
-        body: None,
-        responses: &[ResponseSpec::new(200, "The document", &[(media::JSON, BodyShape::Bytes)])],
-        problems: &[],
-    },
 ];
+
+pub const LIST: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "list",
+    about: "Lists keys in order, page by page",
+    parameters: &[&PREFIX, &DELIMITER, &START, &END, &LIMIT_KEYS, &REVERSE, &KEYS_ONLY, &CURSOR, &PARTIAL],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "A page. In NDJSON, one line per key and the cursor in the last line",
+        &[
+            (media::JSON, BodyShape::Json(of::<list::Listing>)),
+            (NDJSON, BodyShape::JsonStream(of::<list::ListingLine>)),
+        ],
+    )],
+    problems: &[PARAMETERS, DISK, &[Code::KeyTooLong, Code::BadCursor]],
+}];
+
+pub const CONFLICTS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "conflicts",
+    about: "Lists conflicts, orphaned versions and corrupt records",
+    parameters: &[&PREFIX, &START, &LIMIT_CONFLICTS],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "A page",
+        &[(media::JSON, BodyShape::Json(of::<conflicts::Conflicts>))],
+    )],
+    problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
+}];
+
+pub const BATCH: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "batch",
+    about: "Executes up to 1000 operations, each on its own, or all or none",
+    parameters: &[&ACK, &TIMEOUT, &ATOMIC, &IDEMPOTENCY_KEY],
+    body: Some(RequestBody {
+        media_type: NDJSON,
+        about: "One operation per line",
+        shape: BodyShape::JsonStream(of::<batch::BatchOperation>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec {
+        status: 200,
+        about: "One outcome per line, in the order of the operations",
+        content: &[(NDJSON, BodyShape::JsonStream(of::<batch::BatchOutcome>))],
+        headers: &[("Idempotency-Replayed", "`true` if the batch was executed by an earlier request")],
+    }],
+    problems: &[
+        KEYS,
+        PARAMETERS,
+        HEADERS,
+        CONDITIONS,
+        BODIES,
+        NODE,
+        WRITES,
+        &[Code::IdempotencyKeyReused, Code::InvalidJson],
+    ],
+}];
+
+pub const CHANGES: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "changes",
+    about: "Returns the keys that changed since a cursor, as a long poll or a stream",
+    parameters: &[&SINCE, &PREFIX, &WAIT, &LIMIT_CHANGES, &LAST_EVENT_ID],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The changes, as server-sent events if the client accepts them",
+        &[
+            (media::JSON, BodyShape::Json(of::<changes::ChangesPage>)),
+            (EVENT_STREAM, BodyShape::JsonStream(of::<changes::ChangedKey>)),
+        ],
+    )],
+    problems: &[PARAMETERS, HEADERS, DISK, &[Code::BadCursor, Code::KeyTooLong, Code::Busy, Code::Draining]],
+}];
+
+pub const EXPORT: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "export",
+    about: "Exports all versions with their metadata, tombstones included",
+    parameters: &[&PREFIX, &ORPHANED, &OLD_ORPHANED],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "One line per key, for /import",
+        &[(NDJSON, BodyShape::JsonStream(of::<transfer::ExportedKey>))],
+    )],
+    problems: &[PARAMETERS, DISK, &[Code::KeyTooLong, Code::Busy]],
+}];
+
+pub const IMPORT: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "import",
+    about: "Imports the versions of an export that this node has not seen",
+    parameters: &[],
+    body: Some(RequestBody {
+        media_type: NDJSON,
+        about: "The lines of an export",
+        shape: BodyShape::JsonStream(of::<transfer::ExportedKey>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "Number of versions by outcome",
+        &[(media::JSON, BodyShape::Json(of::<transfer::ImportSummary>))],
+    )],
+    problems: &[
+        PARAMETERS,
+        BODIES,
+        NODE,
+        &[
+            Code::ReadOnly,
+            Code::NotMember,
+            Code::DiskFull,
+            Code::Draining,
+            Code::Syncing,
+            Code::PolicyRefused,
+        ],
+    ],
+}];
+
+pub const BACKUP: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "backup",
+    about: "Returns a snapshot of the whole disk, for `reknit serve --restore FILE`",
+    parameters: &[&BACKUP_PARTITIONS, &STREAM],
+    body: None,
+    responses: &[ResponseSpec {
+        status: 200,
+        about: "The backup, with a checksum at its end",
+        content: &[("application/vnd.reknit.backup", BodyShape::Bytes)],
+        headers: &[
+            ("X-Reknit-Rows", "Number of rows in the backup"),
+            ("X-Reknit-Partial", "Present if the node lacks keys of its cluster; says which"),
+        ],
+    }],
+    problems: &[PARAMETERS, DISK],
+}];
+
+pub const RESTORE: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "restore",
+    about: "Writes the values of an export again, as new writes, to keys that have no value",
+    parameters: &[&OVERWRITE],
+    body: Some(RequestBody {
+        media_type: NDJSON,
+        about: "The lines of an export",
+        shape: BodyShape::JsonStream(of::<transfer::ExportedKey>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "Number of keys by outcome",
+        &[(media::JSON, BodyShape::Json(of::<restore::RestoreSummary>))],
+    )],
+    problems: &[PARAMETERS, BODIES, NODE, WRITES],
+}];
+
+pub const SIZES: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "sizes",
+    about: "Counts keys and bytes by prefix, and names the largest keys",
+    parameters: &[&PREFIX, &DELIMITER, &START],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The sizes of one page of keys",
+        &[(media::JSON, BodyShape::Json(of::<sizes::SizesPage>))],
+    )],
+    problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
+}];
+
+pub const MEMBERS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "members",
+    about: "Lists the members as this node sees them, itself included",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "One entry per member",
+        &[(media::JSON, BodyShape::Json(of::<Vec<cluster::MemberDocument>>))],
+    )],
+    problems: &[PARAMETERS, NODE],
+}];
+
+pub const JOIN: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "join",
+    about: "Makes this node join the cluster of the node at an address",
+    parameters: &[&JOIN_WAIT],
+    body: Some(RequestBody {
+        media_type: media::JSON,
+        about: "The address of any member",
+        shape: BodyShape::Json(of::<cluster::JoinRequest>),
+        is_required: true,
+    }),
+    responses: &[
+        ResponseSpec::new(
+            200,
+            "The node has joined within `wait`",
+            &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+        ),
+        ResponseSpec::new(
+            202,
+            "Started; `/members` shows when the node has joined",
+            &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+        ),
+    ],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE, &[Code::PeerUnreachable]],
+}];
+
+pub const LEAVE: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "leave",
+    about: "Makes this node leave the cluster and stop",
+    parameters: &[],
+    body: Some(RequestBody {
+        media_type: media::JSON,
+        about: "Options",
+        shape: BodyShape::Json(of::<cluster::LeaveRequest>),
+        is_required: false,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "The node has left",
+        &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+    )],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
+}];
+
+pub const REMOVE: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "remove",
+    about: "Removes a member that is down and will not return",
+    parameters: &[],
+    body: Some(RequestBody {
+        media_type: media::JSON,
+        about: "The name of the member",
+        shape: BodyShape::Json(of::<cluster::RemoveRequest>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "Removed",
+        &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+    )],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
+}];
+
+pub const MODE: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "mode",
+    about: "Makes this node read-only, or normal again, until its next start",
+    parameters: &[],
+    body: Some(RequestBody {
+        media_type: media::JSON,
+        about: "The mode",
+        shape: BodyShape::Json(of::<cluster::ModeRequest>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "The node has the new mode",
+        &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+    )],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
+}];
+
+pub const EVENTS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "events",
+    about: "Returns the node's events, as a list or a stream",
+    parameters: &[&EVENTS_SINCE, &EVENT, &LAST_EVENT_ID],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The events, as server-sent events if the client accepts them",
+        &[
+            (media::JSON, BodyShape::Json(of::<events::Events>)),
+            (EVENT_STREAM, BodyShape::JsonStream(of::<events::EventDocument>)),
+        ],
+    )],
+    problems: &[PARAMETERS, HEADERS, &[Code::Busy, Code::Draining]],
+}];
+
+pub const SYNC: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "sync",
+    about: "Compares this node with a peer now, and repairs the differences",
+    parameters: &[&PEER, &PREFIX, &DRY_RUN],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The result of the sync session",
+        &[(media::JSON, BodyShape::Json(of::<sync::SyncReportDocument>))],
+    )],
+    problems: &[PARAMETERS, NODE, &[Code::MemberRefused, Code::KeyTooLong]],
+}];
+
+pub const ROOT: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "root",
+    about: "Returns a digest that is equal on nodes with the same live versions",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(200, "The digest", &[(media::JSON, BodyShape::Json(of::<merkle::Root>))])],
+    problems: &[PARAMETERS, DISK],
+}];
+
+pub const PARTITIONS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "partitions",
+    about: "Lists the partitions with their owners and replicas; none without placement rules",
+    parameters: &[&WITHOUT],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The partitions",
+        &[(media::JSON, BodyShape::Json(of::<Vec<partitions::PartitionDocument>>))],
+    )],
+    problems: &[PARAMETERS, NODE],
+}];
+
+pub const HEALTH: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "health",
+    about: "Returns a summary of the node's state",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The node answers",
+        &[(media::JSON, BodyShape::Json(of::<health::Health>))],
+    )],
+    problems: &[NODE],
+}];
+
+pub const LIVEZ: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "livez",
+    about: "Liveness probe: fails only if a restart helps",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The node is alive",
+        &[(media::JSON, BodyShape::Json(of::<health::ProbeOk>))],
+    )],
+    problems: &[&[Code::Stopped]],
+}];
+
+pub const READYZ: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "readyz",
+    about: "Readiness probe: whether a load balancer should send clients to this node",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The node is ready",
+        &[(media::JSON, BodyShape::Json(of::<health::ProbeOk>))],
+    )],
+    problems: &[NODE, &[Code::Draining, Code::Syncing, Code::NotMember, Code::DiskFull]],
+}];
+
+pub const VERSION: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "version",
+    about: "Returns the version of the program and its routes",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The version",
+        &[(media::JSON, BodyShape::Json(of::<health::ProgramVersion>))],
+    )],
+    problems: &[],
+}];
+
+pub const STATUS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "status",
+    about: "Returns the node's replication state, peers and counters",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The status",
+        &[(media::JSON, BodyShape::Json(of::<health::NodeStatus>))],
+    )],
+    problems: &[NODE],
+}];
+
+pub const METRICS: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "metrics",
+    about: "Returns metrics for Prometheus",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "OpenMetrics if the client accepts it, otherwise the older text format",
+        &[(scrape::OPEN_METRICS, BodyShape::Bytes), (scrape::PLAIN, BodyShape::Bytes)],
+    )],
+    problems: &[],
+}];
+
+pub const UI: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "ui",
+    about: "A web page that shows the node and its cluster",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(200, "The page", &[(HTML, BodyShape::Bytes)])],
+    problems: &[],
+}];
+
+pub const OPENAPI: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "openapi",
+    about: "Returns this document",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(200, "The document", &[(media::JSON, BodyShape::Bytes)])],
+    problems: &[],
+}];
 
 /// The answer to `heads`, `versions` and `explain`, or a JSON value of any kind.
 fn history_or_value(generator: &mut SchemaGenerator) -> Schema {

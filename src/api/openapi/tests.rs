@@ -14,7 +14,6 @@ use rand_chacha::ChaCha8Rng;
 use super::operation::ApiOperation;
 use super::*;
 use crate::api::lines::{EVENT_STREAM, NDJSON};
-use crate::api::metrics;
 use crate::api::problem::Code;
 use crate::api::testbed::{Bed, BedSetup, placed};
 use crate::model::{Key, MemberState, Policies, Policy, Strategy};
@@ -32,6 +31,14 @@ const UNDESCRIBED: [&str; 9] = [
     "/v1/agent/self",
 ];
 
+fn operations() -> impl Iterator<Item = &'static ApiOperation> {
+    ROUTES.iter().flat_map(|route| route.operations)
+}
+
+fn path_of(operation: &ApiOperation) -> &'static str {
+    ROUTES.iter().find(|route| route.operations.iter().any(|own| own.id == operation.id)).unwrap().path
+}
+
 #[test]
 fn the_document_in_docs_is_up_to_date() {
     expect_file!["../../../docs/openapi.json"].assert_eq(&text());
@@ -39,23 +46,23 @@ fn the_document_in_docs_is_up_to_date() {
 
 #[test]
 fn the_document_lists_exactly_the_existing_routes() {
-    let described: BTreeSet<_> = OPERATIONS.iter().map(|operation| operation.path).collect();
-    let routes = metrics::ROUTES.into_iter().filter(|route| !UNDESCRIBED.contains(route));
+    let described: BTreeSet<_> = operations().map(path_of).collect();
+    let routes = ROUTES.iter().map(|route| route.path).filter(|route| !UNDESCRIBED.contains(route));
 
     assert_eq!(described, routes.collect());
-    let ids: BTreeSet<_> = OPERATIONS.iter().map(|operation| operation.id).collect();
-    assert_eq!(ids.len(), OPERATIONS.len(), "an id names one operation");
+    let ids: BTreeSet<_> = operations().map(|operation| operation.id).collect();
+    assert_eq!(ids.len(), operations().count(), "an id names one operation");
 }
 
 #[tokio::test]
 async fn the_document_lists_exactly_the_supported_parameters() {
-    for operation in OPERATIONS {
+    for operation in operations() {
         let takes_some = operation.problems.iter().copied().flatten().any(|code| *code == Code::BadParameter);
         // A HEAD response has no body; the test of GET covers its parameters.
         if !takes_some || operation.method == "head" {
             continue;
         }
-        let path = operation.path.replace("{*key}", "k");
+        let path = path_of(operation).replace("{*key}", "k");
         let method = operation.method.to_uppercase();
 
         let answer = Bed::new().send(&format!("{method} {path}?nonsense=1"), &[], "1").await;
@@ -77,9 +84,9 @@ async fn the_document_lists_exactly_the_supported_parameters() {
 #[tokio::test]
 async fn an_undescribed_method_is_refused() {
     let bed = Bed::new();
-    for path in OPERATIONS.iter().map(|operation| operation.path) {
+    for path in operations().map(path_of) {
         for method in ["get", "put", "post", "delete", "patch"] {
-            if OPERATIONS.iter().any(|operation| operation.path == path && operation.method == method) {
+            if operations().any(|operation| path_of(operation) == path && operation.method == method) {
                 continue;
             }
             let line = format!("{} {}", method.to_uppercase(), path.replace("{*key}", "k"));
@@ -92,7 +99,7 @@ async fn an_undescribed_method_is_refused() {
 #[test]
 fn the_checks_detect_undescribed_responses() {
     let document = document();
-    let put = OPERATIONS.iter().find(|operation| operation.id == "put").unwrap();
+    let put = operations().find(|operation| operation.id == "put").unwrap();
     let good = json!({ "uuid": "00000000-0000-8000-8000-000000000000", "timestamp": 1 }).to_string();
     let problem = |code| {
         json!({ "type": "urn:x", "title": "x", "status": 400, "code": code, "detail": "x", "retryable": false, "request_id": "x" }).to_string()
@@ -136,7 +143,7 @@ proptest! {
             let exported = other.ask("GET /export").await.text().to_owned();
             for seed in seeds {
                 let mut draw = RandomRequests { rng: ChaCha8Rng::seed_from_u64(seed), exported: exported.clone() };
-                let operation = draw.of(OPERATIONS);
+                let operation = *draw.of(&operations().collect::<Vec<_>>());
                 let request = draw.request(operation, &document);
                 if request.uri().path() == "/members/leave" && placed::holds_data() == Some(false) {
                     // A node without data would leave at once, and stop.
@@ -190,7 +197,7 @@ fn check_headers(
     status: u16,
     headers: &HeaderMap,
 ) -> Result<(), String> {
-    let path = operation.path.replace("{*", "{");
+    let path = path_of(operation).replace("{*", "{");
     let response = &document["paths"][&path][operation.method]["responses"][status.to_string()];
     let described = response["headers"].as_object();
     let described: BTreeSet<_> =
@@ -211,7 +218,7 @@ fn check(
     media_type: &str,
     body: &[u8],
 ) -> Result<(), String> {
-    let path = operation.path.replace("{*", "{");
+    let path = path_of(operation).replace("{*", "{");
     let responses = &document["paths"][&path][operation.method]["responses"];
     let response = responses.get(status.to_string()).ok_or("no such status")?;
     let Some(content) = response.get("content") else {
@@ -354,10 +361,10 @@ impl RandomRequests {
             "%00",
             long.as_str(),
         ];
-        let path = operation.path.replace("{*key}", self.of::<&str>(&keys));
+        let path = path_of(operation).replace("{*key}", self.of::<&str>(&keys));
         let mut query = Vec::new();
         let mut request = HttpRequest::builder().method(operation.method.to_uppercase().as_str());
-        let described = &document["paths"][&operation.path.replace("{*", "{")][operation.method];
+        let described = &document["paths"][&path_of(operation).replace("{*", "{")][operation.method];
         for parameter in described["parameters"].as_array().unwrap() {
             if parameter["in"] == "path" || !self.happens(30) {
                 continue;
