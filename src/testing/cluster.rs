@@ -1,17 +1,13 @@
 //! A cluster for unit tests, controlled step by step. Every message is encoded and decoded, and takes one
 //! millisecond.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use bytes::Bytes;
-
-use crate::model::{
-    Ack, Address, Condition, Instant, Key, NodeId, Now, Policies, Reply, Request, RequestId, Version,
-    WallTime,
-};
+use super::stepped::{self, SteppedCluster, only_letter, put};
+use crate::model::{Ack, Address, Condition, Key, Policies, Reply, Request, RequestId, Version, WallTime};
 use crate::node::{Input, Node, Output, Settings};
-use crate::protocol::wire::codec::{self, Assembler};
+use crate::protocol::wire::codec;
 use crate::storage::memory::{Memory, Tables};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Storage, Table};
@@ -29,21 +25,13 @@ pub struct Cluster {
     policies: Policies,
     tune: fn(&mut Settings),
     starts: u64,
-    now: Instant,
-    up: BTreeMap<char, RunningNode>,
+    nodes: SteppedCluster<Node<Memory>>,
     off: BTreeMap<char, Tables>,
     names: Vec<char>,
     /// The side of the partition for each node. Without a partition, all nodes have the same one.
     sides: BTreeMap<char, usize>,
-    flying: VecDeque<(Instant, char, char, Bytes)>,
-    replies: BTreeMap<RequestId, Reply>,
     requests: u64,
     numbers: u64,
-}
-
-struct RunningNode {
-    node: Node<Memory>,
-    assemblers: BTreeMap<char, Assembler>,
 }
 
 impl Cluster {
@@ -60,13 +48,10 @@ impl Cluster {
             policies,
             tune: |_| {},
             starts: 0,
-            now: Instant::default(),
-            up: BTreeMap::new(),
+            nodes: SteppedCluster::new(START),
             off: names.iter().map(|name| (*name, Tables::default())).collect(),
             names: names.clone(),
             sides: BTreeMap::new(),
-            flying: VecDeque::new(),
-            replies: BTreeMap::new(),
             requests: 0,
             numbers: 0,
         };
@@ -93,30 +78,22 @@ impl Cluster {
     pub fn start(&mut self, name: char) {
         self.starts += 1;
         let tables = self.off.remove(&name).expect("the node is off");
-        let seeds = self.names.iter().map(|name| address(*name)).collect();
-        let mut settings = Settings::new(id(name), address(name), seeds);
-        settings.policies = self.policies.clone();
-        settings.timing.probe_interval = Duration::from_millis(200);
-        settings.timing.suspect_timeout = Duration::from_secs(1);
-        settings.timing.gossip_interval_min = Duration::from_secs(1);
+        let mut settings = stepped::settings(name, self.names.iter().copied(), &self.policies);
         settings.timing.scrub_interval = Some(Duration::from_millis(200));
-        settings.timing.gossip_interval_max = Duration::from_secs(2);
-        settings.timing.tombstone_grace = Duration::from_secs(4);
         (self.tune)(&mut settings);
         let mut rng = [0; 32];
         rng[..8].copy_from_slice(&self.seed.to_le_bytes());
         rng[8..16].copy_from_slice(&self.starts.to_le_bytes());
-        let node = Node::open(Memory::new(tables), settings, rng, self.time());
+        let node = Node::open(Memory::new(tables), settings, rng, self.nodes.time());
         let node = node.expect("a memory disk does not break");
-        self.up.insert(name, RunningNode { node, assemblers: BTreeMap::new() });
+        self.nodes.insert(name, node);
         self.turn(name, vec![Input::Tick]);
     }
 
     /// Cuts the power of a node.
     pub fn crash(&mut self, name: char) {
-        let running = self.up.remove(&name).expect("the node is on");
-        self.off.insert(name, running.node.into_store().power_loss());
-        self.flying.retain(|(_, _, to, _)| *to != name);
+        let node = self.nodes.remove(name).expect("the node is on");
+        self.off.insert(name, node.into_store().power_loss());
     }
 
     /// Returns the disk of a stopped node.
@@ -153,7 +130,7 @@ impl Cluster {
 
     /// Writes a value through a node.
     pub fn put(&mut self, at: char, key: &str, value: &str) -> Reply {
-        self.ask(at, put(key, value))
+        self.ask(at, put(key, value, Ack::Local))
     }
 
     /// Writes the keys `PREFIX/N` with the values N in one turn. Debug builds recount a chunk after each turn.
@@ -164,13 +141,13 @@ impl Cluster {
             self.requests += 1;
             Input::Request {
                 id: RequestId(self.requests),
-                request: put(&format!("{prefix}/{n}"), &n.to_string()),
+                request: put(&format!("{prefix}/{n}"), &n.to_string(), Ack::Local),
             }
         });
         let inputs = inputs.collect();
         self.turn(at, inputs);
         for id in first..=self.requests {
-            assert!(matches!(self.replies.remove(&RequestId(id)), Some(Reply::Written { .. })));
+            assert!(matches!(self.nodes.replies.remove(&RequestId(id)), Some(Reply::Written { .. })));
         }
     }
 
@@ -179,7 +156,7 @@ impl Cluster {
         self.ask(
             at,
             Request::Delete {
-                key: Key::from_path(key).expect("a test's key"),
+                key: stepped::key(key),
                 condition: Condition::None,
                 ack: Ack::Local,
                 timeout: Duration::from_secs(1),
@@ -189,7 +166,7 @@ impl Cluster {
 
     /// Returns the value of a key on a node as text, or `-`.
     pub fn get(&mut self, at: char, key: &str) -> String {
-        match self.ask(at, Request::Get { key: Key::from_path(key).expect("a test's key") }) {
+        match self.ask(at, Request::Get { key: stepped::key(key) }) {
             Reply::Value(Some(version)) => String::from_utf8_lossy(&version.value).into_owned(),
             Reply::Value(None) => "-".into(),
             Reply::Siblings { live, .. } if live.is_empty() => "-".into(),
@@ -203,14 +180,13 @@ impl Cluster {
 
     /// Returns the value of a key on every running node.
     pub fn get_everywhere(&mut self, key: &str) -> Vec<String> {
-        let names: Vec<char> = self.up.keys().copied().collect();
-        names.into_iter().map(|name| self.get(name, key)).collect()
+        self.nodes.names().into_iter().map(|name| self.get(name, key)).collect()
     }
 
     /// Returns all versions on a running node, in key order.
     pub fn records(&self, at: char) -> Vec<(Key, Version)> {
         let everything = (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded);
-        let rows = rows::records(self.up[&at].node.store(), everything, usize::MAX, false);
+        let rows = rows::records(self.node(at).store(), everything, usize::MAX, false);
         let rows = rows.expect("a memory disk does not break").into_iter();
         let versions = |(key, record): (Key, Record)| {
             let row = record.row().expect("nothing rots here");
@@ -223,13 +199,13 @@ impl Cluster {
     pub fn row_count(&self, at: char, table: Table) -> usize {
         use crate::storage::Read;
         let everything = (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded);
-        let rows = self.up[&at].node.store().scan(table, everything, usize::MAX, false);
+        let rows = self.node(at).store().scan(table, everything, usize::MAX, false);
         rows.expect("a memory disk does not break").len()
     }
 
     /// Returns a running node.
     pub fn node(&self, at: char) -> &Node<Memory> {
-        &self.up[&at].node
+        self.nodes.node(at).expect("the node is on")
     }
 
     /// Runs the cluster until all data has certainly been exchanged.
@@ -242,10 +218,10 @@ impl Cluster {
         self.requests += 1;
         let id = RequestId(self.requests);
         self.turn(at, vec![Input::Request { id, request }]);
-        while !self.replies.contains_key(&id) {
+        while !self.nodes.replies.contains_key(&id) {
             self.run(DELAY);
         }
-        self.replies.remove(&id).expect("just looked")
+        self.nodes.replies.remove(&id).expect("just looked")
     }
 
     /// Sends two requests at the same time and runs the cluster until both have replies.
@@ -256,105 +232,42 @@ impl Cluster {
             self.turn(at, vec![Input::Request { id, request }]);
             id
         });
-        while ids.iter().any(|id| !self.replies.contains_key(id)) {
+        while ids.iter().any(|id| !self.nodes.replies.contains_key(id)) {
             self.run(DELAY);
         }
-        ids.map(|id| self.replies.remove(&id).expect("just looked"))
+        ids.map(|id| self.nodes.replies.remove(&id).expect("just looked"))
     }
 
     /// The time since the start.
     pub fn elapsed(&self) -> Duration {
-        self.now.0
+        self.nodes.time().mono.0
     }
 
     /// Runs the cluster for some time.
     pub fn run(&mut self, duration: Duration) {
-        let end = self.now + duration;
-        loop {
-            let arrival = self.flying.front().map(|(at, ..)| *at);
-            let wakeup = self.up.values().filter_map(|running| running.node.next_wakeup()).min();
-            let Some(next) = arrival.into_iter().chain(wakeup).min().filter(|at| *at <= end) else { break };
-            self.now = self.now.max(next);
-            self.step();
-        }
-        self.now = end;
-    }
-
-    /// Handles everything that is due now.
-    fn step(&mut self) {
-        if self.flying.front().is_some_and(|(at, ..)| *at <= self.now) {
-            let (_, from, to, frame) = self.flying.pop_front().expect("just looked");
-            let Some(running) = self.up.get_mut(&to) else { return };
-            let message = running.assemblers.entry(from).or_default().push(frame);
-            if let Some(message) = message.expect("nothing garbles these frames") {
-                self.turn(to, vec![Input::Tick, Input::Message { from: id(from), message }]);
-            }
-            return;
-        }
-        let due = |running: &RunningNode| running.node.next_wakeup().is_some_and(|at| at <= self.now);
-        let due: BTreeSet<char> =
-            self.up.iter().filter(|(_, running)| due(running)).map(|(name, _)| *name).collect();
-        for name in due {
-            self.turn(name, vec![Input::Tick]);
+        let end = self.nodes.time().mono + duration;
+        while let Some((name, inputs)) = self.nodes.next_turn(end) {
+            self.turn(name, inputs);
         }
     }
 
     fn turn(&mut self, name: char, inputs: Vec<Input>) {
-        let now = self.time();
-        let running = self.up.get_mut(&name).expect("the node is on");
-        for input in inputs {
-            running.node.handle(now, input).expect("a memory disk does not break");
-        }
-        let flushed = running.node.flush(now).expect("a memory disk does not break");
-        let wakeup = running.node.next_wakeup();
-        assert!(wakeup.is_none_or(|at| at > now.mono), "every timer that was due has fired");
-        for output in flushed.outputs {
-            match output {
-                Output::Send { to, message } => self.send(name, &to, &message),
-                Output::Reply { id, reply } => {
-                    self.replies.insert(id, reply);
-                }
-                Output::Event(_) | Output::Stop => {}
+        self.nodes.handle(name, inputs);
+        for output in self.nodes.flush(name) {
+            if let Output::Send { to, message } = output {
+                self.send(name, &to, &message);
             }
         }
     }
 
     fn send(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {
-        let to = only_letter(to.as_str().split(':').next().expect("an address has a host"));
+        let to = only_letter(to.as_str());
         if self.sides.get(&from) != self.sides.get(&to) {
             return;
         }
         self.numbers += 1;
         for frame in codec::encode(message, self.numbers).expect("messages fit the limits") {
-            self.flying.push_back((self.now + DELAY, from, to, frame));
+            self.nodes.send(from, to, frame, self.nodes.time().mono + DELAY);
         }
     }
-
-    fn time(&self) -> Now {
-        Now { mono: self.now, wall: START.after(self.now.0) }
-    }
-}
-
-fn id(name: char) -> NodeId {
-    NodeId::new(&name.to_string()).expect("a letter is a node id")
-}
-
-fn address(name: char) -> Address {
-    Address::new(&format!("{name}:7000")).expect("a letter is a host")
-}
-
-fn put(key: &str, value: &str) -> Request {
-    Request::Put {
-        key: Key::from_path(key).expect("a test's key"),
-        value: value.as_bytes().to_vec().into(),
-        content_type: "text/plain".into(),
-        ttl: None,
-        condition: Condition::None,
-        ack: Ack::Local,
-        timeout: Duration::from_secs(1),
-    }
-}
-
-fn only_letter(name: &str) -> char {
-    name.chars().next().expect("a name is one letter")
 }

@@ -14,6 +14,7 @@ pub mod golden;
 #[cfg(any(test, feature = "testing"))]
 mod notation;
 pub mod partitions;
+mod stepped;
 #[cfg(any(test, feature = "testing"))]
 pub mod transcript;
 

@@ -6,18 +6,19 @@ mod restore;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use bytes::Bytes;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::copies;
+use super::stepped::{self, SteppedCluster, address, only_letter};
+pub use super::stepped::{id, key, put};
 use crate::model::{
-    Ack, Address, Condition, Entry, Instant, Key, NodeId, Now, PartitionId, PlacementRule, Policies,
-    ReplicaState, Reply, Request, RequestId, Stamp, WallTime,
+    Ack, Address, Entry, Instant, Key, PartitionId, PlacementRule, Policies, ReplicaState, Reply, Request,
+    RequestId, Stamp, WallTime,
 };
-use crate::node::{Event, Input, Level, Output, Settings, StateMachine};
+use crate::node::{Event, Input, Level, Output, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
-use crate::protocol::wire::codec::{self, Assembler};
+use crate::protocol::wire::codec;
 use crate::storage::memory::{Memory, Tables};
 use crate::storage::{Read, Storage};
 
@@ -69,12 +70,9 @@ impl TestDisk for Tables {
 pub struct PartitionedCluster<D: TestDisk = Tables> {
     new_disk: Box<dyn Fn(char) -> D>,
     rng: ChaCha8Rng,
-    now: Instant,
-    running: BTreeMap<char, RunningPartitions<D>>,
+    nodes: SteppedCluster<PartitionedNode<D::Running>>,
     off: BTreeMap<char, D>,
     own: BTreeMap<char, PlacementSettings>,
-    /// Arrival and number of each message on its way, with sender, receiver and frame.
-    flying: BTreeMap<(Instant, u64), (char, char, Bytes)>,
     /// Pairs of nodes between which no message passes: sender and receiver.
     cut: BTreeSet<(char, char)>,
     /// The nodes of a second cluster on the same network.
@@ -95,20 +93,12 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     received: BTreeMap<char, (usize, Instant)>,
     numbers: u64,
     partition_messages: u64,
-    replies: BTreeMap<RequestId, Reply>,
     /// Events of the nodes since the start, with their times.
     pub events: Vec<(Duration, char, Event)>,
     /// Nodes that have left the cluster, or whose disk is lost.
     pub stopped: BTreeSet<char>,
     /// Versions whose last copy was in a dropped replica, each with the node that dropped it.
     pub lost: Vec<(char, Entry)>,
-}
-
-struct RunningPartitions<D: TestDisk> {
-    node: PartitionedNode<D::Running>,
-    /// The time of the node's next timer.
-    wakeup: Option<Instant>,
-    assemblers: BTreeMap<char, Assembler>,
 }
 
 /// A rule for keys with a prefix.
@@ -158,11 +148,9 @@ impl<D: TestDisk> PartitionedCluster<D> {
         PartitionedCluster {
             new_disk: Box::new(new_disk),
             rng: ChaCha8Rng::seed_from_u64(seed),
-            now: Instant::default(),
-            running: BTreeMap::new(),
+            nodes: SteppedCluster::new(START),
             off: BTreeMap::new(),
             own: BTreeMap::new(),
-            flying: BTreeMap::new(),
             cut: BTreeSet::new(),
             apart: BTreeSet::new(),
             crossed: None,
@@ -174,7 +162,6 @@ impl<D: TestDisk> PartitionedCluster<D> {
             received: BTreeMap::new(),
             numbers: 0,
             partition_messages: 0,
-            replies: BTreeMap::new(),
             events: Vec::new(),
             stopped: BTreeSet::new(),
             lost: Vec::new(),
@@ -195,31 +182,23 @@ impl<D: TestDisk> PartitionedCluster<D> {
     pub fn start(&mut self, name: char) {
         let disk = self.off.remove(&name).expect("the node is off");
         let seeds = self.own.keys().filter(|seed| self.apart.contains(seed) == self.apart.contains(&name));
-        let seeds = seeds.map(|name| address(*name)).collect();
-        let mut settings = Settings::new(id(name), address(name), seeds);
-        settings.policies = self.policies.clone();
-        settings.timing.probe_interval = Duration::from_millis(200);
-        settings.timing.suspect_timeout = Duration::from_secs(1);
-        settings.timing.gossip_interval_min = Duration::from_secs(1);
-        settings.timing.gossip_interval_max = Duration::from_secs(2);
-        settings.timing.tombstone_grace = Duration::from_secs(4);
+        let mut settings = stepped::settings(name, seeds.copied(), &self.policies);
         settings.timing.scrub_interval = None;
         if self.earlier_release.contains(&name) {
             settings.level_max = crate::model::ClusterLevel::FIRST;
         }
         let own = self.own[&name].clone();
-        let node = PartitionedNode::open(disk.start(), settings, own, self.rng.random(), self.time());
+        let node = PartitionedNode::open(disk.start(), settings, own, self.rng.random(), self.nodes.time());
         let node = node.expect("the disk does not break");
         self.stopped.remove(&name);
-        self.running.insert(name, RunningPartitions { node, wakeup: None, assemblers: BTreeMap::new() });
+        self.nodes.insert(name, node);
         self.turn(name, vec![Input::Tick]);
     }
 
     /// Cuts the power of a node.
     pub fn crash(&mut self, name: char) {
-        let Some(running) = self.running.remove(&name) else { return };
-        self.off.insert(name, D::cut_power(running.node.into_store()));
-        self.flying.retain(|_, (_, to, _)| *to != name);
+        let Some(node) = self.nodes.remove(name) else { return };
+        self.off.insert(name, D::cut_power(node.into_store()));
     }
 
     /// Puts a node and its present replicas into disk-full mode for some time.
@@ -227,8 +206,8 @@ impl<D: TestDisk> PartitionedCluster<D> {
     /// # Panics
     /// The node is off.
     pub fn fill_disk(&mut self, name: char, duration: Duration) {
-        let now = self.time();
-        self.running.get_mut(&name).expect("the node is on").node.start_disk_full(now, now.mono + duration);
+        let now = self.nodes.time();
+        self.nodes.node_mut(name).start_disk_full(now, now.mono + duration);
         self.turn(name, vec![Input::Tick]);
     }
 
@@ -256,7 +235,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     /// The names of the running nodes.
     pub fn names(&self) -> Vec<char> {
-        self.running.keys().copied().collect()
+        self.nodes.names()
     }
 
     /// The names of the nodes that are off, and have not left the cluster.
@@ -267,7 +246,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
     /// Drops all messages from one node to another, also those on their way.
     pub fn cut(&mut self, from: char, to: char) {
         self.cut.insert((from, to));
-        self.flying.retain(|_, (sender, receiver, _)| (*sender, *receiver) != (from, to));
+        self.nodes.drop_frames(|sender, receiver| (sender, receiver) == (from, to));
     }
 
     /// Ends all cuts.
@@ -292,8 +271,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     /// The states of all replicas of a partition.
     pub fn replicas(&self, partition: PartitionId) -> Vec<(char, ReplicaState)> {
-        let states =
-            self.running.iter().map(|(name, running)| (*name, running.node.replica_state(partition)));
+        let states = self.names().into_iter().map(|name| (name, self.node(name).replica_state(partition)));
         states.filter(|(_, state)| *state != ReplicaState::Absent).collect()
     }
 
@@ -303,22 +281,20 @@ impl<D: TestDisk> PartitionedCluster<D> {
     }
 
     fn read_disk<T>(&self, name: char, read: impl FnOnce(&dyn Read) -> T) -> T {
-        match self.running.get(&name) {
-            Some(running) => read(running.node.store()),
+        match self.nodes.node(name) {
+            Some(node) => read(node.store()),
             None => read(&self.backup(name).start()),
         }
     }
 
     /// A running node.
     pub fn node(&self, name: char) -> &PartitionedNode<D::Running> {
-        &self.running[&name].node
+        self.nodes.node(name).expect("the node is on")
     }
 
     /// Sends a request to a node. `None` if it is off.
     pub fn send(&mut self, at: char, request: Request) -> Option<RequestId> {
-        if !self.running.contains_key(&at) {
-            return None;
-        }
+        self.nodes.node(at)?;
         self.numbers += 1;
         let id = RequestId(self.numbers);
         self.turn(at, vec![Input::Request { id, request }]);
@@ -327,7 +303,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     /// The reply to a request, if it has arrived.
     pub fn reply(&mut self, id: RequestId) -> Option<Reply> {
-        self.replies.remove(&id)
+        self.nodes.replies.remove(&id)
     }
 
     /// Sends a request to a node and runs the cluster until it replies.
@@ -361,60 +337,30 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     /// Runs the cluster for some time.
     pub fn run(&mut self, duration: Duration) {
-        let end = self.now + duration;
-        loop {
-            let arrival = self.flying.keys().next().map(|(at, _)| *at);
-            let wakeup = self.running.values().filter_map(|running| running.wakeup).min();
-            let Some(next) = arrival.into_iter().chain(wakeup).min().filter(|at| *at <= end) else { break };
-            self.now = self.now.max(next);
-            self.step();
-        }
-        self.now = end;
-    }
-
-    fn step(&mut self) {
-        if let Some(first) = self.flying.first_entry().filter(|first| first.key().0 <= self.now) {
-            let (from, to, frame) = first.remove();
-            let Some(running) = self.running.get_mut(&to) else { return };
-            let message = running.assemblers.entry(from).or_default().push(frame);
-            if let Some(message) = message.expect("nothing garbles these frames") {
-                self.turn(to, vec![Input::Tick, Input::Message { from: id(from), message }]);
-            }
-            return;
-        }
-        let due = |running: &RunningPartitions<D>| running.wakeup.is_some_and(|at| at <= self.now);
-        let due: Vec<char> =
-            self.running.iter().filter(|(_, running)| due(running)).map(|(name, _)| *name).collect();
-        for name in due {
-            self.turn(name, vec![Input::Tick]);
+        let end = self.nodes.time().mono + duration;
+        while let Some((name, inputs)) = self.nodes.next_turn(end) {
+            self.turn(name, inputs);
         }
     }
 
     fn turn(&mut self, name: char, inputs: Vec<Input>) {
-        let now = self.time();
-        let running = self.running.get_mut(&name).expect("the node is on");
-        let node = &mut running.node;
-        for input in inputs {
-            node.handle(now, input).expect("the disk does not break");
+        self.nodes.handle(name, inputs);
+        let now = self.nodes.time().mono;
+        if self.node(name).next_wakeup().is_some_and(|at| at <= now) {
+            self.nodes.handle(name, vec![Input::Tick]);
         }
-        if node.next_wakeup().is_some_and(|at| at <= now.mono) {
-            node.handle(now, Input::Tick).expect("the disk does not break");
-        }
-        let flushed = node.flush(now).expect("the disk does not break");
-        assert!(!D::is_dirty(node.store()), "a turn is durable before its outputs leave");
-        let wakeup = node.next_wakeup();
-        assert!(wakeup.is_none_or(|at| at > now.mono), "every timer that was due has fired");
-        running.wakeup = wakeup;
-        for output in flushed.outputs {
+        let outputs = self.nodes.flush(name);
+        assert!(!D::is_dirty(self.node(name).store()), "a turn is durable before its outputs leave");
+        for output in outputs {
             match output {
                 Output::Send { to, message } => self.transmit(name, &to, &message),
-                Output::Reply { id, reply } => drop(self.replies.insert(id, reply)),
+                Output::Reply { .. } => {}
                 Output::Event(event) => {
                     assert!(event.level != Level::Error, "{name}: {} {}", event.name, event.text);
                     if event.name == "partition-lost" {
                         self.check_drop(name, &event);
                     }
-                    self.events.push((self.now.0, name, event));
+                    self.events.push((now.0, name, event));
                 }
                 Output::Stop => drop(self.stopped.insert(name)),
             }
@@ -439,7 +385,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
     }
 
     fn transmit(&mut self, from: char, to: &Address, message: &crate::protocol::Message) {
-        let to = only_letter(to.as_str());
+        let (to, now) = (only_letter(to.as_str()), self.nodes.time().mono);
         self.partition_messages += match message {
             crate::protocol::Message::Partition(_) => 1,
             crate::protocol::Message::Bundle(messages) => messages.len() as u64,
@@ -455,55 +401,14 @@ impl<D: TestDisk> PartitionedCluster<D> {
             }
             let is_late = self.loss > 0.0 && self.rng.random_bool(0.01);
             let latest = if is_late { Duration::from_millis(500) } else { self.delay };
-            let mut arrival = self.now + self.rng.random_range(Duration::from_micros(200)..latest);
+            let mut arrival = now + self.rng.random_range(Duration::from_micros(200)..latest);
             if let Some(rate) = self.rate.filter(|_| frame.len() >= DATA_SIZE) {
                 let (bytes, end) = self.received.entry(to).or_default();
                 *bytes += frame.len();
-                *end = (*end).max(self.now) + Duration::from_millis((frame.len() / rate) as u64);
+                *end = (*end).max(now) + Duration::from_millis((frame.len() / rate) as u64);
                 arrival = arrival.max(*end);
             }
-            self.flying.insert((arrival, self.numbers), (from, to, frame));
+            self.nodes.send(from, to, frame, arrival);
         }
     }
-
-    fn time(&self) -> Now {
-        Now { mono: self.now, wall: START.after(self.now.0) }
-    }
-}
-
-/// A request that writes a value.
-pub fn put(key: &str, value: &str, ack: Ack) -> Request {
-    Request::Put {
-        key: self::key(key),
-        value: value.as_bytes().to_vec().into(),
-        content_type: "text/plain".into(),
-        ttl: None,
-        condition: Condition::None,
-        ack,
-        timeout: Duration::from_secs(2),
-    }
-}
-
-/// A key.
-///
-/// # Panics
-/// The text is not a key.
-pub fn key(text: &str) -> Key {
-    Key::from_path(text).expect("a test's key")
-}
-
-/// The id of a node.
-///
-/// # Panics
-/// Never.
-pub fn id(name: char) -> NodeId {
-    NodeId::new(&name.to_string()).expect("a letter is a node id")
-}
-
-fn address(name: char) -> Address {
-    Address::new(&format!("{name}:7000")).expect("a letter is a host")
-}
-
-fn only_letter(name: &str) -> char {
-    name.chars().next().expect("a name is one letter")
 }
