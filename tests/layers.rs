@@ -204,6 +204,31 @@ fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     texts.iter().map(|(own, text)| (own.clone(), imports_of(own, text))).collect()
 }
 
+/// The imports that form cycles between folders with the same parent. A folder stands for all modules below it.
+fn folder_cycles(modules: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
+    let folders: BTreeSet<&str> =
+        modules.keys().flat_map(|module| module.match_indices("::").map(|(at, _)| &module[..at])).collect();
+    let between_folders = |from: &str, to: &str| {
+        let depth = from.split("::").zip(to.split("::")).position(|(one, other)| one != other)?;
+        let ends = [from, to].map(|module| module.split("::").take(depth + 1).collect::<Vec<_>>().join("::"));
+        ends.iter().all(|end| folders.contains(end.as_str())).then_some(ends)
+    };
+    let mut imports: BTreeSet<[String; 2]> = modules
+        .iter()
+        .flat_map(|(from, all)| all.iter().filter_map(|to| between_folders(from, to)))
+        .collect();
+    // A folder that imports nothing, or that nothing imports, is in no cycle.
+    loop {
+        let before = imports.clone();
+        imports.retain(|[from, to]| {
+            before.iter().any(|[next, _]| next == to) && before.iter().any(|[_, last]| last == from)
+        });
+        if imports == before {
+            return imports.iter().map(|[from, to]| format!("{from} imports {to}")).collect();
+        }
+    }
+}
+
 fn assert_none(broken: Vec<String>) {
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
 }
@@ -248,25 +273,22 @@ fn a_module_uses_only_what_stands_before_it() {
 }
 
 #[test]
-fn modules_do_not_import_each_other_in_a_cycle() {
+fn a_cycle_counts_between_folders_but_not_between_files() {
+    let cycles = |imports: [(&str, &str); 2]| {
+        folder_cycles(&imports.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into())
+    };
+    assert_eq!(cycles([("a::x", "b::y"), ("b::deep::z", "a")]), ["a imports b", "b imports a"]);
+    assert_none(cycles([("a::x", "a::y"), ("a::y", "a::x")]));
+    assert_none(cycles([("a::x", "b::y"), ("b::y", "c::z")]));
+}
+
+#[test]
+fn folders_do_not_import_each_other_in_a_cycle() {
     for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
         let mut modules = imports(root);
-        // A module re-exports the old paths of its own items.
-        modules.remove("crate::old_names::paths");
-        // A module that imports nothing, or that nothing imports, is in no cycle.
-        loop {
-            let count = modules.len();
-            let imported: BTreeSet<String> = modules.values().flatten().cloned().collect();
-            modules.retain(|module, imports| !imports.is_empty() && imported.contains(module));
-            let left: BTreeSet<String> = modules.keys().cloned().collect();
-            modules.values_mut().for_each(|imports| imports.retain(|module| left.contains(module)));
-            if modules.len() == count {
-                break;
-            }
-        }
-        assert_none(
-            modules.iter().map(|(module, imports)| format!("{root}: {module} imports {imports:?}")).collect(),
-        );
+        // A module re-exports the old names of its own items.
+        modules.retain(|module, _| !module.starts_with("crate::old_names"));
+        assert_none(folder_cycles(&modules).iter().map(|import| format!("{root}: {import}")).collect());
     }
 }
 
