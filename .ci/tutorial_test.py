@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Runs the commands of docs/tutorial.md, and compares their output. Usage: .ci/tutorial_test.py REKNIT
+"""Runs the commands of docs/tutorial.md and docs/operations.md on one cluster, and compares their output.
 
+Usage: .ci/tutorial_test.py REKNIT
 Each host is a folder, a shell and a loopback address. Shell functions stand in for systemctl, scp and the groups.
 """
 
@@ -14,7 +15,7 @@ import tempfile
 import time
 from pathlib import Path
 
-PAGE = Path(__file__).resolve().parent.parent / "docs/tutorial.md"
+PAGES = [Path(__file__).resolve().parent.parent / "docs" / name for name in ["tutorial.md", "operations.md"]]
 FOLDERS = {"a": "127.0.0.1", "b": "127.0.0.2", "c": "127.0.0.3", "you": "you"}
 STAND_INS = """
 groupadd() { :; }
@@ -30,7 +31,7 @@ systemctl() {
 """
 END = "-- exit code "
 # A reader repeats these commands until the nodes have met.
-REPEATABLE = re.compile(r" (status|get|ls)\b")
+REPEATABLE = re.compile(r" (status|get|ls|sync)\b| members$|^curl ")
 
 
 def steps(text):
@@ -51,10 +52,12 @@ def run(shell, command):
 
 
 def check(shell, command, expected):
-    pattern, deadline = ".*".join(map(re.escape, (expected or "…").split("…"))), time.monotonic() + 60
+    # The widths of columns depend on addresses and ports.
+    pattern = ".*".join(map(re.escape, re.sub(" +", " ", expected or "…").split("…")))
+    deadline = time.monotonic() + 60
     while True:
         code, output = run(shell, command)
-        if code == 0 and re.fullmatch(pattern, output, re.DOTALL):
+        if code == 0 and re.fullmatch(pattern, re.sub(" +", " ", output), re.DOTALL):
             return
         if not REPEATABLE.search(command) or time.monotonic() > deadline:
             sys.exit(f"FAILED with code {code}: {command}{output}\nexpected: {expected}\nagain: {' '.join(sys.argv)}")
@@ -64,7 +67,8 @@ def check(shell, command, expected):
 def main():
     with socket.create_server(("127.0.0.1", 0)) as server:
         port = str(server.getsockname()[1])
-    text = PAGE.read_text().replace("10.0.0.", "127.0.0.").replace("8080", port).replace("/etc/", "etc/")
+    text = "".join(page.read_text() for page in PAGES)
+    text = text.replace("10.0.0.", "127.0.0.").replace("8080", port).replace("/etc/", "etc/")
     environment = {"PATH": f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"}
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
     shells, all_steps = {}, list(steps(text))
@@ -81,7 +85,7 @@ def main():
         finally:
             for shell in shells.values():
                 os.killpg(shell.pid, signal.SIGKILL)
-    print(f"the {len(all_steps)} commands of the tutorial work")
+    print(f"the {len(all_steps)} commands of the tutorial and of operations work")
 
 
 if __name__ == "__main__":

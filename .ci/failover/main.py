@@ -2,7 +2,8 @@
 """Kills the server that Sentinel clients use, and starts it again. Prints the longest pause and the failed requests of each.
 
 Usage: .ci/failover/main.py PROGRAM CLIENT...
-PROGRAM is reknit or redis-server. The clients are redis-py, ioredis and redis-rb, which must be installed.
+PROGRAM is reknit or redis-server. The clients are redis-py, ioredis, redis-rb and go-redis, which must be installed.
+Debian's package of go-redis needs GO111MODULE=off and GOPATH=/usr/share/gocode.
 Each writes every 10 ms with its default settings, and prints `ok` or `failed`.
 """
 
@@ -24,6 +25,7 @@ CLIENTS = {
     "redis-py": [sys.executable, "redis_py_test.py"],
     "ioredis": ["node", "ioredis.js"],
     "redis-rb": ["ruby", "redis_rb.rb"],
+    "go-redis": ["go", "run", "go_redis.go"],
 }
 # Time in seconds for which the clients are watched once the servers are ready.
 WATCH = 3
