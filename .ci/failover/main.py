@@ -3,7 +3,6 @@
 
 Usage: .ci/failover/main.py PROGRAM CLIENT...
 PROGRAM is reknit or redis-server. The clients are redis-py, ioredis, redis-rb and go-redis, which must be installed.
-Debian's package of go-redis needs GO111MODULE=off and GOPATH=/usr/share/gocode.
 Each writes every 10 ms with its default settings, and prints `ok` or `failed`.
 """
 
