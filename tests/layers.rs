@@ -204,29 +204,36 @@ fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     texts.iter().map(|(own, text)| (own.clone(), imports_of(own, text))).collect()
 }
 
-/// The imports that form cycles between folders with the same parent. A folder stands for all modules below it.
+/// The modules that a module imports from, directly or through others.
+fn reached<'a>(modules: &'a BTreeMap<String, BTreeSet<String>>, from: &'a str) -> BTreeSet<&'a str> {
+    let (mut found, mut open) = (BTreeSet::new(), vec![from]);
+    while let Some(module) = open.pop() {
+        let imports = modules.get(module).into_iter().flatten().map(String::as_str);
+        open.extend(imports.filter(|import| found.insert(*import)));
+    }
+    found
+}
+
+/// The pairs of modules that lie on one cycle of imports, in two folders of which neither contains the other.
 fn folder_cycles(modules: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
-    let folders: BTreeSet<&str> =
-        modules.keys().flat_map(|module| module.match_indices("::").map(|(at, _)| &module[..at])).collect();
-    let between_folders = |from: &str, to: &str| {
-        let depth = from.split("::").zip(to.split("::")).position(|(one, other)| one != other)?;
-        let ends = [from, to].map(|module| module.split("::").take(depth + 1).collect::<Vec<_>>().join("::"));
-        ends.iter().all(|end| folders.contains(end.as_str())).then_some(ends)
+    let folder = |module: &str| {
+        let has_files = modules.keys().any(|other| other.starts_with(&format!("{module}::")));
+        format!("{}::", module.rsplit_once("::").filter(|_| !has_files).map_or(module, |(parent, _)| parent))
     };
-    let mut imports: BTreeSet<[String; 2]> = modules
-        .iter()
-        .flat_map(|(from, all)| all.iter().filter_map(|to| between_folders(from, to)))
-        .collect();
-    // A folder that imports nothing, or that nothing imports, is in no cycle.
-    loop {
-        let before = imports.clone();
-        imports.retain(|[from, to]| {
-            before.iter().any(|[next, _]| next == to) && before.iter().any(|[_, last]| last == from)
-        });
-        if imports == before {
-            return imports.iter().map(|[from, to]| format!("{from} imports {to}")).collect();
+    let reach: BTreeMap<_, _> =
+        modules.keys().map(|module| (module.as_str(), reached(modules, module))).collect();
+    let mut pairs = Vec::new();
+    for (one, others) in &reach {
+        for other in others
+            .iter()
+            .filter(|other| one < *other && reach.get(*other).is_some_and(|back| back.contains(one)))
+        {
+            if !folder(one).starts_with(&folder(other)) && !folder(other).starts_with(&folder(one)) {
+                pairs.push(format!("{one} and {other} depend on each other"));
+            }
         }
     }
+    pairs
 }
 
 fn assert_none(broken: Vec<String>) {
@@ -274,21 +281,23 @@ fn a_module_uses_only_what_stands_before_it() {
 
 #[test]
 fn a_cycle_counts_between_folders_but_not_between_files() {
-    let cycles = |imports: [(&str, &str); 2]| {
-        folder_cycles(&imports.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into())
+    let ring = |[x, y, z]: [&str; 3]| {
+        folder_cycles(
+            &[(x, y), (y, z), (z, x)].map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into(),
+        )
     };
-    assert_eq!(cycles([("a::x", "b::y"), ("b::deep::z", "a")]), ["a imports b", "b imports a"]);
-    assert_none(cycles([("a::x", "a::y"), ("a::y", "a::x")]));
-    assert_none(cycles([("a::x", "b::y"), ("b::y", "c::z")]));
+    assert_eq!(ring(["a::x", "a::b::y", "a::c::z"]), ["a::b::y and a::c::z depend on each other"]);
+    assert_eq!(ring(["a::b", "a::b::y", "a::c::z"]).len(), 2);
+    assert_none(ring(["a::x", "a::y", "a::b::z"]));
 }
 
 #[test]
-fn folders_do_not_import_each_other_in_a_cycle() {
+fn no_cycle_of_imports_runs_between_folders() {
     for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
         let mut modules = imports(root);
-        // A module re-exports the old names of its own items.
-        modules.retain(|module, _| !module.starts_with("crate::old_names"));
-        assert_none(folder_cycles(&modules).iter().map(|import| format!("{root}: {import}")).collect());
+        // A module re-exports the old paths of its own items.
+        modules.remove("crate::old_names::paths");
+        assert_none(folder_cycles(&modules).iter().map(|pair| format!("{root}: {pair}")).collect());
     }
 }
 

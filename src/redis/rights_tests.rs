@@ -64,7 +64,11 @@ async fn a_command_needs_the_scopes_for_what_it_reads_and_writes() {
             let before = fill(&mut admin).await;
             let mut client = sign_in(&service, token).await;
             let check = format!("EVAL \"return redis.acl_check_cmd(unpack(ARGV)) and 1 or 0\" 0 {request}");
-            assert_eq!(ask_session(&mut client, &check).await, if is_refused { "0" } else { "1" }, "{check}");
+            assert_eq!(
+                ask_session(&mut client, &check).await,
+                if is_refused { ":0" } else { ":1" },
+                "{check}"
+            );
             assert_eq!(state(&mut admin).await, before, "{check}");
             let script = format!("EVAL \"return redis.call(unpack(ARGV))\" 0 {request}");
             for form in [request.to_owned(), format!("MULTI | {request} | EXEC"), script] {
