@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 
-use crate::api::TokenScope;
 use crate::api::problem::{Code, ProblemDocument};
 use crate::api::routes::Route;
 use crate::model::Key;
+use crate::store::TokenScope;
 
 /// A header of every response.
 pub const REQUEST_ID: (&str, &str) =
