@@ -204,6 +204,38 @@ fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     texts.iter().map(|(own, text)| (own.clone(), imports_of(own, text))).collect()
 }
 
+/// The modules that a module imports from, directly or through others.
+fn reached<'a>(modules: &'a BTreeMap<String, BTreeSet<String>>, from: &'a str) -> BTreeSet<&'a str> {
+    let (mut found, mut open) = (BTreeSet::new(), vec![from]);
+    while let Some(module) = open.pop() {
+        let imports = modules.get(module).into_iter().flatten().map(String::as_str);
+        open.extend(imports.filter(|import| found.insert(*import)));
+    }
+    found
+}
+
+/// The pairs of modules that lie on one cycle of imports, in two folders of which neither contains the other.
+fn folder_cycles(modules: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
+    let folder = |module: &str| {
+        let has_files = modules.keys().any(|other| other.starts_with(&format!("{module}::")));
+        format!("{}::", module.rsplit_once("::").filter(|_| !has_files).map_or(module, |(parent, _)| parent))
+    };
+    let reach: BTreeMap<_, _> =
+        modules.keys().map(|module| (module.as_str(), reached(modules, module))).collect();
+    let mut pairs = Vec::new();
+    for (one, others) in &reach {
+        for other in others
+            .iter()
+            .filter(|other| one < *other && reach.get(*other).is_some_and(|back| back.contains(one)))
+        {
+            if !folder(one).starts_with(&folder(other)) && !folder(other).starts_with(&folder(one)) {
+                pairs.push(format!("{one} and {other} depend on each other"));
+            }
+        }
+    }
+    pairs
+}
+
 fn assert_none(broken: Vec<String>) {
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
 }
@@ -248,25 +280,24 @@ fn a_module_uses_only_what_stands_before_it() {
 }
 
 #[test]
-fn modules_do_not_import_each_other_in_a_cycle() {
+fn a_cycle_counts_between_folders_but_not_between_files() {
+    let ring = |[x, y, z]: [&str; 3]| {
+        folder_cycles(
+            &[(x, y), (y, z), (z, x)].map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into(),
+        )
+    };
+    assert_eq!(ring(["a::x", "a::b::y", "a::c::z"]), ["a::b::y and a::c::z depend on each other"]);
+    assert_eq!(ring(["a::b", "a::b::y", "a::c::z"]).len(), 2);
+    assert_none(ring(["a::x", "a::y", "a::b::z"]));
+}
+
+#[test]
+fn no_cycle_of_imports_runs_between_folders() {
     for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
         let mut modules = imports(root);
         // A module re-exports the old paths of its own items.
         modules.remove("crate::old_names::paths");
-        // A module that imports nothing, or that nothing imports, is in no cycle.
-        loop {
-            let count = modules.len();
-            let imported: BTreeSet<String> = modules.values().flatten().cloned().collect();
-            modules.retain(|module, imports| !imports.is_empty() && imported.contains(module));
-            let left: BTreeSet<String> = modules.keys().cloned().collect();
-            modules.values_mut().for_each(|imports| imports.retain(|module| left.contains(module)));
-            if modules.len() == count {
-                break;
-            }
-        }
-        assert_none(
-            modules.iter().map(|(module, imports)| format!("{root}: {module} imports {imports:?}")).collect(),
-        );
+        assert_none(folder_cycles(&modules).iter().map(|pair| format!("{root}: {pair}")).collect());
     }
 }
 

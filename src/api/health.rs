@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use super::level::LevelDocument;
 use super::media::json;
-use super::metrics;
 use super::problem::{Code, Problem};
+use super::routes::ROUTES;
 use super::state::ApiState;
 use super::sync::SyncReportDocument;
 use super::usage::Usage;
@@ -99,7 +99,7 @@ pub async fn readyz(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     let status = tokio::time::timeout(PROBE_TIMEOUT, state.status()).await;
     let status = status.map_err(|_| Problem::new(Code::Busy, "the node did not reply within 2 s"))??;
     if status.disk_full {
-        return Err(Problem::new(Code::DiskFull, "the disk is full; this node serves reads only"));
+        return Err(Problem::new(Code::DiskFull, "the disk is full; this node takes no values"));
     }
     if let Some(reason) = status.refused.clone().or_else(|| state.store.wrong_settings().ok().flatten()) {
         return Err(Problem::new(Code::NotMember, reason));
@@ -128,7 +128,7 @@ pub struct ProgramVersion {
     commit: &'static str,
     protocol_version: u16,
     /// The routes of this version, for clients that support several.
-    routes: &'static [&'static str],
+    routes: Vec<&'static str>,
 }
 
 /// `GET /version`
@@ -139,7 +139,7 @@ pub async fn version(State(state): State<Arc<ApiState>>) -> Response {
         version,
         commit: crate::model::release::COMMIT,
         protocol_version: PROTOCOL_VERSION,
-        routes: &metrics::ROUTES,
+        routes: ROUTES.iter().map(|route| route.path).collect(),
     })
 }
 
