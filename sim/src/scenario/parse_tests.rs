@@ -163,7 +163,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s  krash c",
         expect![[r#"
-            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, crash, restart, pause, resume, wipe, backup, restore, clone, join, leave, remove, partition, isolate, cut, heal, clog, unclog, slow, corrupt, mode, downgrade, upgrade, configure, place, label, capacity, import-sparse, copy, skew, jump, freeze, thaw, set, stop
+            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, backup, restore, clone, remove, corrupt, mode, downgrade, upgrade, configure, place, label, capacity, import-sparse, copy, stop, crash, restart, pause, resume, slow, slow-disk, fail-disk, wipe, join, leave, partition, isolate, cut, heal, drop, delay, duplicate, clog, unclog, set, skew, jump, freeze, thaw, wait
               3 |   - 5s  krash c
                 |         ^
         "#]],
@@ -187,7 +187,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s crash c before-persit",
         expect![[r#"
-            scenarios/x.yaml:3:16: unknown boundary 'before-persit', did you mean 'before-persist'? Expected one of before-persist, after-persist, mid-send, io-error, disk-full
+            scenarios/x.yaml:3:16: unknown boundary 'before-persit', did you mean 'before-persist'? Expected one of before-sync, after-sync, mid-send, io-error, disk-full, before-persist, after-persist
               3 |   - 5s crash c before-persit
                 |                ^
         "#]],
@@ -195,7 +195,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s set los 5%",
         expect![[r#"
-            scenarios/x.yaml:3:12: unknown figure 'los', did you mean 'loss'? Expected one of loss, duplicate, delay, bandwidth
+            scenarios/x.yaml:3:12: unknown figure 'los', did you mean 'loss'? Expected one of loss, duplicate, late, delay, bandwidth
               3 |   - 5s set los 5%
                 |            ^
         "#]],
@@ -215,7 +215,7 @@ fn unknown_fields_and_places_are_reported_with_position_and_suggestion() {
     refused(
         "cluster: { nodes: a b c }\nnetwork:\n  los: 5%\n",
         expect![[r#"
-            scenarios/x.yaml:3:3: unknown field 'los' of network, did you mean 'loss'? Expected one of delay, loss, duplicate, corrupt, tail, burst, bandwidth
+            scenarios/x.yaml:3:3: unknown field 'los' of network, did you mean 'loss'? Expected one of delay, loss, duplicate, corrupt, late, burst, bandwidth
               3 |   los: 5%
                 |   ^
         "#]],
@@ -223,7 +223,7 @@ fn unknown_fields_and_places_are_reported_with_position_and_suggestion() {
     refused(
         "cluster: { nodes: a b c, config: { port: 8080 } }\n",
         expect![[r#"
-            scenarios/x.yaml:1:36: unknown field 'port' of config, expected one of probe_interval, suspect_timeout, forget_after, gossip_interval, gossip_interval_min, gossip_interval_max, sync_interval, catchup_interval, max_clock_drift, policies, collision, stream_credit, buggify, tombstone_grace, bootstrap_window, bootstrap_max_age_hours, placement, labels, capacity
+            scenarios/x.yaml:1:36: unknown field 'port' of config, expected one of probe_interval, suspect_timeout, forget_after, gossip_interval, gossip_interval_min, gossip_interval_max, sync_interval, catchup_interval, max_clock_drift, policies, collision, stream_credit, disk_size, buggify, tombstone_grace, bootstrap_window, bootstrap_max_age_hours, placement, labels, capacity
               1 | cluster: { nodes: a b c, config: { port: 8080 } }
                 |                                    ^
         "#]],
