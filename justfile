@@ -64,9 +64,9 @@ upgrade-test *args:
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
-    if [[ "${1-}" == links ]]; then
+    if [[ "${1-}" == links || "${1-}" == workloads ]]; then
         cargo build --quiet --release --bin reknit
-        exec bench/links.py target/release/reknit
+        exec "bench/$1.py" target/release/reknit "${@:2}"
     fi
     # The build that `cargo install` makes. Only the part `simulator` needs that program.
     if [[ "${1-}" == plain ]]; then

@@ -23,6 +23,8 @@ const COMMANDS: usize = 25_000;
 struct Contender {
     server: Server,
     redis: u16,
+    /// A cluster of the same program.
+    replicas: [Server; 3],
 }
 
 /// Measures and returns the table. `earlier` is the path of the other program `reknit`.
@@ -60,6 +62,11 @@ pub fn run(earlier: &Path) -> Result<ResultTable> {
             })?;
         }
     }
+    add_row("HTTP PUT, 64 at once, 3 nodes".into(), &|node, round| {
+        let (operation, until) = (LoadOperation::Put, Until::After(TIME));
+        let load = Load { operation, connections: 64, keys: WRITE_KEYS, until, seed: round << 8 };
+        Ok(load::run(Protocol::Rest, &node.replicas.each_ref().map(|replica| replica.port), &load)?.rate())
+    })?;
     let Some(benchmark) = installed("redis-benchmark") else {
         eprintln!("redis-benchmark is not installed; skipping");
         return Ok(table);
@@ -82,5 +89,8 @@ fn start(program: &Path, folder: &Path, name: &str) -> Result<Contender> {
         &[server.port],
         &Load { operation, connections: 64, keys: READ_KEYS, until, seed: 0 },
     )?;
-    Ok(Contender { server, redis })
+    let first = Server::of_program(program, folder, &format!("{name}-a"), free_port()?, &[])?;
+    let seeds = ["--seed-nodes", &format!("127.0.0.1:{}", first.port)];
+    let join = |id| Server::of_program(program, folder, &format!("{name}-{id}"), free_port()?, &seeds);
+    Ok(Contender { server, redis, replicas: [first, join('b')?, join('c')?] })
 }

@@ -152,8 +152,14 @@ impl Findings {
                     millis if millis > 1 << 40 => String::new(),
                     millis => format!(" for {}", span_text(Duration::from_millis(millis))),
                 };
+                let doubt = match status.alive_count == 1 && status.member_count > 2 {
+                    true => {
+                        "this node reaches no member, so check its own link and its hub first; otherwise "
+                    }
+                    false => "",
+                };
                 let text = format!(
-                    "{id} has been down{span}; start it again, or run `reknit members remove {id}` if it will not return"
+                    "{id} has been down{span}; {doubt}start it again, or run `reknit members remove {id}` if it will not return"
                 );
                 return self.note(HealthLevel::Degraded, text);
             }

@@ -399,6 +399,7 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, Reply::Written { id: entry.version.id(), acked: 1 });
         } else {
             self.acks.wait(self.cx.now.mono, id, entry.clone(), needed, self.cx.now.mono + timeout);
+            self.acks.ask_soon(&self.cx, needed);
         }
     }
 

@@ -126,6 +126,14 @@ def fill_cells(node: Node, run: int) -> None:
         node.keys.add(path.split("?")[0])
 
 
+def fill_runs(node: Node, run: int) -> None:
+    """Pieces and a sorted run, which format 7 adds. They appear with a flush."""
+    node.write(f"large/{run}", b"%d" % run * 9000)
+    for number in range(0, 120, run * run):
+        node.write(f"wide/{number:03}", b"w" * 3000 if run == 1 else b"scattered")
+    time.sleep(45)
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -160,6 +168,8 @@ def alone(command: list[str], work: Path, folder: Path, flags: list[str], number
         fill(node, run, has_counters="counter/" in flags[1])
         if number >= 4:
             fill_cells(node, run)
+        if number >= 7:
+            fill_runs(node, run)
     save(node, folder, with_copies=True)
 
 

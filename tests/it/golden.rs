@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 13] = [
+const NODES: [&str; 15] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -23,6 +23,8 @@ const NODES: [&str; 13] = [
     "format-5/partitioned",
     "format-6/alone",
     "format-6/partitioned",
+    "format-7/alone",
+    "format-7/partitioned",
 ];
 
 fn expected(node: &str) -> Json {

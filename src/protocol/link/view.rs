@@ -54,6 +54,11 @@ impl LinkView {
         LinkView { linking, ..LinkView::default() }
     }
 
+    /// Whether a former neighbour has no path. Without a link layer, that may be true of any peer.
+    pub(crate) fn has_lost(&self, peer: &NodeId) -> bool {
+        self.linking == Linking::Bare || self.was_neighbour(peer) && !self.reaches(peer)
+    }
+
     fn link(&self, peer: &NodeId) -> Option<&PeerLink> {
         self.links.binary_search_by(|link| link.id.cmp(peer)).ok().map(|place| &self.links[place])
     }

@@ -321,12 +321,12 @@ impl Membership {
         out.send_to(&address, self.table(false));
     }
 
-    /// Suspects the member that had the sender's address before.
+    /// Suspects the member that had the sender's address before. Sites may share an address, so one that is not reached yet gives no reason.
     fn detect_address_reuse(&mut self, now: Now, sender: &Member, out: &mut Outbox) {
         let is_other = |member: &&Member| {
             member.id != sender.id && member.address == sender.address && member.state == MemberState::Alive
         };
-        let Some(other) = self.others().filter(|it| !out.links.reaches(&it.id)).find(is_other).cloned()
+        let Some(other) = self.others().filter(|it| out.links.has_lost(&it.id)).find(is_other).cloned()
         else {
             return;
         };

@@ -20,6 +20,8 @@ use crate::storage::{Read, Storage, StorageError};
 pub const PENDING_MAX: usize = 4096;
 /// Maximum total size of the values of waiting writes in bytes.
 pub const PENDING_BYTES_MAX: usize = 64 << 20;
+/// The head start of a push before the question about it.
+const ASK_DELAY: Duration = Duration::from_millis(20);
 /// Interval at which a write is pushed again to peers that have not confirmed it.
 pub const PUSH_AGAIN: Duration = Duration::from_millis(300);
 
@@ -179,6 +181,13 @@ impl Acks {
             }
         }
         Ok(held)
+    }
+
+    /// Peers behind a hub confirm only when they are asked. Asks them just after the push, if the hub alone is too few.
+    pub(crate) fn ask_soon<S>(&mut self, cx: &Context<S>, needed: Copies) {
+        if needed.nodes > 2 && cx.membership.others().any(|peer| hub_of(cx, &peer.id).is_some()) {
+            self.push_again = self.push_again.min(Some(cx.now.mono + ASK_DELAY));
+        }
     }
 
     /// Returns the time of the next deadline or push.
