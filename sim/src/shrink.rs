@@ -346,7 +346,10 @@ impl Hunt {
 
     fn violation_of(&mut self, candidate: &Scenario) -> Option<Violation> {
         let delay = self.violation.at.saturating_sub(self.best.end());
-        let until = Some(candidate.end() + delay * 2 + DELAY_MAX);
+        // An expectation in the timeline is decided at its own time.
+        let is_prompt = self.violation.code == EXPECT && delay.is_zero();
+        let until =
+            Some(candidate.end() + if is_prompt { Duration::from_secs(1) } else { delay * 2 + DELAY_MAX });
         match play(
             candidate,
             self.world,

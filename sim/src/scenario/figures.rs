@@ -67,7 +67,9 @@ pub fn policies(text: &str) -> Result<Policies, String> {
 pub fn show_policies(policies: &Policies) -> String {
     let rule = |(prefix, policy): (&[u8], Policy)| {
         let strategy = policy.strategy().map_or(String::new(), |strategy| format!(":{}", strategy.name()));
-        format!("{}={}{strategy}", key::encode(prefix), policy.name())
+        // A reader ignores one leading slash, as a node does.
+        let slash = if prefix.starts_with(b"/") { "/" } else { "" };
+        format!("{slash}{}={}{strategy}", key::encode(prefix), policy.name())
     };
     policies.rules().map(rule).collect::<Vec<_>>().join(" ")
 }

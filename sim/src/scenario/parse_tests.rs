@@ -437,10 +437,10 @@ fn invalid_figures_are_refused() {
     "#]],
     );
     refused(
-        "cluster: { nodes: a b, config: { sync_interval: 2 } }\n",
+        "cluster: { nodes: a b, config: { sync_interval: 2x } }\n",
         expect![[r#"
-            scenarios/x.yaml:1:49: '2' is not a duration; expected one such as 200ms, 5s or 1m30s
-              1 | cluster: { nodes: a b, config: { sync_interval: 2 } }
+            scenarios/x.yaml:1:49: '2x' is not a duration; expected one such as 200ms, 5s or 1m30s
+              1 | cluster: { nodes: a b, config: { sync_interval: 2x } }
                 |                                                 ^
         "#]],
     );

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::faults::{DrawnStep, FaultStep, LinkStep, Moment, SharedStep};
 use super::figures::show_ordinal;
 use super::links::{BENIGN_DELAY, TAIL_DELAY};
-use super::messages::{EVERY, Fate, MessageFault, covers};
+use super::messages::{ANY_KIND, EVERY, Fate, MessageFault, covers};
 use super::verbs::{MOMENTS, fault_of};
 
 const MILLI: Duration = Duration::from_millis(1);
@@ -172,7 +172,7 @@ impl Lines {
     /// Timelines that leave less to the timing of one seed.
     pub(super) fn steadier(&self, sent: &[Sent]) -> Vec<Lines> {
         let mut forms = Vec::new();
-        for vary in [Lines::other_messages, Lines::other_moments, Lines::other_times] {
+        for vary in [Lines::other_messages, Lines::other_moments, Lines::other_times, Lines::other_routes] {
             forms.extend((0..self.steps.len()).flat_map(|step| vary(self, step)));
         }
         let mut races: Vec<usize> =
@@ -203,6 +203,27 @@ impl Lines {
         ];
         faults.extend(wider.map(|positions| MessageFault { positions, ..fault.clone() }));
         faults.into_iter().map(|fault| self.replaced(step, fault)).collect()
+    }
+
+    /// Widens a `drop` to the other nodes and kinds, by which a system may make up for the loss.
+    fn other_routes(&self, step: usize) -> Vec<Lines> {
+        let Some(fault) = self.message_fault(step).filter(|fault| fault.fate == Fate::Drop) else {
+            return Vec::new();
+        };
+        let mut forms = Vec::new();
+        for kind in [&fault.kind, ANY_KIND] {
+            let every = || MessageFault { positions: EVERY, kind: kind.to_owned(), ..fault.clone() };
+            let inward = self.nodes.iter().map(|from| MessageFault { from: from.clone(), ..every() });
+            let outward = self.nodes.iter().map(|to| MessageFault { to: to.clone(), ..every() });
+            for faults in [Vec::from_iter(inward), Vec::from_iter(outward)] {
+                let wider = faults
+                    .iter()
+                    .filter(|it| it.from != it.to)
+                    .map(|it| (self.steps[step].0, it.to_string()));
+                forms.push(self.changed(|steps| drop(steps.splice(step..=step, wider))));
+            }
+        }
+        forms
     }
 
     /// Ties a crash to a certain sync or output. It may then have to wait from before the previous step.
