@@ -114,9 +114,7 @@ pub(crate) fn on_pull_at(
 ) -> Result<(Vec<Key>, bool), StorageError> {
     let pull =
         &Pull { credit: pull.credit.min(cx.out.links.step_bytes(from).unwrap_or(u32::MAX)), ..pull.clone() };
-    // Over a far link, it matters more that a copy continues after a restart.
-    let by_key =
-        bookmarks.filter(|_| !cx.out.links.is_far(from)).map_or(Ok(None), |it| it.answer(cx, pull, known))?;
+    let by_key = bookmarks.map_or(Ok(None), |it| it.answer(cx, from, pull, known))?;
     let Answer { entries, position, seen, corrupt } =
         by_key.map_or_else(|| answer_to(&cx.store, &cx.replica, pull, known), Ok)?;
     let is_last = seen.is_some();

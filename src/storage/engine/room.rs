@@ -34,14 +34,17 @@ impl RoomGauge {
         let tombstones =
             (size(Table::Log)? * 5 / 2).saturating_sub(size(Table::Records)? + size(Table::GcCandidates)?);
         let file = database.file_bytes()?;
-        let reserve = RESERVE_MIN + file / RESERVE_SHARE + tombstones + size(Table::Partitions)? / 8;
+        let reserve = RESERVE_MIN + file / RESERVE_SHARE + tombstones + size(Table::Partitions)? / 4;
         let spare = database.spare_bytes()?.saturating_sub(view.runs.iter().map(|run| run.bytes).sum());
         let usable = if free < RESERVE_MIN / 3 { free } else { free.saturating_add(spare / 8 * 7) };
         let margin = if self.room >= DiskRoom::Short { MARGIN } else { 0 };
+        let low = file.saturating_add(free) / LOW_SHARE;
+        // Each flush moves the measure a little, and must not repeat the warning.
+        let low = if self.room >= DiskRoom::Low { low + low / 2 } else { low };
         self.room = match usable.saturating_sub(logged + logged / 2) {
             left if left < reserve - RESERVE_MIN / 3 => DiskRoom::Scarce,
             left if left < reserve + margin => DiskRoom::Short,
-            left if left < reserve + file.saturating_add(free) / LOW_SHARE => DiskRoom::Low,
+            left if left < reserve + low => DiskRoom::Low,
             _ => DiskRoom::Ample,
         };
         self.log_bytes_max =
@@ -49,3 +52,7 @@ impl RoomGauge {
         Ok(())
     }
 }
+
+#[cfg(test)]
+#[path = "room_tests.rs"]
+mod tests;

@@ -15,12 +15,18 @@ use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 const STEPS_MIN: u64 = 2;
 /// The puller must lack all but the dots of this node, divided by this number.
 const KNOWN_SHARE: u64 = 4;
+/// A pass begins within this many steps. A new link counts as far until it is measured.
+const EARLY_STEPS: usize = 4;
 /// Number of positions that are remembered for one peer. A pull may be answered more than once.
 const BOOKMARKS_MAX: usize = 8;
 
 /// The last positions that one peer was given.
 #[derive(Debug, Default)]
-pub(crate) struct KeyBookmarks(VecDeque<(LogPosition, KeyPass)>);
+pub(crate) struct KeyBookmarks {
+    given: VecDeque<(LogPosition, KeyPass)>,
+    /// The steps since the peer last had no position.
+    steps: usize,
+}
 
 #[derive(Clone, Debug)]
 struct KeyPass {
@@ -35,31 +41,37 @@ impl KeyBookmarks {
     pub(super) fn answer(
         &mut self,
         cx: &mut Context<impl Storage>,
+        from: &NodeId,
         pull: &Pull,
         known: &DotSet,
     ) -> Result<Option<Answer>, StorageError> {
-        let Some(mut pass) = self.pass_for(&cx.replica, pull, known) else { return Ok(None) };
+        self.steps = pull.position.map_or(0, |_| self.steps.saturating_add(1));
+        // Over a far link, it matters more that a copy continues after a restart.
+        let may_begin = self.steps < EARLY_STEPS && !cx.out.links.is_far(from);
+        let Some(mut pass) = self.pass_for(&cx.replica, pull, known, may_begin) else { return Ok(None) };
+        self.steps = EARLY_STEPS;
         let step = pass.step(&cx.store, pull, known, cx.replica.bounds().step_entries)?;
         let mut position = cx.replica.log().position(pass.covers.at);
         if !step.is_end {
             position = LogPosition { boot: cx.rng.next_u64(), at: 0, end: position.end };
-            self.0.truncate(BOOKMARKS_MAX - 1);
-            self.0.push_front((position, pass));
+            self.given.truncate(BOOKMARKS_MAX - 1);
+            self.given.push_front((position, pass));
         }
         cx.out.count("stream_steps_in_key_order", 1);
         Ok(Some(Answer { entries: step.entries, position, seen: None, corrupt: step.corrupt }))
     }
 
-    fn pass_for(&self, replica: &Replica, pull: &Pull, known: &DotSet) -> Option<KeyPass> {
+    fn pass_for(&self, replica: &Replica, pull: &Pull, known: &DotSet, may_begin: bool) -> Option<KeyPass> {
         let (log, versions) = (replica.log(), replica.chunks().root().count());
         let is_first_copy = || {
             versions >= STEPS_MIN * replica.bounds().step_entries as u64
                 && known.retired().below == 0
                 && known.count() < versions / KNOWN_SHARE
         };
-        let pass = match (pull.position, pull.selection) {
-            (Some(position), _) => self.0.iter().find(|(given, _)| *given == position)?.1.clone(),
-            _ if !is_first_copy() => return None,
+        let begun = self.given.iter().find(|(given, _)| Some(*given) == pull.position);
+        let pass = match (begun, pull.selection) {
+            (Some((_, pass)), _) => pass.clone(),
+            _ if !may_begin || !is_first_copy() => return None,
             (None, selection @ Selection::Rest { until, .. }) => {
                 KeyPass { selection, covers: until, last: None }
             }
