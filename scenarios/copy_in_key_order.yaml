@@ -1,6 +1,7 @@
 about: A new node copies a large store in key order, while keys that the copy has passed are written and deleted.
 cluster:
   nodes: a
+  later: b
   config: { stream_credit: 400 }
 timeline:
   - 2s put a k/1..150

@@ -36,7 +36,7 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full. The node serves reads only, and accepts writes again once there is space."
+          summary: "The disk of {{ $labels.instance }} is full. The node takes no values, and accepts writes again once there is space."
       - alert: ReknitLimitNear
         expr: reknit_limit_used_ratio > 0.8
         for: 10m

@@ -38,7 +38,7 @@ tests:
         alertname: ReknitDiskFull
         exp_alerts:
           - exp_labels: { severity: page, job: reknit, instance: "node3:8080" }
-            exp_annotations: { summary: "The disk of node3:8080 is full. The node serves reads only, and accepts writes again once there is space." }
+            exp_annotations: { summary: "The disk of node3:8080 is full. The node takes no values, and accepts writes again once there is space." }
       - eval_time: 7m
         alertname: ReknitDiskFull
         exp_alerts: []

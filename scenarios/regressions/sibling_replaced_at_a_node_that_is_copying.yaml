@@ -15,8 +15,8 @@ timeline:
   - 16s backup c
   - 18s get a s/k
   - 19s put a s/k second saw=last
-  - 20s put a k/0..100
-  - 21s delete a k/0
+  - 20s put a z/0..100
+  - 21s delete a z/0
   - 57s crash c
   - 57s restore c
   - 57s crash b

@@ -93,9 +93,9 @@ fn a_verdict_names_what_needs_attention_and_what_to_do() {
     .assert_eq(&verdict([(Alive, 40_000), (Down, 0)], |_| {}));
     expect![[r#"
         impaired: 1 of 3 members
-        - the disk is full: this node serves reads only, and resumes once there is space
+        - the disk is full: this node takes no values; delete keys or make space, and it resumes
         - b does not answer
-        - c has been down for 5 min; start it again, or run `reknit members remove c` if it will not return
+        - c has been down for 5 min; this node reaches no member, so check its own link and its hub first; otherwise start it again, or run `reknit members remove c` if it will not return
         - this node does not reach a majority of the members; writes with `ack=majority` fail
     "#]]
     .assert_eq(&verdict([(Suspect, 0), (Down, 0)], |status| status.disk_full = true));

@@ -32,6 +32,9 @@ impl<S: Storage> Node<S> {
             let in_step = |peer: &NodeId| pulls.status(peer).1 && !compares_always;
             self.sessions.on_tick(cx, &self.handshakes, in_step)?;
         }
+        if std::mem::take(&mut self.sessions.has_found_garbage) {
+            self.collector.hurry(now);
+        }
         if is_due(self.reads.next_wakeup(), now) {
             self.reads.on_tick(cx);
         }

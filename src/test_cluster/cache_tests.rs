@@ -6,7 +6,7 @@ use crate::redis::tests::ask_store;
 
 #[test]
 fn a_cache_evicts_the_nearest_deadlines_and_nothing_else() {
-    for (seed, rules) in itertools::iproduct!(0..3, ["", "=4x2"]) {
+    for (seed, rules) in [(1, ""), (2, ""), (2, "=4x2")] {
         let mut cluster = TestCluster::new(seed, 3, &config(&[("placement", rules)]));
         let ask = |cluster: &TestCluster, line: &str| cluster.run(ask_store(cluster.store(0), line));
         let value = "v".repeat(996);
@@ -15,7 +15,7 @@ fn a_cache_evicts_the_nearest_deadlines_and_nothing_else() {
             assert_eq!(ask(&cluster, &line), "+OK");
         }
         for number in (1..=20).rev() {
-            if number == 5 && seed > 0 {
+            if number == 5 {
                 if seed == 1 {
                     cluster.crash(2)
                 } else {

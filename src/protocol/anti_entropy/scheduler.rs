@@ -72,6 +72,8 @@ pub struct Sessions {
     bucket: TokenBucket,
     /// The dots of cells that the last complete session found removed at its peer.
     pub(crate) removed_cells: DotSet,
+    /// Whether a session has found differences that no entry mends. One side has then garbage-collected earlier.
+    pub(crate) has_found_garbage: bool,
 }
 
 /// The result of a session.
@@ -169,6 +171,7 @@ impl Sessions {
             last: BTreeMap::new(),
             bucket: TokenBucket { bytes: RATE_BYTES, at: now.mono },
             removed_cells: DotSet::default(),
+            has_found_garbage: false,
         }
     }
 
@@ -537,6 +540,7 @@ impl Sessions {
         if how == "repaired" && !reconciler.offered.is_empty() {
             self.removed_cells.clone_from(&reconciler.offered);
         }
+        self.has_found_garbage |= how == "repaired" && report.sent + report.took == 0;
         if how != "equal" {
             out.count("sync_sessions_with_differences", 1);
         }

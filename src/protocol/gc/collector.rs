@@ -47,6 +47,8 @@ pub const LOOK_MAX: Duration = Duration::from_secs(900);
 pub const HELD_PATIENCE: Duration = Duration::from_secs(300);
 /// Maximum time that garbage collection is delayed while streams run.
 pub const STREAM_PATIENCE: Duration = Duration::from_secs(30);
+/// Maximum time from a sync session that has found garbage to the next check.
+const FOLLOW_MAX: Duration = Duration::from_secs(10);
 /// Time after its last request during which a stream counts as running.
 const STREAM_SILENCE: Duration = Duration::from_secs(1);
 
@@ -139,6 +141,11 @@ impl Collector {
             waits_for: Vec::new(),
             empty_at: None,
         }
+    }
+
+    /// Checks soon, because a peer has removed what this node still holds.
+    pub(crate) fn hurry(&mut self, now: Now) {
+        self.next_look = self.next_look.min(now.mono + FOLLOW_MAX);
     }
 
     /// Changes the grace period.
