@@ -11,7 +11,7 @@ timeline:
   - 8s put a page/1..40 size=5000 ttl=10s
   - 9s put a more v expect 503
   - 10s delete a page/1 expect 200
-  - 30s put a more v size=5000 expect 200
+  - 30s put a more/1..10 size=5000 expect 200
   - 31s expect get a cell/login is absent
   - 32s heal
 check:

@@ -1,23 +1,117 @@
 about: >
-  A full disk makes a collect early. Its peer must follow soon, or their sync sessions find the same garbage for a quarter of an hour.
+  A full disk makes b collect early. Its peer must follow soon, or their sync sessions find the same garbage for a quarter of an hour.
   From seed 19400005 of random-costs.
+seed: 19400005
 
 cluster:
-  nodes: a b
-  config: { disk_size: 100000, tombstone_grace: 1h }
+  nodes: a b c
+  config: { disk_size: 400000, stream_credit: 8000, tombstone_grace: 1h }
 
 timeline:
-  - 4s put a old v ttl=1s
-  - 6s put a fill/1..13 size=5000
-  - 7s isolate b
-  - 8s put a more/1..3 size=5000
-  - 8.1s heal
-  - 9s crash b
-  - 9.1s restart b
-  - 10s crash b
-  - 10.1s restart b
-  - 11s crash b
-  - 11.1s restart b
-  - 12s crash b
-  - 12.1s restart b
-  - 13s delete a fill/1..13
+  - 0s place =4x2
+  - 14s put a cell/login token size=4500 ttl=6s
+  - 15s crash c
+  - 16s expire c cell/login 3600s
+  - 20.08s put a page/1 v size=3500 ttl=12s
+  - 20.16s put a page/2 v size=3500 ttl=12s
+  - 20.24s put b page/3 v size=3500 ttl=12s
+  - 20.32s put b page/4 v size=3500 ttl=12s
+  - 20.4s put a page/5 v size=3500 ttl=12s
+  - 20.48s put a page/6 v size=3500 ttl=12s
+  - 20.56s put a page/7 v size=3500 ttl=12s
+  - 20.64s put a page/8 v size=3500 ttl=12s
+  - 20.72s put a page/9 v size=3500 ttl=12s
+  - 20.8s put b page/10 v size=3500 ttl=12s
+  - 20.88s put b page/11 v size=3500 ttl=12s
+  - 20.96s put b page/12 v size=3500 ttl=12s
+  - 21.04s put a page/13 v size=3500 ttl=12s
+  - 21.12s put a page/14 v size=3500 ttl=12s
+  - 21.2s put b page/15 v size=3500 ttl=12s
+  - 21.28s put a page/16 v size=3500 ttl=12s
+  - 21.36s put b page/17 v size=3500 ttl=12s
+  - 21.44s put b page/18 v size=3500 ttl=12s
+  - 21.52s put b page/19 v size=3500 ttl=12s
+  - 21.6s put a page/20 v size=3500 ttl=12s
+  - 21.68s put b page/21 v size=3500 ttl=12s
+  - 21.76s put a page/22 v size=3500 ttl=12s
+  - 21.84s put a page/23 v size=3500 ttl=12s
+  - 21.92s put b page/24 v size=3500 ttl=12s
+  - 22s put a page/25 v size=3500 ttl=12s
+  - 22.08s put b page/26 v size=3500 ttl=12s
+  - 22.16s put b page/27 v size=3500 ttl=12s
+  - 22.24s put b page/28 v size=3500 ttl=12s
+  - 22.32s put a page/29 v size=3500 ttl=12s
+  - 22.4s put b page/30 v size=3500 ttl=12s
+  - 22.48s put b page/31 v size=3500 ttl=12s
+  - 22.56s put a page/32 v size=3500 ttl=12s
+  - 22.64s put b page/33 v size=3500 ttl=12s
+  - 22.72s put a page/34 v size=3500 ttl=12s
+  - 22.8s put a page/35 v size=3500 ttl=12s
+  - 22.88s put a page/36 v size=3500 ttl=12s
+  - 22.96s put a page/37 v size=3500 ttl=12s
+  - 23.04s put b page/38 v size=3500 ttl=12s
+  - 23.12s put b page/39 v size=3500 ttl=12s
+  - 23.2s put b page/40 v size=3500 ttl=12s
+  - 23.28s put b page/41 v size=3500 ttl=12s
+  - 23.36s put a page/42 v size=3500 ttl=12s
+  - 23.44s put b page/43 v size=3500 ttl=12s
+  - 23.52s put a page/44 v size=3500 ttl=12s
+  - 23.6s put b page/45 v size=3500 ttl=12s
+  - 23.68s put a page/46 v size=3500 ttl=12s
+  - 23.76s put a page/47 v size=3500 ttl=12s
+  - 23.84s put b page/48 v size=3500 ttl=12s
+  - 23.92s put b page/49 v size=3500 ttl=12s
+  - 24s put b page/50 v size=3500 ttl=12s
+  - 24.08s put b page/51 v size=3500 ttl=12s
+  - 24.16s put b page/52 v size=3500 ttl=12s
+  - 24.24s put b page/53 v size=3500 ttl=12s
+  - 24.32s put b page/54 v size=3500 ttl=12s
+  - 24.4s put b page/55 v size=3500 ttl=12s
+  - 24.48s put b page/56 v size=3500 ttl=12s
+  - 24.56s put b page/57 v size=3500 ttl=12s
+  - 24.64s put a page/58 v size=3500 ttl=12s
+  - 24.72s put a page/59 v size=3500 ttl=12s
+  - 24.8s put a page/60 v size=3500 ttl=12s
+  - 24.88s put a page/61 v size=3500 ttl=12s
+  - 24.96s put b page/62 v size=3500 ttl=12s
+  - 25.04s put a page/63 v size=3500 ttl=12s
+  - 25.12s put a page/64 v size=3500 ttl=12s
+  - 25.2s put b page/65 v size=3500 ttl=12s
+  - 25.28s put b page/66 v size=3500 ttl=12s
+  - 25.36s put a page/67 v size=3500 ttl=12s
+  - 25.44s put b page/68 v size=3500 ttl=12s
+  - 25.52s put b page/69 v size=3500 ttl=12s
+  - 25.6s put b page/70 v size=3500 ttl=12s
+  - 25.68s put a page/71 v size=3500 ttl=12s
+  - 25.76s put a page/72 v size=3500 ttl=12s
+  - 25.84s put b page/73 v size=3500 ttl=12s
+  - 25.92s put b page/74 v size=3500 ttl=12s
+  - 26s put a page/75 v size=3500 ttl=12s
+  - 26.08s put b page/76 v size=3500 ttl=12s
+  - 26.16s put a page/77 v size=3500 ttl=12s
+  - 26.24s put b page/78 v size=3500 ttl=12s
+  - 26.32s put a page/79 v size=3500 ttl=12s
+  - 26.4s put b page/80 v size=3500 ttl=12s
+  - 26.48s put b page/81 v size=3500 ttl=12s
+  - 26.56s put a page/82 v size=3500 ttl=12s
+  - 26.64s put b page/83 v size=3500 ttl=12s
+  - 26.72s put b page/84 v size=3500 ttl=12s
+  - 26.8s put b page/85 v size=3500 ttl=12s
+  - 26.88s put a page/86 v size=3500 ttl=12s
+  - 26.96s put a page/87 v size=3500 ttl=12s
+  - 27.04s put b page/88 v size=3500 ttl=12s
+  - 27.12s put a page/89 v size=3500 ttl=12s
+  - 27.2s put b page/90 v size=3500 ttl=12s
+  - 27.28s put b page/91 v size=3500 ttl=12s
+  - 27.36s put a page/92 v size=3500 ttl=12s
+  - 27.44s put a page/93 v size=3500 ttl=12s
+  - 27.52s put b page/94 v size=3500 ttl=12s
+  - 27.6s put b page/95 v size=3500 ttl=12s
+  - 27.68s put b page/96 v size=3500 ttl=12s
+  - 27.76s put b page/97 v size=3500 ttl=12s
+  - 27.84s put b page/98 v size=3500 ttl=12s
+  - 27.92s put b page/99 v size=3500 ttl=12s
+  - 28s put a page/100 v size=3500 ttl=12s
+  - 70s put a again v size=5000 expect 200
+  - 71s put b more v size=5000 expect 200
+  - 72s restart c

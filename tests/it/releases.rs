@@ -24,7 +24,8 @@ fn every_name_of_every_release_is_still_offered() {
     add_served(folder.path(), &mut offered);
     let lines: String = offered.iter().map(|line| format!("{line}\n")).collect();
     std::fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join("offered.txt"), lines).unwrap();
-    let (released, source) = (texts_under("tests/it/releases"), texts_under("src"));
+    let released = texts_under("tests/it/releases");
+    let source = ["src", "actor/runtime/src"].map(texts_under).concat();
     let is_offered = |line: &str| match line.split_once(' ').unwrap() {
         _ if offered.contains(line) => true,
         // `--help` does not list aliases.

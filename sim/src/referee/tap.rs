@@ -111,6 +111,10 @@ impl TurnTap {
         if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard)) {
             process.alone_since = now.mono;
         }
+        if let [TurnNote::Asked(_, Request::Import { .. }), TurnNote::Stored(..), ..] = notes[..] {
+            // Other nodes know these versions, but they came from a client.
+            process.is_copy.get_or_insert(false);
+        }
         process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
         let mut changed = Vec::new();
         for note in notes {

@@ -72,7 +72,7 @@ pub struct Sessions {
     bucket: TokenBucket,
     /// The dots of cells that the last complete session found removed at its peer.
     pub(crate) removed_cells: DotSet,
-    /// Whether a session has found differences that no entry mends. One side has then garbage-collected earlier.
+    /// Whether a session has found differences, but nothing that this node lacks. The peer may have collected earlier.
     pub(crate) has_found_garbage: bool,
 }
 
@@ -540,7 +540,7 @@ impl Sessions {
         if how == "repaired" && !reconciler.offered.is_empty() {
             self.removed_cells.clone_from(&reconciler.offered);
         }
-        self.has_found_garbage |= how == "repaired" && report.sent + report.took == 0;
+        self.has_found_garbage |= how == "repaired" && report.took == 0;
         if how != "equal" {
             out.count("sync_sessions_with_differences", 1);
         }
