@@ -284,7 +284,6 @@
 
 - id: links-stay-bare
   class: hard
-  hunt: sites
   effect: Nodes have no link layer, as before release 0.1.3.
   edits:
     - file: src/node/mod.rs
@@ -295,7 +294,6 @@
 
 - id: timers-ignore-the-link
   class: hard
-  hunt: sites
   effect: Timers repeat messages that are still on their way.
   edits:
     - file: src/protocol/link/view.rs
@@ -306,7 +304,6 @@
 
 - id: outage-ends-the-pipe
   class: hard
-  hunt: sites
   effect: A transfer begins again after each outage.
   edits:
     - file: src/protocol/link/switch/paths.rs
@@ -317,7 +314,6 @@
 
 - id: window-never-grows
   class: hard
-  hunt: sites
   effect: A long link stays mostly empty.
   edits:
     - file: src/protocol/link/pace.rs
@@ -328,7 +324,6 @@
 
 - id: shops-push-past-the-hub
   class: hard
-  hunt: sites
   effect: A shop sends each write once for each other shop.
   edits:
     - file: src/protocol/replication/hubs.rs
