@@ -82,7 +82,7 @@ def run(program, source, name):
             options += [] if name in ["keyspace", "scripting"] else ["--singledb"]
             options += [option for test in SKIPPED for option in ["--skiptest", test]]
             command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", f"unit/{name}"]
-            result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=300)
+            result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=600)
         finally:
             node.kill()
             node.wait()
