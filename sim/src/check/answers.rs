@@ -91,6 +91,11 @@ impl Shown {
     pub fn of(delivered: Vec<(Key, ShownState)>, is_complete: bool) -> Shown {
         Shown { keys: delivered.iter().cloned().collect(), delivered, is_complete }
     }
+
+    /// An incomplete answer may lack keys, but those that it delivers must be right.
+    fn vouches_for(&self, key: &Key) -> bool {
+        self.is_complete || self.keys.contains_key(key) && self.delivered.iter().any(|(one, _)| one == key)
+    }
 }
 
 impl CallAnswer {
@@ -180,8 +185,9 @@ impl JudgedCall<'_> {
 
     /// Whether most keys of an answer had one right state.
     pub fn knows_most_of(&self, shown: &Shown) -> bool {
-        let steady = shown.keys.keys().filter(|key| self.steady_row(key).is_some()).count();
-        self.censuses.is_some() && shown.is_complete && steady * 2 >= shown.keys.len()
+        let is_judged = |key: &&Key| shown.vouches_for(key) && self.steady_row(key).is_some();
+        let steady = shown.keys.keys().filter(is_judged).count();
+        self.censuses.is_some() && (shown.is_complete || steady > 0) && steady * 2 >= shown.keys.len()
     }
 
     /// Checks that only keys arrive that were asked for, and that a listing is in order.
@@ -210,31 +216,33 @@ impl JudgedCall<'_> {
     }
 
     fn judge_keys(&self, shown: &Shown) -> Option<Finding> {
-        let (_, after) = self.censuses.filter(|_| shown.is_complete)?;
+        let (_, after) = self.censuses?;
         let is_mirror = matches!(self.kind, CallKind::Watch { .. });
-        after.keys().into_iter().chain(shown.keys.keys()).find_map(|key| {
-            // A key without a row may have come and gone during the call. A mirror must then have heard of both.
-            let row = self.steady_row(key).filter(|row| is_mirror || !row.is_empty())?;
-            if self.outlasts_deadline(key, row) {
-                return None;
-            }
-            let right = self.state_of(key, row, 0);
-            // Increments after a deadline can outlast it, and expiry is no change for a mirror.
-            let depends_on_time = right != self.state_of(key, row, Stamp::MILLIS_MAX)
-                || is_mirror
-                    && row.iter().any(is_cell)
-                    && shown.keys.get(key).is_some_and(ShownState::expires);
-            let told = shown.keys.get(key).map_or(ShownState::Values(Vec::new()), ShownState::permanent);
-            let (code, what) = match self.kind {
-                _ if told == right || depends_on_time => return None,
-                CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
-                CallKind::Read(_) if told.is_nothing() => (ABSENT, "a read found"),
-                CallKind::Read(_) => (REPLY, "a read found"),
-                _ => (LIST, "a complete listing has"),
-            };
-            let text = format!("{what} {}, but the key had {} all the time", told.text(), right.text());
-            Some(Finding::of_key(code, key, text))
-        })
+        after.keys().into_iter().chain(shown.keys.keys()).filter(|key| shown.vouches_for(key)).find_map(
+            |key| {
+                // A key without a row may have come and gone during the call. A mirror must then have heard of both.
+                let row = self.steady_row(key).filter(|row| is_mirror || !row.is_empty())?;
+                if self.outlasts_deadline(key, row) {
+                    return None;
+                }
+                let right = self.state_of(key, row, 0);
+                // Increments after a deadline can outlast it, and expiry is no change for a mirror.
+                let depends_on_time = right != self.state_of(key, row, Stamp::MILLIS_MAX)
+                    || is_mirror
+                        && row.iter().any(is_cell)
+                        && shown.keys.get(key).is_some_and(ShownState::expires);
+                let told = shown.keys.get(key).map_or(ShownState::Values(Vec::new()), ShownState::permanent);
+                let (code, what) = match self.kind {
+                    _ if told == right || depends_on_time => return None,
+                    CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
+                    CallKind::Read(_) if told.is_nothing() => (ABSENT, "a read found"),
+                    CallKind::Read(_) => (REPLY, "a read found"),
+                    _ => (LIST, "a complete listing has"),
+                };
+                let text = format!("{what} {}, but the key had {} all the time", told.text(), right.text());
+                Some(Finding::of_key(code, key, text))
+            },
+        )
     }
 
     /// Checks that a listing does not make a corrupt key look deleted.

@@ -134,6 +134,9 @@ fn a_current_mirror_equals_the_store() {
     assert_eq!(told(&watch, ["a=22"; 2], "a=1"), Some("MIRROR"));
     let behind = CallAnswer::Keys(Shown { is_complete: false, ..keys("") });
     assert_eq!(judged(&watch, &[], ["a=1"; 2], &behind), None);
+    let partial = CallAnswer::Keys(Shown { is_complete: false, ..keys("a=1") });
+    assert_eq!(judged(&watch, &[], ["a=1 b=1"; 2], &partial), None);
+    assert_eq!(judged(&watch, &[], ["a=22"; 2], &partial), Some("MIRROR"));
 }
 
 #[test]
