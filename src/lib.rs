@@ -57,6 +57,8 @@ pub mod storage;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod protocol;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
+pub mod collections;
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod node;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod partitioned;

@@ -97,8 +97,8 @@ impl ChangeWatch {
         let ends = self.state.app.clock.now().mono + wait;
         loop {
             let left = ends.since(self.state.app.clock.now().mono);
-            let nothing = || FeedStep { rows: Vec::new(), is_whole: true, is_reset: false };
-            let FeedStep { rows, is_whole, is_reset } = self.feed.look().await?.unwrap_or_else(nothing);
+            let nothing = || FeedStep { rows: Vec::new(), elements: Vec::new(), is_whole: true, is_reset: false };
+            let FeedStep { rows, is_whole, is_reset, .. } = self.feed.look().await?.unwrap_or_else(nothing);
             if !rows.is_empty() || !is_whole || is_reset || left.is_zero() {
                 let (next, changes) = (self.cursor().await?, rows.iter().map(ChangedKey::of).collect());
                 return Ok(json(&ChangesPage { changes, next, more: !is_whole, reset: is_reset }));
@@ -135,7 +135,7 @@ impl ChangeWatch {
         tokio::time::sleep(self.pause).await;
         loop {
             let before = self.feed.position().clone();
-            let Some(FeedStep { rows, is_whole, is_reset }) = self.feed.look().await? else {
+            let Some(FeedStep { rows, is_whole, is_reset, .. }) = self.feed.look().await? else {
                 if !self.wait(Duration::MAX).await {
                     return Ok(None);
                 }

@@ -36,8 +36,10 @@ impl ClusterLevel {
     pub const FIFTH: ClusterLevel = ClusterLevel(5);
     /// Level 6: sorted runs, large values apart, outlooks of chunks, and listings of live keys.
     pub const SIXTH: ClusterLevel = ClusterLevel(6);
+    /// Level 7: collections, and calls that run at another node.
+    pub const SEVENTH: ClusterLevel = ClusterLevel(7);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::SIXTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::SEVENTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use serde::{Deserialize, Serialize};
 
-use super::key_space;
+use super::{collection, key_space};
 
 /// A valid key: 1 to [`Key::BYTES_MAX`] bytes, ordered bytewise. Cheap to clone.
 ///
@@ -15,7 +15,7 @@ use super::key_space;
 /// only in the marks with which [`Key::named`] stores all other names.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "Bytes", into = "Bytes")]
-pub struct Key(Bytes);
+pub struct Key(pub(super) Bytes);
 
 /// The reason why some bytes are not a valid key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -160,9 +160,15 @@ fn check_plain(bytes: &[u8]) -> Result<(), KeyError> {
 impl TryFrom<Bytes> for Key {
     type Error = KeyError;
 
-    // Keys from peers and disks are in normal form already, so this function removes no leading `/`.
+    // Keys from peers and disks are in normal form already, so this function removes no leading `/`. Only they can be
+    // rows of collections.
     fn try_from(bytes: Bytes) -> Result<Key, KeyError> {
-        check(&bytes)?;
+        check(&bytes).or_else(|error| match collection::split_row(&bytes) {
+            Some((owner, _)) if error == KeyError::Nul && owner.len() <= collection::OWNER_BYTES_MAX => {
+                check(owner)
+            }
+            _ => Err(error),
+        })?;
         Ok(Key(bytes))
     }
 }

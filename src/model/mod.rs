@@ -6,6 +6,7 @@ pub mod bounds;
 pub mod causality;
 pub(crate) mod cell;
 mod cluster_level;
+pub mod collection;
 pub mod counter;
 pub mod dot;
 pub mod dots;

@@ -235,6 +235,7 @@ impl Placement {
 
     /// The number of the partition to which a key belongs; `None` if every member holds it.
     pub fn number_of_key(&self, key: &[u8]) -> Option<usize> {
+        let key = if self.is_empty() { key } else { super::collection::owner_of(key) };
         let place = self.rule_above(key)?;
         let key = if self.has_tags(&self.rules[place]) { tag_of(key).unwrap_or(key) } else { key };
         // The number of partitions is a power of two, so this is the remainder.

@@ -184,6 +184,8 @@ impl Policies {
     /// The policy of a key.
     pub fn of(&self, key: &Key) -> Policy {
         let fits = self.rules.iter().filter(|(prefix, _)| key.as_bytes().starts_with(prefix));
+        // A rule that was added later must not change how elements merge.
+        let fits = fits.filter(|_| key.row_part().is_none());
         fits.max_by_key(|(prefix, _)| prefix.len()).map_or(Policy::Lww, |(_, policy)| *policy)
     }
 

@@ -22,9 +22,28 @@ pub(crate) trait TurnReader {
     /// Whether the node refuses all writes of a key now, for example because it is read-only.
     fn refuses_writes(&self, key: &Key) -> bool;
 
-    /// The first rows of a range, at least one if there is one. A corrupt row has no versions. `None` if this node does
+    /// The first rows of a range, at least one if there is one. A corrupt row has no versions, and a collection is its head. `None` if this node does
     /// not have all keys.
     fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>>;
+
+    /// Whether this node serves a key, and no earlier request about its collection waits.
+    fn serves(&self, key: &Key) -> bool;
+
+    /// A row of the replica that serves a key. A table has its number. After an error of the disk, the turn is void.
+    fn get(&self, key: &Key, table: u8, row: &[u8]) -> Option<Vec<u8>>;
+
+    /// Like [`TurnReader::get`], for the first or last rows of a range.
+    fn scan(
+        &self,
+        key: &Key,
+        table: u8,
+        range: (Bound<&[u8]>, Bound<&[u8]>),
+        limit: usize,
+        reverse: bool,
+    ) -> Vec<(Vec<u8>, Vec<u8>)>;
+
+    /// A number for this node, and one for this process.
+    fn writer_numbers(&self) -> (u64, u64);
 }
 
 type PlanFunction<R> = dyn Fn(&mut dyn TurnReader) -> Option<R> + Send + Sync;
@@ -55,6 +74,18 @@ impl<R> Procedure<R> {
         R: 'static,
     {
         Procedure::new(self.bytes, move |reader| self.plan(reader).inspect(&observe))
+    }
+
+    /// The same procedure, which first shows `observe` the hybrid time of each run.
+    #[doc(hidden)]
+    pub fn timed(self, observe: impl Fn(u64) + Send + Sync + 'static) -> Procedure<R>
+    where
+        R: 'static,
+    {
+        Procedure::new(self.bytes, move |reader| {
+            observe(reader.millis());
+            self.plan(reader)
+        })
     }
 
     /// The request to carry out next, if there is one.

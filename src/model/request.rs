@@ -370,6 +370,10 @@ pub enum Request {
 impl Request {
     /// Whether the request names a key that earlier releases cannot decode.
     pub(crate) fn has_marked_key(&self) -> bool {
+        self.has_key(Key::is_marked)
+    }
+
+    pub(crate) fn has_key(&self, is_wanted: fn(&Key) -> bool) -> bool {
         match self {
             Request::Put { key, .. }
             | Request::Patch { key, .. }
@@ -379,9 +383,9 @@ impl Request {
             | Request::Delete { key, .. }
             | Request::Get { key }
             | Request::Read { key, .. }
-            | Request::Explain { key } => key.is_marked(),
-            Request::Import { entries } => entries.iter().any(|entry| entry.key.is_marked()),
-            Request::Atomic { steps } => steps.iter().any(|step| step.key.is_marked()),
+            | Request::Explain { key } => is_wanted(key),
+            Request::Import { entries } => entries.iter().any(|entry| is_wanted(&entry.key)),
+            Request::Atomic { steps } => steps.iter().any(|step| is_wanted(&step.key)),
             _ => false,
         }
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use crate::model::collection::WRONG_TYPE;
 use crate::model::offer::RedisOffer;
 use crate::model::{
     Ack, Condition, Dot, DotSet, Entry, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
@@ -18,7 +19,7 @@ use crate::protocol::membership::Copies;
 use crate::protocol::replica::{Change, ClientWrite};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::{acks, read_repair};
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
 use super::procedure::ProcedureRows;
@@ -107,8 +108,7 @@ impl<S: Storage> Node<S> {
                 self.on_changes(id, &after, bounds)?;
             }
             Request::Count { .. } => {
-                let root = rows::root(&self.cx.store)?;
-                self.cx.out.reply(id, Reply::Count(root.map_or(0, |(_, root)| root.keys)));
+                self.cx.out.reply(id, Reply::Count(crate::collections::stored_count(&self.cx.store)?));
             }
             Request::Procedure(_) => self.on_request(id, request)?,
             Request::Broadcast(notices) => {
@@ -142,6 +142,17 @@ impl<S: Storage> Node<S> {
         record: &Record,
     ) -> Result<(), StorageError> {
         match request {
+            Request::Get { key } if key.row_part().is_some() => {
+                let reply = self.mend_index(&key, record)?;
+                self.cx.out.reply(id, reply);
+            }
+            Request::Delete { key, .. } if key.is_head() => {
+                let reply = self.delete_head(&key)?;
+                self.cx.out.reply(id, reply);
+            }
+            Request::Get { key } | Request::Read { key, .. } if self.shows_collection(&key, record)? => {
+                self.cx.out.reply(id, Reply::Refused(Refusal::Policy(WRONG_TYPE.into())));
+            }
             Request::Read { key, asked, timeout } if self.copies(asked).nodes > 1 => {
                 self.begin_read(id, key, asked, timeout)
             }
@@ -294,6 +305,7 @@ impl<S: Storage> Node<S> {
         let needed = self.copies(wanted.ack);
         let change = match self
             .refuses(needed)
+            .or(self.collection_refuses(&key, current, condition, &change)?)
             .map_or_else(|| self.admit_write(&key, current, condition, change), Err)
         {
             Ok(change) => change,
@@ -346,6 +358,9 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Entry, StorageError> {
+        if matches!(change, Change::Value { .. } | Change::Tombstone) {
+            self.clear_collection(&key, usize::MAX)?;
+        }
         let (saw, policy) = (Saw::of(condition, &change), self.cx.replica.policy(&key));
         if self.copies_into_cell(policy, &change) {
             self.resync.on_copied(policy, &key, current.versions());

@@ -110,6 +110,11 @@ impl<S: Storage> Node<S> {
         self.gate.keys.contains(key) || self.cx.replica.damaged().contains_key(key)
     }
 
+    /// Whether a request about a row of this owner waits. A procedure would overtake it.
+    pub(crate) fn holds_back_rows(&self, owner: &Key) -> bool {
+        self.gate.keys.range(owner..).take(2).any(|key| key.owner().as_ref() == Some(owner))
+    }
+
     /// The gate for a step that cannot wait, because its transaction spans several replicas.
     pub(crate) fn refusal_of(&mut self, step: &AtomicStep) -> Result<Option<Refusal>, StorageError> {
         if self.gate.keys.contains(&step.key) {

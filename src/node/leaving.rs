@@ -58,7 +58,7 @@ impl<S: Storage> Node<S> {
         let is_compared = !self.awaits_last_comparison();
         let Some(mut leaving) = self.leaving.take() else { return };
         let objection = if self.cx.membership.count() == 1 {
-            let keys = self.cx.replica.chunks().root().keys;
+            let keys = self.cx.replica.chunks().root().keys + self.index.count();
             (keys > 0).then(|| format!("this node is the only member, and no other node has its {keys} keys"))
         } else if self.is_confirmed(&mut leaving) && is_compared {
             None

@@ -15,6 +15,11 @@ impl<S: Storage> Node<S> {
     /// Refuses a request with a key that some members cannot decode.
     pub(crate) fn refuses_keys(&self, request: &Request) -> Option<Refusal> {
         let level = self.cluster_level();
+        if level < ClusterLevel::SEVENTH && request.has_key(|key| key.row_part().is_some()) {
+            let text =
+                format!("a collection needs cluster level 7, but the level is {level}; see `reknit status`");
+            return Some(Refusal::Policy(text.into()));
+        }
         (level < ClusterLevel::THIRD && request.has_marked_key()).then(|| {
             let what = "a key that is no plain path, or belongs to another database than 0,";
             let text = format!("{what} needs cluster level 3, but the level is {level}; see `reknit status`");

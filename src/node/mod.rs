@@ -7,6 +7,7 @@
 mod bootstrap;
 pub mod buggify;
 mod clients;
+mod collections;
 mod damage;
 mod disk_full;
 mod expiry;
@@ -23,6 +24,7 @@ pub mod settings;
 mod state_machine;
 pub(crate) mod steps;
 mod survey;
+mod sweep;
 mod sync;
 mod timers;
 mod voting;
@@ -31,6 +33,7 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
+use crate::collections::CollectionIndex;
 use crate::model::{Instant, Key, Member, MemberState, NodeId, Now, QuorumState, Request};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
@@ -106,6 +109,8 @@ pub struct Node<S> {
     disk: disk_full::DiskState,
     room: DiskRoom,
     surveyor: survey::Surveyor,
+    index: CollectionIndex,
+    sweeper: sweep::Sweeper,
     /// Whether this is the replica of a partition, and its periodic timers wait for its next input.
     is_dormant: bool,
 }
@@ -171,6 +176,8 @@ impl<S: Storage> Node<S> {
         replica.begin_boot(rng.next_u64(), &mut batch);
         replica.save(&mut batch);
         store.apply(batch)?;
+        let index = CollectionIndex::load(&mut store)?;
+        replica.reports_strings = index.is_used();
         store.persist()?;
         let me = first_record(&settings, &identity, format);
         let known = rows::members(&store)?;
@@ -214,6 +221,8 @@ impl<S: Storage> Node<S> {
             disk: disk_full::DiskState::Enough,
             room: DiskRoom::Ample,
             surveyor: survey::Surveyor::default(),
+            index,
+            sweeper: sweep::Sweeper::default(),
             is_dormant: false,
             settings,
         };
@@ -355,6 +364,7 @@ impl<S: Storage> Node<S> {
         self.open_gate()?;
         self.follow_conflicts()?;
         self.survey()?;
+        self.sweep_collections()?;
         self.announce_origin();
         self.quorum_join.look(&mut self.cx, &mut self.handshakes);
         self.compare_before_departure()?;
@@ -368,7 +378,7 @@ impl<S: Storage> Node<S> {
         self.leave_if_done();
         self.testify();
         self.plan_pings();
-        Ok(())
+        self.index_changes()
     }
 
     /// Tells the other members the origin of this node's writes.
@@ -422,6 +432,7 @@ impl<S: Storage> Node<S> {
 
     /// Adds the changed state of the protocol state machines to the turn's storage transaction.
     fn save(&mut self) -> Result<(), StorageError> {
+        self.index_changes()?;
         debug_assert_eq!(self.cx.replica.chunks().first_wrong(&self.cx.store)?, None);
         let mut batch = Batch::default();
         self.cx.replica.save(&mut batch);

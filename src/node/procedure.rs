@@ -1,15 +1,18 @@
 //! Lets a procedure read the rows of a node inside a turn.
 
+use std::cell::Cell;
 use std::ops::Bound;
 
 use bytes::Bytes;
 
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, TurnReader};
-use crate::model::{Ack, Key, Now, RecordQuery, Request, Version};
+use crate::model::{Ack, Key, Now, PartitionId, RecordQuery, Request, Version};
 use crate::protocol::gate::known_record;
+use crate::storage::partition::PartitionReader;
 use crate::storage::rows::Record;
-use crate::storage::{Read, Storage, StorageError};
+use crate::storage::rows::walk::RecordNeed;
+use crate::storage::{Range, RawRow, Read, Storage, StorageError, Table};
 
 /// Number of rows that a procedure reads at a time.
 const ROWS_AT_A_TIME: u32 = 256;
@@ -25,11 +28,19 @@ pub(crate) trait ProcedureRows {
     /// The store, if it has all keys of the cluster.
     fn all_keys(&self) -> Option<&dyn Read>;
 
+    /// The store, and the partition of a key.
+    fn place_of(&self, key: &Key) -> (&dyn Read, PartitionId);
+
+    /// See [`TurnReader::serves`].
+    fn serves_rows(&self, key: &Key) -> bool;
+
+    fn writers(&self) -> (u64, u64);
+
     /// Runs a procedure at a hybrid time, and returns the request that it has planned.
     fn plan(&self, millis: u64, procedure: &Procedure<Request>) -> Result<Option<Request>, StorageError> {
-        let mut reader = FallibleReader { rows: self, millis, failure: None };
+        let mut reader = FallibleReader { rows: self, millis, failure: Cell::new(None) };
         let request = procedure.plan(&mut reader);
-        reader.failure.map_or(Ok(request), Err)
+        reader.failure.take().map_or(Ok(request), Err)
     }
 }
 
@@ -47,6 +58,18 @@ impl<S: Storage> ProcedureRows for Node<S> {
     fn all_keys(&self) -> Option<&dyn Read> {
         (!self.state().may_lack_keys()).then_some(&self.cx.store as &dyn Read)
     }
+
+    fn place_of(&self, _key: &Key) -> (&dyn Read, PartitionId) {
+        (&self.cx.store, PartitionId::UNPLACED)
+    }
+
+    fn serves_rows(&self, key: &Key) -> bool {
+        !self.holds_back_rows(key)
+    }
+
+    fn writers(&self) -> (u64, u64) {
+        self.writer_numbers()
+    }
 }
 
 impl<S: Storage> Node<S> {
@@ -60,7 +83,7 @@ impl<S: Storage> Node<S> {
 struct FallibleReader<'a, R: ?Sized> {
     rows: &'a R,
     millis: u64,
-    failure: Option<StorageError>,
+    failure: Cell<Option<StorageError>>,
 }
 
 impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
@@ -69,7 +92,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
     }
 
     fn versions(&mut self, key: &Key) -> Option<Vec<Version>> {
-        let record = self.rows.record(key).map_err(|error| self.failure = Some(error)).ok()??;
+        let record = self.rows.record(key).map_err(|error| self.failure.set(Some(error))).ok()??;
         Some(record.row().unwrap_or_default().versions)
     }
 
@@ -79,8 +102,37 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
 
     fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>> {
         let query = RecordQuery { from, to, limit: ROWS_AT_A_TIME, reverse: false };
-        let found = scan::records(self.rows.all_keys()?, &query);
-        let (records, _) = found.map_err(|error| self.failure = Some(error)).ok()?;
+        let found = scan::needed_records(
+            self.rows.all_keys()?,
+            &query,
+            RecordNeed { folds_at: Some(self.millis), ..RecordNeed::ALL },
+        );
+        let (records, _) = found.map_err(|error| self.failure.set(Some(error))).ok()?;
         Some(records.into_iter().map(|record| (record.key, record.versions)).collect())
+    }
+
+    fn serves(&self, key: &Key) -> bool {
+        self.rows.serves_rows(key)
+    }
+
+    fn get(&self, key: &Key, table: u8, row: &[u8]) -> Option<Vec<u8>> {
+        let (store, partition) = self.rows.place_of(key);
+        let found = PartitionReader::new(store, partition).get(Table::ALL[usize::from(table)], row);
+        found.map_err(|error| self.failure.set(Some(error))).ok()?
+    }
+
+    fn scan(&self, key: &Key, table: u8, range: Range<'_>, limit: usize, reverse: bool) -> Vec<RawRow> {
+        let (store, partition) = self.rows.place_of(key);
+        let found = PartitionReader::new(store, partition).scan(
+            Table::ALL[usize::from(table)],
+            range,
+            limit,
+            reverse,
+        );
+        found.map_err(|error| self.failure.set(Some(error))).unwrap_or_default()
+    }
+
+    fn writer_numbers(&self) -> (u64, u64) {
+        self.rows.writers()
     }
 }

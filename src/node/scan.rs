@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
+use crate::collections;
 use crate::model::{Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Status};
 use crate::protocol::changes::{self, ChangeCursor, Look, StepBounds};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
@@ -39,6 +40,7 @@ pub(crate) fn needed_records(
     let (mut found, mut bytes, mut passed) = (Vec::new(), 0, 0);
     while found.len() < limit {
         let Some((key, record)) = rows.next().transpose()? else { return Ok((found, true)) };
+        let record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
         let is_dead = |now| matches!(record.versions(), [only] if !only.is_live_at(now));
         if passed < limit && need.live_at.is_some_and(is_dead) {
             passed += 1;

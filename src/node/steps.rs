@@ -4,7 +4,7 @@
 use bytes::Bytes;
 
 use super::Node;
-use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepOutcome};
+use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Amount, Condition, Key, Lifetime, Now, Refusal, Reply};
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
@@ -98,6 +98,14 @@ impl<S: Storage> Node<S> {
         }
         let record = rows::record(&self.cx.store, &step.key)?;
         let policy = self.cx.replica.policy(&step.key);
+        let refusal = match change_of(step.action.clone()) {
+            Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
+            None if step.condition != StepCondition::Absent => None,
+            None => self.shows_collection(&step.key, &record)?.then_some(Refusal::Condition { found: None }),
+        };
+        if let Some(refusal) = refusal {
+            return Ok(Err(refusal));
+        }
         let state = self.cx.replica.key_state(now, record.versions());
         let given = Condition::from(step.condition);
         // No limit of a policy refuses a delete, so this checks the condition alone.
@@ -150,6 +158,12 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<StepOutcome, StorageError> {
+        if key.is_head() {
+            return self.clear_collection(key, usize::MAX).map(|_| StepOutcome::default());
+        }
+        if matches!(change, Change::Tombstone) && key.row_part().is_some() {
+            return Ok(StepOutcome { written: self.remove_row(key)?, values: Vec::new() });
+        }
         let (current, is_increment) = (rows::record(&self.cx.store, key)?, change.is_increment());
         let entry = self.write(key.clone(), &current, condition, change)?;
         // The parts of a counter can be large, and clients need only its sum.

@@ -94,6 +94,9 @@ impl<S: Storage> Node<S> {
             self.cx.out.event(Level::Warn, "rows-missing", text);
             self.sessions.hurry();
         }
+        if *bytes_left > 0 {
+            self.scrub_index(&self.scrub_at.clone(), &found.next, found.is_wrong)?;
+        }
         self.scrub_at = found.next;
         self.quarantine_at =
             self.cx.replica.lift_quarantine(&mut self.cx.store, self.quarantine_at.as_ref())?;
@@ -127,7 +130,8 @@ impl<S: Storage> Node<S> {
         let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
         let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
         ahead.truncate(ahead.len() - entries.len());
-        // Every release takes such a reply for incomplete.
+        // Every release takes such a reply for incomplete. The key of a collection must not seem absent.
+        ahead.extend(self.shows_collection(&key, &record)?.then_some(Dot::NEVER));
         ahead.extend(
             (!record.is_sound() || self.cx.replica.damaged().contains_key(&key)).then_some(Dot::NEVER),
         );

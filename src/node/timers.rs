@@ -36,6 +36,7 @@ impl<S: Storage> Node<S> {
             self.disk.next_wakeup(),
             self.expiry.next_wakeup(),
             self.surveyor.next_wakeup(),
+            self.next_sweep(),
             self.leaving.as_ref().map(super::leaving::Leaving::next_wakeup),
         ];
         wakeups.into_iter().flatten().min()

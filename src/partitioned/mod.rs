@@ -32,6 +32,7 @@ mod write_copies;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) use self::replies::common_prefix;
 use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply, Stamp,

@@ -480,13 +480,15 @@ impl<S: Storage> PartitionedNode<S> {
             let replicas = self.alike().map(|(member, record)| (member.id.clone(), record.replica(number)));
             let replicas = replicas.filter(|(_, state)| *state != ReplicaState::Absent);
             let held = self.held.get(id);
-            let root = held.map(|_| rows::root(&PartitionReader::new(self.store(), *id))).transpose()?;
+            let keys = held
+                .map(|_| crate::collections::stored_count(&PartitionReader::new(self.store(), *id)))
+                .transpose()?;
             Ok(PartitionView {
                 id: *id,
                 prefix: self.own.placement.rule_of(number).prefix.clone(),
                 owners: owners.get(number).cloned().unwrap_or_default(),
                 replicas: replicas.collect(),
-                keys: root.map(|root| root.map_or(0, |(_, root)| root.keys)),
+                keys,
                 waits_for: self.waits_for(number),
             })
         };

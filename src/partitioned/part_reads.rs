@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use super::spreading::Recipient;
 use super::{PartitionedNode, replies};
+use crate::collections;
 use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
 use crate::node::{Node, scan};
 use crate::protocol::changes::StepBounds;
@@ -50,18 +51,15 @@ impl<S: Storage> PartitionedNode<S> {
             Request::ListLive { partitions, query, millis, has_values } => self.list_here(
                 partitions,
                 query,
-                RecordNeed { live_at: Some(*millis), has_values: *has_values },
+                RecordNeed { live_at: Some(*millis), folds_at: Some(*millis), has_values: *has_values },
             ),
             Request::CountLive { partitions, range: (from, to), millis } => {
                 let mut rows_left = COUNTED_ROWS_MAX;
                 let count = |id: &PartitionId| {
-                    count_live(
-                        &PartitionReader::new(self.store(), *id),
-                        from,
-                        to.as_deref(),
-                        *millis,
-                        &mut rows_left,
-                    )
+                    let rows = PartitionReader::new(self.store(), *id);
+                    let others = collections::count(&rows, from, *millis)?;
+                    count_live(&rows, from, to.as_deref(), *millis, &mut rows_left)
+                        .map(|keys| Some(keys? + others))
                 };
                 let sum = partitions.iter().map(count).sum::<Result<Option<u64>, _>>()?;
                 Ok(sum.map_or_else(
@@ -90,8 +88,7 @@ impl<S: Storage> PartitionedNode<S> {
     fn count_here(&self, partitions: &[PartitionId]) -> Result<Reply, StorageError> {
         let mut keys = 0;
         for partition in partitions {
-            let root = rows::root(&PartitionReader::new(self.store(), *partition))?;
-            keys += root.map_or(0, |(_, root)| root.keys);
+            keys += collections::stored_count(&PartitionReader::new(self.store(), *partition))?;
         }
         Ok(Reply::Count(keys))
     }

@@ -9,7 +9,7 @@ use crate::node::scan::BYTES_MAX;
 use crate::protocol::changes::{StepBounds, weight};
 
 /// A prefix of all keys in the range of a query.
-pub(super) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
+pub(crate) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
     let (Bound::Included(from) | Bound::Excluded(from), Bound::Included(to) | Bound::Excluded(to)) =
         (&query.from, &query.to)
     else {

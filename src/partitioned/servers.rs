@@ -142,6 +142,21 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
     fn all_keys(&self) -> Option<&dyn Read> {
         None
     }
+
+    fn place_of(&self, key: &Key) -> (&dyn Read, PartitionId) {
+        (self.store(), self.own.placement.partition_of(key.as_bytes()))
+    }
+
+    fn serves_rows(&self, key: &Key) -> bool {
+        match self.place_of(key).1 {
+            PartitionId::UNPLACED => self.main.serves_rows(key),
+            partition => self.serves(partition) && self.held[&partition].node.serves_rows(key),
+        }
+    }
+
+    fn writers(&self) -> (u64, u64) {
+        self.main.writers()
+    }
 }
 
 /// All replicas of a node write to the same storage transaction.

@@ -160,6 +160,10 @@ pub struct Replica {
     /// Events about concurrent values and forks in histories: name and text.
     notices: Vec<(&'static str, String)>,
     pub(crate) decisions: Decisions,
+    /// The changes that the index of collections has yet to follow, in order. A record that went to quarantine has `None`.
+    pub(crate) unindexed: Vec<(Key, Option<Vec<Version>>)>,
+    /// Whether these include strings that begin or end, because they hide collections.
+    pub(crate) reports_strings: bool,
 }
 
 impl Replica {
@@ -217,6 +221,8 @@ impl Replica {
             collisions: Vec::new(),
             notices: Vec::new(),
             decisions: Decisions::default(),
+            unindexed: Vec::new(),
+            reports_strings: false,
         })
     }
 
@@ -300,6 +306,10 @@ impl Replica {
             let seems = rows::quarantined_stamp(store, &key)?;
             floor = if self.clock.is_credible(seems, now) { seems } else { Stamp::default() };
         }
+        // The removal of an element keeps its timestamp: it wins the tie, and loses to any later write.
+        let kept = Some(floor).filter(|_| {
+            matches!(change, Change::Tombstone) && has_value(replaced) && key.row_part().is_some()
+        });
         // The record no longer shows a delete that was garbage-collected. The new write still needs a later timestamp
         // than that delete.
         if self.has_watermark_ahead(now, store)? {
@@ -308,7 +318,7 @@ impl Replica {
         if let Saw::Token(token) = saw {
             floor = floor.max(token.stamp);
         }
-        let stamp = self.clock.issue(now, floor);
+        let stamp = kept.unwrap_or_else(|| self.clock.issue(now, floor));
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
         if self.damaged.contains_key(&key)
@@ -402,6 +412,9 @@ impl Replica {
         before: &[Version],
     ) -> Result<(), StorageError> {
         rows::put_row(store, &mut self.log, &mut self.gathered, key, row, before)?;
+        if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
+            self.unindexed.push((key.clone(), Some(row.versions.clone())));
+        }
         if before.is_empty() && self.has_quarantine && !self.damaged.contains_key(key) {
             // The key may have a record in quarantine, which this one replaces.
             self.gathered.remove(Table::Quarantine, key.as_bytes());
@@ -640,6 +653,10 @@ impl Replica {
         let last = stored.max(self.peer_generation);
         Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
     }
+}
+
+fn has_value(versions: &[Version]) -> bool {
+    versions.iter().any(|version| !version.tombstone)
 }
 
 #[cfg(test)]

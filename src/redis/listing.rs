@@ -46,7 +46,7 @@ pub(super) fn list(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgume
     let listing = DatabaseListing::read(call.shared, call.rights, call.database, arguments)?;
     let mut found = ListedKeys::default();
     let next =
-        call.transaction.list(listing.span(), listing.is_flush(), |key| listing.visit(&mut found, key))?;
+        call.transaction.list(listing.span(), listing.is_flush(), |key, _| listing.visit(&mut found, key))?;
     if listing.is_flush() {
         found.keys.iter().try_for_each(|key| call.transaction.delete(key).map(drop))?;
     }

@@ -80,7 +80,7 @@ impl Read for Tables {
 }
 
 /// Whether `range` is empty or inverted. `BTreeMap` panics on such a range.
-pub(super) fn is_empty(range: Range<'_>) -> bool {
+pub(crate) fn is_empty(range: Range<'_>) -> bool {
     use std::ops::Bound::{Excluded, Included, Unbounded};
     match range {
         (Unbounded, _) | (_, Unbounded) => false,

@@ -22,6 +22,8 @@ const STEP_ROWS: usize = 2000;
 pub(super) const PLACEMENT: &[u8] = b"placement";
 /// Names of partitions whose rows were copied, in [`Table::Meta`], begin with this.
 const COPIED: &[u8] = b"copied-";
+/// The row of [`Table::Meta`] with the numbers of collections. A replica without it counts them at its start.
+pub(crate) const COLLECTION_COUNTS: &[u8] = b"collections";
 
 /// The tables whose rows belong to keys. [`Table::Dots`] follows [`Table::Log`].
 const TABLES: [Table; 7] = [
@@ -251,6 +253,9 @@ fn delete_moved(
         batch.remove(Table::Chunks, start);
     }
     rows::remove_root(&mut batch);
+    if store.get(Table::Meta, COLLECTION_COUNTS)?.is_some() {
+        batch.remove(Table::Meta, COLLECTION_COUNTS);
+    }
     commit(store, batch)
 }
 
@@ -258,6 +263,10 @@ fn delete_moved(
 fn key_of<'a>(table: Table, place: &'a [u8], value: &'a [u8]) -> Result<&'a [u8], StorageError> {
     let damaged = || StorageError::Damaged(format!("a row of {table:?} has no key"));
     match table {
+        // The index of collections. In a timetable, a number and a time come before the owner.
+        Table::Versions if place.starts_with(b"/") => {
+            place.get(if place.starts_with(b"/t") { 11 } else { 2 }..).ok_or_else(damaged)
+        }
         // The dot of a version follows the key.
         Table::Versions => {
             place.len().checked_sub(rows::DOT_BYTES).map(|len| &place[..len]).ok_or_else(damaged)

@@ -26,7 +26,7 @@ pub enum Table {
     Chunks,
     /// Key → the bytes of a corrupt record.
     Quarantine,
-    /// Key and dot → version, for keys with several versions.
+    /// Key and dot → version, for keys with several versions. The rows that begin with `/` are the index of collections.
     Versions,
     /// Key and hash → a value, stored once for all versions of the key that have it.
     Bodies,

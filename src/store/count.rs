@@ -6,6 +6,7 @@ use super::disk;
 use super::error::StoreError;
 use super::span::successor;
 use super::state::Store;
+use crate::collections;
 use crate::model::{Reply, Request, WallTime};
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::walk::count_live;
@@ -17,8 +18,7 @@ impl Store {
         self.snapshot(|store| {
             let mut keys = 0;
             for partition in disk::partitions_here(store)? {
-                let root = rows::root(&PartitionReader::new(store, partition))?;
-                keys += root.map_or(0, |(_, root)| root.keys);
+                keys += collections::stored_count(&PartitionReader::new(store, partition))?;
             }
             Ok(keys)
         })
@@ -39,7 +39,7 @@ impl Store {
         Ok(self.sum_and_count().await?.1)
     }
 
-    /// Number of keys with a prefix and a value on all nodes. `None` if only a scan can tell.
+    /// Number of keys with the prefix of whole databases and a value on all nodes. `None` if only a scan can tell.
     pub(super) async fn count_below(&self, prefix: &[u8]) -> Result<Option<u64>, StoreError> {
         self.check_settings()?;
         let (millis, prefix) = (self.millis()?, bytes::Bytes::copy_from_slice(prefix));
@@ -86,7 +86,7 @@ impl Store {
 fn read_root(store: &dyn Read, millis: u64) -> Result<(u128, u64), StorageError> {
     let root = rows::root(store)?.map(|(_, root)| root).unwrap_or_default();
     if !may_have_expired(root.earliest, millis) {
-        return Ok((root.live.sum, root.keys));
+        return Ok((root.live.sum, root.keys + collections::count(store, b"", millis)?));
     }
     Ok((root.live.sum, count_all(store, b"", millis)?))
 }
@@ -97,5 +97,6 @@ fn may_have_expired(earliest: Option<WallTime>, millis: u64) -> bool {
 
 fn count_all(store: &dyn Read, prefix: &[u8], millis: u64) -> Result<u64, StorageError> {
     Ok(count_live(store, prefix, successor(prefix).as_deref(), millis, &mut { usize::MAX })?
-        .expect("there is no limit"))
+        .expect("there is no limit")
+        + collections::count(store, prefix, millis)?)
 }

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use crate::driver::{MAILBOX_MAX, NoAnswer};
+use crate::model::collection::{TOO_MANY_ELEMENTS, WRONG_TYPE};
 use crate::model::{Key, KeyError, Mode, Refusal, Reply};
 use crate::storage::StorageError;
 
@@ -14,6 +15,8 @@ pub struct StoreError(Box<ErrorDetails>);
 struct ErrorDetails {
     cause: Cause,
     text: String,
+    /// See [`StoreError::needs_keeper`].
+    lacking: Option<Key>,
 }
 
 /// The kinds of [`StoreError`] that a program treats differently.
@@ -78,7 +81,7 @@ impl StoreError {
     }
 
     pub(crate) fn new(cause: Cause, text: impl Into<String>) -> StoreError {
-        StoreError(Box::new(ErrorDetails { cause, text: text.into() }))
+        StoreError(Box::new(ErrorDetails { cause, text: text.into(), lacking: None }))
     }
 
     pub(crate) fn cause(&self) -> &Cause {
@@ -87,6 +90,33 @@ impl StoreError {
 
     pub(crate) fn is_condition_failed(&self) -> bool {
         self.kind() == StoreErrorKind::ConditionFailed
+    }
+
+    pub(crate) fn wrong_type() -> StoreError {
+        Refusal::Policy(WRONG_TYPE.into()).into()
+    }
+
+    pub(crate) fn is_wrong_type(&self) -> bool {
+        matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == WRONG_TYPE)
+    }
+
+    /// Whether a delete needs [`Store::clear_in_steps`](super::Store::clear_in_steps) first.
+    pub(crate) fn is_too_many_elements(&self) -> bool {
+        matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == TOO_MANY_ELEMENTS)
+    }
+
+    pub(super) fn lacking(key: &Key) -> StoreError {
+        let text = format!("this node does not have all of {key} now; retry soon or use another node");
+        StoreError(Box::new(ErrorDetails {
+            cause: Cause::Refused(Refusal::Mode(Mode::Syncing)),
+            text,
+            lacking: Some(key.clone()),
+        }))
+    }
+
+    /// A transaction with a collection has changed nothing, because it must run at a node that holds this key.
+    pub(crate) fn needs_keeper(&self) -> Option<&Key> {
+        self.0.lacking.as_ref()
     }
 
     /// The error for a reply of the wrong kind, which is a bug.

@@ -54,6 +54,8 @@ pub(crate) struct Feed {
 pub(crate) struct FeedStep {
     /// The changed keys with their current versions.
     pub rows: Vec<KeyRow>,
+    /// The changed rows of collections.
+    pub elements: Vec<KeyRow>,
     /// Whether nothing is left.
     pub is_whole: bool,
     /// Whether the client has to discard its state before it applies these changes.
@@ -196,7 +198,12 @@ impl Feed {
             if self.is_reset && self.is_stateless {
                 self.skip_to_now().await?;
                 self.is_reset = false;
-                return Ok(Some(FeedStep { rows: Vec::new(), is_whole: false, is_reset: true }));
+                return Ok(Some(FeedStep {
+                    rows: Vec::new(),
+                    elements: Vec::new(),
+                    is_whole: false,
+                    is_reset: true,
+                }));
             }
             let began = self.store.uptime();
             let (parts, millis) =
@@ -224,8 +231,9 @@ impl Feed {
         let is_whole = parts.iter().all(|part| part.is_whole);
         let records = parts.into_iter().flat_map(|part| part.changes);
         let wanted = records.filter(|record| record.key.as_bytes().starts_with(&self.prefix));
-        let rows = wanted.map(|record| KeyRow::of(record, &self.store.0.policies, millis)).collect();
-        FeedStep { rows, is_whole, is_reset: std::mem::take(&mut self.is_reset) }
+        let rows = wanted.map(|record| KeyRow::of(record, &self.store.0.policies, millis));
+        let (rows, elements) = rows.partition(|row| row.key.row_part().is_none());
+        FeedStep { rows, elements, is_whole, is_reset: std::mem::take(&mut self.is_reset) }
     }
 
     async fn skip_to_now(&mut self) -> Result<(), StoreError> {

@@ -23,6 +23,11 @@ impl LiveValue {
     pub fn new(bytes: Bytes, deadline: Option<WallTime>) -> LiveValue {
         LiveValue { bytes, content_type: BYTES_TYPE.to_owned(), deadline }
     }
+
+    /// The value of a row of a collection.
+    pub(super) fn bare(bytes: Bytes) -> LiveValue {
+        LiveValue { bytes, content_type: String::new(), deadline: None }
+    }
 }
 
 impl From<Version> for LiveValue {
@@ -101,6 +106,11 @@ impl KeyEdit {
         self.value.as_ref()?.deadline
     }
 
+    /// Whether it begins with a write or a delete of the whole value.
+    pub fn replaces(&self) -> bool {
+        !matches!(self.base, EditBase::Stored)
+    }
+
     pub fn is_only_deadline(&self) -> bool {
         matches!(self.base, EditBase::Stored) && self.increments.is_empty()
     }
@@ -154,11 +164,11 @@ pub(super) fn single_request(step: AtomicStep) -> Request {
     let (key, condition, keep) = (step.key, Condition::from(step.condition), Lifetime::Keep);
     match step.action {
         StepAction::Put { value, content_type, ttl } => put(key, value, content_type, ttl, condition),
-        StepAction::Delete => delete(key, condition),
+        StepAction::Delete if key.row_part().is_none() => delete(key, condition),
         StepAction::Add(delta) => Request::Add { key, delta, lifetime: keep, condition },
         StepAction::AddDecimal(delta) => Request::AddDecimal { key, delta, lifetime: keep, condition },
         StepAction::Expire(lifetime) => Request::Expire { key, lifetime, condition },
-        action @ (StepAction::Check | StepAction::Read) => {
+        action @ (StepAction::Check | StepAction::Read | StepAction::Delete) => {
             Request::Atomic { steps: vec![AtomicStep { key, condition: step.condition, action }] }
         }
     }

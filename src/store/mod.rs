@@ -76,7 +76,7 @@ pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
-pub(crate) use transaction::{KeyMark, KeyTransaction};
+pub(crate) use transaction::{Collection, ElementRange, KeyMark, KeyTransaction};
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };
@@ -86,6 +86,7 @@ pub use watch::{Changes, Watch};
 pub use write::TTL_MAX;
 pub(crate) use write::{ACK_TIMEOUT, ATTEMPTS_MAX, BYTES_TYPE, contended, delete, put, remaining, written};
 
+pub(crate) use crate::collections::{Element, ElementOrder, KeyHead, score_rank};
 // The protocols show these to operators.
 pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
 pub(crate) use crate::protocol::conflict::inspect::{Conflict, VersionRole};

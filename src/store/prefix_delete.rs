@@ -11,7 +11,8 @@ use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::{PREFIX_DELETES_MAX, Store};
 use super::write::delete;
-use crate::model::{Condition, Request};
+use crate::model::collection::{HAS_MORE, OWNER_BYTES_MAX, WAS_SHOWN};
+use crate::model::{Condition, Key, Reply};
 
 /// Number of keys that the node deletes in one step, with one sync of its disk.
 const STEP_KEYS_MAX: usize = 1024;
@@ -55,26 +56,44 @@ impl Store {
         except: Option<&'static [u8]>,
         deleted: &mut u64,
     ) -> Result<(), StoreError> {
-        let add = move |deletes: &mut Vec<(Request, bool)>, row: KeyRow| {
+        let add = move |deletes: &mut Vec<(Key, Condition, bool)>, row: KeyRow| {
             if let Some(group) = except.filter(|group| row.key.as_bytes().starts_with(group)) {
                 return Ok(Visit { is_full: false, group: Some(group.to_vec()) });
+            }
+            if let Some(owner) = row.key.owner() {
+                let group =
+                    (row.exists() && (row.is_corrupt() || row.key.element().is_some())).then(|| owner.head());
+                deletes.extend(group.clone().map(|head| (head, Condition::None, false)));
+                return Ok(Visit {
+                    is_full: deletes.len() >= STEP_KEYS_MAX,
+                    group: group.map(|head| head.as_bytes().to_vec()),
+                });
             }
             if row.needs_delete() {
                 let exists = row.exists();
                 // Another client may delete the key first. A condition finds no corrupt or expired value.
                 let condition = if row.is_corrupt() || !exists { Condition::None } else { Condition::Exists };
-                deletes.push((delete(row.key, condition), exists));
+                deletes.push((row.key, condition, exists));
             }
             Visit::until(deletes.len() >= STEP_KEYS_MAX)
         };
         loop {
             let page = self.scan_page(span.clone(), false, Vec::new(), add).await?;
             let _permit = self.reserve(page.found.len()).await;
-            let sent: Vec<_> =
-                page.found.into_iter().map(|(request, exists)| (self.send(request), exists)).collect();
+            let sent: Vec<_> = page
+                .found
+                .into_iter()
+                .map(|(key, condition, exists)| (self.send(delete(key.clone(), condition)), key, exists))
+                .collect();
             let mut failure = None;
-            for (reply, exists) in sent {
+            for (reply, key, exists) in sent {
                 match async { self.finish(reply?, Duration::ZERO).await }.await {
+                    Ok(Reply::Count(state)) => {
+                        if state & HAS_MORE != 0 {
+                            self.delete_rest(key).await?;
+                        }
+                        *deleted += state & WAS_SHOWN;
+                    }
                     Ok(_) => *deleted += u64::from(exists),
                     Err(error) if error.is_condition_failed() => {}
                     Err(error) => failure = Some(error),
@@ -84,6 +103,18 @@ impl Store {
             let Some((last, _)) = page.next else { return Ok(()) };
             span = span.after(Some(&last));
         }
+    }
+
+    /// Removes all elements under a key, some thousands in each turn. Other clients can see a part of them meanwhile.
+    pub(crate) async fn clear_in_steps(&self, key: &Key) -> Result<(), StoreError> {
+        let _permit = self.reserve(1).await;
+        if key.as_bytes().len() > OWNER_BYTES_MAX { Ok(()) } else { self.delete_rest(key.head()).await }
+    }
+
+    async fn delete_rest(&self, head: Key) -> Result<(), StoreError> {
+        let step = || self.ask(delete(head.clone(), Condition::None), Duration::ZERO);
+        while matches!(step().await?, Reply::Count(state) if state & HAS_MORE != 0) {}
+        Ok(())
     }
 
     /// Waits for the prefixes that are being deleted, and refuses further ones.

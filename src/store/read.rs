@@ -9,6 +9,7 @@ use super::disk;
 use super::error::{Cause, StoreError};
 use super::row::KeyRow;
 use super::state::Store;
+use crate::collections::OwnerSummary;
 use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
 use crate::protocol::conflict::siblings;
 use crate::protocol::gate::{Doubt, doubt_about, known_record};
@@ -79,7 +80,7 @@ impl Store {
             return self.read_partition(number, key);
         }
         let found = self.snapshot(|disk| match known_record(disk, key, self.policy(key))? {
-            Ok(record) => self.row_with_token(disk, key, record).map(Some),
+            Ok(record) => self.row_with_token(disk, key, record),
             Err(Doubt::Corrupt) => {
                 (self.0.on_corrupt_read)();
                 Ok(None)
@@ -94,24 +95,29 @@ impl Store {
         let found = self.snapshot(|disk| {
             let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
             let record = self.placed_record(disk, number, key)?;
-            record.map(|record| self.row_with_token(&replica, key, record)).transpose()
+            record.map_or(Ok(None), |record| self.row_with_token(&replica, key, record))
         })?;
         found.map(|(row, token)| Ok(LiveValues { versions: row.into_values()?, token })).transpose()
     }
 
-    /// A record as a row, and its causality token. `disk` is the snapshot from which the record was read.
+    /// A record as a row, and its causality token. `disk` is the snapshot from which the record was read. `None` if
+    /// the node has to tell whether the key has a collection.
     fn row_with_token(
         &self,
         disk: &dyn Read,
         key: &Key,
         record: Record,
-    ) -> Result<(KeyRow, Option<Token>), StorageError> {
+    ) -> Result<Option<(KeyRow, Option<Token>)>, StorageError> {
         let has_token = self.policy(key).has_causality_tokens();
         let context = has_token.then(|| disk::context(disk, record.versions())).transpose()?;
         let stamp = || record.versions().iter().map(|version| version.stamp).max().unwrap_or_default();
         let token = context.map(|context| Token { context, stamp: stamp() });
         let millis = if KeyRow::may_expire(&record) { disk::read_millis(disk, self.now())? } else { 0 };
-        Ok((KeyRow::new(key.clone(), record, &self.0.policies, millis), token))
+        let row = KeyRow::new(key.clone(), record, &self.0.policies, millis);
+        let is_doubtful = !row.policy.is_history()
+            && !row.exists()
+            && OwnerSummary::load(disk, key)?.is_some_and(|it| it.has_elements());
+        Ok((!is_doubtful).then_some((row, token)))
     }
 
     async fn read_through_node(

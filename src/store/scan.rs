@@ -155,7 +155,17 @@ impl Store {
                 }
                 None => Request::List { partitions: Vec::new(), query, is_partial },
             };
-            let (records, is_complete, unserved) = self.ask_for_records(request).await?;
+            let (mut records, mut is_complete, unserved) = self.ask_for_records(request).await?;
+            if let Some(millis) =
+                need.folds_at.filter(|_| is_partial && records.iter().any(|it| it.key.row_part().is_some()))
+            {
+                // Only the nodes with the index can show collections, and this request takes no unserved partitions.
+                let query = walk.rest().query(BATCH_OF_PARTITIONS);
+                let mut partitions = self.partitions_below(&crate::partitioned::common_prefix(&query));
+                partitions.retain(|id| unserved.iter().all(|other| other.id != *id));
+                let request = Request::ListLive { partitions, query, millis, has_values: need.has_values };
+                (records, is_complete, _) = self.ask_for_records(request).await?;
+            }
             walk.unserved.extend(unserved.into_iter().map(|partition| (partition.id, partition)));
             let (millis, is_last) =
                 (self.millis()?.max(need.live_at.unwrap_or(0)), is_complete || records.is_empty());
@@ -222,6 +232,7 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
             .listed();
             loop {
                 let Some((key, record)) = rows.next().transpose()? else { return Ok(()) };
+                let record = crate::collections::fill_head(disk, &key, record, millis)?;
                 let is_passed = self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes()));
                 self.take(std::iter::once(KeyRow::new(key, record, policies, millis)))?;
                 self.is_full |= self.rows.is_multiple_of(BATCH) && !has_time();
@@ -235,7 +246,7 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
 
     /// Visits rows. The page ends only before a further row, which saves the client of the last page a request.
     fn take(&mut self, rows: impl Iterator<Item = KeyRow>) -> Result<(), StoreError> {
-        for row in rows {
+        for mut row in rows {
             if self.last.as_ref().is_some_and(|last| last.covers(row.key.as_bytes())) {
                 continue;
             }
@@ -245,9 +256,15 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
             }
             self.rows += 1;
             self.bytes += row.versions().iter().map(Version::size).sum::<usize>();
-            let key = row.key.as_bytes().to_vec();
+            let place = match self.span.need(0).folds_at.and_then(|_| row.key.owner()) {
+                Some(owner) => {
+                    row.key = owner;
+                    Position::Group(row.key.head().as_bytes().to_vec())
+                }
+                None => Position::Key(row.key.as_bytes().to_vec()),
+            };
             let Visit { is_full, group } = (self.visit)(&mut self.found, row)?;
-            self.last = Some(group.map_or(Position::Key(key), Position::Group));
+            self.last = Some(group.map_or(place, Position::Group));
             self.is_full = is_full || self.rows >= PAGE_ROWS_MAX || self.bytes >= PAGE_BYTES_MAX;
         }
         Ok(())

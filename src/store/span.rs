@@ -65,7 +65,11 @@ impl KeySpan {
     }
 
     pub(super) fn need(&self, millis: u64) -> RecordNeed {
-        RecordNeed { live_at: self.is_live.then_some(millis), has_values: self.has_values }
+        RecordNeed {
+            live_at: self.is_live.then_some(millis),
+            folds_at: self.is_live.then_some(millis),
+            has_values: self.has_values,
+        }
     }
 
     pub fn reversed(self, is_reverse: bool) -> KeySpan {

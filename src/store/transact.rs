@@ -13,6 +13,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use super::error::{Cause, StoreError};
+use super::read::READ_PATIENCE;
+use super::span::KeySpan;
 use super::state::Store;
 use super::transaction::{
     FetchedKey, FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource,
@@ -53,8 +55,9 @@ struct WorkState<T> {
 impl Store {
     /// The state of a key, for [`KeyTransaction::is_unchanged`].
     pub(crate) async fn mark(&self, key: &Key) -> Result<KeyMark, StoreError> {
-        let row = self.row(key).await?;
-        Ok(KeyMark::new(&row.values()?, row.versions()))
+        let mark = self.view(|transaction| transaction.mark(key)).await??;
+        // A turn may know the row of a key that a snapshot has to fetch.
+        if mark.has_row() { Ok(mark) } else { Ok(mark.with_row(self.row(key).await?.versions())) }
     }
 
     /// Runs code that only reads. It sees the keys of this node at one moment.
@@ -172,6 +175,16 @@ impl Store {
         (code(&mut transaction), transaction.end())
     }
 
+    /// Whether the holder of a key has rows of a collection. Another node may have renewed expired elements.
+    async fn may_have_elements(&self, key: &Key) -> bool {
+        let (partitions, query) = (
+            vec![self.0.placement.partition_of(key.as_bytes())],
+            KeySpan::prefix(key.head().as_bytes()).query(1),
+        );
+        let reply = self.ask(Request::List { partitions, query, is_partial: false }, Duration::ZERO).await;
+        !matches!(reply, Ok(Reply::Records { records, .. }) if records.is_empty())
+    }
+
     async fn fetch(
         &self,
         keys: impl IntoIterator<Item = Key>,
@@ -179,12 +192,23 @@ impl Store {
     ) -> Result<(), StoreError> {
         let mut bytes: usize = fetched.values().flat_map(|key| &key.values).map(Version::size).sum();
         for key in keys {
-            if let Some(known) = fetched.get_mut(&key) {
-                // A needless delete does no harm.
-                known.needs_delete = Some(self.row(&key).await.ok().is_none_or(|row| row.needs_delete()));
+            if key.row_part().is_some() {
+                // The node mends the row and the index.
+                self.ask(Request::Get { key }, READ_PATIENCE).await?;
                 continue;
             }
-            let values = self.live_values(&key).await?;
+            if let Some(known) = fetched.get_mut(&key) {
+                // A needless delete does no harm.
+                known.needs_delete = Some(
+                    self.row(&key).await.ok().is_none_or(|row| row.needs_delete())
+                        || self.may_have_elements(&key).await,
+                );
+                continue;
+            }
+            let values = self
+                .live_values(&key)
+                .await
+                .map_err(|error| if error.is_wrong_type() { StoreError::lacking(&key) } else { error })?;
             bytes += values.iter().map(Version::size).sum::<usize>();
             if bytes > FETCHED_BYTES_MAX {
                 let text = "these keys have more than 64 MiB on other nodes; name fewer keys";

@@ -3,6 +3,10 @@
 //! Its code never waits. A key that it cannot read at once counts as absent and is noted as missing. The result of such a
 //! run is discarded, and the code runs again once the keys are fetched.
 
+mod elements;
+mod owners;
+mod ranges;
+
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,6 +14,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use uuid::Uuid;
 
+pub(crate) use self::elements::Collection;
+use self::owners::OpenCollection;
+pub(crate) use self::ranges::ElementRange;
 use super::disk;
 use super::error::{Cause, StoreError};
 use super::key_edit::{KeyEdit, LiveValue, NumberIncrement};
@@ -17,6 +24,8 @@ use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::{KeySpan, Position};
 use super::state::Store;
+use crate::collections::KeyHead;
+use crate::model::collection::CollectionKind;
 use crate::model::procedure::TurnReader;
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
@@ -33,6 +42,9 @@ const LISTED_ROWS_MAX: usize = 200_000;
 
 /// The keys that were read before a run.
 pub(super) type FetchedKeys = BTreeMap<Key, FetchedKey>;
+
+/// Keys with the types of their collections.
+type ListedTypes = BTreeMap<Key, Option<CollectionKind>>;
 
 pub(super) struct FetchedKey {
     pub values: Vec<Version>,
@@ -60,21 +72,23 @@ pub(super) enum TransactionEnd {
 }
 
 /// The state of a key, for the question whether it changes.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct KeyMark {
     tag: Option<Uuid>,
     deadlines: Vec<Option<WallTime>>,
     /// These also reveal a key that was written and deleted again.
-    dots: Vec<Dot>,
+    dots: Option<Vec<Dot>>,
+    /// The last change of its collection, as a place in the change log of one node.
+    changed_at: Option<u64>,
 }
 
 impl KeyMark {
-    pub(super) fn new(values: &[Version], stored: &[Version]) -> KeyMark {
-        KeyMark {
-            tag: row::tag(values),
-            deadlines: values.iter().map(|version| version.expires_at).collect(),
-            dots: stored.iter().map(|version| version.dot).collect(),
-        }
+    pub(super) fn has_row(&self) -> bool {
+        self.dots.is_some()
+    }
+
+    pub(super) fn with_row(self, stored: &[Version]) -> KeyMark {
+        KeyMark { dots: Some(stored.iter().map(|version| version.dot).collect()), ..self }
     }
 }
 
@@ -87,6 +101,7 @@ pub(crate) struct KeyTransaction<'a> {
     /// The state in which keys were read, if it can change before the writes.
     conditions: BTreeMap<Key, StepCondition>,
     edits: BTreeMap<Key, KeyEdit>,
+    collections: BTreeMap<Key, OpenCollection>,
     missing: Option<BTreeSet<Key>>,
     failure: Option<StoreError>,
     /// Whether the next key that is read belongs to a command that may write.
@@ -107,6 +122,7 @@ impl<'a> KeyTransaction<'a> {
             now: OnceCell::new(),
             conditions: BTreeMap::new(),
             edits: BTreeMap::new(),
+            collections: BTreeMap::new(),
             missing: None,
             failure: None,
             may_write: false,
@@ -152,8 +168,25 @@ impl<'a> KeyTransaction<'a> {
         self.failure.is_some()
     }
 
-    /// The value of a key. Fails if it has several.
+    /// The value of a key. Fails if it has several, or a collection.
     pub fn get(&mut self, key: &Key) -> Result<Option<LiveValue>, StoreError> {
+        match self.string(key)? {
+            None if self.collection_head(key)?.is_some() => Err(StoreError::wrong_type()),
+            value => Ok(value),
+        }
+    }
+
+    /// The type, the size and the deadline of a key. Fails if it has several values.
+    pub fn describe(&mut self, key: &Key) -> Result<Option<KeyHead>, StoreError> {
+        match self.string(key)? {
+            Some(value) => {
+                Ok(Some(KeyHead { kind: None, len: value.bytes.len() as u64, deadline: value.deadline }))
+            }
+            None => self.collection_head(key),
+        }
+    }
+
+    fn string(&mut self, key: &Key) -> Result<Option<LiveValue>, StoreError> {
         if let Some(edit) = self.edits.get(key) {
             let value = edit.value.clone();
             self.count_read(value.as_ref().map_or(0, |value| value.bytes.len()))?;
@@ -166,8 +199,12 @@ impl<'a> KeyTransaction<'a> {
         Ok(values.pop().map(LiveValue::from))
     }
 
-    /// Whether a key has a value, or several.
+    /// Whether a key has a value, several, or a collection.
     pub fn exists(&mut self, key: &Key) -> Result<bool, StoreError> {
+        Ok(self.has_string(key)? || self.collection_head(key)?.is_some())
+    }
+
+    fn has_string(&mut self, key: &Key) -> Result<bool, StoreError> {
         match self.edits.get(key) {
             Some(edit) => Ok(edit.value.is_some()),
             None => Ok(!self.read(key)?.is_empty()),
@@ -176,11 +213,26 @@ impl<'a> KeyTransaction<'a> {
 
     /// Whether a key was neither written nor has expired since [`Store::mark`].
     pub fn is_unchanged(&mut self, key: &Key, mark: &KeyMark) -> Result<bool, StoreError> {
-        let row = self.local_row(key)?;
-        let now = KeyMark::new(&self.read(key)?, row.as_ref().map_or(&[], KeyRow::versions));
+        let now = self.mark(key)?;
         // Garbage collection removes dots, which is no change.
-        let has_new_dot = now.dots.iter().any(|dot| !mark.dots.contains(dot));
-        Ok(now.tag == mark.tag && now.deadlines == mark.deadlines && !has_new_dot)
+        let has_new_dot =
+            now.dots.iter().flatten().any(|dot| mark.dots.as_ref().is_some_and(|dots| !dots.contains(dot)));
+        Ok(now.tag == mark.tag
+            && now.deadlines == mark.deadlines
+            && now.changed_at == mark.changed_at
+            && !has_new_dot)
+    }
+
+    /// The state of a key before the transaction.
+    pub fn mark(&mut self, key: &Key) -> Result<KeyMark, StoreError> {
+        let (row, values) = (self.local_row(key)?, self.read(key)?);
+        let is_shown = values.is_empty() && self.collection_head(key)?.is_some();
+        Ok(KeyMark {
+            tag: row::tag(&values),
+            deadlines: values.iter().map(|version| version.expires_at).collect(),
+            dots: row.map(|row| row.versions().iter().map(|version| version.dot).collect()),
+            changed_at: self.collections.get(key).filter(|_| is_shown).map(|open| open.stored.changed_at),
+        })
     }
 
     /// Replaces all values of a key. A deadline in the past deletes it.
@@ -192,16 +244,17 @@ impl<'a> KeyTransaction<'a> {
         if self.store.keeps_unread(key) {
             self.exists(key)?;
         }
+        self.forget_elements(key);
         self.edit(key, KeyEdit::put(value))
     }
 
     /// Deletes a key. Returns whether it had a value.
     pub fn delete(&mut self, key: &Key) -> Result<bool, StoreError> {
-        let exists = self.exists(key)?;
+        let (exists, had_collection) = (self.has_string(key)?, self.delete_collection(key)?);
         if exists || !self.edits.contains_key(key) && self.needs_delete(key)? {
             self.edit(key, KeyEdit::delete())?;
         }
-        Ok(exists)
+        Ok(exists || had_collection)
     }
 
     fn needs_delete(&mut self, key: &Key) -> Result<bool, StoreError> {
@@ -221,6 +274,11 @@ impl<'a> KeyTransaction<'a> {
     pub fn add(&mut self, key: &Key, increment: NumberIncrement) -> Result<Bytes, StoreError> {
         let old = if matches!(self.source, TransactionSource::Blind) { None } else { self.get(key)? };
         let sum = increment.sum(old.as_ref())?;
+        if old.is_none() && self.collections.contains_key(key) {
+            // The node checks an increment against the collection as it was before the transaction.
+            self.forget_elements(key);
+            self.edit(key, KeyEdit::delete())?;
+        }
         self.change(key, old, |edit| edit.add(increment, sum.clone()))?;
         Ok(sum)
     }
@@ -231,7 +289,9 @@ impl<'a> KeyTransaction<'a> {
             return self.delete(key).map(drop);
         }
         self.store.check_value(&[], "", self.time_until(deadline))?;
-        let Some(old) = self.get(key)? else { return Ok(()) };
+        let Some(old) = self.string(key)? else {
+            return self.collection_head(key)?.map_or(Ok(()), |_| self.set_life(key, deadline));
+        };
         self.change(key, Some(old), |edit| edit.expire(deadline))
     }
 
@@ -240,17 +300,17 @@ impl<'a> KeyTransaction<'a> {
         &mut self,
         mut span: KeySpan,
         with_expired: bool,
-        mut visit: impl FnMut(Key) -> Result<Visit, StoreError>,
+        mut visit: impl FnMut(Key, Option<CollectionKind>) -> Result<Visit, StoreError>,
     ) -> Result<Option<Key>, StoreError> {
         self.store.check_settings().map_err(|error| self.fail(error))?;
         let mut is_full = false;
         while !span.is_empty() {
             let (keys, mut last) = self.next_keys(&span, with_expired)?;
-            for key in keys {
+            for (key, kind) in keys {
                 if is_full {
                     return Ok(Some(key));
                 }
-                let visited = visit(key)?;
+                let visited = visit(key, kind)?;
                 is_full = visited.is_full;
                 if let Some(group) = visited.group {
                     last = Some(Position::Group(group));
@@ -268,7 +328,7 @@ impl<'a> KeyTransaction<'a> {
         &mut self,
         span: &KeySpan,
         with_expired: bool,
-    ) -> Result<(BTreeSet<Key>, Option<Position>), StoreError> {
+    ) -> Result<(ListedTypes, Option<Position>), StoreError> {
         let query = span.query(0);
         let rows = match &mut self.source {
             TransactionSource::Turn(reader) => reader.rows(query.from, query.to),
@@ -294,13 +354,28 @@ impl<'a> KeyTransaction<'a> {
         let last = rows.last().map(|(key, _)| key.clone());
         let row =
             |(key, versions)| KeyRow::of(KeyRecord { key, versions }, &self.store.0.policies, self.now().0);
-        let stored = rows.into_iter().map(row).filter(|row| {
-            (row.exists() || with_expired && row.needs_delete()) && !self.edits.contains_key(&row.key)
+        let is_listed =
+            |row: &KeyRow| row.exists() || with_expired && (row.needs_delete() || row.key.is_head());
+        let named = |row: KeyRow| {
+            (
+                row.key.owner().unwrap_or(row.key.clone()),
+                row.versions().first().and_then(|it| KeyHead::of(it).kind),
+            )
+        };
+        let mut keys: ListedTypes = rows.into_iter().map(row).filter(is_listed).map(named).collect();
+        keys.retain(|key, _| {
+            !self.edits.contains_key(key) && (with_expired || !self.collections.contains_key(key))
         });
         let is_covered = |key: &Key| span.contains(key) && last.as_ref().is_none_or(|last| key <= last);
-        let edited = self.edits.iter().filter(|(key, edit)| edit.value.is_some() && is_covered(key));
-        let keys = stored.map(|row| row.key).chain(edited.map(|(key, _)| key.clone())).collect();
-        Ok((keys, last.map(|last| Position::Key(last.as_bytes().to_vec()))))
+        let edited = self.edits.keys().filter(|key| key.row_part().is_none()).chain(self.collections.keys());
+        for key in Vec::from_iter(edited.filter(|key| is_covered(key)).cloned()) {
+            keys.extend(self.describe(&key)?.map(|head| (key, head.kind)));
+        }
+        let place = |last: Key| match last.owner() {
+            Some(owner) => Position::Group(owner.head().as_bytes().to_vec()),
+            None => Position::Key(last.as_bytes().to_vec()),
+        };
+        Ok((keys, last.map(place)))
     }
 
     /// The live values before the transaction.
@@ -398,6 +473,7 @@ impl<'a> KeyTransaction<'a> {
             return TransactionEnd::Planned(Some(super::write::delete(key, Condition::Matches(Vec::new()))));
         }
         match (self.missing.take(), self.failure.take()) {
+            (_, Some(error)) if error.needs_keeper().is_some() => TransactionEnd::Failed(error),
             (Some(keys), _) => TransactionEnd::Missing(keys),
             (None, Some(error)) => TransactionEnd::Failed(error),
             (None, None) => self.request().map_or_else(TransactionEnd::Failed, TransactionEnd::Planned),
@@ -409,6 +485,21 @@ impl<'a> KeyTransaction<'a> {
             return Ok(None);
         }
         let (edits, mut conditions) = (std::mem::take(&mut self.edits), std::mem::take(&mut self.conditions));
+        let mut edits = Vec::from_iter(edits);
+        if !self.collections.is_empty() {
+            // No condition covers a collection, so the steps must run in this turn.
+            let mut keys = edits
+                .iter()
+                .map(|(key, _)| key)
+                .filter(|key| key.row_part().is_none())
+                .chain(conditions.keys());
+            keys.try_for_each(|key| {
+                self.with_rows(key, |_| Ok(()))?.ok_or_else(|| StoreError::lacking(key))
+            })?;
+            conditions.retain(|key, _| !self.collections.contains_key(key) || self.store.keeps_unread(key));
+            // A peer that has an item of a queue, and all earlier writes of this process, has the rest of its job.
+            edits.sort_by_key(|(key, edit)| key.element().map(|(kind, _)| (edit.value.is_none(), kind)));
+        }
         let mut steps = Vec::with_capacity(edits.len());
         for (key, mut edit) in edits {
             if edit.is_only_deadline()

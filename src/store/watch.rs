@@ -39,7 +39,7 @@ pub struct Changes {
 }
 
 impl Changes {
-    fn of(FeedStep { rows, is_whole, is_reset }: FeedStep) -> Changes {
+    fn of(FeedStep { rows, is_whole, is_reset, .. }: FeedStep) -> Changes {
         let mut changes =
             Changes { is_reset, keys: Vec::new(), unreadable: Vec::new(), is_current: is_whole };
         for row in rows {

@@ -73,7 +73,7 @@ impl FingerprintKey {
                 digest.dead.add(hash);
                 continue;
             }
-            digest.keys = 1;
+            digest.keys = key.row_part().is_none().into();
             digest.live.add(hash);
             digest.expiring += u64::from(version.expires_at.is_some());
             digest.earliest = [digest.earliest, version.expires_at].into_iter().flatten().min();

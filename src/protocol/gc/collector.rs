@@ -163,6 +163,11 @@ impl Collector {
         &self.waits_for
     }
 
+    /// The dots of which all members knew before any write that this node still lacks.
+    pub(crate) fn stable_twice(&self) -> &DotSet {
+        &self.twice.cut
+    }
+
     /// Whether a round has added its cut to `collected`, and has not yet recorded all evidence of it.
     pub(crate) fn is_removing(&self) -> bool {
         self.round.as_ref().is_some_and(|round| round.has_added_cut)

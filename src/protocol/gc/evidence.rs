@@ -16,6 +16,8 @@ use crate::storage::{Batch, Read, Storage, StorageError, rows};
 
 /// Maximum number of keys in one message, so that it fits into a frame.
 const MESSAGE_KEYS_MAX: usize = 2048;
+/// If the evidence of a collection reaches back less than this, as for a busy queue, a removal only widens its gap.
+const BUSY_MILLIS: u64 = 10_000;
 
 /// Whether nodes keep and exchange evidence at this level.
 pub(crate) fn is_kept(level: ClusterLevel) -> bool {
@@ -41,7 +43,13 @@ fn record(
     stamp: Stamp,
 ) -> Result<(), StorageError> {
     if is_kept(level) {
-        evidence::add(store, KeyHash::of(key), stamp)?;
+        let hash = KeyHash::of(key);
+        let is_busy = stamp.millis < evidence::own_gap(store, hash)?.millis + BUSY_MILLIS;
+        evidence::add(
+            store,
+            hash.gap().filter(|_| is_busy && key.row_part().is_some()).unwrap_or(hash),
+            stamp,
+        )?;
     }
     let chunk = rows::chunk(key);
     if rows::gc_watermark(store, chunk)? >= stamp {
@@ -64,7 +72,8 @@ pub(crate) fn may_be_deleted(
     key: &Key,
     stamp: Stamp,
 ) -> Result<bool, StorageError> {
-    Ok(stamp <= gaps.end() && stamp <= rows::gc_watermark(store, rows::chunk(key))?)
+    Ok(stamp <= gaps.end().max(evidence::own_gap(store, KeyHash::of(key))?)
+        && stamp <= rows::gc_watermark(store, rows::chunk(key))?)
 }
 
 /// The next part of this node's evidence, for a peer that resyncs.
@@ -156,8 +165,9 @@ impl Weighing<'_> {
         if is_deleted(store, &held.key, held.stamp)? {
             return Ok(Weighed::Deleted);
         }
+        let end = self.gaps.end().max(evidence::own_gap(store, KeyHash::of(&held.key))?);
         // This node may have dropped some of the peer's keys to make room.
-        if held.stamp > self.gaps.end().max(evidence::gaps(store)?.dropped) {
+        if held.stamp > end.max(evidence::gaps(store)?.dropped) {
             return Ok(Weighed::Alive);
         }
         Ok(if self.is_retired(held) {
@@ -165,7 +175,7 @@ impl Weighing<'_> {
         } else if self.collected.contains(held.dot) {
             // The peer has adopted a cut with this version, and has not received the data yet. If the cut came from this
             // node's side, so did the gaps, and this node has missed none of their deletes.
-            if self.own_latest < self.gaps.end() { Weighed::Deleted } else { Weighed::Alive }
+            if self.own_latest < end { Weighed::Deleted } else { Weighed::Alive }
         } else if held.stamp <= self.gaps.unrecorded {
             Weighed::Deleted
         } else {

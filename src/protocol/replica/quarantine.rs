@@ -26,6 +26,7 @@ impl Replica {
             return Ok(false);
         }
         self.has_quarantine = true;
+        self.unindexed.push((key.clone(), None));
         let mut dots = rows::dots_of(store, key, &record)?;
         let earlier = self.damaged.remove(key).unwrap_or_default();
         dots.retain(|dot| !earlier.contains(dot));

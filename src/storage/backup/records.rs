@@ -27,7 +27,7 @@ impl BackupRecords {
         while let Some(row) = reader.next_row()? {
             let (_, table, place) = row.place();
             let key = match table {
-                Some(Table::Versions) => place,
+                Some(Table::Versions) if !place.starts_with(b"/") => place,
                 // The length of the key comes first.
                 Some(Table::Bodies) => place.get(2..).unwrap_or_default(),
                 _ => continue,

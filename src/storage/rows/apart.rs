@@ -68,7 +68,7 @@ pub(super) fn decode(
 }
 
 /// Like [`record`], but a value that lies apart stays empty.
-pub(crate) fn head(store: &impl Read, key: &Key) -> Result<Record, StorageError> {
+pub(crate) fn head(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
     match store.get(Table::Records, key.as_bytes())? {
         Some(bytes) if is_apart(&bytes) => decode(store, key, &bytes.into(), |_| false),
         Some(bytes) => decode_stored(store, key, bytes.into()),

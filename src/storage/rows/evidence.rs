@@ -3,6 +3,9 @@
 //! The rows share [`Table::GcWatermarks`] with the watermarks, and exist from cluster level 3 on. Each group of keys has a
 //! limit of its own. A partition contains whole groups, so the partitions of a rule together stay within the same limit.
 //! Under a rule with tags, each partition has keys of all groups, and the limit holds for each.
+//!
+//! The rows of collections belong to the group of their owner, and have the same limit once more. Their hashes are the last of the
+//! group. The first of these has their gap in place of a delete, so it reaches peers like any evidence.
 
 use std::ops::Bound;
 
@@ -18,11 +21,14 @@ pub(crate) const GROUP_KEYS_KEPT: usize = 320;
 
 /// First byte of the row with the number of keys in a group. The group follows.
 const COUNT_ROW: u8 = 0x40;
+const COLLECTION_COUNT_ROW: u8 = 0x41;
 /// First byte of the row of a key. Its hash follows.
 const KEY_ROW: u8 = 0x80;
 /// The row of the [`Gaps`].
 const GAPS_ROW: [u8; 1] = [0xc0];
 const GROUP_BITS: u32 = CHUNKS.trailing_zeros();
+/// The bits that are set in the hashes of the rows of collections.
+const COLLECTION_BITS: u64 = (u64::MAX >> GROUP_BITS) & !(u32::MAX as u64);
 
 /// The hash of a key. Its first bits are the group of the key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -34,7 +40,18 @@ impl KeyHash {
 
     /// The hash of this key.
     pub(crate) fn of(key: &Key) -> KeyHash {
-        KeyHash(xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(GROUP_BITS))
+        let hash = |key: &Key| xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(GROUP_BITS);
+        let own = hash(key);
+        KeyHash(
+            key.owner().map_or(own, |owner| {
+                hash(&owner) >> 32 << 32 | COLLECTION_BITS | u64::from(own as u32).max(1)
+            }),
+        )
+    }
+
+    /// The hash under which the gap stands, if this is the hash of a collection's row.
+    pub(crate) fn gap(self) -> Option<KeyHash> {
+        (self.0 & COLLECTION_BITS == COLLECTION_BITS).then_some(KeyHash(self.0 >> 32 << 32))
     }
 
     fn group(self) -> u16 {
@@ -69,6 +86,11 @@ pub(crate) fn deleted_at(store: &(impl Read + ?Sized), hash: KeyHash) -> Result<
     store.get(Table::GcWatermarks, &hash.row())?.map(|value| decode(&value)).transpose()
 }
 
+/// The latest timestamp without evidence among the rows of collections that share a limit with this key.
+pub(crate) fn own_gap(store: &(impl Read + ?Sized), hash: KeyHash) -> Result<Stamp, StorageError> {
+    Ok(hash.gap().map_or(Ok(None), |gap| deleted_at(store, gap))?.unwrap_or_default())
+}
+
 /// At most `limit` keys after `after` and up to `last`, in the order of their hashes.
 pub(crate) fn page(
     store: &(impl Read + ?Sized),
@@ -97,11 +119,11 @@ pub(crate) fn add(store: &mut impl Storage, hash: KeyHash, stamp: Stamp) -> Resu
     if before.is_some() {
         return store.apply(batch);
     }
-    let count = count(store, hash.group())?;
+    let count = count(store, hash)?;
     if count == 0 {
         begin(store)?;
     }
-    put_count(&mut batch, hash.group(), count + 1);
+    put_count(&mut batch, hash, count + 1);
     store.apply(batch)?;
     if count < GROUP_KEYS_MAX { Ok(()) } else { trim(store, hash) }
 }
@@ -137,7 +159,7 @@ pub(crate) fn latest_collected(store: &(impl Read + ?Sized)) -> Result<Stamp, St
 /// The group whose evidence a row of [`Table::GcWatermarks`] belongs to. `None` for a watermark and for the gaps.
 pub(crate) fn group_of_row(row: &[u8]) -> Option<u16> {
     match row {
-        [COUNT_ROW, high, low] => Some(u16::from_be_bytes([*high, *low])),
+        [COUNT_ROW | COLLECTION_COUNT_ROW, high, low] => Some(u16::from_be_bytes([*high, *low])),
         _ => hash_in(row).map(KeyHash::group),
     }
 }
@@ -151,29 +173,33 @@ fn trim(store: &mut impl Storage, hash: KeyHash) -> Result<(), StorageError> {
     let within = u64::MAX >> GROUP_BITS;
     let after = (hash.0 & !within).checked_sub(1).map(KeyHash);
     let mut keys = page(store, after, KeyHash(hash.0 | within), usize::MAX)?;
+    keys.retain(|(other, _)| other.gap() == hash.gap() && Some(*other) != hash.gap());
     keys.sort_unstable_by_key(|(hash, stamp)| (*stamp, *hash));
     let (gone, kept) = keys.split_at(keys.len().saturating_sub(GROUP_KEYS_KEPT));
     let mut batch = Batch::default();
     gone.iter().for_each(|(hash, _)| batch.remove(Table::GcWatermarks, hash.row()));
-    put_count(&mut batch, hash.group(), kept.len());
+    put_count(&mut batch, hash, kept.len());
     store.apply(batch)?;
     let dropped = gone.last().map(|(_, stamp)| *stamp).unwrap_or_default();
-    widen(store, Gaps { dropped, ..Gaps::default() })
+    match hash.gap() {
+        Some(gap) => add(store, gap, dropped),
+        None => widen(store, Gaps { dropped, ..Gaps::default() }),
+    }
 }
 
-fn count_row(group: u16) -> [u8; 3] {
-    let [high, low] = group.to_be_bytes();
-    [COUNT_ROW, high, low]
+fn count_row(hash: KeyHash) -> [u8; 3] {
+    let [high, low] = hash.group().to_be_bytes();
+    [if hash.gap().is_some() { COLLECTION_COUNT_ROW } else { COUNT_ROW }, high, low]
 }
 
-fn count(store: &(impl Read + ?Sized), group: u16) -> Result<usize, StorageError> {
-    let Some(value) = store.get(Table::GcWatermarks, &count_row(group))? else { return Ok(0) };
+fn count(store: &(impl Read + ?Sized), hash: KeyHash) -> Result<usize, StorageError> {
+    let Some(value) = store.get(Table::GcWatermarks, &count_row(hash))? else { return Ok(0) };
     let value = value.try_into().map_err(|_| damaged("GC evidence", "not a number of keys"))?;
     Ok(u16::from_be_bytes(value).into())
 }
 
-fn put_count(batch: &mut Batch, group: u16, count: usize) {
-    batch.put(Table::GcWatermarks, count_row(group), u16::try_from(count).unwrap_or(u16::MAX).to_be_bytes());
+fn put_count(batch: &mut Batch, hash: KeyHash, count: usize) {
+    batch.put(Table::GcWatermarks, count_row(hash), u16::try_from(count).unwrap_or(u16::MAX).to_be_bytes());
 }
 
 /// Valid timestamps have 48 bits of milliseconds.

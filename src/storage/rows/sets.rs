@@ -91,7 +91,7 @@ pub const CHUNKS: u16 = 4096;
 
 /// The group of a key.
 pub fn chunk(key: &Key) -> u16 {
-    let hash = xxhash_rust::xxh3::xxh3_64(key.as_bytes());
+    let hash = xxhash_rust::xxh3::xxh3_64(crate::model::collection::owner_of(key.as_bytes()));
     u16::try_from(hash % u64::from(CHUNKS)).expect("a remainder is smaller than what it was divided by")
 }
 

@@ -20,13 +20,15 @@ const CHUNKS_MAX: usize = 32;
 pub(crate) struct RecordNeed {
     /// Keys without a value at this hybrid time may be left out.
     pub live_at: Option<u64>,
+    /// With a hybrid time, the rows of a collection appear as its head, without a record.
+    pub folds_at: Option<u64>,
     /// If not, values may be empty.
     pub has_values: bool,
 }
 
 impl RecordNeed {
-    pub const ALL: RecordNeed = RecordNeed { live_at: None, has_values: true };
-    pub const HEADS: RecordNeed = RecordNeed { live_at: None, has_values: false };
+    pub const ALL: RecordNeed = RecordNeed { live_at: None, folds_at: None, has_values: true };
+    pub const HEADS: RecordNeed = RecordNeed { live_at: None, folds_at: None, has_values: false };
 }
 
 pub(crate) struct RecordWalk<'a, R: ?Sized> {
@@ -108,6 +110,9 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
         }
         let Some((key, bytes)) = self.page.next() else { return Ok(None) };
         let key = Key::try_from(Bytes::from(key)).map_err(|error| damaged("record key", error))?;
+        if let Some(owner) = self.need.folds_at.and_then(|_| key.owner()) {
+            return Ok(Some((self.pass_collection(&owner), Record::Absent)));
+        }
         let is_live = |version: &Version| self.need.live_at.is_none_or(|now| version.is_live_at(now));
         self.is_apart = apart::is_apart(&bytes);
         let record = match self.is_apart {
@@ -118,6 +123,22 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
         };
         self.dead += if record.versions().iter().any(is_live) { -1 } else { 1 };
         Ok(Some((key, record)))
+    }
+
+    /// Leaves out the other rows of an owner, and returns its head.
+    fn pass_collection(&mut self, owner: &Key) -> Key {
+        let head = owner.head();
+        while self.page.as_slice().first().is_some_and(|(key, _)| key.starts_with(head.as_bytes())) {
+            self.page.next();
+        }
+        if let Some(next) = self.rest.as_mut().map(|rest| &mut rest[usize::from(self.reverse)])
+            && matches!(next, Bound::Included(key) | Bound::Excluded(key) if key.starts_with(head.as_bytes()))
+        {
+            *next = Bound::Excluded([head.as_bytes(), if self.reverse { &[] } else { &[u8::MAX] }].concat());
+        }
+        // Chunks without values can be passed. The outlook of any other tells nothing.
+        self.dead += 1;
+        head
     }
 
     /// Returns the bound of the keys after the page, or none at the end.
@@ -252,7 +273,10 @@ pub(crate) fn count_live(
     {
         let Some(left) = rows_left.checked_sub(1) else { return Ok(None) };
         *rows_left = left;
-        count += u64::from(row?.1.versions().iter().any(|version| version.is_live_at(now)));
+        let (key, record) = row?;
+        count += u64::from(
+            key.row_part().is_none() && record.versions().iter().any(|version| version.is_live_at(now)),
+        );
     }
     Ok(Some(count))
 }

@@ -21,13 +21,13 @@ impl Chunks {
         let is_due = |(start, digest): &(&[u8], &RangeDigest)| {
             let is_sparse = |live: u64| live * 2 <= SURVIVORS_MAX as u64 && live * 3 < digest.count();
             let Some(outlook) = self.by_start.outlooks.get(*start) else {
-                return is_near(digest) || digest.dead.count > 0 && is_sparse(digest.keys);
+                return is_near(digest) || digest.dead.count > 0 && is_sparse(digest.live.count);
             };
             let Some(expired) = outlook.expired_at(self.now) else { return true };
             let may_name = outlook.survivors_at(self.now).is_none() && outlook.has_news(self.now);
             outlook.horizon <= soon
                 || outlook.bulky <= drop_by
-                || may_name && is_sparse(digest.keys.saturating_sub(expired))
+                || may_name && is_sparse(digest.live.count.saturating_sub(expired))
         };
         if self.total.dead.count == 0 && !is_near(&self.total) {
             return None;

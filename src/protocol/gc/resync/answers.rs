@@ -160,5 +160,5 @@ fn is_doubtful(
 fn has_successor(policy: Policy, versions: &[Version], held: &HeldVersion) -> bool {
     !held.tombstone
         && !policy.keeps_concurrent()
-        && matches!(versions, [later] if later.stamp > held.stamp && cell::of(later).is_none())
+        && matches!(versions, [later] if (later.stamp, later.tombstone && held.key.row_part().is_some()) > (held.stamp, false) && cell::of(later).is_none())
 }

@@ -1,0 +1,209 @@
+//! The summary of a collection in the index, and the timetables that list owners.
+//!
+//! ```text
+//! /s | owner 00 01           → the summary in the encoding of postcard | checksum
+//! /t | timetable | time | owner
+//! ```
+
+use std::ops::Bound;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use super::life;
+use super::section::{INDEX, IndexSection, SectionId, below, borrowed};
+use crate::model::collection::{CollectionKind, owner_of};
+use crate::model::{Key, WallTime};
+use crate::storage::{Read, StorageError};
+
+/// All times are milliseconds of the hybrid clock.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct OwnerSummary {
+    /// Those with entries.
+    pub(super) sections: Vec<IndexSection>,
+    pub(super) boundaries: Vec<u64>,
+    /// The time from which no life row has a deadline ahead. `None` without life rows.
+    pub(super) over_at: Option<u64>,
+    /// The floor by which elements are shown or hidden when they arrive.
+    pub(super) floor: u64,
+    /// No shown element is older or newer.
+    pub(super) shown_times: Option<(u64, u64)>,
+    /// All hidden elements are older.
+    pub(super) hidden_before: u64,
+    /// An upper bound for the number of elements that have only stale entries.
+    pub(super) stale: u64,
+    /// The tag and the name after which the rows have yet to be read again.
+    pub(super) rebuild_after: Option<Vec<u8>>,
+    /// Whether a row may be in quarantine.
+    pub was_damaged: bool,
+    /// Whether the owner's own row has a value, even an expired one.
+    pub(super) has_string: bool,
+    /// The end of the change log at the last change that clients can see.
+    pub changed_at: u64,
+    /// Its time in [`Timetable::Reviews`].
+    pub(super) review_at: Option<u64>,
+    pub note: Option<SweepNote>,
+    /// Whether the stored summary fails its checksum.
+    #[serde(skip)]
+    pub(super) is_corrupt: bool,
+}
+
+/// The work that a sweep may do once every member has told what it had written before the next probe.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct SweepNote {
+    /// The end of the change log at the time of the note.
+    pub at: u64,
+    /// Elements before this floor go.
+    pub floor: u64,
+    /// Whether the life rows go.
+    pub is_over: bool,
+}
+
+impl OwnerSummary {
+    pub fn load(store: &dyn Read, owner: &Key) -> Result<Option<OwnerSummary>, StorageError> {
+        let decode = |bytes: Vec<u8>| {
+            let sound = bytes.split_last_chunk().filter(|(content, sum)| checksum(owner, content) == **sum);
+            sound.and_then(|(content, _)| postcard::from_bytes(content).ok()).unwrap_or_else(|| {
+                OwnerSummary {
+                    is_corrupt: true,
+                    was_damaged: true,
+                    rebuild_after: Some(Vec::new()),
+                    ..OwnerSummary::default()
+                }
+            })
+        };
+        Ok(store.get(INDEX, &OwnerSummary::key(owner))?.map(decode))
+    }
+
+    pub(super) fn key(owner: &Key) -> Vec<u8> {
+        [b"/s", owner.as_bytes(), &[0, 1]].concat()
+    }
+
+    pub(super) fn encode(&self, owner: &Key) -> Vec<u8> {
+        let mut bytes =
+            postcard::to_extend(self, Vec::with_capacity(192)).expect("these are numbers and bytes");
+        bytes.extend(checksum(owner, &bytes));
+        bytes
+    }
+
+    /// Shows `visit` the owners of all summaries.
+    pub(super) fn for_each(
+        store: &dyn Read,
+        mut visit: impl FnMut(Key) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
+        let mut range = below(b"/s");
+        loop {
+            let mut page = store.scan(INDEX, borrowed(&range), 256, false)?;
+            page.iter().filter_map(|(key, _)| owner_in(key, 2)).try_for_each(&mut visit)?;
+            let Some((last, _)) = page.pop() else { return Ok(()) };
+            range[0] = Bound::Excluded(last);
+        }
+    }
+
+    /// The floor and the deadline.
+    pub fn bounds(&self, now: u64) -> (u64, Option<WallTime>) {
+        life::bounds(&self.boundaries, now)
+    }
+
+    /// Whether the sections have the elements that count under a floor, or none of them counts. `None` if only the rows can tell.
+    pub fn shows_at(&self, floor: u64) -> Option<bool> {
+        match self.shown_times {
+            _ if self.rebuild_after.is_some() || floor < self.hidden_before => None,
+            Some((oldest, newest)) if floor <= newest => (floor <= oldest).then_some(true),
+            _ => Some(false),
+        }
+    }
+
+    pub fn section(&self, id: SectionId) -> Option<&IndexSection> {
+        self.sections.iter().find(|section| section.id == id)
+    }
+
+    pub(super) fn count(&self, id: SectionId) -> u64 {
+        self.section(id).map_or(0, |section| section.count)
+    }
+
+    /// The number of shown elements of each type.
+    pub fn counts(&self) -> [u64; 5] {
+        CollectionKind::ALL.map(|kind| self.count(SectionId::Names(kind)))
+    }
+
+    /// An upper bound for the number of all elements.
+    pub fn size(&self) -> u64 {
+        self.counts().iter().sum::<u64>() + self.count(SectionId::Hidden) + self.stale
+    }
+
+    /// Whether a delete may find anything to remove.
+    pub fn has_elements(&self) -> bool {
+        !self.sections.is_empty() || self.rebuild_after.is_some() || self.was_damaged
+    }
+
+    /// Whether the stored number of collections includes it.
+    pub(super) fn is_counted(&self) -> bool {
+        self.shown_times.is_some() && !self.has_string
+    }
+
+    pub(super) fn is_tidy(&self) -> bool {
+        self.rebuild_after.is_none() && self.sections.iter().all(|section| section.stale_from.is_none())
+    }
+
+    /// The time from which a review has work.
+    pub(super) fn next_review(&self) -> Option<u64> {
+        let (floor, deadline) = self.bounds(self.floor);
+        let needs_note = self.note.is_none() && self.count(SectionId::Hidden) > 0;
+        if floor != self.floor || !self.is_tidy() || self.shows_at(floor).is_none() || needs_note {
+            Some(0)
+        } else if self.sections.is_empty() {
+            self.over_at.filter(|_| self.note.is_none())
+        } else {
+            deadline.map(|deadline| deadline.0)
+        }
+    }
+}
+
+fn checksum(owner: &Key, content: &[u8]) -> [u8; 8] {
+    xxh3_64_with_seed(content, xxh3_64(owner.as_bytes())).to_be_bytes()
+}
+
+pub(super) fn owner_in(key: &[u8], at: usize) -> Option<Key> {
+    Key::try_from(Bytes::copy_from_slice(owner_of(key.get(at..)?))).ok()
+}
+
+/// A list of owners by time.
+#[derive(Clone, Copy)]
+pub(crate) enum Timetable {
+    /// By the time of their next review.
+    Reviews,
+    /// By the place of their note in the change log.
+    Sweeps,
+    /// Those that also have a string, at time 0.
+    Shadowed,
+}
+
+impl Timetable {
+    pub(super) fn time_of(self, summary: &OwnerSummary) -> Option<u64> {
+        match self {
+            Timetable::Reviews => summary.review_at,
+            Timetable::Sweeps => summary.note.map(|note| note.at),
+            Timetable::Shadowed => (summary.has_string && summary.has_elements()).then_some(0),
+        }
+    }
+
+    pub(super) fn key(self, time: u64, owner: &[u8]) -> Vec<u8> {
+        [&[b'/', b't', self as u8][..], &time.to_be_bytes(), owner].concat()
+    }
+
+    /// The first owners from one time and before another.
+    pub(super) fn owners(
+        self,
+        store: &dyn Read,
+        times: std::ops::Range<u64>,
+        limit: usize,
+    ) -> Result<Vec<(u64, Key)>, StorageError> {
+        let range = [Bound::Included(self.key(times.start, &[])), Bound::Excluded(self.key(times.end, &[]))];
+        let read = |(key, _): (Vec<u8>, _)| {
+            Some((u64::from_be_bytes(*key.get(3..)?.first_chunk()?), owner_in(&key, 11)?))
+        };
+        Ok(store.scan(INDEX, borrowed(&range), limit, false)?.into_iter().filter_map(read).collect())
+    }
+}

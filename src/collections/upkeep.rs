@@ -1,0 +1,113 @@
+//! The work on the index that takes several steps: after a deadline has passed, after a late renewal, and after damage.
+
+use std::ops::Bound;
+
+use super::head::quarantined;
+use super::index::OwnerEdit;
+use super::section::{INDEX, IndexSection, SectionId, below, borrowed};
+use super::summary::SweepNote;
+use crate::model::Key;
+use crate::storage::rows::walk::{RecordNeed, RecordWalk};
+use crate::storage::{Storage, StorageError};
+
+/// Maximum number of rows and entries that one review reads.
+const REVIEW_ROWS_MAX: usize = 1024;
+
+impl<S: Storage> OwnerEdit<'_, S> {
+    /// Brings the index one step closer to what counts now, and then leaves a note for the sweep. Returns the number of rows read.
+    pub fn review(&mut self, now: u64) -> Result<usize, StorageError> {
+        let (floor, _) = self.summary.bounds(now);
+        self.set_floor(floor)?;
+        let read = self.tidy()?;
+        self.normalize();
+        let summary = &mut self.summary;
+        let is_over = summary.sections.is_empty() && summary.over_at.is_some_and(|at| at <= now);
+        if summary.is_tidy() && (is_over || summary.count(SectionId::Hidden) > 0) {
+            summary.note.get_or_insert(SweepNote { at: self.log_end, floor, is_over });
+        }
+        summary.review_at = None;
+        Ok(read + 1)
+    }
+
+    pub(super) fn set_floor(&mut self, floor: u64) -> Result<(), StorageError> {
+        let summary = &mut self.summary;
+        summary.floor = floor;
+        summary.note.take_if(|note| floor < note.floor);
+        match (summary.shows_at(floor), summary.shown_times) {
+            (Some(false), Some((_, newest))) => {
+                summary.stale += summary.counts().iter().sum::<u64>();
+                (summary.shown_times, summary.hidden_before) = (None, summary.hidden_before.max(newest + 1));
+                summary
+                    .sections
+                    .iter_mut()
+                    .filter(|section| section.id != SectionId::Hidden)
+                    .for_each(IndexSection::retire);
+            }
+            (None, _) if summary.rebuild_after.is_none() => self.begin_rebuild()?,
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Trusts no entry, and reads all rows again.
+    pub fn begin_rebuild(&mut self) -> Result<(), StorageError> {
+        let summary = &mut self.summary;
+        summary.stale = summary.size();
+        summary.sections.clear();
+        for id in SectionId::all() {
+            let prefix = id.prefix(self.owner);
+            let Some((last, _)) = self.store.scan(INDEX, borrowed(&below(&prefix)), 1, true)?.pop() else {
+                continue;
+            };
+            let generation = last[prefix.len()..].first_chunk().copied().map_or(0, u64::from_be_bytes);
+            let mut section = IndexSection::new(id, generation.saturating_add(1));
+            section.stale_from = Some(Vec::new());
+            summary.sections.push(section);
+        }
+        (summary.shown_times, summary.hidden_before, summary.note, summary.is_corrupt) = Default::default();
+        (summary.rebuild_after, summary.changed_at) = (Some(Vec::new()), self.log_end);
+        self.follow_stored(self.owner)?;
+        self.read_lives()
+    }
+
+    /// Continues a rebuild, or gives the elements with stale entries new ones.
+    fn tidy(&mut self) -> Result<usize, StorageError> {
+        let mut keys = Vec::new();
+        if let Some(after) = &self.summary.rebuild_after {
+            let head = self.owner.head();
+            let [_, end] = below(head.as_bytes());
+            let range = [Bound::Excluded([head.as_bytes(), after].concat()), end];
+            let rows = RecordWalk::new(&*self.store, borrowed(&range), false, RecordNeed::HEADS, 16);
+            keys = rows.take(REVIEW_ROWS_MAX).map(|row| Ok(row?.0)).collect::<Result<_, StorageError>>()?;
+            keys.iter().try_for_each(|key| self.follow_stored(key))?;
+            self.summary.rebuild_after = keys.get(REVIEW_ROWS_MAX - 1).and_then(Key::row_part).map(Vec::from);
+            return Ok(keys.len());
+        }
+        for section in &mut self.summary.sections {
+            keys.extend(section.take_stale(self.store, self.owner, REVIEW_ROWS_MAX / 2)?);
+        }
+        let changed_at = self.summary.changed_at;
+        keys.iter().try_for_each(|key| self.follow_stored(key))?;
+        self.summary.changed_at = changed_at;
+        Ok(keys.len())
+    }
+
+    /// Notes whether a row is in quarantine.
+    pub(super) fn look_for_damage(&mut self) -> Result<(), StorageError> {
+        self.summary.was_damaged = !quarantined(self.store, self.owner, 1)?.is_empty();
+        Ok(())
+    }
+
+    /// Some of the elements for a delete, also hidden ones. `None` if none is left.
+    pub fn some_elements(&mut self, limit: usize) -> Result<Option<Vec<Key>>, StorageError> {
+        let Some(section) = self.summary.sections.iter().find(|section| section.count > 0) else {
+            let has_more = !self.summary.is_tidy();
+            return self.tidy().map(|_| has_more.then(Vec::new));
+        };
+        let mut places =
+            section.places(self.store, self.owner, (Bound::Unbounded, Bound::Unbounded), limit, false)?;
+        // The section then searches its new first entry only once.
+        places.reverse();
+        Ok(Some(places.iter().map(|place| section.id.row(self.owner, place)).collect()))
+    }
+}

@@ -1,0 +1,200 @@
+//! Keeps the index of collections current, and lets requests about a key meet its collection.
+
+use itertools::Itertools;
+
+use super::{Level, Node};
+use crate::collections::{self, CollectionIndex, OwnerSummary};
+use crate::model::collection::{HAS_MORE, TOO_MANY_ELEMENTS, WAS_SHOWN, WRONG_TYPE, owner_of};
+use crate::model::steps::TRANSACTION_STEPS_MAX;
+use crate::model::{Ack, Condition, Key, Refusal, Reply, VersionId};
+use crate::protocol::conflict::view;
+use crate::protocol::replica::Change;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Storage, StorageError};
+
+/// Number of elements that are removed at a time.
+pub(super) const REMOVED_MAX: usize = 512;
+/// The delete of a head outside a transaction removes this many such pages.
+const STEP_PAGES_MAX: usize = 8;
+
+impl<S: Storage> Node<S> {
+    /// Lets the index follow the rows that have changed.
+    pub(super) fn index_changes(&mut self) -> Result<(), StorageError> {
+        while !self.cx.replica.unindexed.is_empty() || !self.index.corrupt.is_empty() {
+            let (mut changes, end) =
+                (std::mem::take(&mut self.cx.replica.unindexed), self.cx.replica.log().end());
+            changes.sort_by(|(one, _), (other, _)| owner_of(one.as_bytes()).cmp(owner_of(other.as_bytes())));
+            for (owner, mut rows) in
+                &changes.iter().chunk_by(|(key, _)| key.owner().unwrap_or_else(|| key.clone()))
+            {
+                self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+                    rows.try_for_each(|(key, versions)| match versions {
+                        Some(versions) => edit.follow(key, versions),
+                        None => {
+                            edit.summary.was_damaged = true;
+                            edit.follow_stored(key)
+                        }
+                    })
+                })?;
+            }
+            std::mem::take(&mut self.index.corrupt).iter().try_for_each(|key| self.quarantine(key))?;
+        }
+        self.cx.replica.reports_strings = self.index.is_used();
+        Ok(())
+    }
+
+    /// The summary of the collection under a key or a head.
+    fn summary(&mut self, key: &Key) -> Result<Option<(Key, OwnerSummary)>, StorageError> {
+        if !self.index.is_used() || key.row_part().is_some_and(|part| !part.is_empty()) {
+            return Ok(None);
+        }
+        self.index_changes()?;
+        let owner = key.owner().unwrap_or_else(|| key.clone());
+        Ok(OwnerSummary::load(&self.cx.store, &owner)?.map(|summary| (owner, summary)))
+    }
+
+    /// Whether clients see a collection under a key with this record.
+    pub(super) fn shows_collection(&mut self, key: &Key, record: &Record) -> Result<bool, StorageError> {
+        let now = self.read_millis(self.cx.now);
+        let Some((owner, summary)) = self.summary(key)?.filter(|(owner, _)| owner == key) else {
+            return Ok(false);
+        };
+        Ok(view::shown(self.cx.replica.policy(key), record.versions(), now).is_none()
+            && collections::head_of(&self.cx.store, &owner, &summary, now)?.is_some())
+    }
+
+    /// The reason why the collection under a key forbids a change of that key, if there is one.
+    pub(super) fn collection_refuses(
+        &mut self,
+        key: &Key,
+        record: &Record,
+        condition: &Condition,
+        change: &Change,
+    ) -> Result<Option<Refusal>, StorageError> {
+        let Some((owner, summary)) = self.summary(key)? else { return Ok(None) };
+        let replaces = matches!(change, Change::Value { .. } | Change::Tombstone);
+        Ok(match *condition == Condition::Absent {
+            true if self.shows_collection(key, record)? => Some(Refusal::Condition { found: None }),
+            _ if !replaces => {
+                self.shows_collection(key, record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
+            }
+            _ if self.is_searching(&owner) => Some(Refusal::Corrupt),
+            _ => (summary.size() > TRANSACTION_STEPS_MAX as u64)
+                .then_some(Refusal::Policy(TOO_MANY_ELEMENTS.into())),
+        })
+    }
+
+    /// Whether peers may still send the lost versions of a row of this owner.
+    fn is_searching(&self, owner: &Key) -> bool {
+        self.cx
+            .replica
+            .damaged()
+            .range(owner.head()..)
+            .next()
+            .is_some_and(|(key, _)| key.owner().as_ref() == Some(owner))
+    }
+
+    /// Removes some pages of the elements under a key or a head, also hidden ones. Returns whether none is left.
+    pub(super) fn clear_collection(&mut self, key: &Key, pages: usize) -> Result<bool, StorageError> {
+        let mut before = None;
+        for _ in 0..pages {
+            let Some((owner, summary)) = self.summary(key)? else { return Ok(true) };
+            // Without progress, the entries are wrong.
+            let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
+            let lost = collections::quarantined(
+                &self.cx.store,
+                &owner,
+                if summary.was_damaged { REMOVED_MAX } else { 0 },
+            )?;
+            lost.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
+            let page = self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+                if is_stuck {
+                    edit.begin_rebuild()?;
+                }
+                edit.some_elements(REMOVED_MAX)
+            })?;
+            let Some(page) = page else { return Ok(true) };
+            page.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
+            before = Some(summary);
+        }
+        Ok(false)
+    }
+
+    /// Removes a row of a collection, unless it has no value.
+    pub(super) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
+        let record = rows::record(&self.cx.store, key)?;
+        if record.is_sound() && record.versions().iter().all(|version| version.tombstone) {
+            // The disk may have lost the row.
+            self.cx.replica.unindexed.push((key.clone(), None));
+            return Ok(None);
+        }
+        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone)?;
+        let id = entry.version.id();
+        self.pushes.add(entry);
+        Ok(Some(id))
+    }
+
+    /// One step of the delete of a collection of any size.
+    pub(super) fn delete_head(&mut self, head: &Key) -> Result<Reply, StorageError> {
+        let owner = head.owner().expect("a head has an owner");
+        if let Some(refusal) =
+            self.refuses(self.copies(Ack::Local)).or(self.is_searching(&owner).then_some(Refusal::Corrupt))
+        {
+            return Ok(Reply::Refused(refusal));
+        }
+        let was_shown = self.shows_collection(&owner, &rows::head(&self.cx.store, &owner)?)?;
+        let has_more = !self.clear_collection(head, STEP_PAGES_MAX)?;
+        Ok(Reply::Count(WAS_SHOWN * u64::from(was_shown) + HAS_MORE * u64::from(has_more)))
+    }
+
+    /// A reader could not use the index. It asks for the head if that is behind, and for an element whose entry is wrong.
+    pub(super) fn mend_index(&mut self, row: &Key, record: &Record) -> Result<Reply, StorageError> {
+        let Some(owner) = row.owner().filter(|_| self.disk.is_enough()) else {
+            return Ok(Reply::Refused(Refusal::DiskFull));
+        };
+        self.index_changes()?;
+        let (now, end) = (self.read_millis(self.cx.now), self.cx.replica.log().end());
+        self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+            if !row.is_head() {
+                edit.begin_rebuild()?;
+            }
+            edit.review(now)
+        })?;
+        Ok(self.read(row, record))
+    }
+
+    /// Compares the index with the rows of a chunk. If that has lost rows, their entries are left over.
+    pub(super) fn scrub_index(&mut self, from: &[u8], to: &[u8], has_lost: bool) -> Result<(), StorageError> {
+        use std::ops::Bound;
+        self.index_changes()?;
+        if !self.index.is_used() || !self.disk.is_enough() {
+            return Ok(());
+        }
+        let (to, end, store) =
+            (Some(to).filter(|to| !to.is_empty()), self.cx.replica.log().end(), &mut self.cx.store);
+        let wrong = match has_lost {
+            true => CollectionIndex::owners_in(store, from, to)?,
+            false => CollectionIndex::wrong_owners(
+                store,
+                (Bound::Included(from), to.map_or(Bound::Unbounded, Bound::Excluded)),
+            )?,
+        };
+        for owner in wrong {
+            self.cx.out.event(
+                Level::Warn,
+                "index-rebuilt",
+                format!("the index of {owner} may differ from its rows; reading them again"),
+            );
+            self.index.edit(store, &owner, end, |edit| edit.begin_rebuild())?;
+        }
+        Ok(())
+    }
+
+    /// The number of this node among the writers of life rows, and that of this process among the writers of lists.
+    pub(crate) fn writer_numbers(&self) -> (u64, u64) {
+        use xxhash_rust::xxh3::xxh3_64_with_seed;
+        let me = self.cx.membership.me();
+        let hash = |seed| xxh3_64_with_seed(me.id.as_str().as_bytes(), seed);
+        (hash(0), hash(me.joined.0 ^ me.boot_count.rotate_right(20)) | 1)
+    }
+}

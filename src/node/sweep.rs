@@ -1,0 +1,163 @@
+//! Reviews collections whose deadline has passed, and removes their expired elements for good.
+//!
+//! Expiry only hides, because another node may have renewed the deadline. The first holder writes a *probe*, whose timestamp moves
+//! all clocks past the noted floors. Once all that it had seen is stable twice, every renewal has arrived and has voided its note.
+
+use std::ops::Bound;
+use std::time::Duration;
+
+use super::Node;
+use super::collections::REMOVED_MAX;
+use crate::collections::{Element, EntryPlace, Lives, OwnerSummary, SectionId, Timetable};
+use crate::model::collection::PROBE;
+use crate::model::{Ack, Condition, DotSet, Instant, Key, MemberState, Mode, Stamp};
+use crate::protocol::replica::Change;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Storage, StorageError};
+
+/// Pause between two steps with work, and after one without.
+const STEP_PAUSE: Duration = Duration::from_millis(1);
+const REST: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Default)]
+pub(super) struct Sweeper {
+    next: Instant,
+    plan: Option<SweepPlan>,
+}
+
+#[derive(Debug)]
+struct SweepPlan {
+    probe: Key,
+    /// The notes before this place of the change log are older than the probe.
+    before: u64,
+    /// The dots that must be stable twice. `None` once they are.
+    awaited: Option<DotSet>,
+    /// The last hidden element that was looked at.
+    after: Option<(Key, EntryPlace)>,
+}
+
+impl<S: Storage> Node<S> {
+    pub(super) fn next_sweep(&self) -> Option<Instant> {
+        let has_work =
+            [Timetable::Reviews, Timetable::Sweeps].into_iter().any(|it| self.index.has_before(it, u64::MAX));
+        has_work.then_some(self.sweeper.next)
+    }
+
+    /// Runs the next step if it is due.
+    pub(super) fn sweep_collections(&mut self) -> Result<(), StorageError> {
+        self.index_changes()?;
+        if let Some(plan) = &mut self.sweeper.plan {
+            plan.awaited.take_if(|dots| self.collector.stable_twice().includes(dots));
+        }
+        if super::is_due(self.next_sweep(), self.cx.now) {
+            let has_worked = self.disk.is_enough() && self.review_due()? | self.sweep_due()?;
+            self.sweeper.next = self.cx.now.mono + if has_worked { STEP_PAUSE } else { REST };
+        }
+        self.index_changes()
+    }
+
+    fn review_due(&mut self) -> Result<bool, StorageError> {
+        let (now, end, mut read) = (self.read_millis(self.cx.now), self.cx.replica.log().end(), 0);
+        for owner in self.index.due(&mut self.cx.store, Timetable::Reviews, now.saturating_add(1))? {
+            if read < REMOVED_MAX {
+                read += self.index.edit(&mut self.cx.store, &owner, end, |edit| edit.review(now))?;
+            }
+        }
+        if read > 0 && now < Stamp::MILLIS_MAX / 2 {
+            // A restart with an earlier clock must not bring the elements back.
+            self.cx.replica.observe_clock(self.cx.now, Stamp::at(self.cx.now.wall));
+        }
+        Ok(read > 0)
+    }
+
+    fn sweep_due(&mut self) -> Result<bool, StorageError> {
+        let first = self.index.due(&mut self.cx.store, Timetable::Sweeps, u64::MAX)?.into_iter().next();
+        let (plan, Some(first)) = (self.sweeper.plan.take(), first.filter(|_| self.is_sweeper())) else {
+            return Ok(false);
+        };
+        let Some(mut plan) = plan else { return self.write_probe(&first).map(|()| false) };
+        if plan.awaited.is_some() {
+            // The collector finds out what is stable twice only while it has a tombstone to remove.
+            self.sweeper.plan =
+                (rows::record(&self.cx.store, &plan.probe)? != Record::Absent).then_some(plan);
+            return Ok(false);
+        }
+        let mut read = 0;
+        for owner in self.index.due(&mut self.cx.store, Timetable::Sweeps, plan.before)? {
+            if read < REMOVED_MAX {
+                read += 1 + self.sweep_owner(&owner, &mut plan.after)?;
+            }
+        }
+        self.sweeper.plan = (read > 0).then_some(plan);
+        Ok(true)
+    }
+
+    /// Several sweepers would do no harm, but each would write its own tombstones.
+    fn is_sweeper(&self) -> bool {
+        let mut others = self.cx.membership.others();
+        self.refuses(self.copies(Ack::Local)).is_none()
+            && self.cx.replica.is_whole()
+            && !self.resync.is_running()
+            && !self.handoff.is_asking()
+            && !others
+                .any(|it| it.state == MemberState::Alive && it.mode == Mode::Normal && it.id < *self.id())
+    }
+
+    fn write_probe(&mut self, owner: &Key) -> Result<(), StorageError> {
+        let probe = owner.row(PROBE, &[]);
+        let entry = self.write(
+            probe.clone(),
+            &rows::record(&self.cx.store, &probe)?,
+            &Condition::None,
+            Change::Tombstone,
+        )?;
+        self.pushes.add(entry);
+        let (before, awaited) = (self.cx.replica.log().end(), Some(self.cx.replica.seen().clone()));
+        self.sweeper.plan = Some(SweepPlan { probe, before, awaited, after: None });
+        Ok(())
+    }
+
+    /// Carries out a part of the note of an owner. Returns the number of elements that it has read.
+    fn sweep_owner(
+        &mut self,
+        owner: &Key,
+        after: &mut Option<(Key, EntryPlace)>,
+    ) -> Result<usize, StorageError> {
+        let (summary, store) =
+            (OwnerSummary::load(&self.cx.store, owner)?.unwrap_or_default(), &self.cx.store);
+        let now = self.read_millis(self.cx.now);
+        let (floor, _) = summary.bounds(now);
+        let (mut gone, mut page, last) = (Vec::new(), Vec::new(), after.take().filter(|(of, _)| of == owner));
+        match (summary.note.filter(|note| note.floor <= floor), summary.section(SectionId::Hidden)) {
+            (Some(note), _) if note.is_over => {
+                gone = Lives::load(store, owner)?.unwrap_or_default().keys(owner)
+            }
+            (Some(note), Some(hidden)) => {
+                let from = last.as_ref().map_or(Bound::Unbounded, |(_, place)| Bound::Excluded(&place[..]));
+                page = hidden.places(store, owner, (from, Bound::Unbounded), REMOVED_MAX, false)?;
+                for key in page.iter().rev().map(|place| SectionId::Hidden.row(owner, place)) {
+                    let record = rows::head(store, &key)?;
+                    let has_expired =
+                        Element::of_row(&key, record.versions()).is_none_or(|(_, time)| time < note.floor);
+                    if record.is_sound() {
+                        gone.extend(has_expired.then_some(key))
+                    } else {
+                        self.index.corrupt.push(key)
+                    }
+                }
+            }
+            _ => {}
+        }
+        gone.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
+        self.cx.out.count("collection_rows_swept", gone.len() as u64);
+        self.index_changes()?;
+        *after = page.get(REMOVED_MAX - 1).map(|place| (owner.clone(), place.clone()));
+        if after.is_none() {
+            self.index.edit(&mut self.cx.store, owner, self.cx.replica.log().end(), |edit| {
+                edit.summary.note = None;
+                edit.review(now)
+            })?;
+        }
+        Ok(page.len())
+    }
+}
