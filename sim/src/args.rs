@@ -257,6 +257,7 @@ Words, in any order, also as --word value or --word=value:
                      random-placement: random runs with placement rules; random-dense: with several rare faults;
                      random-tiny: short stories about one key
                      random-costs: large values that expire, and disks that fill
+                     random-collections: hashes, sets, sorted sets, lists and streams
                      random-sites: shops and hubs on links that stay slow
                      (default: a random run)
   world=fast|full    fast steps the nodes in one thread with memory for disks; full runs the real driver and

@@ -97,6 +97,8 @@ pub enum HuntingGround {
     Tiny,
     /// Random runs of sites, likewise.
     Sites,
+    /// Random runs with collections, likewise.
+    Collections,
 }
 
 /// The mutant with this id.

@@ -306,6 +306,8 @@ impl Oracle {
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
             | Message::Offer(_)
+            | Message::Call(_)
+            | Message::Claim(_)
             | Message::Ping(_)
             | Message::Pong(_)
             | Message::Refuse(_)
@@ -525,6 +527,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Broadcast(_)
         | Request::Listen
         | Request::Offer(_)
+        | Request::Keeper(_)
         | Request::Copies { .. }
         | Request::CountCopies { .. }
         | Request::RecentWrites { .. }

@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
 use reknit::model::{Entry, Key};
-use reknit::redis::RedisService;
+use reknit::redis::{RedisReply, RedisService};
 use reknit::{Changes, KeyValue, ListOptions, Mutation, ReadOptions, Store, StoreError, StoreErrorKind, Tag};
 
 use super::process::RoundRuntime;
@@ -72,7 +72,7 @@ impl StoreClient {
                 let cursor = self.cursor_of(&call);
                 answer = self.call(&call).await.unwrap_or_else(|error| failure(&error));
                 match &answer {
-                    _ if !self.is_patient => return,
+                    _ if !self.is_patient || answer.reply().is_some() => return,
                     CallAnswer::Keys(shown) if shown.is_complete => return,
                     // A page is empty if all its changes lie outside the prefix.
                     CallAnswer::Keys(shown)
@@ -119,7 +119,8 @@ impl StoreClient {
                 let (commands, mut session) = (as_bytes(commands), self.redis.connect());
                 let last = session.ask_all(commands).await.pop();
                 CallAnswer::Done(
-                    last.map(|reply| reply.to_string().trim_matches('"').to_owned()).unwrap_or_default(),
+                    last.map(|reply| sorted(reply).to_string().trim_matches('"').to_owned())
+                        .unwrap_or_default(),
                 )
             }
             CallKind::Import => {
@@ -223,6 +224,19 @@ impl Mirror {
 
 fn as_bytes(commands: &[Vec<String>]) -> Vec<Vec<Bytes>> {
     commands.iter().map(|words| words.iter().cloned().map(Bytes::from).collect()).collect()
+}
+
+/// Gives the items of sets and maps an order.
+fn sorted(reply: RedisReply) -> RedisReply {
+    let (items, width) = match reply {
+        RedisReply::Array(items) => return RedisReply::Array(items.into_iter().map(sorted).collect()),
+        RedisReply::Set(items) => (items, 1),
+        RedisReply::Map(items) => (items, 2),
+        reply => return reply,
+    };
+    let mut groups: Vec<_> = items.chunks(width).collect();
+    groups.sort_by_key(|group| group[0].to_string());
+    RedisReply::Array(groups.concat())
 }
 
 fn failure(error: &StoreError) -> CallAnswer {

@@ -55,6 +55,17 @@ impl StoreProcess {
         StoreProcess { store, redis, reader, notifier, runtime, envelopes, tasks: Vec::new() }
     }
 
+    /// Also runs the commands that other nodes send.
+    pub fn serve_calls(&self) {
+        let redis = self.redis.clone();
+        self.runtime.spawn(Box::pin(async move { redis.serve_calls().await }));
+    }
+
+    /// Whether a task waits for its first round.
+    pub fn is_new(&self) -> bool {
+        !self.runtime.state().spawned.is_empty()
+    }
+
     /// Whether a round would do anything.
     pub fn is_due(&self, now: Now) -> bool {
         let state = self.runtime.state();

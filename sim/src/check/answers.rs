@@ -99,6 +99,12 @@ impl Shown {
 }
 
 impl CallAnswer {
+    /// The reply to Redis commands, unless it has an error that only a fault can cause.
+    pub fn reply(&self) -> Option<&str> {
+        let CallAnswer::Done(text) = self else { return None };
+        text.split("(error) ").skip(1).all(|error| error.starts_with("WRONGTYPE")).then_some(text)
+    }
+
     /// The answer as a scenario writes it after `is`.
     pub fn word(&self, kind: &CallKind) -> String {
         match (self, kind) {

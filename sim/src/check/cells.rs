@@ -18,6 +18,8 @@ use super::violation::Finding;
 
 /// The keys of this check begin with this.
 pub const PREFIX: &str = "cell/";
+/// The elements of this check have this name.
+pub const COUNTED_ELEMENT: &str = "cell";
 /// Number of bits for increments.
 pub const BITS: u32 = 40;
 /// A shorter time to live ends before the last check, and a longer one outlasts the run.
@@ -98,6 +100,7 @@ impl CellChecker {
     /// Whether this check judges a key.
     pub fn applies_to(key: &Key) -> bool {
         key.as_bytes().starts_with(PREFIX.as_bytes())
+            || key.element().is_some_and(|(_, name)| name == COUNTED_ELEMENT.as_bytes())
     }
 
     /// A client submits a request about a key, or a node forwards it.
@@ -109,6 +112,9 @@ impl CellChecker {
         };
         let (effect, ttl) = match request {
             Request::Add { delta, lifetime, .. } => (CellEffect::Add(*delta), ttl(lifetime)),
+            Request::AddDecimal { delta, lifetime, .. } => {
+                (CellEffect::Add(delta.to_string().parse().unwrap_or(-1)), ttl(lifetime))
+            }
             Request::Expire { lifetime, .. } => (CellEffect::Expire, ttl(lifetime)),
             Request::Put { value, ttl, .. } => {
                 (CellEffect::Replace(Some(number(value).unwrap_or(-1))), Some(ttl.unwrap_or(Duration::MAX)))
@@ -159,7 +165,10 @@ impl CellChecker {
                 (version.id(), number(&version.value).unwrap_or(-1), version.expires_at)
             }
             Reply::Written { id, .. } | Reply::Refused(Refusal::AckTimeout { id, .. }) => {
-                let written = if let CellEffect::Replace(Some(value)) = operation.effect { value } else { 0 };
+                let written = match operation.effect {
+                    CellEffect::Replace(Some(value)) | CellEffect::Add(value) => value,
+                    _ => 0,
+                };
                 (*id, written, operation.ttl.map(|ttl| WallTime(id.stamp.millis).after(ttl)))
             }
             Reply::Refused(Refusal::Silent(_)) => return true,

@@ -43,7 +43,11 @@ impl CallScope {
                 corrupt.chain(rows::records(disk, range, usize::MAX, false)?).collect()
             }
         };
-        records.retain(|(_, record)| *record != Record::Absent);
+        // The referee judges collections.
+        let owners: BTreeSet<Key> = records.iter().filter_map(|(key, _)| key.owner()).collect();
+        records.retain(|(key, record)| {
+            *record != Record::Absent && key.owner().is_none() && !owners.contains(key)
+        });
         Ok(records.into_iter().collect())
     }
 }

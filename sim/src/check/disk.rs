@@ -1,10 +1,12 @@
-//! Checks that need a single disk: its range digests (MERK) and its log (IDX).
+//! Checks that need a single disk: its range digests (MERK), its log (IDX) and its index of collections (INDEX).
 
+use reknit::collections::check_index;
+use reknit::model::PartitionId;
 use reknit::storage::Read;
 use reknit::storage::partition::PartitionReader;
 
 use super::dump::PlacedDisk;
-use super::promises::{IDX, MERK};
+use super::promises::{IDX, INDEX, MERK};
 use super::violation::Finding;
 use super::{index, range_digests};
 
@@ -22,7 +24,9 @@ pub fn judge(store: &(impl Read + ?Sized)) -> Vec<Finding> {
 }
 
 fn judge_replica(store: &(impl Read + ?Sized)) -> Vec<Finding> {
-    let texts = [(MERK, range_digests::judge(store)), (IDX, index::judge(store))];
+    let collections = check_index(&PartitionReader::new(store, PartitionId::UNPLACED))
+        .unwrap_or_else(|error| Some(error.to_string()));
+    let texts = [(MERK, range_digests::judge(store)), (IDX, index::judge(store)), (INDEX, collections)];
     texts.into_iter().filter_map(|(code, text)| Some(Finding::new(code, text?))).collect()
 }
 
@@ -74,6 +78,15 @@ mod tests {
         store.apply(batch).unwrap();
 
         assert_eq!(codes(&store), ["MERK"]);
+    }
+
+    #[test]
+    fn an_entry_without_an_element_is_found() {
+        let (mut store, mut batch) = (disk(), Batch::default());
+        batch.put(Table::Versions, "/estray", "");
+        store.apply(batch).unwrap();
+
+        assert_eq!(codes(&store), ["INDEX"]);
     }
 
     #[test]

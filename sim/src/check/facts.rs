@@ -420,5 +420,8 @@ pub use crate::old_names::paths::check_facts::*;
 
 /// The hash by which messages with evidence name a key.
 pub(crate) fn evidence_hash(key: &Key) -> u64 {
-    xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(CHUNKS.trailing_zeros())
+    let hash = |key: &Key| xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(CHUNKS.trailing_zeros());
+    let Some(owner) = key.owner() else { return hash(key) };
+    // The rows of a collection are the last in the group of their owner.
+    (hash(&owner) | u64::MAX >> CHUNKS.trailing_zeros()) >> 32 << 32 | u64::from(hash(key) as u32).max(1)
 }

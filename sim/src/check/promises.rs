@@ -37,6 +37,10 @@ promises! {
     LIST = "LIST": "a listing, an export or a prefix delete missed a key that existed throughout, or a listing had a wrong key or value";
     MIRROR = "MIRROR": "a mirror that was fed with all changes differs from the store";
     ATOM = "ATOM": "atomic steps took effect in part, or against their conditions or their answer";
+    MERGE = "MERGE": "a command on a collection had another reply or effect than in one Redis with its node's content, or a row was removed without a request or a final expiry";
+    QUEUE = "QUEUE": "two items share a row, or an item was popped twice: by one node, or in a cluster without faults";
+    INDEX = "INDEX": "a disk's index of collections does not match their rows";
+    NO_ROWS = "NO-ROWS": "a deleted or expired collection still had rows three minutes after the last fault, although all members were running";
     SAFE_GC = "SAFE-GC": "a delete was garbage-collected before every member had seen it";
     DROP = "DROP": "a node dropped a replica although no other disk has one of its versions, or a later one";
     HELD = "HELD": "a partition is not served by exactly its owners after all moves had ended, or has a row that belongs elsewhere";
@@ -59,7 +63,7 @@ promises! {
     QUIET = "QUIET": "nodes in sync sent data, or more frames than probing needs";
     ARRIVES = "ARRIVES": "between sites, data took more than 1.5 times the time of its links, plus 30 s";
     THRIFT = "THRIFT": "a link between sites carried more than 1.3 times the data, plus a fixed share for probes and meetings";
-    COST = "COST": "one input read more than 65,536 rows; or, with `disk_size`: a timer or a request for one key read more than 10 MiB, such a request wrote 256 KiB beside its value, an idle node wrote, or the rows outgrew the disk";
+    COST = "COST": "one input read more than 65,536 rows, or a pop more than 80; or, with `disk_size`: a timer or a request for one key read more than 10 MiB, such a request wrote 256 KiB beside its value, an idle node wrote, or the rows outgrew the disk";
     LOG = "LOG": "a node logged an error, which asks for an operator";
     CRASH = "CRASH": "a node panicked, or stopped because of a disk that had not failed";
     EXPECT = "EXPECT": "an expectation of the scenario itself was not met";

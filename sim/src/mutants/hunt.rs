@@ -55,8 +55,12 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     let ground = mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt);
     match ground {
         HuntingGround::Runs | HuntingGround::Partitions => {}
-        HuntingGround::Tiny | HuntingGround::Sites => {
-            let name = if ground == HuntingGround::Tiny { plan::RANDOM_TINY } else { plan::RANDOM_SITES };
+        HuntingGround::Tiny | HuntingGround::Sites | HuntingGround::Collections => {
+            let name = match ground {
+                HuntingGround::Tiny => plan::RANDOM_TINY,
+                HuntingGround::Sites => plan::RANDOM_SITES,
+                _ => plan::RANDOM_COLLECTIONS,
+            };
             let plan = plan::random_runs_named(name).expect("it names random runs");
             let kill = (0..class.runs_max())
                 .find_map(|seed| failure(&plan(seed), seed, began).transpose())

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 
 use super::hunt::{Kill, Small};
 use super::{ALL, Class, HuntingGround, Mutant, source};
-use crate::plan::{RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY};
+use crate::plan::{RANDOM_COLLECTIONS, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY};
 
 const INTRODUCTION: &str = "\
 # Known bugs, and how soon the simulator finds them
@@ -112,7 +112,9 @@ fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<K
 fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
     let scenario = match mutant.hunt {
         HuntingGround::Membership | HuntingGround::Storage => return None,
-        HuntingGround::Runs | HuntingGround::Tiny | HuntingGround::Sites => kill.scenario.as_deref(),
+        HuntingGround::Runs | HuntingGround::Tiny | HuntingGround::Sites | HuntingGround::Collections => {
+            kill.scenario.as_deref()
+        }
         HuntingGround::Partitions => kill.scenario.as_deref().or(Some(RANDOM_PLACEMENT)),
     };
     let words = [format!("seed={}", kill.seed), "world=fast".to_owned()];
@@ -128,6 +130,7 @@ fn found_by(kill: &Kill) -> String {
     kill.scenario.as_ref().map_or_else(
         || format!("seed {}", kill.seed),
         |scenario| match scenario.as_str() {
+            RANDOM_COLLECTIONS => format!("collections seed {}", kill.seed),
             RANDOM_SITES => format!("sites seed {}", kill.seed),
             RANDOM_TINY => format!("tiny seed {}", kill.seed),
             _ => format!("`{scenario}`"),

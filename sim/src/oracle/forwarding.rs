@@ -10,7 +10,7 @@ use reknit::protocol::wire::message::{ForwardedReply, ForwardedRequest};
 
 use super::attempts::{Asked, Attempt, Forwarding};
 use super::groups::Groups;
-use super::steps::{reply_of, write_of};
+use super::steps::{removes_rows, reply_of, write_of};
 use super::{OpId, Sighting, key_operation};
 use crate::check::promises::REPLY;
 use crate::check::{Finding, Site};
@@ -59,7 +59,7 @@ impl Groups {
     /// Returns the place of the new attempt, if the request is about a key. A write may be on its way once for each client that
     /// sent it.
     fn begin_attempt(&mut self, at: Duration, link: FromTo<'_>, request: Request) -> Option<usize> {
-        let key = key_operation(&request)?.0.clone();
+        let key = key_operation(&request).filter(|_| !removes_rows(&request))?.0.clone();
         let (group, place) = (self.group_of(&key), self.forwarding.attempts.len());
         self.groups[group].oracle.invoked(at, OpId(FIRST_OP + place as u64), link.to, &request);
         let Forwarding { asked, by_key, attempts, .. } = &mut self.forwarding;

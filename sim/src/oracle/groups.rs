@@ -15,7 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::model::{DotSet, Key, PartitionId, Placement, Policies, Reply, Request, WallTime};
+use reknit::model::{
+    Ack, Condition, DotSet, Key, PartitionId, Placement, Policies, Reply, Request, VersionId, WallTime,
+};
 use reknit::node::Event;
 use reknit::protocol::Message;
 
@@ -47,6 +49,8 @@ pub(crate) struct Groups {
     pub(super) forwarding: Forwarding,
     /// Number of replicas that were dropped.
     drops: u64,
+    /// Number of rows of collections that were removed.
+    removals: u64,
 }
 
 /// A group of keys.
@@ -105,6 +109,7 @@ impl Groups {
             corrupted: None,
             forwarding: Forwarding::default(),
             drops: 0,
+            removals: 0,
         }
     }
 
@@ -211,6 +216,16 @@ impl Groups {
             self.forwarding.asked(at, op, node, key, request);
         }
         self.groups[group].oracle.invoked(at, op, node, request);
+    }
+
+    /// A node has written a tombstone for a row of a collection, with a good reason.
+    pub fn row_removed(&mut self, at: Duration, node: &str, key: Key, id: VersionId) {
+        self.removals += 1;
+        let (group, op) = (self.group_of(&key), OpId(u64::MAX - self.removals));
+        let delete =
+            Request::Delete { key, condition: Condition::None, ack: Ack::Local, timeout: Duration::ZERO };
+        self.groups[group].oracle.invoked(at, op, node, &delete);
+        self.judge_reply(at, group, op, &Reply::Written { id, acked: 1 });
     }
 
     fn oracle_of(&mut self, op: OpId) -> &mut Oracle {

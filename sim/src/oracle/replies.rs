@@ -124,6 +124,7 @@ impl Oracle {
             | Reply::CursorKept(_)
             | Reply::Notices(_)
             | Reply::Offers(_)
+            | Reply::Keeper(_)
             | Reply::Copies { .. }
             | Reply::RecentWrites(_)
             | Reply::Partitions(_)
@@ -139,12 +140,14 @@ impl Oracle {
         let is_put = op.operation != KeyOperation::Delete;
         self.tally.add(if is_put { CountedEvent::AckedPut } else { CountedEvent::AckedDelete });
         self.judge_lead(sighting, op, id);
+        // The referee judges the timestamp with which a row of a collection is removed.
+        let keeps_stamp = !is_put && self.facts.key(op.key).key.owner().is_some();
         if !matches!(op.operation, KeyOperation::Put { ttl: None, .. }) {
             self.latest_collectable = self.latest_collectable.max(id.stamp.millis);
         }
         let version = self.observe_acked(sighting, op, id);
         self.facts.key_mut(op.key).acked.push((version, op.node));
-        if op.durability_epoch == self.durability_epoch {
+        if op.durability_epoch == self.durability_epoch && !keeps_stamp {
             let stamp_of = |top| self.facts.rank(top).stamp;
             let of_key = op.floor.top.map(stamp_of).map(|(millis, counter)| Stamp { millis, counter });
             if let Some(text) = clock::judge_order(id.stamp, of_key, op.stamp, self.clock_bounds.as_ref()) {

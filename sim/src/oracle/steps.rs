@@ -24,6 +24,11 @@ pub(crate) fn write_of(AtomicStep { key, action, .. }: &AtomicStep) -> Option<Re
     })
 }
 
+/// Whether a request removes rows of a collection. It may write no tombstone or many, so the referee reports each one.
+pub(crate) fn removes_rows(request: &Request) -> bool {
+    matches!(request, Request::Delete { key, .. } if key.owner().is_some())
+}
+
 /// The part of a reply that concerns the step at this position.
 pub(crate) fn reply_of(reply: &Reply, position: usize) -> Reply {
     match reply {

@@ -8,6 +8,8 @@ mod calls;
 pub mod catalogue;
 mod cells;
 mod clients;
+mod collections;
+mod commands;
 mod costs;
 mod dense;
 mod faults;
@@ -41,6 +43,8 @@ pub const RANDOM_PLACEMENT: &str = "random-placement";
 const RANDOM_DENSE: &str = "random-dense";
 /// Stands for the runs of [`tiny`].
 pub(crate) const RANDOM_TINY: &str = "random-tiny";
+/// Stands for the runs of [`collections`].
+pub(crate) const RANDOM_COLLECTIONS: &str = "random-collections";
 /// Stands for the runs of [`sites`].
 pub(crate) const RANDOM_SITES: &str = "random-sites";
 
@@ -49,6 +53,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
     match name {
         RANDOM_PLACEMENT => Some(random_run_with_placement),
         RANDOM_TINY => Some(tiny::tiny_run),
+        RANDOM_COLLECTIONS => Some(collections::collections_run),
         costs::NAME => Some(costs::costs_run),
         RANDOM_SITES => Some(sites::sites_run),
         RANDOM_DENSE => Some(dense::dense_run),

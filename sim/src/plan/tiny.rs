@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::calls::TOGGLE_SCRIPT;
+use super::commands::CommandDraw;
 use super::draws::Draws;
 use crate::scenario::Scenario;
 use crate::scenario::parse::parse;
@@ -40,9 +41,15 @@ const RARE_FAULTS: [Move; 9] = [
 
 /// The tiny run of this seed.
 pub(super) fn tiny_run(seed: u64) -> Scenario {
+    story(seed, None)
+}
+
+/// A story about a string, or with `commands` about a collection.
+pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     let mut rng = Draws::of(seed, "tiny");
     let nodes = &NODES[..rng.weighted(&[(3, 2), (5, 3), (1, 4), (2, 5)])];
     let key = rng.weighted(&[(3, "k"), (2, "cell/k"), (1, "c/k"), (2, "s/k"), (1, "h/k")]);
+    let key = if commands.is_some() { "k" } else { key };
     let (partitions, replicas) = (u64::from(rng.chance(25)), rng.number(2, nodes.len() as u64));
     let mut config = format!("tombstone_grace: {}", rng.pick(&["200ms", "200ms", "1s"]));
     config.extend(
@@ -75,6 +82,7 @@ pub(super) fn tiny_run(seed: u64) -> Scenario {
         text: head,
         now: 3000,
         writes: 0,
+        commands,
     };
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {
         story.play(TinyStory::young_survivor);
@@ -82,7 +90,8 @@ pub(super) fn tiny_run(seed: u64) -> Scenario {
     for _ in 0..story.rng.number(1, 2) {
         story.play(TinyStory::write);
         let episode = story.rng.weighted(&EPISODES);
-        story.play(episode);
+        let renews = story.commands.is_some() && story.rng.chance(20);
+        story.play(if renews { TinyStory::late_renewals } else { episode });
         story.anything(4);
     }
     story.mend("");
@@ -104,6 +113,7 @@ struct TinyStory {
     /// In milliseconds.
     now: u64,
     writes: u32,
+    commands: Option<CommandDraw>,
 }
 
 impl TinyStory {
@@ -145,7 +155,22 @@ impl TinyStory {
         u64::from(self.writes) << 40
     }
 
+    /// Lets a client use the collection, if the story has one.
+    fn command(&mut self, node: &str, draw: fn(&mut CommandDraw, &str) -> String) -> bool {
+        let Some(step) = self.commands.as_mut().map(|commands| draw(commands, node)) else { return false };
+        self.say(&step);
+        self.now += self.rng.pick(&[0, 10, 40]);
+        true
+    }
+
     fn write(&mut self, node: &'static str) {
+        if self.command(node, CommandDraw::write) {
+            for _ in 0..self.rng.number(0, 3) {
+                let node = if self.rng.chance(70) { node } else { self.other(node) };
+                self.command(node, CommandDraw::write);
+            }
+            return;
+        }
         let (key, number) = (self.key, self.value());
         let (value, bit) = (format!("v{}", self.writes), 1_u64 << (self.writes % 40));
         let life = *self.rng.pick(&["500ms", "2s", "6s", "24h"]);
@@ -172,6 +197,9 @@ impl TinyStory {
     }
 
     fn look(&mut self, node: &'static str) {
+        if self.command(node, CommandDraw::read) {
+            return;
+        }
         let look = *self.rng.pick(&[
             "watch N \"\"",
             "watch N \"\"",
@@ -188,7 +216,9 @@ impl TinyStory {
         for round in 0..6 {
             self.now += self.rng.number(5, 10 << round);
             self.say(&format!("redis {node} PING"));
-            self.say(&format!("get {node} {}", self.key));
+            if !self.command(node, CommandDraw::read) {
+                self.say(&format!("get {node} {}", self.key));
+            }
         }
     }
 
@@ -323,6 +353,23 @@ impl TinyStory {
         self.say(&format!("redis {node} DEL cell/k"));
     }
 
+    /// A node renews a collection behind a partition, while the others see it expire and begin to sweep.
+    fn late_renewals(&mut self, node: &'static str) {
+        let other = self.other(node);
+        self.command(other, CommandDraw::add);
+        self.say(&format!("redis {other} PEXPIRE k 1500"));
+        for _ in 0..self.rng.number(1, 3) {
+            self.now += self.rng.number(100, 1300);
+            self.say(&format!("isolate {node}"));
+            let life = self.rng.pick(&[3000, 5000, 90_000_000]);
+            self.say(&format!("redis {node} PEXPIRE k {life}"));
+            self.now += self.rng.number(1000, 3000);
+            self.rng.pick(&[Self::write, Self::look, Self::skew])(self, other);
+            self.anything(1);
+            self.say("heal");
+        }
+    }
+
     /// A member is removed, runs on alone, and returns.
     fn exile(&mut self, node: &'static str) {
         self.remove(node);
@@ -347,6 +394,10 @@ impl TinyStory {
         ));
         self.now += 1000;
         for side in sides {
+            if self.command(side[0], CommandDraw::add) {
+                self.write(side[0]);
+                continue;
+            }
             let value = self.value();
             self.say(&format!("put {} {} {value}", side[0], self.key));
         }
@@ -360,7 +411,8 @@ impl TinyStory {
     }
 
     fn damage(&mut self, node: &'static str) {
-        self.say(&format!("corrupt {node} {}", self.key));
+        let key = if self.commands.is_some() { "" } else { self.key };
+        self.say(format!("corrupt {node} {key}").trim_end());
         self.now += 10;
         self.rng.pick(&[Self::write, Self::write, Self::look, Self::cut])(self, node);
     }

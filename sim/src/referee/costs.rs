@@ -66,6 +66,11 @@ impl CostMeter {
         Ok(())
     }
 
+    /// The rows that were read for the current input.
+    pub fn rows_read(&self) -> usize {
+        self.work.get().rows_read
+    }
+
     pub fn room(&self) -> DiskRoom {
         match self.fill.map_or(0, |(used, size)| used * 10 / size) {
             ..6 => DiskRoom::Ample,

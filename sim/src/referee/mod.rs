@@ -7,6 +7,7 @@
 
 mod answers;
 mod claims;
+pub(crate) mod collections;
 pub(crate) mod costs;
 mod ledger;
 mod meaning;

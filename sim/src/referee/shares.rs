@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 const JUDGED: &str = "judged_";
 const EXCUSED: &str = "excused_";
 /// Each answer other than an error is of one of these kinds.
-const ANSWERS: [&str; 5] = ["reads", "writes", "conditions", "sums", "listings"];
+const ANSWERS: [&str; 6] = ["collections", "reads", "writes", "conditions", "sums", "listings"];
 
 /// The numbers of cases, by their kind and by whether they were judged.
 #[derive(Debug, Default)]

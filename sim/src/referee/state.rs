@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use reknit::model::{Condition, Dot, Instant, Key, Placement, Policies, Request, Version, WallTime};
 
+use super::collections::{CollectionCalls, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
 use super::shares::JudgedShares;
 use crate::check::promises::SIB;
@@ -31,6 +32,9 @@ pub(crate) struct Referee {
     pub shares: JudgedShares,
     /// The rows that all nodes have written since the harness last looked.
     pub rows_written: usize,
+    pub has_resynced: bool,
+    pub calls: CollectionCalls,
+    pub removals: RowRemovals,
 }
 
 #[derive(Debug, Default)]
@@ -120,7 +124,9 @@ impl Referee {
         let disk = disk.with_partitions();
         let held = self.keys.iter().filter(|(_, ledger)| !ledger.dots(node).is_empty()).map(|(key, _)| key);
         for key in held.chain(disk.keys()).cloned().collect::<BTreeSet<Key>>() {
-            self.stored(node, &key, disk.get(&key).map_or(&[], Vec::as_slice));
+            let row = disk.get(&key).map_or(&[][..], Vec::as_slice);
+            self.found_row(node, &key, row);
+            self.stored(node, &key, row);
         }
     }
 

@@ -10,6 +10,7 @@ use reknit::protocol::wire::message::StepEnd;
 use reknit::storage::partition::{PartitionReader, place};
 use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
+use super::collections::DiskView;
 use super::state::{Referee, RequestName, SharedReferee};
 use crate::check::dump::dump;
 
@@ -23,6 +24,7 @@ pub(crate) struct TurnTap {
     node: usize,
     rules: Placement,
     pub disk_size: Option<u32>,
+    has_collections: bool,
     notes: Arc<Mutex<Vec<TurnNote>>>,
 }
 
@@ -30,11 +32,16 @@ enum TurnNote {
     Heard,
     Asked(RequestName, Request),
     Stored(Key, Vec<Version>),
+    /// The node begins to read for a client or a peer. A procedure tells its hybrid time.
+    Began(Option<u64>),
+    /// An input has ended.
+    Ended(DiskView),
 }
 
 impl TurnTap {
     pub fn new(referee: SharedReferee, node: usize, rules: Placement, disk_size: Option<u32>) -> TurnTap {
-        TurnTap { referee, node, rules, disk_size, notes: Arc::default() }
+        let has_collections = referee.lock().calls.are_used;
+        TurnTap { referee, node, has_collections, rules, disk_size, notes: Arc::default() }
     }
 
     /// The process has opened its disk.
@@ -49,12 +56,19 @@ impl TurnTap {
 
     /// Notes an input, and returns it.
     pub fn input(&self, input: Input) -> Input {
+        if self.has_collections && reads_rows(&input) {
+            self.notes().push(TurnNote::Began(None));
+        }
         match input {
             Input::Request { id, request: Request::Procedure(procedure) } => {
                 let tap = self.clone();
                 let note = move |plan: &Request| {
                     tap.notes().push(TurnNote::Asked(RequestName::Client(id.0), plan.clone()))
                 };
+                let tap = self.clone();
+                let procedure = procedure.timed(move |millis| {
+                    tap.notes().extend(tap.has_collections.then_some(TurnNote::Began(Some(millis))))
+                });
                 return Input::Request { id, request: Request::Procedure(procedure.inspect(note)) };
             }
             Input::Request { id, ref request } => {
@@ -68,6 +82,18 @@ impl TurnTap {
             Input::Tick => {}
         }
         input
+    }
+
+    /// An input has ended, for which the node has read so many rows.
+    pub fn handled(&self, now: Now, disk: &dyn Read, rows_read: usize) -> Result<(), StorageError> {
+        let is_at_work = |note: &TurnNote| matches!(note, TurnNote::Began(_) | TurnNote::Stored(..));
+        if self.has_collections
+            && self.notes().iter().rev().take_while(|it| !matches!(it, TurnNote::Ended(_))).any(is_at_work)
+        {
+            let view = DiskView { rows_read, ..DiskView::read(disk, now.wall)? };
+            self.notes().push(TurnNote::Ended(view));
+        }
+        Ok(())
     }
 
     /// Applies a batch, and notes the rows that it changes.
@@ -117,11 +143,23 @@ impl TurnTap {
         }
         process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
         let mut changed = Vec::new();
-        for note in notes {
+        let mut notes = notes.into_iter();
+        while let Some(note) = notes.next() {
             match note {
+                TurnNote::Began(millis) => {
+                    if let Some(TurnNote::Ended(view)) =
+                        notes.as_slice().iter().find(|it| matches!(it, TurnNote::Ended(_)))
+                    {
+                        referee.work_began(self.node, millis.unwrap_or(view.millis), view);
+                    }
+                }
+                TurnNote::Ended(_) => referee.work_ended(self.node),
                 TurnNote::Heard => {}
                 TurnNote::Asked(name, request) => referee.asked(self.node, now, name, request),
                 TurnNote::Stored(key, row) => {
+                    if self.has_collections {
+                        referee.storing(self.node, &key, &row);
+                    }
                     referee.stored(self.node, &key, &row);
                     changed.push(key);
                 }
@@ -177,5 +215,23 @@ impl TurnTap {
 
     fn notes(&self) -> MutexGuard<'_, Vec<TurnNote>> {
         self.notes.lock().expect("no panic with the lock held")
+    }
+}
+
+/// Whether an input asks for rows, other than by a procedure.
+fn reads_rows(input: &Input) -> bool {
+    match input {
+        Input::Request { request, .. } => !matches!(request, Request::Procedure(_) | Request::Keeper(_)),
+        Input::Message { message, .. } => asks_for_rows(message),
+        Input::Tick => false,
+    }
+}
+
+fn asks_for_rows(message: &Message) -> bool {
+    match message {
+        Message::Bundle(all) => all.iter().any(asks_for_rows),
+        Message::Partition(inner) => asks_for_rows(&inner.message),
+        Message::Data(inner) => asks_for_rows(&inner.data),
+        _ => matches!(message, Message::ForwardedRequest(_) | Message::ReadRequest(_)),
     }
 }

@@ -47,6 +47,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::NoticeBatch(_)
         | Message::NoticeReceipt(_)
         | Message::Offer(_)
+        | Message::Call(_)
+        | Message::Claim(_)
         | Message::Handshake(_)
         | Message::DotsRequest(_)
         | Message::Dots(_)

@@ -119,6 +119,13 @@ impl<'a> LineReader<'a> {
         }
     }
 
+    /// Takes one key, or that of a collection's row.
+    pub(crate) fn row_key(&mut self) -> Result<Vec<u8>, SyntaxError> {
+        let key =
+            self.peek().and_then(|word| Key::try_from(bytes::Bytes::from(decode(&word.text).ok()?)).ok());
+        if key.is_some_and(|key| key.owner().is_some()) { self.prefix() } else { self.key() }
+    }
+
     /// Takes a key or a range of keys.
     ///
     /// # Errors

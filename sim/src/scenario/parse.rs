@@ -80,7 +80,7 @@ pub(crate) fn folders() -> Vec<PathBuf> {
     let roots = [Path::new("scenarios").to_owned(), built.join("scenarios")];
     roots
         .into_iter()
-        .flat_map(|root| [root.join("placement"), root.join("regressions"), root])
+        .flat_map(|root| [root.join("collections"), root.join("placement"), root.join("regressions"), root])
         .rev()
         .collect()
 }

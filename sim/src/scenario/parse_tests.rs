@@ -525,7 +525,9 @@ fn an_unknown_scenario_name_is_reported_with_a_suggestion() {
 fn every_shipped_scenario_parses_and_has_a_description() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
     let mut scenarios = 0;
-    for folder in [folder.clone(), folder.join("regressions"), folder.join("placement")] {
+    for folder in
+        [folder.clone(), folder.join("regressions"), folder.join("placement"), folder.join("collections")]
+    {
         for name in scenarios_in(&folder) {
             let scenario = load(&folder.join(format!("{name}.yaml")).display().to_string());
             let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));

@@ -199,7 +199,7 @@ const OWN_VERBS: &[Verb] = &[
         examples: &["corrupt b color", "corrupt b"],
         read: |_, line| {
             let node = line.node()?;
-            let key = line.peek().is_some().then(|| line.key()).transpose()?;
+            let key = line.peek().is_some().then(|| line.row_key()).transpose()?;
             Ok(vec![Step::Corrupt(node, key)])
         },
     },

@@ -349,7 +349,7 @@ impl FastWorld {
         for key in std::mem::take(&mut self.machines[node].corruptions) {
             let mut rng = MomentRng::new(random::key(harness.seed(), "rot"), self.at, node as u64);
             let Some(key) = self.machines[node].flip_bit(key, &mut rng) else { continue };
-            let key = Key::new(key).expect("only keys have records");
+            let key = Key::try_from(Bytes::from(key)).expect("only keys have records");
             let (records, others) = (self.machines[node].dump(), self.dumps_without(node));
             harness.show_corruption(node, &key, &records, &self.machines[node].member_names());
             harness.record_corrupted(self.at, node, &key, &records, others);

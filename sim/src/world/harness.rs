@@ -5,6 +5,7 @@
 mod calls;
 mod clients;
 mod clock_bounds;
+mod collections;
 mod copies;
 mod details;
 mod judge;
@@ -88,6 +89,8 @@ pub struct Harness {
     converged_after: Option<Duration>,
     /// Whether a node panicked or failed, which ends the run.
     has_node_failed: bool,
+    /// Whether clients use hashes, sets and the like. The stores of all nodes then serve each other.
+    has_collections: bool,
 }
 
 /// Reasons to end a run early.
@@ -111,6 +114,10 @@ impl Harness {
         let oracle =
             Groups::new(&scenario.placements().collect::<Vec<_>>(), &scenario.config.policies, bounds);
         let nodes = names.iter().zip(settings);
+        let has_collections = !collections::reads_of(scenario).is_empty();
+        let referee = SharedReferee::new(scenario.config.policies.clone());
+        referee.lock().calls.are_used = has_collections;
+        referee.lock().removals.may_miss_renewals = !bounds.are_within_drift();
         Harness {
             links: SimLinks::new(&scenario.network, &names, seed),
             details: trace.wants_details().then(|| DetailMonitor::new(names.len())),
@@ -133,7 +140,8 @@ impl Harness {
             sizes: Sizes::new(scenario.end()),
             partitions: PartitionMonitors::default(),
             oracle,
-            referee: SharedReferee::new(scenario.config.policies.clone()),
+            referee,
+            has_collections,
             version_names: VersionNames::default(),
             violations: Vec::new(),
             converged_after: None,

@@ -185,13 +185,14 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             .zip(self.meter().judge(allowed))
             .into_iter()
             .for_each(|(tap, finding)| tap.report(finding));
-        Ok(())
+        self.tap().map_or(Ok(()), |tap| tap.handled(now, self.store(), self.meter().rows_read()))
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
         let flushed = either!(&mut self.0, node => node.flush(now))?;
         assert!(!self.store().has_unpersisted(), "a turn is durable before its outputs leave");
         if let Some(tap) = self.tap() {
+            tap.handled(now, self.store(), 0)?;
             tap.flushed(now, self.store(), &flushed.outputs);
         }
         Ok(flushed)

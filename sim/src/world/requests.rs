@@ -84,6 +84,7 @@ pub fn status(reply: &Reply) -> u16 {
         | Reply::CursorKept(_)
         | Reply::Notices(_)
         | Reply::Offers(_)
+        | Reply::Keeper(_)
         | Reply::Copies { .. }
         | Reply::RecentWrites(_)
         | Reply::Partitions(_)

@@ -77,6 +77,9 @@ impl Harness {
         }
         let open = OpenCall { node, call: call.clone(), is_final, start: None };
         if self.is_on(node) && !is_in_use {
+            if let (CallKind::Redis(commands), true) = (&call.kind, self.has_collections) {
+                self.referee.lock().call_began(id, commands);
+            }
             self.calls.open.insert(id, open);
         } else {
             self.clients.unreachable += 1;
@@ -84,7 +87,7 @@ impl Harness {
         }
     }
 
-    /// If the run has calls, lists all keys at every node, and brings every mirror up to date.
+    /// If the run has calls, lists all keys and reads all collections at every node, and brings every mirror up to date.
     pub(super) fn begin_final_calls(&mut self, at: Duration) {
         let nodes = self.judged_nodes();
         if !self.scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Call { .. })) {
@@ -94,7 +97,11 @@ impl Harness {
         let watches = mirrors.into_iter().map(|(prefix, limit)| CallKind::Watch { prefix, limit });
         let listing = CallKind::List { prefix: Vec::new(), limit: None, is_reverse: false };
         let listings = nodes.iter().map(|node| (node, listing.clone()));
-        for (node, kind) in listings.chain(nodes.iter().cycle().zip(watches)) {
+        let reads = super::collections::reads_of(&self.scenario);
+        let reads = nodes
+            .iter()
+            .flat_map(|node| reads.iter().map(move |read| (node, CallKind::Redis(vec![read.clone()]))));
+        for (node, kind) in listings.chain(nodes.iter().cycle().zip(watches)).chain(reads) {
             self.begin_call(at, *node, &StoreCall { kind, expected: None }, true);
         }
     }
@@ -103,15 +110,20 @@ impl Harness {
     pub(super) fn order_for_calls(&mut self, at: Duration) -> Option<Order> {
         self.invoke_planned(at);
         let calls = &self.calls;
-        let is_due = |open: &&OpenCall| {
-            let has_work = |process: &StoreProcess| process.is_due(self.now(open.node, at));
-            !self.nodes[open.node].is_paused
-                && calls.next_rounds.get(&open.node).is_none_or(|next| *next <= at)
-                && (open.start.is_none() || calls.processes.get(&open.node).is_some_and(has_work))
+        let is_due = |&(node, is_new): &(usize, bool)| {
+            let has_work = |process: &StoreProcess| process.is_due(self.now(node, at));
+            !self.nodes[node].is_paused
+                && calls.next_rounds.get(&node).is_none_or(|next| *next <= at)
+                && (is_new || calls.processes.get(&node).is_some_and(has_work))
         };
+        let asked = calls.open.values().map(|open| (open.node, open.start.is_none()));
+        let keepers = (0..self.nodes.len())
+            .filter(|node| self.has_collections && !calls.open.is_empty() && self.is_on(*node));
+        let mut stores = asked
+            .chain(keepers.map(|node| (node, calls.processes.get(&node).is_none_or(StoreProcess::is_new))));
         let waits = matches!(self.progress, RunState::Settling { .. } | RunState::Expectations { .. });
         let wait = (waits && !calls.open.is_empty()).then_some(Order::Until(at + ROUND_INTERVAL));
-        calls.open.values().find(is_due).map(|open| Order::Serve(open.node)).or(wait)
+        stores.find(is_due).map(|(node, _)| Order::Serve(node)).or(wait)
     }
 
     /// Shortens a wait while calls are open.
@@ -129,11 +141,20 @@ impl Harness {
         self.calls.next_rounds.insert(node, at + ROUND_INTERVAL);
         let (policies, placement) = (&self.scenario.config.policies, self.placement_at(node));
         let seed = self.seed ^ nanos(at);
-        let new = || StoreProcess::new(policies.clone(), placement, seed);
+        let new = || {
+            let process = StoreProcess::new(policies.clone(), placement, seed);
+            if self.has_collections {
+                process.serve_calls();
+            }
+            process
+        };
         if !disks.share(node, &self.calls.processes.entry(node).or_insert_with(new).reader) {
             return;
         }
         self.start_calls(at, node, disks);
+        if self.has_collections {
+            self.show_round(at, node, disks);
+        }
         let now = self.now(node, at);
         let process = self.calls.processes.get_mut(&node).expect("it was just there");
         let envelopes = catch_panic(|| process.run_round(now));

@@ -189,6 +189,7 @@ fn version_of(reply: &Reply) -> Option<(Stamp, Dot)> {
         | Reply::CursorKept(_)
         | Reply::Notices(_)
         | Reply::Offers(_)
+        | Reply::Keeper(_)
         | Reply::Copies { .. }
         | Reply::RecentWrites(_)
         | Reply::Partitions(_)

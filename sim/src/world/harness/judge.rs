@@ -38,7 +38,11 @@ impl Harness {
     /// requested.
     pub fn inspected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         match self.inspections.pop_front().expect("an inspection was ordered") {
-            Inspection::Judge(_) if self.awaits_turn(at, records) || self.awaits_links(at, records) => {
+            Inspection::Judge(_)
+                if self.awaits_turn(at, records)
+                    || self.awaits_links(at, records)
+                    || self.awaits_sweeps(at, records) =>
+            {
                 self.membership.tables.clear()
             }
             Inspection::Judge(phase) => self.judge_phase(at, phase, records),

@@ -274,7 +274,7 @@ impl Harness {
     /// Whether the key of the event `delete-repeated` may have outlived the collection of its delete.
     fn may_repeat_delete(&mut self, event: &Event) -> bool {
         let word = event.text.split_once("; ").and_then(|(cause, _)| cause.rsplit(' ').next());
-        let key = word.and_then(|word| Key::new(key::decode(word).ok()?).ok());
+        let key = word.and_then(|word| Key::try_from(Bytes::from(key::decode(word).ok()?)).ok());
         key.is_some_and(|key| self.oracle.may_outlive_delete(&key, self.collections.has_resynced))
     }
 
@@ -394,6 +394,7 @@ impl Harness {
         self.lose_requests(at, node);
         if self.nodes[node].copy.is_none() {
             self.referee.lock().found(node, remaining);
+            self.report_removals(at);
         }
         self.show_records(at, node, remaining);
         self.partitions.has_dropped = self.oracle.dumped(at, &self.nodes[node].name, remaining);
@@ -401,6 +402,10 @@ impl Harness {
 
     /// A node has opened its disk after a failed sync. The disk may now have writes that it lacked at the crash.
     pub(crate) fn recovered(&mut self, at: Duration, node: usize, disk: &Dump) {
+        if self.has_collections {
+            self.referee.lock().found(node, disk);
+            self.report_removals(at);
+        }
         self.partitions.has_dropped |= self.oracle.dumped(at, &self.nodes[node].name, disk);
     }
 

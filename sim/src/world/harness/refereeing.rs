@@ -38,6 +38,12 @@ impl Harness {
 
     pub(super) fn show_event(&mut self, event: &str) {
         match event {
+            "member-left" | "member-forgotten" => self.referee.lock().removals.may_miss_renewals = true,
+            "member-suspect" => self.referee.lock().calls.were_apart = true,
+            "resync" => self.referee.lock().has_resynced = true,
+            _ => {}
+        }
+        match event {
             "member-left" | "member-forgotten" | "forgotten-returned" | "partition-gaining"
             | "partition-lost" => {
                 self.referee.lock().upset();

@@ -209,16 +209,25 @@ impl Harness {
             finding = disks.and_then(|disks| self.judge_call(at, &open, start, answer, disks));
             self.note_group(&open, start.epoch, answer, disks.is_none());
         }
-        let unmet = expected.as_ref().filter(|expected| **expected != word).map(|expected| {
-            let reason =
-                if let CallAnswer::Error { text, .. } = answer { format!(": {text}") } else { String::new() };
-            let text = format!(
-                "expected {expected:?} from {}, but got {}{reason}",
-                kind.verb(),
-                ValueText(word.as_bytes())
-            );
-            Finding { code: EXPECT, key: kind.key().and_then(|key| Key::new(key.to_vec()).ok()), text }
-        });
+        if matches!(kind, CallKind::Redis(_)) && self.has_collections {
+            finding = self.judge_commands(at, id, answer, open.is_final).or(finding);
+        }
+        let unmet = expected
+            .as_ref()
+            .filter(|expected| **expected != word && **expected != plain(&word))
+            .map(|expected| {
+                let reason = if let CallAnswer::Error { text, .. } = answer {
+                    format!(": {text}")
+                } else {
+                    String::new()
+                };
+                let text = format!(
+                    "expected {expected:?} from {}, but got {}{reason}",
+                    kind.verb(),
+                    ValueText(word.as_bytes())
+                );
+                Finding { code: EXPECT, key: kind.key().and_then(|key| Key::new(key.to_vec()).ok()), text }
+            });
         for finding in finding.into_iter().chain(unmet) {
             self.report(at, Site::Reply, Some(node), finding);
         }
@@ -307,6 +316,15 @@ impl Harness {
                 && (has_all || group.is_written == Some(false))
         };
         facts.groups[..start.groups].iter().filter(is_due).find_map(|ended| ended.group.judge(listing))
+    }
+}
+
+/// The short form of a Redis reply: the items of a list with blanks between them, or the first word of an error.
+fn plain(reply: &str) -> String {
+    match reply.strip_prefix("(error) ") {
+        Some(error) => error.split(' ').take(1).collect(),
+        None if reply.starts_with('[') => reply.replace(['[', ']', '"', ','], ""),
+        None => reply.to_owned(),
     }
 }
 

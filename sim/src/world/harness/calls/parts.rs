@@ -5,7 +5,7 @@ use std::time::Duration;
 use reknit::model::{Reply, Request};
 
 use crate::oracle::OpId;
-use crate::oracle::steps::{reply_of, write_of};
+use crate::oracle::steps::{removes_rows, reply_of, write_of};
 use crate::world::Harness;
 
 impl Harness {
@@ -17,16 +17,17 @@ impl Harness {
         id: u64,
         writes: &[(usize, Request)],
     ) -> Vec<usize> {
-        for (position, write) in writes {
+        let writes = writes.iter().filter(|(_, write)| !removes_rows(write));
+        for (position, write) in writes.clone() {
             self.oracle.invoked(at, part(id, *position), &self.nodes[node].name, write);
             self.version_names.invoked(at, part(id, *position).0, &self.nodes[node].name, write);
         }
-        writes.iter().map(|(position, _)| *position).collect()
+        writes.map(|(position, _)| *position).collect()
     }
 
     /// Reports the requests that procedures have planned, before any of their versions can be observed.
     pub(super) fn invoke_planned(&mut self, at: Duration) {
-        if self.calls.requests.is_empty() {
+        if self.calls.requests.is_empty() && !self.has_collections {
             return;
         }
         let planned = std::mem::take(&mut *self.calls.planned.lock().expect("no panic with the lock held"));
@@ -37,6 +38,7 @@ impl Harness {
             let parts = self.invoke_parts(at, node, id, &writes);
             self.calls.requests.get_mut(&id).expect("it was just there").parts = parts;
         }
+        self.report_removals(at);
     }
 
     /// Reports the outcome of these writes. Without a reply, it stays unknown.

@@ -1,0 +1,18 @@
+//! MERGE, QUEUE and NO-ROWS: a model of collections that knows nothing of their index.
+//!
+//! The oracle judges each row like that of any other key. [`content`] says what the rows of a node stand for. A call must get
+//! the reply of one [`redis`] with this content, and leave the same content. [`removals`] asks why each tombstone was written.
+
+mod calls;
+mod content;
+mod redis;
+mod removals;
+mod rows;
+
+pub(crate) use calls::{CollectionCalls, DiskView};
+pub(crate) use redis::{keys_of, kind_of};
+pub(crate) use removals::RowRemovals;
+pub(crate) use rows::{Leftover, leftover};
+
+#[cfg(test)]
+mod tests;

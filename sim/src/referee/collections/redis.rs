@@ -1,0 +1,199 @@
+//! One Redis server, for the commands that random runs and scenarios use.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
+use reknit::redis::RedisReply::{self, Array, Bulk, Integer, Map, Null, Status};
+
+use super::content::{KeyContent, ModelElement};
+
+const WRONG_TYPE: &str = "WRONGTYPE Operation against a key holding the wrong kind of value";
+/// Stands for the id of a new entry of a stream, which its node chooses.
+pub(super) const ANY_ID: &str = "<id>";
+
+/// The keys of a call at one moment.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ModelRedis {
+    pub keys: BTreeMap<String, KeyContent>,
+    pub now: u64,
+    /// The elements that pops have taken.
+    pub popped: Vec<ModelElement>,
+}
+
+/// The type of the collection that a command is about.
+pub(crate) fn kind_of(command: &str) -> Option<CollectionKind> {
+    Some(match command.to_uppercase().as_bytes() {
+        b"HELLO" | b"LCS" | b"LASTSAVE" | b"LOLWUT" => return None,
+        [b'H', ..] => Hash,
+        b"SADD" | b"SREM" | b"SMEMBERS" | b"SCARD" => Set,
+        [b'Z', ..] | [b'B', b'Z', ..] => SortedSet,
+        [b'L', ..] | [b'R', b'P', ..] | [b'B', b'L' | b'R', ..] => List,
+        [b'X', ..] => Stream,
+        _ => return None,
+    })
+}
+
+/// The keys that a command names.
+pub(crate) fn keys_of(words: &[String]) -> &[String] {
+    let end = match words[0].as_str() {
+        "DEL" | "EXISTS" => words.len(),
+        "LMOVE" => 3,
+        _ => 2,
+    };
+    words.get(1..end).unwrap_or_default()
+}
+
+impl ModelRedis {
+    /// Runs one command or one transaction. Returns `None` for anything that the model does not know.
+    pub fn run(&mut self, commands: &[Vec<String>]) -> Option<RedisReply> {
+        match commands {
+            [only] => self.command(only),
+            [first, queued @ .., last] if first[0] == "MULTI" && last[0] == "EXEC" => {
+                queued.iter().map(|words| self.command(words)).collect::<Option<_>>().map(Array)
+            }
+            _ => None,
+        }
+    }
+
+    fn command(&mut self, words: &[String]) -> Option<RedisReply> {
+        let all: Vec<&str> = words.iter().map(String::as_str).collect();
+        let [name, key, rest @ ..] = &all[..] else { return None };
+        if matches!(*name, "DEL" | "EXISTS") {
+            let each = words[1..].iter().map(|key| self.of_any_type(name, key, &[]));
+            return Some(count(each.filter(|reply| *reply == Some(Integer(1))).count()));
+        }
+        let Some(kind) = kind_of(name) else { return self.of_any_type(name, key, rest) };
+        let is_wrong = |key: &String| ![kind.name(), "none"].contains(&self.keys[key].type_name());
+        if self.keys.get(*key)?.type_name() != "none" && keys_of(words).iter().any(is_wrong) {
+            return Some(RedisReply::Error(WRONG_TYPE.to_owned()));
+        }
+        let content = self.keys.get_mut(*key)?;
+        read(content.of(kind), name, rest)
+            .or_else(|| write(content, kind, name, rest))
+            .or_else(|| self.pop(kind, name, key, rest))
+    }
+
+    fn of_any_type(&mut self, name: &str, key: &str, rest: &[&str]) -> Option<RedisReply> {
+        let (content, now) = (self.keys.get_mut(key)?, self.now);
+        let exists = content.type_name() != "none";
+        let deadline = content.string.as_mut().map_or(&mut content.deadline, |(_, deadline)| deadline);
+        Some(match (name, rest) {
+            ("TYPE", []) => Status(content.type_name().into()),
+            ("EXISTS", []) => Integer(exists.into()),
+            ("PEXPIRETIME", []) if exists => Integer(deadline.map_or(-1, |at| at as i64)),
+            ("PEXPIRETIME", []) => Integer(-2),
+            ("PERSIST", []) => Integer((exists && deadline.take().is_some()).into()),
+            ("EXPIRE" | "PEXPIRE", [time]) => {
+                let time = u64::from(time.parse::<std::num::NonZeroU32>().ok()?.get());
+                if exists {
+                    *deadline = Some(now + time * if name == "EXPIRE" { 1000 } else { 1 });
+                }
+                Integer(exists.into())
+            }
+            ("DEL", []) => {
+                *content = KeyContent::default();
+                Integer(exists.into())
+            }
+            ("SET", [value] | [value, "PX", _]) => {
+                let time = rest.get(2).map(|time| time.parse::<u32>()).transpose().ok()?;
+                let string = Some((bytes(value), time.map(|time| now + u64::from(time))));
+                *content = KeyContent { string, ..KeyContent::default() };
+                Status("OK".into())
+            }
+            _ => return None,
+        })
+    }
+
+    fn pop(&mut self, kind: CollectionKind, name: &str, key: &str, rest: &[&str]) -> Option<RedisReply> {
+        let elements = self.keys.get(key)?.of(kind);
+        let place = match (name, rest) {
+            ("LPOP" | "ZPOPMIN", []) | ("BLPOP", [_]) | ("LMOVE", [_, "LEFT", "RIGHT"]) => 0,
+            ("RPOP" | "ZPOPMAX", []) => elements.len().saturating_sub(1),
+            _ => return None,
+        };
+        let Some(taken) = elements.get(place).cloned() else {
+            return Some(if kind == List { Null } else { Array(Vec::new()) });
+        };
+        if name == "LMOVE" {
+            self.keys
+                .get_mut(rest[0])?
+                .filled(kind)
+                .push(ModelElement::new(Bytes::new(), taken.value.clone()));
+        }
+        self.keys.get_mut(key)?.elements.get_mut(&kind)?.remove(place);
+        self.popped.push(taken.clone());
+        Some(match name {
+            "BLPOP" => Array(vec![Bulk(bytes(key)), Bulk(taken.value)]),
+            "ZPOPMIN" | "ZPOPMAX" => Array(vec![Bulk(taken.name), Bulk(taken.value)]),
+            _ => Bulk(taken.value),
+        })
+    }
+}
+
+fn read(elements: &[ModelElement], name: &str, rest: &[&str]) -> Option<RedisReply> {
+    let (names, values) =
+        (elements.iter().map(|it| Bulk(it.name.clone())), elements.iter().map(|it| Bulk(it.value.clone())));
+    Some(match (name, rest) {
+        ("HLEN" | "SCARD" | "ZCARD" | "LLEN" | "XLEN", []) => count(elements.len()),
+        ("HGET" | "ZSCORE", [member]) => {
+            elements.iter().find(|it| it.name == *member).map_or(Null, |it| Bulk(it.value.clone()))
+        }
+        ("HGETALL", []) | ("ZRANGE", ["0", "-1", "WITHSCORES"]) => {
+            Map(names.zip(values).flat_map(<[_; 2]>::from).collect())
+        }
+        ("SMEMBERS", []) | ("ZRANGE", ["0", "-1"]) => Array(names.collect()),
+        ("LRANGE", ["0", "-1"]) => Array(values.collect()),
+        _ => return None,
+    })
+}
+
+fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&str]) -> Option<RedisReply> {
+    let pairs = rest.chunks_exact(2);
+    Some(match (name, rest) {
+        ("HSET", _) => count(pairs.filter(|pair| content.put(kind, bytes(pair[0]), bytes(pair[1]))).count()),
+        ("ZADD", _) if pairs.clone().all(|pair| pair[0].parse::<i64>().is_ok()) => {
+            count(pairs.filter(|pair| content.put(kind, bytes(pair[1]), bytes(pair[0]))).count())
+        }
+        ("SADD", _) => {
+            count(rest.iter().filter(|member| content.put(kind, bytes(member), Bytes::new())).count())
+        }
+        ("HDEL" | "SREM" | "ZREM", _) => {
+            count(rest.iter().filter(|member| content.remove(kind, &bytes(member))).count())
+        }
+        ("HINCRBY", [member, amount]) | ("ZINCRBY", [amount, member]) => {
+            let old = content.of(kind).iter().find(|it| it.name == *member);
+            let old = old.map_or(Some(0), |old| crate::referee::meaning::number(&old.value))?;
+            let sum = old.checked_add(amount.parse().ok()?)?;
+            content.put(kind, bytes(member), sum.to_string().into());
+            if kind == Hash { Integer(sum) } else { Bulk(sum.to_string().into()) }
+        }
+        ("LPUSH" | "RPUSH", _) => {
+            let items = content.filled(kind);
+            for value in rest {
+                items.insert(
+                    if name == "LPUSH" { 0 } else { items.len() },
+                    ModelElement::new(Bytes::new(), bytes(value)),
+                );
+            }
+            count(items.len())
+        }
+        ("XADD", ["*", _, _]) => {
+            content.filled(kind).push(ModelElement::default());
+            Bulk(ANY_ID.into())
+        }
+        ("XTRIM", ["MAXLEN", "1"]) => {
+            let entries = content.elements.entry(kind).or_default();
+            count(entries.drain(..entries.len().saturating_sub(1)).count())
+        }
+        _ => return None,
+    })
+}
+
+fn bytes(text: &str) -> Bytes {
+    Bytes::copy_from_slice(text.as_bytes())
+}
+
+fn count(number: usize) -> RedisReply {
+    Integer(number as i64)
+}

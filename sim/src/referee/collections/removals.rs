@@ -1,0 +1,180 @@
+//! MERGE and QUEUE for single rows: a tombstone needs a client's request or a final expiry, and each item has its own row.
+
+use std::collections::BTreeMap;
+
+use reknit::model::collection::CollectionKind;
+use reknit::model::{Causality, Key, Request, Version, VersionId};
+
+use super::rows::{LIFE, ModelLife, PROBE, bounds, lives, tag, value_of};
+use crate::check::Finding;
+use crate::check::promises::{MERGE, QUEUE};
+use crate::referee::state::Referee;
+
+#[derive(Debug, Default)]
+pub(crate) struct RowRemovals {
+    /// The tombstones with a reason that the oracle does not know yet, each with its node.
+    pub new: Vec<(usize, Key, VersionId)>,
+    /// Whether a sweep may miss a renewal: a member was removed, or clocks differ by more than nodes allow.
+    pub may_miss_renewals: bool,
+    /// The rows that a put or a delete of their owner has to remove in the current input.
+    doomed: BTreeMap<Key, Vec<Version>>,
+    /// By owner, the last element that a sweep has removed.
+    swept: BTreeMap<Key, SweptElement>,
+}
+
+#[derive(Debug)]
+struct SweptElement {
+    key: Key,
+    /// The time of its write, and the moment.
+    written: (u64, u64),
+    /// The floor by which it was removed, and the lives from which that follows.
+    floor: u64,
+    lives: Vec<ModelLife>,
+}
+
+impl Referee {
+    /// A node is about to store a row in its turn. Judges the versions that it has written itself.
+    pub(in crate::referee) fn storing(&mut self, node: usize, key: &Key, row: &[Version]) {
+        for version in self.unknown(key, row) {
+            let fault = match key.owner() {
+                Some(owner) if version.tombstone => {
+                    self.judge_tombstone(node, &owner, key, version).map(|text| (MERGE, text))
+                }
+                Some(owner) => self.judge_value(&owner, key, version),
+                None if version.votes == 0 && self.is_asked_for(node, key, key) => {
+                    self.removals.doomed.extend(self.rows_at(node, key));
+                    None
+                }
+                None => None,
+            };
+            self.findings.extend(fault.map(|(code, text)| (node, Finding::of_key(code, key, text))));
+        }
+    }
+
+    /// A disk has this row after a crash. The reasons of its last turn are unknown.
+    pub(in crate::referee) fn found_row(&mut self, node: usize, key: &Key, row: &[Version]) {
+        let Some(owner) = key.owner() else { return };
+        for version in self.unknown(key, row).into_iter().filter(|version| version.tombstone) {
+            self.removals.swept.remove(&owner);
+            self.removals.new.push((node, key.clone(), version.id()));
+        }
+    }
+
+    pub(super) fn judge_cleared(&mut self, node: usize) {
+        for (key, row) in std::mem::take(&mut self.removals.doomed) {
+            let is_kept = |version: &Version| self.keys[&key].disks[&node].has_sound(version.dot);
+            if key.element().is_some() && value_of(&row).is_some() && row.iter().all(is_kept) {
+                self.findings.push((
+                    node,
+                    Finding::of_key(MERGE, &key, "a put or a delete of its owner has left this element"),
+                ));
+            }
+        }
+    }
+
+    /// Whether no disk, member or replica has come or gone since a moment, and no row of this collection was ever corrupt.
+    pub(super) fn is_steady_since(&self, owner: &Key, moment: u64) -> bool {
+        self.upset_at <= moment && self.ledgers_of(owner).all(|(_, ledger)| ledger.upset_at == 0)
+    }
+
+    fn unknown<'a>(&self, key: &Key, row: &'a [Version]) -> Vec<&'a Version> {
+        row.iter()
+            .filter(|it| self.keys.get(key).is_none_or(|ledger| !ledger.versions.contains_key(&it.dot)))
+            .collect()
+    }
+
+    /// Whether an open request deletes this row or the head of its collection, or replaces its owner.
+    fn is_asked_for(&self, node: usize, owner: &Key, row: &Key) -> bool {
+        self.processes[&node].open.values().flat_map(|open| &open.parts).any(|part| match &part.write {
+            Some(Request::Put { key, .. }) => key == owner,
+            Some(Request::Delete { key, .. }) => {
+                key == row || tag(key).is_none() && key.owner().as_ref().unwrap_or(key) == owner
+            }
+            _ => false,
+        })
+    }
+
+    fn judge_tombstone(&mut self, node: usize, owner: &Key, key: &Key, new: &Version) -> Option<String> {
+        let rows = self.rows_at(node, owner);
+        let old = rows.get(key).map_or(&[][..], Vec::as_slice);
+        let is_asked_for = key.element().is_some() && self.is_asked_for(node, owner, key);
+        let was_corrupt = self.keys.get(key).is_some_and(|ledger| ledger.upset_at > 0);
+        let fault = match value_of(old) {
+            _ if tag(key) == Some(PROBE) || is_asked_for && was_corrupt => None,
+            // The collector joins concurrent versions, and a resync gives a version a new dot.
+            None if !old.is_empty() || was_corrupt => return None,
+            None => Some("wrote a tombstone for a row that it does not have".into()),
+            Some((_, time)) => {
+                let fault = if is_asked_for { None } else { self.judge_sweep(owner, key, time, &rows) };
+                // The oracle judges the deletes that a repair or a resync repeats.
+                if fault.is_some() && (was_corrupt || new.causality != Causality::None && self.has_resynced) {
+                    return None;
+                }
+                let stamp = old.iter().map(|version| version.stamp).max()?;
+                fault.or((new.stamp != stamp && !was_corrupt)
+                    .then(|| format!("removed the row @{stamp} with a tombstone @{}", new.stamp)))
+            }
+        };
+        self.removals.new.push((node, key.clone(), new.id()));
+        fault
+    }
+
+    /// No client has asked for the removal of this row, which was written at `time`.
+    fn judge_sweep(
+        &mut self,
+        owner: &Key,
+        key: &Key,
+        time: u64,
+        rows: &BTreeMap<Key, Vec<Version>>,
+    ) -> Option<String> {
+        let (lives, now) = (lives(rows), self.latest.0);
+        if tag(key) == Some(LIFE) {
+            self.removals.swept.remove(owner);
+            let has_elements =
+                rows.iter().any(|(key, row)| key.element().is_some() && value_of(row).is_some());
+            return (has_elements || lives.iter().any(|life| life.end() > now))
+                .then(|| "swept a deadline that still counts".into());
+        }
+        let floor = bounds(&lives, now).0;
+        if time >= floor {
+            return Some(format!("swept an element of {time}, but only those before {floor} have expired"));
+        }
+        let born = rows[key].iter().map(|version| self.keys[key].versions[&version.dot].born).min()?;
+        self.removals
+            .swept
+            .insert(owner.clone(), SweptElement { key: key.clone(), written: (time, born), floor, lives });
+        self.shares.add("sweeps", !self.removals.may_miss_renewals && self.is_steady_since(owner, born));
+        self.missed_renewal(owner, None)
+    }
+
+    /// A sweep changes nothing: its element has also expired by the deadlines on all other disks, and by a `new` one.
+    fn missed_renewal(&self, owner: &Key, new: Option<ModelLife>) -> Option<String> {
+        let SweptElement { key, written: (time, born), floor, lives: known } =
+            self.removals.swept.get(owner)?;
+        let others = self.processes.keys().flat_map(|node| lives(&self.rows_at(*node, owner)));
+        let all: Vec<_> = others.chain(new).chain(known.clone()).collect();
+        // A node that has missed a renewal may have started the key again: see docs/conflicts.md.
+        let is_final = !self.removals.may_miss_renewals
+            && self.is_steady_since(owner, *born)
+            && known.iter().all(|life| life.floor <= *time);
+        (is_final && bounds(&all, *floor).0 <= *time)
+            .then(|| format!("a sweep has removed {key}, which a node renewed in time"))
+    }
+
+    fn judge_value(&self, owner: &Key, key: &Key, new: &Version) -> Option<(&'static str, String)> {
+        if let Some(life) = ModelLife::of(key, new) {
+            return Some((MERGE, self.missed_renewal(owner, Some(life))?));
+        }
+        key.element().filter(|(kind, _)| *kind == CollectionKind::List)?;
+        // `LSET` writes a row again, but only at a node that holds it.
+        let mut asked =
+            self.processes.values().flat_map(|process| process.open.values()).flat_map(|open| &open.parts);
+        let is_push = asked.any(|part| part.key == *key && part.rows.iter().all(|row| row.dots.is_empty()));
+        let ledger = self.keys.get(key)?;
+        let is_taken = ledger
+            .versions
+            .values()
+            .any(|old| old.version.dot.origin != new.dot.origin && !old.version.tombstone);
+        (is_push && is_taken).then(|| (QUEUE, "two items share this row".into()))
+    }
+}

@@ -1,0 +1,110 @@
+//! Connects the [model of collections](crate::referee::collections) with the calls and the phases of a run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use reknit::model::MemberState;
+
+use super::Harness;
+use super::progress::RunState;
+use crate::calls::WorldDisks;
+use crate::check::answers::CallAnswer;
+use crate::check::promises::{ALIVE, NO_ROWS};
+use crate::check::{Dump, Finding, Phase, Site};
+use crate::referee::collections::{DiskView, Leftover, keys_of, kind_of, leftover};
+use crate::scenario::calls::CallKind;
+use crate::scenario::{Scenario, Step};
+
+/// Interval between two looks at the disks while sweeps go on.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(3);
+/// The command that reads each type, and the words after its key.
+const READS: [&[&str]; 5] =
+    [&["HGETALL"], &["SMEMBERS"], &["ZRANGE", "0", "-1", "WITHSCORES"], &["LRANGE", "0", "-1"], &["XLEN"]];
+
+/// A read of each collection that a scenario uses.
+pub(super) fn reads_of(scenario: &Scenario) -> BTreeSet<Vec<String>> {
+    let mut reads = BTreeSet::new();
+    for timed in &scenario.timeline {
+        let Step::Call { call, .. } = &timed.step else { continue };
+        let CallKind::Redis(commands) = &call.kind else { continue };
+        for (kind, key) in commands.iter().filter_map(|words| kind_of(&words[0]).zip(keys_of(words).first()))
+        {
+            let mut read: Vec<String> = READS[kind as usize].iter().map(ToString::to_string).collect();
+            read.insert(1, key.clone());
+            reads.insert(read);
+        }
+    }
+    reads
+}
+
+impl Harness {
+    /// The store of a node is about to read its disk.
+    pub(super) fn show_round(&self, at: Duration, node: usize, disks: &dyn WorldDisks) {
+        disks.read(node, &mut |disk| {
+            let (view, mut referee) = (DiskView::read(disk, self.now(node, at).wall)?, self.referee.lock());
+            referee.work_began(node, view.millis, &view);
+            referee.work_ended(node);
+            Ok(())
+        });
+    }
+
+    /// Shows the oracle each removal of a row as a delete.
+    pub(super) fn report_removals(&mut self, at: Duration) {
+        let removals = std::mem::take(&mut self.referee.lock().removals.new);
+        for (node, key, id) in removals {
+            self.oracle.row_removed(at, &self.nodes[node].name, key, id);
+            self.collections.last = at;
+            self.await_joined_versions(at, 1);
+        }
+    }
+
+    /// Judges the answer to Redis commands. After all faults, an error is no answer.
+    pub(super) fn judge_commands(
+        &self,
+        at: Duration,
+        id: u64,
+        answer: &CallAnswer,
+        is_final: bool,
+    ) -> Option<Finding> {
+        let mut past = self.scenario.timeline.iter().take_while(|timed| timed.at <= at);
+        let has_fault = past.any(|timed| !matches!(timed.step, Step::Call { .. } | Step::Placement(_)));
+        let mut referee = self.referee.lock();
+        referee.calls.were_apart |=
+            has_fault || self.links.counts.lost + self.links.counts.corrupted + self.links.counts.tail > 0;
+        let failure = (is_final && answer.reply().is_none())
+            .then(|| Finding::new(ALIVE, format!("a read kept failing: {answer:?}")));
+        referee.call_ended(id, answer.reply()).or(failure)
+    }
+
+    /// Puts the end of the quiet phase off until deleted and expired collections have left no rows.
+    pub(super) fn awaits_sweeps(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) -> bool {
+        if !self.has_collections || !matches!(self.progress, RunState::InSync { phase: Phase::Quiet, .. }) {
+            return false;
+        }
+        // Sweeps and garbage collection wait for every member.
+        let tables = &self.membership.tables;
+        let mut members = tables.values().flat_map(|table| &table.others);
+        let is_whole = members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
+        let left = records
+            .iter()
+            .filter_map(|(node, disk)| Some((leftover(disk, self.now(*node, at).wall.0)?, *node)));
+        match left.filter(|(left, _)| is_whole || *left == Leftover::Deadline).max() {
+            Some(_) if self.may_collect(at) => {
+                self.progress = RunState::InSync { phase: Phase::Quiet, until: at + SWEEP_INTERVAL };
+                return true;
+            }
+            Some((Leftover::Garbage(key), node))
+                if self.slowest_timing().tombstone_grace <= SWEEP_INTERVAL * 5 =>
+            {
+                self.report(
+                    at,
+                    Site::Phase(Phase::Quiet),
+                    Some(node),
+                    Finding::of_key(NO_ROWS, &key, "this row was never removed"),
+                );
+            }
+            left => self.referee.lock().shares.add("leftovers", is_whole && left.is_none()),
+        }
+        false
+    }
+}
