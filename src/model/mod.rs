@@ -13,6 +13,7 @@ pub mod dots;
 #[cfg(feature = "server")]
 pub(crate) mod duration;
 mod increment;
+pub mod keeper;
 pub mod key;
 pub(crate) mod key_space;
 mod lifetime;

@@ -29,6 +29,9 @@ pub(crate) trait TurnReader {
     /// Whether this node serves a key, and no earlier request about its collection waits.
     fn serves(&self, key: &Key) -> bool;
 
+    /// Whether this node is the keeper of a key. For the row of an element: whether the writes before it have arrived.
+    fn keeps(&self, key: &Key) -> bool;
+
     /// A row of the replica that serves a key. A table has its number. After an error of the disk, the turn is void.
     fn get(&self, key: &Key, table: u8, row: &[u8]) -> Option<Vec<u8>>;
 

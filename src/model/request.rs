@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::amount::Amount;
 use super::dot::Dot;
 use super::dots::DotSet;
+use super::keeper::{KeeperReply, KeeperRequest};
 use super::key::Key;
 pub use super::lifetime::Lifetime;
 use super::member::{Address, Mode, NodeId};
@@ -365,6 +366,9 @@ pub enum Request {
     /// Tells the other members this node's offer to Sentinel clients, and returns theirs.
     #[serde(skip)]
     Offer(Option<Box<RedisOffer>>),
+    /// Calls another node, or serves its calls.
+    #[serde(skip)]
+    Keeper(KeeperRequest),
 }
 
 impl Request {
@@ -563,6 +567,9 @@ pub enum Reply {
     /// The result of a [`Request::Offer`].
     #[serde(skip)]
     Offers(Box<OfferTable>),
+    /// The result of a [`Request::Keeper`].
+    #[serde(skip)]
+    Keeper(KeeperReply),
 }
 
 /// The reason why a request was not carried out as requested.

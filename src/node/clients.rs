@@ -45,6 +45,9 @@ impl<S: Storage> Node<S> {
             Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?,
             request => Some(request),
         };
+        if let Some(Request::Atomic { steps }) = &request {
+            self.note_taken(steps)?;
+        }
         match request.as_ref().and_then(|request| self.refuses_keys(request)) {
             Some(refusal) => self.cx.out.reply(id, Reply::Refused(refusal)),
             None => match request {
@@ -118,10 +121,10 @@ impl<S: Storage> Node<S> {
             Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
             Request::Copies { through } => self.on_copies(id, through),
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
-            Request::CountLive { .. }
-            | Request::CountCopies { .. }
-            | Request::RecentWrites { .. }
-            | Request::AwaitChanges { .. } => {
+            Request::Keeper(request) => self.on_keeper_request(id, request),
+            Request::RecentWrites { since } => self.on_recent_writes(id, since),
+            Request::CountCopies { writes } => self.on_count_copies(id, &writes),
+            Request::CountLive { .. } | Request::AwaitChanges { .. } => {
                 let refusal = Refusal::Policy("this request needs placement rules".into());
                 self.cx.out.reply(id, Reply::Refused(refusal));
             }

@@ -36,6 +36,7 @@ impl<S: Storage> Node<S> {
                         }
                     })
                 })?;
+                self.keeper.changed.push(owner);
             }
             std::mem::take(&mut self.index.corrupt).iter().try_for_each(|key| self.quarantine(key))?;
         }

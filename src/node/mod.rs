@@ -6,6 +6,7 @@
 
 mod bootstrap;
 pub mod buggify;
+mod claims;
 mod clients;
 mod collections;
 mod damage;
@@ -13,12 +14,14 @@ mod disk_full;
 mod expiry;
 mod gate;
 mod import;
+mod keeper;
 mod last_comparison;
 mod leaving;
 mod level;
 mod partition;
 mod peers;
 pub(crate) mod procedure;
+mod recent_writes;
 pub mod scan;
 pub mod settings;
 mod state_machine;
@@ -28,6 +31,8 @@ mod sweep;
 mod sync;
 mod timers;
 mod voting;
+
+use std::collections::BTreeMap;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -81,6 +86,8 @@ pub struct Node<S> {
     broadcasts: Broadcasts,
     acks: Acks,
     offers: OfferExchange,
+    pub(crate) keeper: keeper::KeeperState,
+    claims: BTreeMap<NodeId, claims::PeerClaim>,
     pulls: Pulls,
     votes: Votes,
     handshakes: Handshakes,
@@ -198,6 +205,8 @@ impl<S: Storage> Node<S> {
             broadcasts: Broadcasts::default(),
             acks: Acks::default(),
             offers: OfferExchange::default(),
+            keeper: keeper::KeeperState::default(),
+            claims: BTreeMap::new(),
             resync: Resync::new(timing.clone()),
             collector: Collector::new(timing.tombstone_grace, now),
             retirement: Retirement::new(collector::interval(timing.tombstone_grace), now),
@@ -262,6 +271,9 @@ impl<S: Storage> Node<S> {
         }
         self.broadcasts.send_due(&mut self.cx);
         self.save()?;
+        if !self.settings.is_partition {
+            self.flush_keeper();
+        }
         let persist_takes = self.cx.store.persist()?;
         self.pulls.on_persisted(&mut self.cx);
         for (peer, question) in self.pulls.take_answered() {

@@ -39,6 +39,8 @@ impl<S: Storage> Node<S> {
             }
             Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
             Message::Offer(note) => self.offers.on_note(cx, from, *note),
+            Message::Call(piece) => self.on_call_piece(from, *piece),
+            Message::Claim(note) => self.on_claim_note(from, *note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::VoteRequest(request) => {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;

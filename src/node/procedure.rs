@@ -34,6 +34,9 @@ pub(crate) trait ProcedureRows {
     /// See [`TurnReader::serves`].
     fn serves_rows(&self, key: &Key) -> bool;
 
+    /// See [`TurnReader::keeps`].
+    fn keeps(&self, key: &Key) -> Result<bool, StorageError>;
+
     fn writers(&self) -> (u64, u64);
 
     /// Runs a procedure at a hybrid time, and returns the request that it has planned.
@@ -65,6 +68,10 @@ impl<S: Storage> ProcedureRows for Node<S> {
 
     fn serves_rows(&self, key: &Key) -> bool {
         !self.holds_back_rows(key)
+    }
+
+    fn keeps(&self, key: &Key) -> Result<bool, StorageError> {
+        self.may_take(self, key, || self.record(key))
     }
 
     fn writers(&self) -> (u64, u64) {
@@ -130,6 +137,10 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             reverse,
         );
         found.map_err(|error| self.failure.set(Some(error))).unwrap_or_default()
+    }
+
+    fn keeps(&self, key: &Key) -> bool {
+        self.rows.keeps(key).map_err(|error| self.failure.set(Some(error))).unwrap_or(false)
     }
 
     fn writer_numbers(&self) -> (u64, u64) {

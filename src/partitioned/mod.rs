@@ -13,12 +13,12 @@ mod bundles;
 mod combine;
 mod copies;
 mod departure;
+mod keeper;
 mod kept_cursors;
 mod links;
 mod moves;
 mod part_reads;
 mod reasons;
-mod recent_writes;
 mod repeats;
 mod replies;
 mod requests;
@@ -48,7 +48,6 @@ use arrivals::MemberArrivals;
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
 use links::Links;
-use recent_writes::RecentWrites;
 use repeats::ForwardedWrites;
 use spreading::{Recipient, Spreading};
 use upkeep_timers::Upkeep;
@@ -117,7 +116,6 @@ pub struct PartitionedNode<S> {
     cursors: KeptCursors,
     spreading: Spreading,
     forwarded_writes: ForwardedWrites,
-    recent_writes: RecentWrites,
     watchers: ChangeWatchers,
     upkeep: Upkeep,
     /// Whether the stored list of readable partitions is outdated.
@@ -202,7 +200,6 @@ impl<S: Storage> PartitionedNode<S> {
             cursors,
             spreading: Spreading::new(&rng),
             forwarded_writes: ForwardedWrites::default(),
-            recent_writes: RecentWrites::default(),
             watchers: ChangeWatchers::default(),
             has_unsaved_readable: false,
             reports_all: false,
@@ -366,7 +363,8 @@ impl<S: Storage> PartitionedNode<S> {
         let is_readable = held.node.is_readable();
         self.has_unsaved_readable |= std::mem::replace(&mut held.is_readable, is_readable) != is_readable;
         self.watchers.on_turn(partition, &mut held.node);
-        self.recent_writes.extend(now.mono, partition, held.node.last_write());
+        self.main.wake_awaiting(held.node.keeper.changed.drain(..));
+        self.main.keeper.writes.extend(now.mono, partition, held.node.last_write());
         let members = held.node.membership().others();
         let down = members.filter(|member| member.state == MemberState::Down);
         let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
@@ -476,13 +474,15 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             self.announce(now);
         }
         self.save_readable()?;
+        self.follow_arrivals();
         if self.main.membership().has_changed() {
             // A node that was asked for changes may have restarted, or may no longer serve a partition.
             self.watchers.wake(&self.settings.id);
         }
         let Flushed { persist_takes, outputs } = finish_turn(&mut self.main, now)?;
         self.watchers.on_turn(PartitionId::UNPLACED, &mut self.main);
-        self.recent_writes.extend(now.mono, PartitionId::UNPLACED, self.main.last_write());
+        let last_write = self.main.last_write();
+        self.main.keeper.writes.extend(now.mono, PartitionId::UNPLACED, last_write);
         let is_counted = matches!(self.main.membership().me().quorum, QuorumState::Counted(_));
         self.has_changed |= is_counted != self.is_counted;
         self.is_counted = is_counted;

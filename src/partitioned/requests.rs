@@ -157,8 +157,9 @@ impl<S: Storage> PartitionedNode<S> {
                 self.answer(now, recipient, Reply::PlacementProblems(self.problems(now)))
             }
             Request::RecentWrites { since } => {
-                self.answer(now, recipient, Reply::RecentWrites(self.recent_writes.since(since)))
+                self.answer(now, recipient, Reply::RecentWrites(self.main.keeper.writes.since(since)))
             }
+            Request::Keeper(request) => self.on_keeper_request(now, recipient, request),
             Request::AwaitChanges { known } => self.await_changes(now, recipient, known),
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
             Request::Drain | Request::SetMode { .. } | Request::Retime { .. } | Request::Rekey { .. } => {

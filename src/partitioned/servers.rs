@@ -154,6 +154,15 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
         }
     }
 
+    fn keeps(&self, key: &Key) -> Result<bool, StorageError> {
+        let replica = match self.place_of(key).1 {
+            PartitionId::UNPLACED => &self.main,
+            partition if self.serves(partition) => &self.held[&partition].node,
+            _ => return Ok(false),
+        };
+        replica.may_take(&self.main, key, || self.record(key))
+    }
+
     fn writers(&self) -> (u64, u64) {
         self.main.writers()
     }

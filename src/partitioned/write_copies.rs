@@ -17,15 +17,21 @@ impl<S: Storage> PartitionedNode<S> {
             (Request::Atomic { steps }, Reply::Applied(outcomes)) => {
                 for (step, outcome) in steps.iter().zip(outcomes) {
                     let partition = self.own.placement.partition_of(step.key.as_bytes());
-                    self.recent_writes.extend(now.mono, partition, outcome.written.map(|id| id.dot));
+                    self.main.keeper.writes.extend(now.mono, partition, outcome.written.map(|id| id.dot));
                 }
             }
-            (_, Reply::Written { id, .. }) => self.recent_writes.extend(now.mono, partition, Some(id.dot)),
+            (_, Reply::Written { id, .. }) => {
+                self.main.keeper.writes.extend(now.mono, partition, Some(id.dot))
+            }
             (
                 Request::Add { .. } | Request::AddDecimal { .. } | Request::Expire { .. },
                 Reply::Value(value),
             ) => {
-                self.recent_writes.extend(now.mono, partition, value.as_ref().map(|version| version.dot));
+                self.main.keeper.writes.extend(
+                    now.mono,
+                    partition,
+                    value.as_ref().map(|version| version.dot),
+                );
             }
             _ => {}
         }

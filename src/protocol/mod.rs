@@ -3,6 +3,7 @@
 pub mod anti_entropy;
 pub mod backoff;
 pub(crate) mod broadcast;
+pub(crate) mod calls;
 pub mod changes;
 pub mod conflict;
 pub mod context;

@@ -101,11 +101,15 @@ pub(super) async fn serve(
             return Ok(());
         }
         if session.is_blocked() {
+            // A client that has only closed its own direction still wants the reply to a `WAIT`. It gets no further item.
+            let lingers = !session.waits_for_key();
             tokio::select! {
                 biased;
-                () = session.unblock(&mut output) => {}
-                () = &mut shutdown => return Ok(()),
-                ended = input.until_end() => return ended,
+                ended = input.until_end(lingers) => return ended,
+                () = session.unblock(&mut output, &mut shutdown) => {}
+            }
+            if session.is_closing() {
+                return Ok(());
             }
         } else if has_more {
             tokio::task::yield_now().await;
@@ -189,12 +193,13 @@ impl<S: Io> ClientInput<'_, S> {
     }
 
     /// Waits until the client has gone.
-    async fn until_end(&mut self) -> io::Result<()> {
+    async fn until_end(&mut self, lingers: bool) -> io::Result<()> {
         while !self.has_ended {
             self.read_ahead().await?;
         }
-        // A client that has only closed its own direction still wants a reply that comes soon.
-        sleep(LINGER_TIMEOUT).await;
+        if lingers {
+            sleep(LINGER_TIMEOUT).await;
+        }
         Ok(())
     }
 

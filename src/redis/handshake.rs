@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::arguments::CommandArguments;
+use super::arguments::{CommandArguments, number};
 use super::clients::{ClientCounters, ClientRecord};
 use super::info::REDIS_VERSION;
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, map, ok, text};
@@ -106,6 +106,15 @@ impl ClientIdentity {
                 self.rights()?.allow(NeededRight::Admin)?;
                 let clients = shared.clients.lock();
                 Ok(text(clients.connected.keys().map(|id| clients.line(*id, now)).collect::<String>()))
+            }
+            ("UNBLOCK", [id, reason @ ..]) if reason.len() < 2 => {
+                self.rights()?.allow(NeededRight::Admin)?;
+                let is_error = match reason.first().map(|word| word.to_ascii_lowercase()).as_deref() {
+                    None | Some(b"timeout") => false,
+                    Some(b"error") => true,
+                    Some(_) => return Err("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR".into()),
+                };
+                Ok(count(shared.blocked.lock().unblock(number(id)? as u64, is_error)))
             }
             // No key is ever evicted.
             ("NO-EVICT" | "NO-TOUCH", [_]) => Ok(ok()),

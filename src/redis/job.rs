@@ -1,17 +1,21 @@
 //! A job: the commands that run in one transaction of the store. It is a single command, or those between `MULTI` and `EXEC`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
 
 use super::arguments::CommandArguments;
 use super::call::{CallEffects, CommandCall};
 use super::catalogue::CommandSpec;
-use super::reply::{REPLY_BYTES_MAX, RedisReply};
-use super::rights::ClientRights;
+use super::queues;
+use super::reply::{Protocol, REPLY_BYTES_MAX, RedisReply};
+use super::rights::{ClientRights, NeededRight};
 use super::shared::RedisShared;
+use super::slow_log::SlowCommand;
 use crate::model::Key;
-use crate::store::{Cause, KeyMark, KeyTransaction, StoreError};
+use crate::store::{Cause, HeldMark, KeyTransaction, StoreError};
 
 /// A command with its words.
 #[derive(Clone)]
@@ -25,11 +29,30 @@ pub(super) enum RedisJob {
     /// It runs only if no watched key has changed. A command without a function leaves a null among the replies.
     Exec {
         commands: Vec<RedisCommand>,
-        watched: BTreeMap<Key, KeyMark>,
+        watched: BTreeMap<Key, HeldMark>,
     },
 }
 
-/// The result of a job.
+/// The client of a job.
+#[derive(Clone, Copy)]
+pub(super) struct JobClient<'a> {
+    pub rights: &'a ClientRights,
+    pub database: u8,
+    pub protocol: Protocol,
+}
+
+/// A job with its own copy of its client.
+pub(super) struct ClientJob {
+    pub job: RedisJob,
+    pub rights: ClientRights,
+    pub database: u8,
+    pub protocol: Protocol,
+}
+
+pub(super) type JobResult = Result<JobOutcome, StoreError>;
+
+/// The result of a job. This is a wire format.
+#[derive(Serialize, Deserialize)]
 pub(super) struct JobOutcome {
     pub reply: RedisReply,
     pub effects: CallEffects,
@@ -46,7 +69,7 @@ impl RedisCommand {
         self.words.iter().map(|word| word.len() + 32).sum()
     }
 
-    /// Whether the command may fail or mean something else below the highest cluster level.
+    /// Whether the command may fail or mean something else below cluster level 3.
     pub fn needs_level(&self, database: u8) -> bool {
         const BEGINNINGS: [&str; 10] =
             ["incr", "decr", "expire", "pexpire", "persist", "getex", "eval", "pub", "move", "copy"];
@@ -56,31 +79,101 @@ impl RedisCommand {
             || self.spec.key_names(&self.words).any(is_marked)
     }
 
+    pub fn is_script(&self) -> bool {
+        self.spec.right == NeededRight::Script
+    }
+
+    /// Whether the command may write a collection, which needs cluster level 7.
+    pub fn may_write_collection(&self) -> bool {
+        self.is_script() || self.spec.collection().is_some() && self.spec.writes()
+    }
+
+    pub fn may_block(&self) -> bool {
+        self.spec.collection().is_some() && (self.spec.name.starts_with('b') || self.spec.name == "xread")
+    }
+
     fn run(&self, call: &mut CommandCall<'_, '_>) -> RedisReply {
         call.transaction.begin_command(self.spec.writes());
         self.spec.function().map_or(RedisReply::Null, |function| function(call, &mut self.arguments()).into())
     }
 }
 
+impl ClientJob {
+    pub fn new(job: RedisJob, JobClient { rights, database, protocol }: JobClient<'_>) -> Arc<ClientJob> {
+        Arc::new(ClientJob { job, rights: rights.clone(), database, protocol })
+    }
+
+    pub fn client(&self) -> JobClient<'_> {
+        JobClient { rights: &self.rights, database: self.database, protocol: self.protocol }
+    }
+
+    /// Another job of the same client.
+    pub fn with(&self, job: RedisJob) -> Arc<ClientJob> {
+        ClientJob::new(job, self.client())
+    }
+
+    /// The watched keys, and those that the commands name before any `SELECT`.
+    pub fn keys(&self, shared: &RedisShared) -> Vec<Key> {
+        let commands = self.job.commands().iter().take_while(|command| command.spec.name != "select");
+        let names = commands.flat_map(|command| command.spec.key_names(&command.words));
+        let keys = names.filter_map(|name| shared.key(&self.rights, self.database, name).ok());
+        keys.chain(self.job.watched().into_iter().flat_map(BTreeMap::keys).cloned()).collect()
+    }
+}
+
 impl RedisJob {
-    pub fn size(&self) -> usize {
+    pub fn commands(&self) -> &[RedisCommand] {
         match self {
-            RedisJob::Single(command) => command.size(),
-            RedisJob::Exec { commands, .. } => commands.iter().map(RedisCommand::size).sum(),
+            RedisJob::Single(command) => std::slice::from_ref(command),
+            RedisJob::Exec { commands, .. } => commands,
         }
+    }
+
+    /// The watched keys, if there are any.
+    pub fn watched(&self) -> Option<&BTreeMap<Key, HeldMark>> {
+        match self {
+            RedisJob::Exec { watched, .. } if !watched.is_empty() => Some(watched),
+            _ => None,
+        }
+    }
+
+    pub fn size(&self) -> usize {
+        self.commands().iter().map(RedisCommand::size).sum()
+    }
+
+    pub fn may_write(&self) -> bool {
+        self.commands().iter().any(|it| it.spec.writes() || it.is_script() && !it.spec.name.ends_with("_ro"))
+    }
+
+    /// Like [`RedisJob::run`], and notes a slow job for `SLOWLOG`.
+    pub fn run_timed(
+        &self,
+        transaction: &mut KeyTransaction<'_>,
+        shared: &RedisShared,
+        client: JobClient<'_>,
+    ) -> JobOutcome {
+        static EXEC: [Bytes; 1] = [Bytes::from_static(b"EXEC")];
+        let (began, mut outcome) = (shared.store.uptime(), self.run(transaction, shared, client));
+        let words = if let RedisJob::Single(command) = self { &command.words[..] } else { &EXEC };
+        outcome.effects.slow = SlowCommand::of(shared.store.uptime().since(began), words);
+        outcome
     }
 
     pub fn run(
         &self,
         transaction: &mut KeyTransaction<'_>,
         shared: &RedisShared,
-        rights: &ClientRights,
-        database: u8,
+        JobClient { rights, database, protocol }: JobClient<'_>,
     ) -> JobOutcome {
         let effects = CallEffects::default();
-        let mut call = CommandCall { transaction, shared, rights, database, effects, script_use: None };
+        let mut call =
+            CommandCall { transaction, shared, rights, database, protocol, effects, script_use: None };
         let reply = match self {
-            RedisJob::Single(command) => command.run(&mut call),
+            RedisJob::Single(command) => {
+                let reply = command.run(&mut call);
+                queues::note_alone(&mut call, command.spec, &command.words);
+                reply
+            }
             RedisJob::Exec { commands, watched } => {
                 exec(&mut call, commands, watched).unwrap_or_else(|error| {
                     call.transaction.fail(error);
@@ -96,9 +189,12 @@ impl RedisJob {
 fn exec(
     call: &mut CommandCall<'_, '_>,
     commands: &[RedisCommand],
-    watched: &BTreeMap<Key, KeyMark>,
+    watched: &BTreeMap<Key, HeldMark>,
 ) -> Result<RedisReply, StoreError> {
-    for (key, mark) in watched {
+    for (key, (maker, mark)) in watched {
+        if maker.is_some() {
+            return Err(StoreError::lacking(key));
+        }
         if !call.transaction.is_unchanged(key, mark)? {
             return Ok(RedisReply::NullArray);
         }
@@ -106,6 +202,7 @@ fn exec(
     let (mut replies, mut bytes) = (Vec::with_capacity(commands.len()), 0);
     for command in commands {
         let reply = command.run(call);
+        queues::note(call, command.spec, &command.words);
         bytes += reply.size();
         if bytes > REPLY_BYTES_MAX {
             let text = "the replies of this transaction have more than 32 MiB; nothing was changed";

@@ -1,4 +1,4 @@
-//! The Redis protocol for clients: strings, counters, transactions, scripts and messages, over RESP2 and RESP3.
+//! The Redis protocol for clients: strings, collections, transactions, scripts and messages, over RESP2 and RESP3.
 //! `docs/redis.md` lists the commands and what differs from Redis.
 //!
 //! A command for keys is one function over a transaction of the store. It runs alone, in `MULTI` and in scripts. Only
@@ -8,6 +8,7 @@
 //! |---|---|
 //! | add a command | `catalogue` |
 //! | follow a command from a client to the node | `session`, then `pipeline` |
+//! | follow a pop to the node that hands out its queue | `blocking`, `forward`, then `keeper` |
 //! | follow a message | `channels` |
 //! | follow a failover | `sentinel` |
 #![cfg_attr(
@@ -16,17 +17,23 @@
 )]
 
 mod arguments;
+mod blocked_table;
+mod blocking;
 mod call;
 mod catalogue;
 mod channels;
 mod clients;
+mod collection_events;
 #[cfg(feature = "server")]
 mod connection;
 mod describe;
+mod forward;
 mod glob;
 mod handshake;
 mod info;
 mod job;
+mod job_order;
+mod keeper;
 mod key_events;
 mod keys;
 #[cfg(feature = "server")]
@@ -34,7 +41,10 @@ mod listener;
 mod listing;
 #[cfg(feature = "lua")]
 mod lua;
+mod number;
+mod object;
 mod pipeline;
+mod queues;
 mod relay;
 mod reply;
 #[cfg(feature = "server")]
@@ -49,9 +59,11 @@ mod sentinel;
 mod sentinel_state;
 mod session;
 mod shared;
+mod slow_log;
 mod split;
 mod strings;
 mod subscriptions;
+mod types;
 
 #[cfg(feature = "server")]
 pub use listener::serve;
@@ -64,6 +76,8 @@ pub(crate) use shared::{RedisSettings, ScriptLimits};
 
 #[cfg(test)]
 mod connection_tests;
+#[cfg(test)]
+mod keeper_tests;
 #[cfg(all(test, feature = "lua"))]
 mod rights_tests;
 #[cfg(all(test, feature = "lua"))]

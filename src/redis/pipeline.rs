@@ -3,34 +3,33 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 
 use tokio::sync::SemaphorePermit;
 
 use super::call::CallEffects;
 use super::catalogue::CommandKind;
 use super::clients::{ClientCounters, ClientEvent};
-use super::job::{JobOutcome, RedisJob};
+use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisJob};
+use super::job_order::{JobOrder, REPLIES_BYTES_MAX};
 use super::reply::RedisReply;
-use super::rights::ClientRights;
 use super::shared::RedisShared;
 use super::strings::sum_reply;
+use super::{forward, split};
 use crate::driver::PendingReply;
 use crate::model::Reply;
 use crate::model::notice::Notice;
-use crate::store::{Cause, KeyTransaction, PendingTransaction, StoreError, TransactionOrder};
+use crate::store::{Cause, PendingTransaction, StoreError};
 
 /// Maximum number of commands that are on their way.
 const PIPELINED_MAX: usize = 512;
-/// Maximum size of the replies to them.
-const REPLIES_BYTES_MAX: usize = 256 << 20;
 
 pub(super) struct Pipeline<'a> {
     shared: &'a Arc<RedisShared>,
     counters: &'a ClientCounters,
+    client_id: u64,
     pending: VecDeque<PendingJob<'a>>,
-    /// Set while transactions are on their way: their order, and the size of their replies.
-    transactions: Option<(TransactionOrder, Arc<AtomicUsize>)>,
+    /// Set while transactions are on their way.
+    transactions: Option<JobOrder>,
     /// Messages that the other nodes have yet to get.
     notices: Vec<Notice>,
 }
@@ -39,19 +38,19 @@ enum PendingJob<'a> {
     Done(RedisReply, CallEffects),
     /// A write that needs no old value, with the name of its command.
     Blind(&'static str, JobOutcome, Result<PendingReply, StoreError>, SemaphorePermit<'a>),
-    Transaction(PendingTransaction<JobOutcome>, SemaphorePermit<'a>),
-}
-
-/// The client of a job.
-#[derive(Clone, Copy)]
-pub(super) struct JobClient<'a> {
-    pub rights: &'a ClientRights,
-    pub database: u8,
+    Transaction(Arc<ClientJob>, PendingTransaction<JobOutcome>, SemaphorePermit<'a>),
 }
 
 impl<'a> Pipeline<'a> {
-    pub fn new(shared: &'a Arc<RedisShared>, counters: &'a ClientCounters) -> Pipeline<'a> {
-        Pipeline { shared, counters, pending: VecDeque::new(), transactions: None, notices: Vec::new() }
+    pub fn new(shared: &'a Arc<RedisShared>, counters: &'a ClientCounters, client_id: u64) -> Pipeline<'a> {
+        Pipeline {
+            shared,
+            counters,
+            client_id,
+            pending: VecDeque::new(),
+            transactions: None,
+            notices: Vec::new(),
+        }
     }
 
     pub fn is_empty(&self) -> bool {
@@ -85,8 +84,8 @@ impl<'a> Pipeline<'a> {
         // A blind write would overtake a transaction that has to run again.
         if let (RedisJob::Single(command), None) = (&job, &self.transactions)
             && matches!(command.spec.kind, CommandKind::Blind(_))
-            && let Some((outcome, request)) = store
-                .plan_blind(|transaction| job.run(transaction, self.shared, client.rights, client.database))
+            && let Some((outcome, request)) =
+                store.plan_blind(|transaction| job.run(transaction, self.shared, client))
         {
             let pending = match request {
                 Some(request) => {
@@ -96,8 +95,10 @@ impl<'a> Pipeline<'a> {
             };
             return self.pending.push_back(pending);
         }
-        let transaction = self.begin(job, client);
-        self.pending.push_back(PendingJob::Transaction(transaction, permit));
+        let order = self.transactions.get_or_insert_with(|| JobOrder::new(REPLIES_BYTES_MAX));
+        let job = ClientJob::new(job, client);
+        let transaction = order.begin(self.shared, Arc::clone(&job));
+        self.pending.push_back(PendingJob::Transaction(job, transaction, permit));
     }
 
     /// Runs a job in the node's turn, and waits for it. The pipeline must be empty.
@@ -106,12 +107,15 @@ impl<'a> Pipeline<'a> {
         job: RedisJob,
         client: JobClient<'_>,
     ) -> Result<(RedisReply, u8), StoreError> {
-        let store = &self.shared.store;
+        let (store, job) = (&self.shared.store, ClientJob::new(job, client));
         let permit = store.reserve(1).await;
-        let outcome = store.commit(self.begin(job, client)).await;
+        let result =
+            store.commit(JobOrder::new(REPLIES_BYTES_MAX).begin(self.shared, Arc::clone(&job))).await;
         drop(permit);
-        self.transactions = None;
-        let JobOutcome { reply, effects, database } = outcome?;
+        let JobOutcome { reply, effects, database } = match result {
+            Err(error) if error.is_put_off() => Box::pin(forward::run(self.shared, job, error)).await?,
+            result => result?,
+        };
         self.apply(effects);
         self.send_notices().await;
         Ok((reply, database))
@@ -120,14 +124,17 @@ impl<'a> Pipeline<'a> {
     /// Runs a job that only reads. The pipeline must be empty. Returns the reply and the client's database.
     pub async fn view(
         &mut self,
-        job: &RedisJob,
+        job: RedisJob,
         client: JobClient<'_>,
     ) -> Result<(RedisReply, u8), StoreError> {
-        let shared = &**self.shared;
-        let outcome = shared
-            .store
-            .view(|transaction| job.run(transaction, shared, client.rights, client.database))
-            .await?;
+        let (shared, is_timed) = (&**self.shared, job.commands()[0].spec.collection().is_some());
+        let run = if is_timed { RedisJob::run_timed } else { RedisJob::run };
+        let outcome = match shared.store.view(|transaction| run(&job, transaction, shared, client)).await {
+            Err(error) if error.is_put_off() => {
+                Box::pin(split::read_elsewhere(self.shared, ClientJob::new(job, client), error)).await?
+            }
+            result => result?,
+        };
         self.apply(outcome.effects);
         Ok((outcome.reply, outcome.database))
     }
@@ -145,8 +152,15 @@ impl<'a> Pipeline<'a> {
                     Ok(Reply::Value(Some(sum))) => Ok((sum_reply(name, sum.value).into(), outcome.effects)),
                     reply => reply.map(|_| (outcome.reply, outcome.effects)),
                 },
-                PendingJob::Transaction(pending, _permit) => {
-                    Box::pin(store.commit(pending)).await.map(|outcome| (outcome.reply, outcome.effects))
+                PendingJob::Transaction(job, pending, permit) => {
+                    let result = match Box::pin(store.commit(pending)).await {
+                        Err(error) if error.is_put_off() => {
+                            drop(permit);
+                            Box::pin(self.run_put_off(job, error)).await
+                        }
+                        result => result,
+                    };
+                    result.map(|outcome| (outcome.reply, outcome.effects))
                 }
             };
             let reply = result.map_err(|error| self.shared.refusal(error)).map(|(reply, effects)| {
@@ -161,25 +175,37 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    fn begin(&mut self, job: RedisJob, client: JobClient<'_>) -> PendingTransaction<JobOutcome> {
-        let (order, replies) = self.transactions.get_or_insert_default();
-        let (shared, rights, replies) = (Arc::clone(self.shared), client.rights.clone(), Arc::clone(replies));
-        let (bytes, database) = (job.size(), client.database);
-        let code = move |transaction: &mut KeyTransaction<'_>| {
-            let outcome = job.run(transaction, &shared, &rights, database);
-            let size = outcome.reply.size() + outcome.effects.published_bytes;
-            if replies.fetch_add(size, Ordering::Relaxed) > REPLIES_BYTES_MAX {
-                let text =
-                    "the replies to this pipeline have more than 256 MiB; this command changed nothing";
-                transaction.fail(StoreError::new(Cause::TooLarge(REPLIES_BYTES_MAX), text));
-                return JobOutcome { reply: RedisReply::Null, effects: CallEffects::default(), database };
+    /// Runs a job that the node has put off, and those that it has skipped since. Returns the result of the first.
+    async fn run_put_off(&mut self, job: Arc<ClientJob>, error: StoreError) -> JobResult {
+        let (mut jobs, mut places) = (vec![job], Vec::new());
+        for place in &mut self.pending {
+            if let PendingJob::Transaction(job, pending, _) = place
+                && self.transactions.as_ref().is_some_and(|order| order.has_skipped(pending))
+            {
+                jobs.push(Arc::clone(job));
+                // Other clients must not wait for its permit meanwhile.
+                *place = PendingJob::Done(RedisReply::Null, CallEffects::default());
+                places.push(place);
             }
-            outcome
-        };
-        self.shared.store.begin(order, bytes, code)
+        }
+        let mut results = forward::run_all(self.shared, &jobs, error).await;
+        for (place, result) in places.into_iter().zip(results.drain(1..)) {
+            *place = match result {
+                Ok(outcome) => PendingJob::Done(outcome.reply, outcome.effects),
+                Err(error) => {
+                    PendingJob::Done(Err(self.shared.refusal(error)).into(), CallEffects::default())
+                }
+            };
+        }
+        results.remove(0)
     }
 
-    fn apply(&mut self, effects: CallEffects) {
+    pub fn apply(&mut self, effects: CallEffects) {
+        if let Some(slow) = effects.slow
+            && let Some(client) = self.shared.clients.lock().connected.get(&self.client_id)
+        {
+            self.shared.slow_log.lock().add(self.shared.store.now(), *slow, client);
+        }
         self.counters.add(ClientEvent::Hit, effects.hits);
         self.counters.add(ClientEvent::Miss, effects.misses);
         for (channel, message) in effects.published {

@@ -5,6 +5,14 @@ pub(super) use with_tokens::ClientRights;
 #[cfg(not(feature = "server"))]
 pub(super) use without_tokens::ClientRights;
 
+/// Rights on their way to another node, which need not know the token. This is a wire format.
+#[derive(Default, serde::Serialize, serde::Deserialize)]
+pub(super) struct SentRights {
+    name: Option<String>,
+    scopes: Vec<String>,
+    prefix: Vec<u8>,
+}
+
 /// The right that a command needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum NeededRight {
@@ -25,7 +33,7 @@ pub(super) enum NeededRight {
 mod with_tokens {
     use std::sync::Arc;
 
-    use super::NeededRight;
+    use super::{NeededRight, SentRights};
     use crate::store::{Cause, Grant, Store, StoreError, TokenScope};
 
     #[derive(Clone)]
@@ -36,6 +44,15 @@ mod with_tokens {
         pub fn of(store: &Store, token: Option<&[u8]>) -> Option<ClientRights> {
             // With a copy, sessions on different processors share no counter.
             Some(ClientRights(Arc::new(Grant::clone(&*store.tokens().authenticate(token).ok()?))))
+        }
+
+        pub fn to_sent(&self) -> SentRights {
+            let (name, scopes, prefix) = self.0.to_parts();
+            SentRights { name, scopes, prefix }
+        }
+
+        pub fn from_sent(sent: SentRights) -> ClientRights {
+            ClientRights(Arc::new(Grant::from_parts(sent.name, &sent.scopes, sent.prefix)))
         }
 
         pub fn allow(&self, right: NeededRight) -> Result<(), StoreError> {
@@ -65,7 +82,7 @@ mod with_tokens {
 
 #[cfg(not(feature = "server"))]
 mod without_tokens {
-    use super::NeededRight;
+    use super::{NeededRight, SentRights};
     use crate::store::{Store, StoreError};
 
     pub type ClientRights = AllRights;
@@ -76,6 +93,14 @@ mod without_tokens {
     impl AllRights {
         pub fn of(_: &Store, _: Option<&[u8]>) -> Option<AllRights> {
             Some(AllRights)
+        }
+
+        pub fn to_sent(&self) -> SentRights {
+            SentRights { scopes: vec!["admin".into()], ..SentRights::default() }
+        }
+
+        pub fn from_sent(_: SentRights) -> AllRights {
+            AllRights
         }
 
         pub fn allow(&self, _: NeededRight) -> Result<(), StoreError> {

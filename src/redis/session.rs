@@ -8,18 +8,21 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
+use super::blocking::{self, BlockedCommand};
+use super::call::CallEffects;
 use super::catalogue::{self, CommandKind, KeyPlaces};
 use super::clients::{ClientCounters, ClientEvent};
 use super::handshake::ClientIdentity;
-use super::job::{RedisCommand, RedisJob};
+use super::job::{ClientJob, JobClient, RedisCommand, RedisJob};
 use super::listing::DatabaseListing;
-use super::pipeline::{JobClient, Pipeline};
+use super::pipeline::Pipeline;
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
 use super::shared::{RedisSettings, RedisShared};
+use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
-use super::{describe, info, relay, sentinel, split};
-use crate::model::{Instant, Key, Refusal};
-use crate::store::{AwaitedWrites, Cause, KeyMark, Store};
+use super::{describe, info, keeper, relay, sentinel, split};
+use crate::model::{ClusterLevel, Instant, Key, Refusal};
+use crate::store::{AwaitedWrites, Cause, HeldMark, Store};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
 const QUEUED_BYTES_MAX: usize = 32 << 20;
@@ -59,6 +62,13 @@ impl RedisService {
     /// Delivers the messages of other nodes to the subscribers, until the store is closed.
     pub async fn relay(&self) {
         relay::run(&self.0).await;
+    }
+
+    /// Runs the commands and calls that other nodes forward to this one, until the store is closed. One service of each
+    /// node must do so. [`Server`](crate::Server) and [`TestCluster`](crate::TestCluster) have their own.
+    pub async fn serve_calls(&self) {
+        let shared = Arc::clone(&self.0);
+        self.0.store.serve_calls(move |jobs| keeper::serve(shared, jobs)).await;
     }
 
     /// Chooses the node for Sentinel clients together with the other nodes, until the store is closed.
@@ -102,10 +112,11 @@ struct SessionState {
     database: u8,
     /// Set between `MULTI` and `EXEC`.
     queue: Option<CommandQueue>,
-    watched: BTreeMap<Key, KeyMark>,
+    watched: BTreeMap<Key, HeldMark>,
     subscriptions: Option<Subscriptions>,
     /// The number of nodes for which `WAIT` waits, and its deadline.
     waits_for: Option<(i64, Option<Instant>)>,
+    blocked: Option<Box<BlockedCommand>>,
     /// Closes when clients must move to another node. A client that uses this node as its Sentinel has none.
     dismissal: Option<oneshot::Receiver<()>>,
     is_closing: bool,
@@ -131,7 +142,7 @@ impl RedisSession {
     pub async fn ask_all(&mut self, commands: Vec<Vec<Bytes>>) -> Vec<RedisReply> {
         let (mut commands, mut replies) = (commands.into_iter().map(Ok), Vec::new());
         while self.run(&mut commands, &mut replies).await && !self.is_closing() {
-            self.unblock(&mut replies).await;
+            self.unblock(&mut replies, std::future::pending()).await;
         }
         replies
     }
@@ -160,10 +171,17 @@ impl RedisSession {
         if state.dismissal().is_some_and(|dismissal| dismissal.try_recv() == Err(TryRecvError::Closed)) {
             (state.dismissal, state.is_closing) = (None, true);
         }
-        let mut run = SessionRun { pipeline: Pipeline::new(shared, counters), shared, counters, state, sink };
+        let mut run = SessionRun {
+            pipeline: Pipeline::new(shared, counters, state.identity.id),
+            shared,
+            counters,
+            state,
+            sink,
+        };
         let is_paused = loop {
             if run.state.is_closing
                 || run.state.waits_for.is_some()
+                || run.state.blocked.is_some()
                 || run.sink.is_full()
                 || run.pipeline.is_full()
             {
@@ -192,15 +210,35 @@ impl RedisSession {
     }
 
     pub(super) fn is_blocked(&self) -> bool {
-        self.state.waits_for.is_some()
+        self.state.waits_for.is_some() || self.waits_for_key()
     }
 
-    /// Waits for the reply to a `WAIT`, if one has begun.
-    pub(super) async fn unblock(&mut self, sink: &mut impl ReplySink) {
-        if let Some((nodes, deadline)) = self.state.waits_for.take() {
-            let reply = wait(&self.shared.store, self.state.identity.connected, nodes, deadline).await;
-            sink.add(reply.into(), self.state.identity.protocol);
-        }
+    pub(super) fn waits_for_key(&self) -> bool {
+        self.state.blocked.is_some()
+    }
+
+    /// Waits for the reply to a `WAIT` or a blocking command, if one has begun. `stop` ends the session without a reply.
+    pub(super) async fn unblock(&mut self, sink: &mut impl ReplySink, stop: impl Future<Output = ()>) {
+        let SessionState { identity, waits_for, blocked, dismissal, is_closing, .. } = &mut self.state;
+        let is_dismissable = blocked.is_some();
+        let stop = async {
+            tokio::select! {
+                biased;
+                () = stop => {}
+                Some(_) = async { Some(dismissal.as_mut()?.await) }, if is_dismissable => {}
+            }
+            (*dismissal, *is_closing) = (None, true);
+        };
+        let reply = match (blocked.take(), waits_for.take()) {
+            (Some(command), _) => Box::pin(command.wait(&self.shared, identity.id, stop)).await.transpose(),
+            (_, Some((nodes, deadline))) => tokio::select! {
+                biased;
+                reply = wait(&self.shared.store, identity.connected, nodes, deadline) => Some(reply),
+                () = stop => None,
+            },
+            (None, None) => None,
+        };
+        reply.map(RedisReply::from).into_iter().for_each(output(sink, identity));
     }
 
     /// Waits until there may be messages, or the client must move to another node.
@@ -258,6 +296,7 @@ impl SessionState {
             watched,
             subscriptions: None,
             waits_for: None,
+            blocked: None,
             dismissal: None,
             is_closing: false,
         }
@@ -275,7 +314,7 @@ impl SessionState {
 
     fn client(&self) -> JobClient<'_> {
         let rights = self.identity.rights.as_ref().expect("commands for keys need a token");
-        JobClient { rights, database: self.database }
+        JobClient { rights, database: self.database, protocol: self.identity.protocol }
     }
 
     /// Ends the session if a message is missing, or if the token was revoked.
@@ -327,6 +366,9 @@ impl<S: ReplySink> SessionRun<'_, S> {
         if self.shared.store.has_low_level() && command.needs_level(self.state.database) {
             Box::pin(self.shared.store.await_level()).await;
         }
+        if command.may_write_collection() && self.shared.store.is_below(ClusterLevel::SEVENTH) {
+            Box::pin(self.shared.store.await_level_of(ClusterLevel::SEVENTH)).await;
+        }
         let (name, state) = (command.spec.name, &*self.state);
         match command.spec.kind {
             CommandKind::Control => Box::pin(self.control(command)).await,
@@ -334,6 +376,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
                 Ok(()) => self.reply(Ok(simple("QUEUED"))),
                 Err(error) => self.refuse(error),
             },
+            _ if command.may_block() => Box::pin(self.block(command)).await,
             CommandKind::Reads(_) if name == "ping" && state.is_listening() => {
                 let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
                 self.reply(Ok(RedisReply::Array(vec![text("pong"), word])));
@@ -346,7 +389,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             CommandKind::Reads(_) => {
                 // A client must read what it has written.
                 self.finish().await;
-                let result = self.pipeline.view(&RedisJob::Single(command), self.state.client()).await;
+                let result = self.pipeline.view(RedisJob::Single(command), self.state.client()).await;
                 let reply = result.map(|(reply, database)| {
                     self.state.database = database;
                     reply
@@ -385,6 +428,21 @@ impl<S: ReplySink> SessionRun<'_, S> {
     async fn finish(&mut self) {
         if !self.pipeline.is_empty() {
             self.pipeline.finish(&mut output(self.sink, &self.state.identity)).await;
+        }
+    }
+
+    /// Tries a blocking command on this node. Anything that takes longer happens while the connection is watched.
+    async fn block(&mut self, command: RedisCommand) {
+        self.finish().await;
+        let (began, job) =
+            (self.shared.store.uptime(), ClientJob::new(RedisJob::Single(command), self.state.client()));
+        match blocking::try_here(self.shared, &job).await {
+            Ok(outcome) if outcome.effects.blocked.is_none() => {
+                self.pipeline.apply(outcome.effects);
+                self.reply(Ok(outcome.reply));
+            }
+            Err(error) if !error.is_put_off() && !error.is_for_keys_apart() => self.reply(Err(error.into())),
+            first => self.state.blocked = Some(Box::new(BlockedCommand { job, first, began })),
         }
     }
 
@@ -446,7 +504,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
         }
         for name in names {
             let key = self.shared.key(self.state.client().rights, self.state.database, name)?;
-            let mark = self.shared.store.mark(&key).await?;
+            let mark = self.shared.store.held_mark(&key).await?;
             self.state.watched.entry(key).or_insert(mark);
         }
         Ok(ok())
@@ -535,10 +593,12 @@ impl<S: ReplySink> SessionRun<'_, S> {
     async fn run_alone(&mut self, command: RedisCommand) {
         self.finish().await;
         if matches!(command.spec.kind, CommandKind::Listing) {
-            let JobClient { rights, database } = self.state.client();
+            let JobClient { rights, database, .. } = self.state.client();
             let listing = DatabaseListing::read(self.shared, rights, database, &mut command.arguments());
-            let shared = self.shared;
-            return self.reply(async { listing?.run(shared).await }.await);
+            let (shared, began) = (self.shared, self.shared.store.uptime());
+            self.reply(async { listing?.run(shared).await }.await);
+            let slow = SlowCommand::of(shared.store.uptime().since(began), &command.words);
+            return self.pipeline.apply(CallEffects { slow, ..CallEffects::default() });
         }
         let replies = self.session_command(&command).await;
         if command.spec.name.contains("unsubscribe") {
@@ -583,6 +643,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             "hello" => state.identity.hello(shared, arguments),
             "client" => state.identity.client(shared, arguments),
             "command" => describe::command(arguments),
+            "slowlog" => shared.slow_log.lock().command(arguments),
             "config" => describe::config(shared, arguments),
             "pubsub" => relay::pubsub(shared, state.client().rights, arguments).await,
             _ => Ok(info::info(shared, arguments).await),

@@ -9,12 +9,14 @@ use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tokio::sync::{mpsc, watch};
 
+use super::blocked_table::BlockedTable;
 use super::channels::Channels;
 use super::clients::ClientTable;
 use super::reply::ReplyError;
 use super::rights::ClientRights;
 use super::scan_cursors::ScanCursors;
 use super::sentinel_state::{SentinelSettings, SentinelState};
+use super::slow_log::SlowLog;
 use crate::model::{ClusterLevel, Instant, Key};
 use crate::store::{KeyCensus, Store, StoreError};
 
@@ -60,6 +62,8 @@ pub(super) struct RedisShared {
     /// The port and the maximum number of connections, if there is a listener.
     pub listener: Option<(u16, usize)>,
     pub clients: Locked<ClientTable>,
+    pub blocked: Locked<BlockedTable>,
+    pub slow_log: Locked<SlowLog>,
     pub scans: Locked<ScanCursors>,
     pub channels: Locked<Channels>,
     /// The clients that wait for answers of other nodes, by the id of their question.
@@ -106,6 +110,8 @@ impl RedisShared {
             settings,
             apart_warning: Once::new(),
             clients: Locked::default(),
+            blocked: Locked::default(),
+            slow_log: Locked::default(),
             scans: Locked(Mutex::new(ScanCursors::new(rng.next_u32()))),
             channels: Locked::default(),
             questions: Locked::default(),

@@ -1,12 +1,15 @@
 //! Runs a transaction whose keys lie on several nodes as one transaction for each node: `redis_split_transactions`.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::catalogue::KeyPlaces;
-use super::job::{RedisCommand, RedisJob};
-use super::pipeline::{JobClient, Pipeline};
+use super::forward;
+use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisCommand, RedisJob};
+use super::pipeline::Pipeline;
 use super::reply::{RedisReply, ReplyResult};
 use super::shared::RedisShared;
+use crate::store::StoreError;
 
 /// The commands for single keys that together do what this command does. `None` if there are none.
 pub(super) fn by_key(command: &RedisCommand) -> Option<Vec<RedisCommand>> {
@@ -31,6 +34,25 @@ pub(super) fn join(one: RedisReply, other: RedisReply) -> RedisReply {
         }
         (reply @ RedisReply::Error(_), _) | (_, reply) => reply,
     }
+}
+
+/// Runs a read that has met a collection of another node. If no node holds all its keys, it reads them one by one.
+pub(super) async fn read_elsewhere(
+    shared: &Arc<RedisShared>,
+    job: Arc<ClientJob>,
+    error: StoreError,
+) -> JobResult {
+    let error = match forward::run(shared, Arc::clone(&job), error).await {
+        Err(error) if error.is_for_keys_apart() => error,
+        result => return result,
+    };
+    let Some(pieces) = by_key(&job.job.commands()[0]) else { return Err(error) };
+    let jobs: Vec<_> = pieces.into_iter().map(|piece| job.with(RedisJob::Single(piece))).collect();
+    let mut reply = RedisReply::Null;
+    for result in forward::run_all(shared, &jobs, error).await {
+        reply = join(reply, result?.reply);
+    }
+    Ok(JobOutcome { reply, effects: Default::default(), database: job.database })
 }
 
 /// Runs the pieces of each command. The failure of a node is the reply to each command that has a piece there.

@@ -130,6 +130,7 @@ impl NodeProcess {
         let store = api.store.clone();
         expect_seeds(config, &store, &peers);
         config.cache_limits.iter().for_each(|(prefix, bytes)| store.limit_cache(prefix.clone(), *bytes));
+        serve_calls(config, &store);
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let redis = redis_listener.map(|listener| {
@@ -182,6 +183,7 @@ impl NodeProcess {
         // Ignores a panic of the server task, because the node is stopping anyway.
         let _ = self.serving.await;
         if ended.is_none() {
+            self.store.finish_calls().await;
             // Without it, the other members disconnect their subscribers.
             let _ = timeout(SHUTDOWN_TIMEOUT, self.store.broadcast(vec![Notice::Farewell(0)])).await;
             // A reply leaves before the frames of its turn, so only the next one shows that they are queued.
@@ -240,6 +242,16 @@ fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerE
 fn keep_private(directory: &Path) -> Result<(), ServerError> {
     std::fs::set_permissions(directory, Permissions::from_mode(0o700))
         .map_err(|error| ServerError::start(&format!("hide {} from other users", directory.display()), error))
+}
+
+/// Serves the calls of other nodes, also without a Redis port.
+fn serve_calls(config: &Config, store: &Store) {
+    let service = redis::RedisService::with(
+        store.clone(),
+        getrandom::u64().unwrap_or_default(),
+        redis_settings(config),
+    );
+    store.spawn(async move { service.serve_calls().await });
 }
 
 /// Lets clients wait until a seed node has answered, or all have failed.

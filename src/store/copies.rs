@@ -1,5 +1,6 @@
 //! Counts the nodes that have the earlier writes of a client.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::error::{Cause, StoreError};
@@ -26,7 +27,8 @@ impl Store {
     /// The number of reachable nodes that have the writes, apart from the first one. With placement rules, the partition with
     /// the fewest such replicas counts.
     pub(crate) async fn copies(&self, awaited: &mut AwaitedWrites) -> Result<usize, StoreError> {
-        if self.is_partitioned() && awaited.placed.is_none() {
+        let may_forward = self.is_partitioned() || self.0.has_called.load(Ordering::Relaxed);
+        if may_forward && awaited.placed.is_none() && awaited.through.is_none() {
             match self.ask(Request::RecentWrites { since: awaited.since }, Duration::ZERO).await? {
                 Reply::RecentWrites(writes) => awaited.placed = Some(writes),
                 other => return Err(StoreError::unexpected(&other)),

@@ -96,7 +96,8 @@ impl StoreError {
         Refusal::Policy(WRONG_TYPE.into()).into()
     }
 
-    pub(crate) fn is_wrong_type(&self) -> bool {
+    /// Whether the key holds another type than the call needs. The kind is then `Invalid`.
+    pub fn is_wrong_type(&self) -> bool {
         matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == WRONG_TYPE)
     }
 
@@ -105,7 +106,7 @@ impl StoreError {
         matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == TOO_MANY_ELEMENTS)
     }
 
-    pub(super) fn lacking(key: &Key) -> StoreError {
+    pub(crate) fn lacking(key: &Key) -> StoreError {
         let text = format!("this node does not have all of {key} now; retry soon or use another node");
         StoreError(Box::new(ErrorDetails {
             cause: Cause::Refused(Refusal::Mode(Mode::Syncing)),

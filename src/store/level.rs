@@ -11,7 +11,7 @@ use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{ClusterLevel, Member, MemberState, Request};
 use crate::storage::format;
 
-/// The highest level that any request needs.
+/// The highest level that any request about strings needs.
 const CLIENT_LEVEL: ClusterLevel = ClusterLevel::THIRD;
 /// Maximum time for which a request waits. A seed node that does not answer delays the rise by 15 s.
 const WAIT_MAX: Duration = Duration::from_secs(20);
@@ -22,7 +22,7 @@ const HELD_PAUSE: Duration = Duration::from_millis(250);
 /// Time without a look after a request has waited in vain.
 const FAILED_PAUSE: Duration = Duration::from_secs(300);
 
-/// Whether a node is about to reach [`CLIENT_LEVEL`].
+/// Whether a node is about to reach a level.
 enum LevelOutlook {
     Rising,
     /// A member is an earlier release, or has a `max_cluster_level`.
@@ -34,28 +34,40 @@ enum LevelOutlook {
 impl Store {
     /// The cluster level that this node has stored, up to [`CLIENT_LEVEL`].
     pub(crate) fn level(&self) -> Result<ClusterLevel, StoreError> {
-        if self.0.level.is_latest.load(Ordering::Relaxed) {
-            return Ok(CLIENT_LEVEL);
+        self.level_up_to(CLIENT_LEVEL)
+    }
+
+    fn level_up_to(&self, wanted: ClusterLevel) -> Result<ClusterLevel, StoreError> {
+        if self.0.level.known.load(Ordering::Relaxed) >= wanted.number() {
+            return Ok(wanted);
         }
-        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?.min(CLIENT_LEVEL);
-        self.0.level.is_latest.store(level == CLIENT_LEVEL, Ordering::Relaxed);
-        Ok(level)
+        let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
+        self.0.level.known.fetch_max(level.number(), Ordering::Relaxed);
+        Ok(level.min(wanted))
     }
 
-    /// Whether this node has not reached [`CLIENT_LEVEL`] yet. An error is left to the request itself.
+    /// Whether this node has not reached a level yet. An error is left to the request itself.
+    pub(crate) fn is_below(&self, wanted: ClusterLevel) -> bool {
+        self.level_up_to(wanted).is_ok_and(|level| level < wanted)
+    }
+
     pub(crate) fn has_low_level(&self) -> bool {
-        self.level().is_ok_and(|level| level < CLIENT_LEVEL)
+        self.is_below(CLIENT_LEVEL)
     }
 
-    /// Waits while this node is about to reach [`CLIENT_LEVEL`], for at most [`WAIT_MAX`].
     pub(crate) async fn await_level(&self) {
+        self.await_level_of(CLIENT_LEVEL).await;
+    }
+
+    /// Waits while this node is about to reach a level, for at most [`WAIT_MAX`].
+    pub(crate) async fn await_level_of(&self, wanted: ClusterLevel) {
         let watch = &self.0.level;
         let age = || self.uptime().since(watch.started);
         let pause =
             |time: Duration| watch.next_look.store((age() + time).as_millis() as u64, Ordering::Relaxed);
         let began = age();
-        while self.has_low_level() && age().as_millis() as u64 >= watch.next_look.load(Ordering::Relaxed) {
-            match self.level_outlook(age()).await {
+        while self.is_below(wanted) && age().as_millis() as u64 >= watch.next_look.load(Ordering::Relaxed) {
+            match self.level_outlook(wanted, age()).await {
                 Ok(LevelOutlook::Rising) if age() - began < WAIT_MAX => self.sleep(INTERVAL).await,
                 Ok(LevelOutlook::Rising) => return pause(FAILED_PAUSE),
                 Ok(LevelOutlook::Held) => return pause(HELD_PAUSE),
@@ -79,12 +91,12 @@ impl Store {
         is_counted || key.is_marked() || matches!(action, StepAction::AddDecimal(_) | StepAction::Expire(_))
     }
 
-    async fn level_outlook(&self, age: Duration) -> Result<LevelOutlook, StoreError> {
+    async fn level_outlook(&self, wanted: ClusterLevel, age: Duration) -> Result<LevelOutlook, StoreError> {
         let table = self.member_table().await?;
         let members =
             table.iter().map(|view| &view.member).filter(|member| member.state <= MemberState::Down);
         let members: Vec<&Member> = members.collect();
-        let latest = CLIENT_LEVEL.number();
+        let latest = wanted.number();
         let is_silent = |member: &&Member| member.state != MemberState::Alive && member.protocol.min < latest;
         Ok(if members.iter().any(|member| member.protocol.max < latest) {
             LevelOutlook::Held

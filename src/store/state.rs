@@ -85,6 +85,8 @@ pub(super) struct StoreState {
     pub expects_contact: AtomicBool,
     /// Whether this node has passed a health check. A member that joins later does not make it fail again.
     pub was_ready: AtomicBool,
+    /// Whether this process has made or served a call between nodes.
+    pub has_called: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
     pub level: LevelWatch,
     key_turns: [Mutex<()>; KEY_TURNS],
@@ -145,6 +147,7 @@ impl StoreParts {
             is_closed: watch::Sender::new(false),
             expects_contact: AtomicBool::new(false),
             was_ready: AtomicBool::new(false),
+            has_called: AtomicBool::new(false),
             last_look: ArcSwapOption::empty(),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
@@ -305,7 +308,7 @@ impl Store {
     }
 
     /// Waits until the store is closed.
-    pub(super) async fn closed(&self) -> StoreError {
+    pub(crate) async fn closed(&self) -> StoreError {
         // The sender lives as long as `self`.
         let _ = self.0.is_closed.subscribe().wait_for(|is_closed| *is_closed).await;
         NoAnswer::Stopped.into()

@@ -251,6 +251,16 @@ impl Grant {
         EVERYTHING.clone()
     }
 
+    /// The name, the scopes and the prefix, for another node that acts for the client.
+    pub(crate) fn to_parts(&self) -> (Option<String>, Vec<String>, Vec<u8>) {
+        (self.name.clone(), self.scopes.iter().map(TokenScope::to_string).collect(), self.prefix.clone())
+    }
+
+    pub(crate) fn from_parts(name: Option<String>, scopes: &[String], prefix: Vec<u8>) -> Grant {
+        let scopes = scopes.iter().filter_map(|scope| TokenScope::parse(scope).ok()).collect();
+        Grant { name, scopes, prefix, revoked: CancellationToken::new() }
+    }
+
     /// The name of the token, if the node has tokens.
     pub fn name(&self) -> Option<&str> {
         self.name.as_deref()

@@ -158,8 +158,11 @@ impl Store {
             // Steps on several keys may be forwarded, and find other values there.
             let may_conflict = store.is_partitioned()
                 && matches!(&request, Some(Request::Atomic { steps }) if steps.iter().any(|step| step.key != steps[0].key));
-            order.0.store(may_conflict || matches!(end, TransactionEnd::Missing(_)), Ordering::Relaxed);
+            let halts = may_conflict
+                || matches!(end, TransactionEnd::Missing(_))
+                || matches!(&end, TransactionEnd::Failed(error) if error.is_put_off());
             *work.state() = WorkState { fetched, ended: Some((result, end)) };
+            order.0.store(halts, Ordering::Release);
             request
         };
         self.send(Request::Procedure(Procedure::new(bytes, plan)))
@@ -217,6 +220,13 @@ impl Store {
             fetched.insert(key, FetchedKey { values, needs_delete: None });
         }
         Ok(())
+    }
+}
+
+impl TransactionOrder {
+    /// Whether the node has skipped one of these transactions, or will.
+    pub fn has_skipped<T>(&self, pending: &PendingTransaction<T>) -> bool {
+        self.0.load(Ordering::Acquire) && pending.work.state().ended.is_none()
     }
 }
 

@@ -102,6 +102,8 @@ pub(crate) struct KeyTransaction<'a> {
     conditions: BTreeMap<Key, StepCondition>,
     edits: BTreeMap<Key, KeyEdit>,
     collections: BTreeMap<Key, OpenCollection>,
+    /// See [`KeyTransaction::require_keeper`].
+    queues: BTreeSet<Key>,
     missing: Option<BTreeSet<Key>>,
     failure: Option<StoreError>,
     /// Whether the next key that is read belongs to a command that may write.
@@ -123,6 +125,7 @@ impl<'a> KeyTransaction<'a> {
             conditions: BTreeMap::new(),
             edits: BTreeMap::new(),
             collections: BTreeMap::new(),
+            queues: BTreeSet::new(),
             missing: None,
             failure: None,
             may_write: false,
@@ -151,6 +154,11 @@ impl<'a> KeyTransaction<'a> {
         if matches!(self.source, TransactionSource::Blind) {
             self.missing.get_or_insert_default();
         }
+    }
+
+    /// Lets this run count only on the node that hands out the items of a key: see [`StoreError::needs_keeper`].
+    pub fn require_keeper(&mut self, key: Key) {
+        self.queues.insert(key);
     }
 
     /// Tells whether the next command may write. A node that takes no writes then refuses it, even if it would change nothing.
@@ -480,7 +488,21 @@ impl<'a> KeyTransaction<'a> {
         }
     }
 
+    /// A queue that this node may not use now. A node that refuses writes takes nothing, so it may read.
+    fn foreign_queue(&self) -> Option<Key> {
+        let (TransactionSource::Turn(reader), Some(_)) = (&self.source, self.queues.first()) else {
+            return None;
+        };
+        let removed = self.edits.iter().filter(|(row, edit)| edit.value.is_none() && row.element().is_some());
+        let mut early = removed.filter(|(row, _)| !reader.keeps(row)).filter_map(|(row, _)| row.owner());
+        let foreign = self.queues.iter().find(|key| !reader.keeps(key) && !reader.refuses_writes(key));
+        foreign.cloned().or_else(|| early.find(|owner| self.queues.contains(owner)))
+    }
+
     fn request(mut self) -> Result<Option<Request>, StoreError> {
+        if let Some(key) = self.foreign_queue() {
+            return Err(StoreError::lacking(&key));
+        }
         if self.edits.is_empty() {
             return Ok(None);
         }

@@ -12,6 +12,7 @@ use crate::driver::{self, Clock, DurableNotifier, TurnObserver};
 use crate::model::Now;
 use crate::node::{Node, Output, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
+use crate::redis::RedisService;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
 use crate::store::{SharedReader, Store, StoreParts};
@@ -52,7 +53,10 @@ impl TestMachine {
             }
         };
         executor.spawn(Some(node), task);
-        (self.store, self.is_running) = (Some(parts.into_store()), true);
+        let store = parts.into_store();
+        let service = RedisService::new(store.clone(), rng[0].into());
+        store.spawn(async move { service.serve_calls().await });
+        (self.store, self.is_running) = (Some(store), true);
         Ok(())
     }
 }

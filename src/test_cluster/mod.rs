@@ -233,7 +233,11 @@ mod fault_tests;
 #[cfg(test)]
 mod gate_tests;
 #[cfg(test)]
+mod interface_tests;
+#[cfg(test)]
 mod placement_tests;
+#[cfg(test)]
+mod queue_tests;
 #[cfg(test)]
 mod redis_tests;
 #[cfg(test)]

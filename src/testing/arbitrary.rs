@@ -5,6 +5,7 @@ use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
 
+use crate::model::keeper::{CallPiece, ClaimNote};
 use crate::model::{
     Address, Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Entry, Key, LogPosition, Member,
     MemberState, Mode, NodeId, Origin, Parent, Part, PartId, RetiredSum, Stamp, TransactionId, Version,
@@ -258,6 +259,12 @@ fn vote_message() -> impl Strategy<Value = Message> {
         (0_u64..3, option::of(dot())).prop_map(|(poll, first)| Message::VoteReply(VoteReply { poll, first })),
         (entry(), any::<[u8; 32]>())
             .prop_map(|(entry, hash)| Message::Renewal(Box::new(Renewal { entry, hash }))),
+        (0_u64..3, option::of(dot())).prop_map(|(nonce, dot)| {
+            Message::Claim(Box::new(ClaimNote { nonce, seen: dot.map(|dot| [dot].into_iter().collect()) }))
+        }),
+        (0_u64..3, any::<(bool, u32, u32)>()).prop_map(|(number, (is_answer, received, offset))| {
+            Message::Call(Box::new(CallPiece { number, is_answer, received, offset, ..Default::default() }))
+        }),
         dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(
             VoteCount { key: one.key, winner: one.version, loser: other.version, is_tie }

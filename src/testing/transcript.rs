@@ -508,6 +508,7 @@ impl Play {
             | Reply::PlacementProblems(_)
             | Reply::Notices(_)
             | Reply::Offers(_)
+            | Reply::Keeper(_)
             | Reply::Copies { .. }
             | Reply::RecentWrites(_)
             | Reply::Partitions(_) => {

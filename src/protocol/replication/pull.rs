@@ -475,6 +475,11 @@ impl Pulls {
         self.by_peer.values().any(PullStream::is_running)
     }
 
+    /// Whether a stream from this peer runs, or will begin by itself.
+    pub(crate) fn is_busy_with(&self, peer: &NodeId) -> bool {
+        self.by_peer.get(peer).is_some_and(|pull| pull.is_running() || pull.due().is_some())
+    }
+
     /// Whether a stream waits for the bytes of a step.
     pub(crate) fn has_backlog(&self, links: &LinkView) -> bool {
         self.by_peer.iter().any(|(peer, pull)| pull.is_under_way(links, peer) && links.has_backlog(peer))

@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 use bytes::{BufMut, Bytes, BytesMut};
 use xxhash_rust::xxh3::Xxh3Default;
 
+use crate::model::keeper::CALL_BYTES_MAX;
 use crate::model::{ClusterLevel, ProtocolRange};
 use crate::protocol::wire::compression;
 use crate::protocol::wire::message::{Data, Message, PartitionMessage};
@@ -233,6 +234,8 @@ pub fn kind(message: &Message) -> u8 {
         Message::Offer(_) => 39,
         Message::Renewal(_) => 40,
         Message::DurableRequest(_) => 41,
+        Message::Call(_) => 42,
+        Message::Claim(_) => 43,
     }
 }
 
@@ -242,7 +245,7 @@ pub fn name(message: &Message) -> &'static str {
 }
 
 /// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 41] = [
+const NAMES: [&str; 43] = [
     "member-table",
     "ping",
     "pong",
@@ -284,6 +287,8 @@ const NAMES: [&str; 41] = [
     "offer",
     "renewal",
     "durable-request",
+    "call",
+    "claim",
 ];
 
 /// The name of the kind with this byte.
@@ -297,7 +302,7 @@ pub fn is_data(frame: &[u8]) -> bool {
 }
 
 fn is_data_kind(kind: u8) -> bool {
-    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 40)
+    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 40 | 42)
 }
 
 pub(crate) fn kind_of(frame: &[u8]) -> Option<u8> {
@@ -342,6 +347,19 @@ pub(crate) fn encode_compact(kind: u8, content: &impl serde::Serialize) -> Bytes
 
 pub(crate) fn decode_compact<T: serde::de::DeserializeOwned>(frame: Bytes) -> Result<T, WireError> {
     let decoded = bincode::serde::decode_from_slice(&open(frame)?.2, compact());
+    decoded.map(|(content, _)| content).map_err(|error| WireError::Payload(error.to_string()))
+}
+
+/// The content of a call between nodes, or of its answer.
+pub(crate) fn encode_call(content: &impl serde::Serialize) -> Bytes {
+    bincode::serde::encode_to_vec(content, bincode::config::standard())
+        .expect("plain data can be encoded")
+        .into()
+}
+
+pub(crate) fn decode_call<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> Result<T, WireError> {
+    let decoded =
+        bincode::serde::decode_from_slice(bytes, bincode::config::standard().with_limit::<CALL_BYTES_MAX>());
     decoded.map(|(content, _)| content).map_err(|error| WireError::Payload(error.to_string()))
 }
 

@@ -780,6 +780,16 @@ fn the_frames_of_the_first_cluster_level_keep_their_meaning_and_their_bytes() {
 }
 
 #[test]
+fn the_messages_of_the_seventh_level_keep_their_bytes() {
+    use crate::model::keeper::{CallPiece, ClaimNote};
+    let piece = CallPiece { number: 1, is_answer: true, received: 2, offset: 3, ..Default::default() };
+    let fields = [&[44, 0, 0, 0][..], &1_u64.to_le_bytes(), &[1, 0, 2, 0, 0, 0, 3, 0, 0, 0], &[0; 17]];
+    assert_eq!(payload(&Message::Call(Box::new(piece))), fields.concat());
+    let claim = Message::Claim(Box::new(ClaimNote { nonce: 1, seen: None }));
+    assert_eq!(payload(&claim), [45, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
+}
+
+#[test]
 fn the_messages_of_the_fifth_level_keep_their_bytes() {
     let durable = payload(&Message::Durable(Durable { dots: DotSet::default() }));
     assert_eq!(

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use crate::model::keeper::{CallPiece, ClaimNote};
 use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::{
@@ -102,6 +103,10 @@ pub enum Message {
     Renewal(Box<Renewal>),
     /// Asks for a confirmation of dots that the receiver gets from a hub, or has already. From cluster level 5 on.
     DurableRequest(DotSet),
+    /// A piece of a call or of its answer. From cluster level 7 on.
+    Call(Box<CallPiece>),
+    /// Claims or grants the role of the keeper. From cluster level 7 on.
+    Claim(Box<ClaimNote>),
 }
 
 /// A version without its value.
@@ -627,6 +632,8 @@ impl Message {
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
             | Message::Offer(_)
+            | Message::Call(_)
+            | Message::Claim(_)
             | Message::Bundle(_)
             | Message::SharedDigest(_)
             | Message::PartitionDigests(_)

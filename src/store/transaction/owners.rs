@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use super::{Collection, ElementRange, KeyTransaction, TransactionSource};
 use crate::collections::{self, ElementOrder, EntryPlace, KeyHead, Lives, OwnerSummary, SectionId};
-use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, STREAM_MARK};
+use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, STREAM_MARK, TOO_MANY_ELEMENTS};
 use crate::model::procedure::TurnReader;
+use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::model::{Key, Policy, Refusal, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
@@ -143,6 +144,10 @@ impl<'a> KeyTransaction<'a> {
     pub(super) fn delete_collection(&mut self, key: &Key) -> Result<bool, StoreError> {
         self.open(key, false)?;
         let Some(open) = self.collections.get(key) else { return Ok(false) };
+        if open.stored.size() > TRANSACTION_STEPS_MAX as u64 {
+            // A refusal by the node would come too late to halt the rest of a pipeline.
+            return Err(self.fail(Refusal::Policy(TOO_MANY_ELEMENTS.into()).into()));
+        }
         let (was_shown, has_elements) =
             (open.counts != [0; 5] || open.damaged.is_some(), open.stored.has_elements());
         self.forget_elements(key);

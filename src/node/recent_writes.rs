@@ -1,6 +1,8 @@
-//! The writes that this process has made or forwarded, for clients that wait until other nodes have them.
+//! The writes that this process has made, forwarded or heard of in calls. Clients wait until other nodes have them.
 
 use std::collections::BTreeMap;
+
+use itertools::Itertools;
 
 use crate::model::{Dot, Instant, PartitionId};
 
@@ -9,11 +11,11 @@ const ORIGINS_MAX: usize = 32;
 
 /// For each partition, the last write of each origin and its time.
 #[derive(Debug, Default)]
-pub(super) struct RecentWrites(BTreeMap<PartitionId, Vec<(Dot, Instant)>>);
+pub(crate) struct RecentWrites(BTreeMap<PartitionId, Vec<(Dot, Instant)>>);
 
 impl RecentWrites {
     /// Adds a write, unless it or a later one of its origin is known.
-    pub(super) fn extend(&mut self, now: Instant, partition: PartitionId, write: Option<Dot>) {
+    pub(crate) fn extend(&mut self, now: Instant, partition: PartitionId, write: Option<Dot>) {
         let Some(write) = write else { return };
         let writes = self.0.entry(partition).or_default();
         match writes.iter_mut().find(|(known, _)| known.origin == write.origin) {
@@ -27,8 +29,26 @@ impl RecentWrites {
         }
     }
 
+    /// The time at which the last write of the same origin was added.
+    pub(super) fn time_of(&self, partition: PartitionId, write: Dot) -> Option<Instant> {
+        self.0.get(&partition)?.iter().find(|(known, _)| known.origin == write.origin).map(|(_, at)| *at)
+    }
+
+    /// The latest of the wanted writes.
+    pub(super) fn latest(
+        &self,
+        limit: usize,
+        is_wanted: impl Fn(PartitionId, Dot, Instant) -> bool,
+    ) -> Vec<(PartitionId, Dot)> {
+        let all = self.0.iter().flat_map(|(id, writes)| writes.iter().map(|(write, at)| (*at, *id, *write)));
+        all.filter(|(at, id, write)| is_wanted(*id, *write, *at))
+            .k_largest(limit)
+            .map(|(_, id, write)| (id, write))
+            .collect()
+    }
+
     /// The last writes from this time on, in the order of their partitions.
-    pub(super) fn since(&self, since: Instant) -> Vec<(PartitionId, Dot)> {
+    pub(crate) fn since(&self, since: Instant) -> Vec<(PartitionId, Dot)> {
         let all =
             self.0.iter().flat_map(|(partition, writes)| writes.iter().map(move |write| (*partition, write)));
         all.filter(|(_, (_, at))| *at >= since).map(|(partition, (write, _))| (partition, *write)).collect()

@@ -1,0 +1,86 @@
+//! Calls between nodes, and the claims by which one replica becomes the *keeper* of queues. From cluster level 7 on.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::dot::Dot;
+use super::dots::DotSet;
+use super::key::Key;
+use super::member::NodeId;
+use super::placement::PartitionId;
+
+/// Maximum size of a call or an answer, in bytes.
+pub(crate) const CALL_BYTES_MAX: usize = 128 << 20;
+
+/// The calling node, and its number for the call.
+pub type CallId = (NodeId, u64);
+
+/// A request of a store to its own node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum KeeperRequest {
+    /// Lists the reachable nodes that hold all of these keys. With `true`, for a write, which a read-only node refuses.
+    Holders(Vec<Key>, bool),
+    /// Takes the next step to make this node the keeper of these keys.
+    Claim(Vec<Key>),
+    /// Sends a call to a node, and waits for the answer.
+    Call(NodeId, Bytes),
+    /// Waits for the next calls of other nodes.
+    Listen,
+    /// Answers one of these.
+    Answer(CallId, Bytes),
+    /// Waits until a collection on this node may have changed.
+    Await(Key),
+}
+
+/// The reply to a [`KeeperRequest`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum KeeperReply {
+    /// The holders in the order in which they are asked. `None` stands for this node.
+    Holders(Vec<Option<NodeId>>),
+    /// The state of the claim.
+    Claim(ClaimState),
+    /// The answer to a call. It is empty if the call was not carried out.
+    Answer(Bytes),
+    /// Calls of other nodes.
+    Calls(Vec<(CallId, Bytes)>),
+}
+
+/// The progress of a claim, from best to worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ClaimState {
+    /// The node is the keeper.
+    Held,
+    /// It waits for other replicas.
+    Pending,
+    /// It takes no writes, or is far behind. Another holder should be asked.
+    Unfit,
+}
+
+/// A message between two replicas about the role of the keeper.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ClaimNote {
+    pub(crate) nonce: u64,
+    /// `None` in a claim. In a grant, the dots that the new keeper must have first.
+    pub(crate) seen: Option<DotSet>,
+}
+
+/// A piece of a call or of its answer. It also confirms the pieces of the other direction.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct CallPiece {
+    pub(crate) number: u64,
+    pub(crate) is_answer: bool,
+    /// The random name of the called process, and a recent time of its clock. A caller without one asks for it.
+    pub(crate) ticket: Option<(u64, Duration)>,
+    /// The number of bytes that the sender has received.
+    pub(crate) received: u32,
+    pub(crate) offset: u32,
+    pub(crate) bytes: Bytes,
+    /// Only in the last piece: the receiver needs these writes, and all earlier ones of their origins.
+    pub(crate) writes: Option<Vec<(PartitionId, Dot)>>,
+    /// Earlier calls whose answers the caller has.
+    pub(crate) done: Vec<u64>,
+}

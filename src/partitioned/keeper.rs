@@ -1,0 +1,73 @@
+//! Keepers with placement rules. Each replica has its own claim, and the node has one table of calls.
+
+use std::collections::BTreeSet;
+
+use super::PartitionedNode;
+use super::spreading::Recipient;
+use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
+use crate::model::{Key, Member, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply, Request};
+use crate::storage::{Storage, StorageError};
+
+impl<S: Storage> PartitionedNode<S> {
+    pub(super) fn on_keeper_request(
+        &mut self,
+        now: Now,
+        recipient: Recipient,
+        request: KeeperRequest,
+    ) -> Result<(), StorageError> {
+        let of = |key: &Key| self.own.placement.partition_of(key.as_bytes());
+        let reply = match &request {
+            KeeperRequest::Holders(keys, writes) if !(*writes && self.main.is_read_only()) => {
+                match self.common_holders(&keys.iter().map(of).collect()) {
+                    Ok(holders) => Reply::Keeper(KeeperReply::Holders(holders)),
+                    Err(refusal) => Reply::Refused(refusal),
+                }
+            }
+            KeeperRequest::Claim(keys) => {
+                let mut worst = ClaimState::Held;
+                for partition in keys.iter().map(of).collect::<BTreeSet<_>>() {
+                    let state = match partition {
+                        PartitionId::UNPLACED => Some(self.main.claim(now)),
+                        _ if self.serves(partition) => self.run(partition, |node| Ok(node.claim(now)))?,
+                        _ => None,
+                    };
+                    worst = worst.max(state.unwrap_or(ClaimState::Unfit));
+                }
+                Reply::Keeper(KeeperReply::Claim(worst))
+            }
+            KeeperRequest::Await(key) if !self.serves(of(key)) => {
+                Reply::Refused(Refusal::NotServing(of(key)))
+            }
+            _ => return self.deliver_here(now, PartitionId::UNPLACED, Request::Keeper(request), recipient),
+        };
+        self.answer(now, recipient, reply)
+    }
+
+    fn common_holders(&self, partitions: &BTreeSet<PartitionId>) -> Result<Vec<Option<NodeId>>, Refusal> {
+        let holds = |member: &Member, partition: PartitionId| match self.own.placement.number(partition) {
+            Some(number) if member.id != self.settings.id => {
+                member.placement.as_ref().is_some_and(|own| own.replica(number) == ReplicaState::Serving)
+            }
+            _ => self.serves(partition),
+        };
+        let holders = self.main.holders(|member| partitions.iter().all(|id| holds(member, *id)));
+        if !holders.is_empty() {
+            return Ok(holders);
+        }
+        Err(match partitions.iter().find(|id| self.main.holders(|member| holds(member, **id)).is_empty()) {
+            Some(&partition) => Refusal::Unserved { partition, reason: self.why_unserved(partition) },
+            None => Refusal::Policy(Refusal::KEYS_APART.into()),
+        })
+    }
+
+    /// Lets calls and answers wait only for the writes that a replica of this node lacks.
+    pub(super) fn follow_arrivals(&mut self) {
+        for (arrival, _) in &mut self.main.keeper.arrivals {
+            arrival.writes.retain(|(partition, write)| {
+                let replica = self.held.get(partition).map(|held| &held.node);
+                *partition == PartitionId::UNPLACED
+                    || replica.is_some_and(|it| it.is_serving() && it.lacks(*write))
+            });
+        }
+    }
+}

@@ -1,0 +1,32 @@
+//! Decides which commands run at the keeper of their keys. `docs/queues.md` gives the reasons.
+
+use bytes::Bytes;
+
+use super::call::CommandCall;
+use super::catalogue::CommandSpec;
+use crate::model::collection::CollectionKind::{List, SortedSet, Stream};
+
+/// Lets a transaction count only at the keeper, if this command uses a queue.
+pub(super) fn note(call: &mut CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) {
+    if matches!(spec.collection(), Some(List | SortedSet | Stream)) || spec.name == "spop" {
+        for name in spec.key_names(words) {
+            // The command itself reports an invalid name.
+            call.key(name).into_iter().for_each(|key| call.transaction.require_keeper(key));
+        }
+    }
+}
+
+/// Like [`note`], after a command that has run alone. Reads, pushes, and blocking pops that found nothing stay on this node.
+pub(super) fn note_alone(call: &mut CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) {
+    if spec.collection().is_none()
+        || !spec.writes()
+        || call.effects.blocked.is_some()
+        || spec.name == "zincrby"
+    {
+        return;
+    }
+    // Dots do not order the writes to different partitions, but a call does.
+    if !matches!(spec.name, "lpush" | "rpush" | "zadd") || call.shared.store.is_partitioned() {
+        note(call, spec, words);
+    }
+}

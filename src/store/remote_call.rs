@@ -1,0 +1,170 @@
+//! The contents of calls between nodes, and their service. All types here are wire formats.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::collection_call::CollectionCall;
+use super::error::{Cause, StoreError};
+use super::keeper::Holder;
+use super::state::Store;
+use super::transaction::KeyMark;
+use crate::model::keeper::{KeeperReply, KeeperRequest};
+use crate::model::{Key, NodeId, Refusal, Reply};
+use crate::protocol::wire::codec;
+
+/// Pause after the node could not be asked for calls.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
+/// Time in which the other nodes learn that this one stops.
+const LAST_CALLS_TIME: Duration = Duration::from_millis(500);
+
+/// A call. Its answer is a `Result` with a [`RemoteError`].
+#[derive(Serialize, Deserialize)]
+pub(super) enum RemoteCall<J = ()> {
+    Collection(Key, CollectionCall),
+    /// Returns the marks of keys.
+    Mark(Vec<Key>),
+    /// Tells whether all keys still have these marks.
+    Check(Vec<(Key, KeyMark)>),
+    /// See [`Store::look_here`].
+    Look(Key, Option<KeyMark>),
+    /// The commands of a protocol.
+    Jobs(J),
+}
+
+/// A [`StoreError`] of another node, with its text.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RemoteError(RemoteCause, String);
+
+#[derive(Serialize, Deserialize)]
+enum RemoteCause {
+    Refused(Refusal),
+    NeedsKeeper(Key),
+    TooLarge(usize),
+    Busy(usize),
+    /// A place in [`PLAIN_CAUSES`].
+    Plain(usize),
+}
+
+const PLAIN_CAUSES: [Cause; 9] = [
+    Cause::Argument,
+    Cause::Cursor,
+    Cause::Siblings,
+    Cause::Stopped,
+    Cause::Timeout,
+    Cause::Storage,
+    Cause::Unauthorized,
+    Cause::Forbidden,
+    Cause::Internal,
+];
+
+impl RemoteError {
+    pub fn of(error: StoreError) -> RemoteError {
+        let cause = match (error.needs_keeper(), error.cause()) {
+            (Some(key), _) => RemoteCause::NeedsKeeper(key.clone()),
+            (_, Cause::Refused(refusal)) => RemoteCause::Refused(refusal.clone()),
+            (_, Cause::TooLarge(limit)) => RemoteCause::TooLarge(*limit),
+            (_, Cause::Busy(limit)) => RemoteCause::Busy(*limit),
+            (_, other) => RemoteCause::Plain(PLAIN_CAUSES.iter().position(|it| it == other).unwrap_or(0)),
+        };
+        RemoteError(cause, error.to_string())
+    }
+
+    pub fn into_error(self) -> StoreError {
+        let cause = match self.0 {
+            RemoteCause::NeedsKeeper(key) => return StoreError::lacking(&key),
+            RemoteCause::Refused(refusal) => Cause::Refused(refusal),
+            RemoteCause::TooLarge(limit) => Cause::TooLarge(limit),
+            RemoteCause::Busy(limit) => Cause::Busy(limit),
+            RemoteCause::Plain(place) => PLAIN_CAUSES.get(place).cloned().unwrap_or(Cause::Internal),
+        };
+        StoreError::new(cause, self.1)
+    }
+}
+
+impl Store {
+    /// Gives the commands of a protocol to the function that another node has passed to [`Store::serve_calls`].
+    pub(crate) async fn call_jobs<T: DeserializeOwned>(
+        &self,
+        to: &NodeId,
+        jobs: impl Serialize,
+    ) -> Result<T, StoreError> {
+        let call = codec::encode_call(&RemoteCall::Jobs(jobs));
+        decode_answer(&self.send_call(to, call).await?)
+    }
+
+    pub(super) async fn call_at<T: DeserializeOwned>(
+        &self,
+        holder: &Holder,
+        call: RemoteCall,
+    ) -> Result<T, StoreError> {
+        decode_answer(&match holder {
+            Some(node) => self.send_call(node, codec::encode_call(&call)).await?,
+            None => self.answer(call, |()| std::future::ready(Ok(()))).await,
+        })
+    }
+
+    /// Answers the calls of other nodes, each in a task of its own, until the store is closed.
+    pub(crate) async fn serve_calls<J, T, F>(&self, run_jobs: impl FnOnce(J) -> F + Clone + Send + 'static)
+    where
+        J: DeserializeOwned + Send,
+        T: Serialize,
+        F: Future<Output = Result<T, StoreError>> + Send,
+    {
+        while !self.is_closed() {
+            let Ok(Reply::Keeper(KeeperReply::Calls(calls))) = self.ask_keeper(KeeperRequest::Listen).await
+            else {
+                self.sleep(RETRY_PAUSE).await;
+                continue;
+            };
+            self.0.has_called.store(true, Ordering::Relaxed);
+            for (id, call) in calls {
+                let (store, run_jobs) = (self.clone(), run_jobs.clone());
+                self.spawn(async move {
+                    let answer = match decode(&call) {
+                        Ok(call) => store.answer(call, run_jobs).await,
+                        Err(error) => encode_answer::<()>(Err(error)),
+                    };
+                    // The caller notices by itself that this node has stopped.
+                    let _ = store.ask_keeper(KeeperRequest::Answer(id, answer)).await;
+                });
+            }
+        }
+    }
+
+    /// Lets a draining node answer the calls that are on their way. Their outcome would otherwise be unknown.
+    pub(crate) async fn finish_calls(&self) {
+        if self.0.has_called.load(Ordering::Relaxed) {
+            self.sleep(LAST_CALLS_TIME).await;
+        }
+    }
+
+    async fn answer<J, T: Serialize, F>(&self, call: RemoteCall<J>, run_jobs: impl FnOnce(J) -> F) -> Bytes
+    where
+        F: Future<Output = Result<T, StoreError>>,
+    {
+        match call {
+            RemoteCall::Collection(key, call) => encode_answer(self.call_here(&key, call).await),
+            RemoteCall::Mark(keys) => encode_answer(self.marks_here(keys).await),
+            RemoteCall::Check(marks) => encode_answer(self.are_unchanged(marks).await),
+            RemoteCall::Look(key, known) => encode_answer(self.look_here(&key, known).await),
+            RemoteCall::Jobs(jobs) => encode_answer(run_jobs(jobs).await),
+        }
+    }
+}
+
+fn encode_answer<T: Serialize>(answer: Result<T, StoreError>) -> Bytes {
+    codec::encode_call(&answer.map_err(RemoteError::of))
+}
+
+fn decode_answer<T: DeserializeOwned>(answer: &[u8]) -> Result<T, StoreError> {
+    decode::<Result<T, RemoteError>>(answer)?.map_err(RemoteError::into_error)
+}
+
+fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, StoreError> {
+    codec::decode_call(bytes)
+        .map_err(|error| StoreError::new(Cause::Internal, format!("a call between nodes failed: {error}")))
+}
