@@ -177,6 +177,18 @@ def use(browser, nodes):
     def text(place):
         return browser.see(f"document.querySelector('{place}')?.textContent ?? ''")
 
+    # A collection has pages, follows its changes, and shows markup as text.
+    markup = "<img src=x><b>bold</b>"
+    fields = [{"name": f"{markup} {number}", "value": markup} for number in range(120)]
+    http("POST", f"{at[1]}/collections/users/prefs?ttl=1h", json.dumps({"type": "hash", "put": fields}).encode())
+    click("#list", "prefs")
+    rows = "document.querySelectorAll('#elements tbody tr').length"
+    eventually("the first page of a hash", lambda: browser.see(rows) == 100 and "hash of 120" in text("#list"))
+    check(markup in text("#elements") and not text("#elements b"), "an element is not shown as text")
+    browser.screenshots("collection")
+    click("#detail", "Next")
+    eventually("the second page of a hash", lambda: browser.see(rows) == 20)
+
     # Look at the history of a key.
     for word in [b'"first"', b'"second"']:
         http("PUT", f"{at[0]}/kv/log/door", word)

@@ -3,6 +3,8 @@
 //! A read continues with the next endpoint after any connection failure. A write is sent to another node only if no
 //! connection was established. Otherwise the first node may have stored it, and the second one would store it again.
 
+mod collections;
+
 use std::io::{self, Read};
 use std::time::Duration;
 

@@ -31,6 +31,7 @@
 //! |---|---|
 //! | run a node | [`Server`], [`Config`] |
 //! | read, write and list keys | [`Store`] |
+//! | use maps and sets that merge | [`Store::map_put`], [`Store::set_add`], [`Store::elements`] |
 //! | follow changes | [`Store::watch`] |
 //! | test a program under partitions and crashes | [`TestCluster`] |
 //! | use a node in another process | [`client`] |
@@ -101,13 +102,15 @@ pub use old_names::programs as old_programs;
 #[doc(inline)]
 pub use config::{Config, ConfigError};
 #[doc(inline)]
+pub use model::collection::CollectionKind;
+#[doc(inline)]
 pub use model::{Key, MemberState};
 #[cfg(feature = "server")]
 pub use server::{Server, ServerError};
 #[doc(inline)]
 pub use store::{
-    Changes, ClusterMember, KeyValue, ListOptions, Mutation, NodeEvent, NodeEvents, Page, ReadOptions, Store,
-    StoreError, StoreErrorKind, Tag, Watch,
+    Changes, ClusterMember, CollectionElement, ElementPage, KeyDescription, KeyValue, ListOptions, Mutation,
+    NodeEvent, NodeEvents, Page, ReadOptions, Store, StoreError, StoreErrorKind, Tag, Watch,
 };
 #[cfg(feature = "server")]
 pub use test_cluster::TestCluster;

@@ -148,8 +148,11 @@ impl Grant {
         }
         match access {
             RouteAccess::Key => {
-                let path =
-                    parts.uri.path().trim_start_matches("/v1").strip_prefix("/kv/").unwrap_or_default();
+                let path = parts.uri.path().trim_start_matches("/v1");
+                let path = path
+                    .strip_prefix("/kv/")
+                    .or(path.strip_prefix(super::collections::PATH))
+                    .unwrap_or_default();
                 // The handler decodes the key before it removes a leading slash. This check must do the same, because
                 // the slash can be encoded as `%2F`.
                 let key = key::decode(path).unwrap_or_default();

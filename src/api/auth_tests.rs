@@ -221,3 +221,18 @@ fn a_byte_order_mark_changes_no_token_and_a_long_file_is_not_cut() {
     std::fs::write(&file, format!("{line}{} cart/", " ".repeat(1 << 20))).unwrap();
     assert!(Tokens::read(file.path()).unwrap_err().to_string().contains("limit"));
 }
+
+#[tokio::test]
+async fn a_collection_needs_the_rights_for_its_key() {
+    let bed = guarded();
+    for (token, line, expected) in [
+        (CART, "GET /collections/other", 403),
+        (CART, "POST /collections/other", 403),
+        (READER, "POST /collections/cart/x", 403),
+        // These pass the check, and are invalid.
+        (CART, "GET /collections/cart/x?limit=0", 400),
+        (CART, "POST /collections/%2Fcart/x", 400),
+    ] {
+        assert_eq!(status(&bed, token, line).await, expected, "{line}");
+    }
+}

@@ -4,7 +4,7 @@
 //! A batch runs to its end even if its client disconnects, and with an `Idempotency-Key` the client can fetch
 //! the answer later.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,12 +15,15 @@ use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::StreamExt;
+use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
+use tokio::sync::SemaphorePermit;
 use tokio::time::Instant;
 use uuid::Uuid;
 
+use super::collection_json::{ChangedElements, RequestedChange};
 use super::idempotency::{BatchId, BatchStart};
 use super::lines::{ExactBytes, NDJSON, VersionLine};
 use super::media;
@@ -58,7 +61,7 @@ const REPLAYED: HeaderName = HeaderName::from_static("idempotency-replayed");
 pub struct BatchOperation {
     op: BatchOperationName,
     key: String,
-    /// The value of a put: exactly one of `value`, `text` and `base64`.
+    /// The value of a put: exactly one of `value`, `text` and `base64`. For `change`, a body of `POST /collections/{key}`.
     #[serde(default, deserialize_with = "present")]
     value: Option<Box<RawValue>>,
     text: Option<String>,
@@ -75,6 +78,7 @@ pub enum BatchOperationName {
     Put,
     Delete,
     Get,
+    Change,
 }
 
 /// The outcome of one operation.
@@ -88,6 +92,8 @@ pub struct BatchOutcome {
     written: Option<WrittenVersion>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     found: Option<VersionLine>,
+    #[serde(flatten, skip_serializing_if = "Option::is_none")]
+    changed: Option<ChangedElements>,
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -187,24 +193,27 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
     Ok(operations)
 }
 
-/// Splits a batch into parts that run one after the other, each with at most [`PART_OPERATIONS_MAX`] operations. A read only
-/// sees durable data. So a read of a key that was written earlier in the same part starts a new part.
+/// Splits a batch into parts that run one after the other, each with at most [`PART_OPERATIONS_MAX`] operations. Within a part,
+/// reads come first, then writes in order, then changes of collections together. An operation that could overtake an earlier
+/// one of its key starts a new part.
 fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
-    let mut written = BTreeSet::new();
-    let has_reads = operations.iter().any(BatchOperation::is_read);
+    let mut last = BTreeMap::new();
+    let has_order = operations.iter().all(|operation| operation.op == BatchOperationName::Put);
     for operation in operations {
         // An invalid key fails later, as the outcome of its operation.
-        let key = if has_reads { Key::from_path(&operation.key).ok() } else { None };
-        let is_read = operation.is_read();
-        let is_full = parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX);
-        if is_full || is_read && key.as_ref().is_some_and(|key| written.contains(key)) {
+        let key = if has_order { None } else { Key::from_path(&operation.key).ok() };
+        let overtakes = match key.as_ref().and_then(|key| last.get(key)) {
+            None | Some(BatchOperationName::Get) => false,
+            Some(BatchOperationName::Put) => operation.is_read(),
+            // The delete of a large collection takes several requests.
+            Some(BatchOperationName::Delete | BatchOperationName::Change) => true,
+        };
+        if overtakes || parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX) {
             parts.push(Vec::new());
-            written.clear();
+            last.clear();
         }
-        if !is_read {
-            written.extend(key);
-        }
+        last.extend(key.zip(Some(operation.op)));
         parts.last_mut().expect("there is at least one part").push(operation);
     }
     parts
@@ -215,6 +224,8 @@ enum BatchResult {
     /// With the status code.
     Written(WrittenVersion, u16),
     Found(Box<VersionLine>),
+    /// `None` if the token may not read.
+    Changed(Option<ChangedElements>),
 }
 
 /// A batch that is being executed.
@@ -239,12 +250,18 @@ impl BatchRun<'_> {
         let mut lines = Vec::new();
         let mut index = 0;
         for part in split(operations) {
-            let _permit = self.state.store.reserve(part.len()).await;
+            let permit = self.state.store.reserve(part.len()).await;
             // No read of a part follows a write of its key, so the reads can come first.
             let mut reads = self.reads(&part, memory).await.into_iter();
-            let mut writes = self.writes(&part).await.into_iter();
+            let mut writes = self.writes(&part, permit).await.into_iter();
+            let changes = part.iter().filter(|operation| operation.op == BatchOperationName::Change);
+            let mut changes = join_all(changes.map(|operation| self.change(operation))).await.into_iter();
             for operation in part {
-                let result = if operation.is_read() { reads.next() } else { writes.next() };
+                let result = match operation.op {
+                    BatchOperationName::Get => reads.next(),
+                    BatchOperationName::Put | BatchOperationName::Delete => writes.next(),
+                    BatchOperationName::Change => changes.next(),
+                };
                 BatchOutcome::new(index, operation.key, result.expect("each has a result")).write(&mut lines);
                 index += 1;
             }
@@ -280,6 +297,9 @@ impl BatchRun<'_> {
     }
 
     fn step(self, operation: &BatchOperation) -> Result<AtomicStep, Problem> {
+        if operation.op == BatchOperationName::Change {
+            return Err(Problem::new(Code::BadBody, "an atomic batch cannot have a `change`"));
+        }
         let action = match operation.is_read() {
             true => self
                 .grant
@@ -317,23 +337,47 @@ impl BatchRun<'_> {
     }
 
     /// Gives all writes to the node before it waits for one. They need no future and no timer each.
-    async fn writes(self, part: &[BatchOperation]) -> Vec<Result<BatchResult, Problem>> {
+    async fn writes(
+        self,
+        part: &[BatchOperation],
+        permit: SemaphorePermit<'_>,
+    ) -> Vec<Result<BatchResult, Problem>> {
         let (store, Confirmations { ack, timeout }) = (&self.state.store, self.confirmations);
-        let mut started: Vec<(Result<PendingReply, Problem>, u16)> = Vec::with_capacity(part.len());
-        for operation in part.iter().filter(|operation| !operation.is_read()) {
+        let mut started: Vec<(Result<PendingReply, Problem>, _)> = Vec::with_capacity(part.len());
+        for operation in part.iter().filter(|it| !it.is_read() && it.op != BatchOperationName::Change) {
             let reply = async { Ok(store.start(self.request(operation)?).await?) };
-            started.push((reply.await, operation.status()));
+            started.push((reply.await, operation));
         }
-        let (sent, mut results) = (Instant::now(), Vec::with_capacity(started.len()));
-        for (reply, status) in started {
+        let (sent, mut results, mut permit) =
+            (Instant::now(), Vec::with_capacity(started.len()), Some(permit));
+        for (reply, operation) in started {
             let result = async {
                 let timer = |limit| tokio::time::sleep_until(sent + limit);
-                let (id, acked) = written(store.finish_with(reply?, timeout, timer).await?)?;
-                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), status))
+                let (id, acked) = written(match store.finish_with(reply?, timeout, timer).await {
+                    Err(error) if error.is_too_many_elements() => {
+                        // The steps need the quota themselves.
+                        drop(permit.take());
+                        Box::pin(store.delete_in_steps(self.request(operation)?, error)).await?
+                    }
+                    result => result?,
+                })?;
+                Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), operation.status()))
             };
             results.push(result.await);
         }
         results
+    }
+
+    async fn change(self, operation: &BatchOperation) -> Result<BatchResult, Problem> {
+        let (key, bad) = (self.key(operation)?, |detail: String| Problem::new(Code::BadBody, detail));
+        let is_plain = [&operation.text, &operation.base64, &operation.content_type] == [&None; 3]
+            && (operation.condition()?, self.confirmations.ack) == (StepCondition::None, Ack::Local);
+        let text = "a change needs `value` and can have `ttl`, but no other field and no ack";
+        let value = operation.value.as_ref().filter(|_| is_plain).ok_or_else(|| bad(text.into()))?;
+        let change =
+            RequestedChange::parse(value.get(), params::lifetime(operation.ttl.as_deref())?).map_err(bad)?;
+        let outcome = self.state.store.change_collection(&key, change).await?;
+        Ok(BatchResult::Changed(self.grant.allow(TokenScope::Read).ok().map(|()| outcome.into())))
     }
 
     fn key(self, operation: &BatchOperation) -> Result<Key, Problem> {
@@ -387,6 +431,7 @@ impl BatchOutcome {
             status: 200,
             written: None,
             found: None,
+            changed: None,
             code: None,
             detail: None,
             retryable: None,
@@ -396,6 +441,7 @@ impl BatchOutcome {
                 BatchOutcome { status, written: Some(written), ..success }
             }
             Ok(BatchResult::Found(version)) => BatchOutcome { found: Some(*version), ..success },
+            Ok(BatchResult::Changed(changed)) => BatchOutcome { changed, ..success },
             Err(problem) => BatchOutcome {
                 status: problem.code().status().as_u16(),
                 code: Some(problem.code().name()),

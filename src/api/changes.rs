@@ -21,6 +21,7 @@ use super::media::json;
 use super::params::{self, Params};
 use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
+use crate::model::Key;
 use crate::store::{Feed, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds, invalid_cursor};
 
 /// Maximum number of keys in one answer, or between two event ids.
@@ -41,7 +42,7 @@ const BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 /// `GET /changes`
 pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, _) = request.into_parts();
-    let params = Params::parse(parts.uri.query(), &["since", "prefix", "wait", "limit"])?;
+    let params = Params::parse(parts.uri.query(), &["since", "prefix", "wait", "limit", "collections"])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
     let since = match single_header(&parts.headers, &LAST_EVENT_ID)? {
         Some(id) => Some(id),
@@ -57,7 +58,8 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
             state.store.feed(&prefix, &cursor, bounds).await?
         }
     };
-    let watch = ChangeWatch { state, feed, is_live: false, pause: Duration::ZERO };
+    let has_collections = params.switch("collections")?;
+    let watch = ChangeWatch { state, feed, has_collections, is_live: false, pause: Duration::ZERO };
     if is_stream {
         // A node that cannot follow the changes yet says so before the stream begins.
         watch.state.store.check_filled(&prefix)?;
@@ -71,6 +73,7 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
 struct ChangeWatch {
     state: Arc<ApiState>,
     feed: Feed,
+    has_collections: bool,
     /// Whether the client was told that it is up to date, by the event `live`.
     is_live: bool,
     /// Time to wait before the next events.
@@ -88,6 +91,18 @@ impl ChangeWatch {
             .is_some_and(|waited| waited.is_ok())
     }
 
+    /// Collections come last, because the same step can have deleted a plain value of their key.
+    fn changed_keys(&self, step: &FeedStep) -> Vec<ChangedKey> {
+        let collection = |key: Key| ChangedKey {
+            key: key.to_string(),
+            kind: "collection",
+            version: None,
+            versions: Vec::new(),
+        };
+        let collections = if self.has_collections { step.collections() } else { Vec::new() };
+        step.rows.iter().map(ChangedKey::of).chain(collections.into_iter().map(collection)).collect()
+    }
+
     async fn cursor(&mut self) -> Result<String, Problem> {
         Ok(URL_SAFE_NO_PAD.encode(self.feed.cursor().await?))
     }
@@ -97,11 +112,11 @@ impl ChangeWatch {
         let ends = self.state.app.clock.now().mono + wait;
         loop {
             let left = ends.since(self.state.app.clock.now().mono);
-            let nothing = || FeedStep { rows: Vec::new(), elements: Vec::new(), is_whole: true, is_reset: false };
-            let FeedStep { rows, is_whole, is_reset, .. } = self.feed.look().await?.unwrap_or_else(nothing);
-            if !rows.is_empty() || !is_whole || is_reset || left.is_zero() {
-                let (next, changes) = (self.cursor().await?, rows.iter().map(ChangedKey::of).collect());
-                return Ok(json(&ChangesPage { changes, next, more: !is_whole, reset: is_reset }));
+            let step =
+                self.feed.look().await?.map(|step| (self.changed_keys(&step), !step.is_whole, step.is_reset));
+            let (changes, more, reset) = step.unwrap_or_default();
+            if !changes.is_empty() || more || reset || left.is_zero() {
+                return Ok(json(&ChangesPage { changes, next: self.cursor().await?, more, reset }));
             }
             if !self.wait(left).await {
                 return Err(Problem::new(Code::Draining, "this node is stopping; continue at another node"));
@@ -135,7 +150,7 @@ impl ChangeWatch {
         tokio::time::sleep(self.pause).await;
         loop {
             let before = self.feed.position().clone();
-            let Some(FeedStep { rows, is_whole, is_reset, .. }) = self.feed.look().await? else {
+            let Some(step @ FeedStep { is_whole, is_reset, .. }) = self.feed.look().await? else {
                 if !self.wait(Duration::MAX).await {
                     return Ok(None);
                 }
@@ -148,7 +163,7 @@ impl ChangeWatch {
                 let id = URL_SAFE_NO_PAD.encode(self.feed.first_cursor());
                 events.push(Event::default().event("reset").data("{}").id(id));
             }
-            let mut changes: Vec<Event> = rows.iter().map(|row| ChangedKey::of(row).event()).collect();
+            let mut changes: Vec<Event> = self.changed_keys(&step).iter().map(ChangedKey::event).collect();
             if is_reset || *self.feed.position() != before {
                 // Only the last event of a step carries the new cursor. A step without changes sends one event that
                 // only has the cursor.

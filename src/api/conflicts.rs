@@ -15,7 +15,8 @@ use super::media::json;
 use super::params::{self, Params};
 use super::problem::Problem;
 use super::state::ApiState;
-use crate::model::{Entry, Strategy, Version};
+use crate::model::collection::owner_of;
+use crate::model::{Entry, Strategy, Version, key};
 use crate::old_names;
 use crate::store::{Conflict, KeyRow, KeySpan, OrphanPosition, Visit};
 
@@ -109,7 +110,7 @@ pub async fn conflicts(
 impl OrphanedVersion {
     fn of(Entry { key, version }: &Entry) -> OrphanedVersion {
         OrphanedVersion {
-            key: key.to_string(),
+            key: key::encode(owner_of(key.as_bytes())),
             deleted: version.tombstone,
             version: ConflictingVersion::of(version),
         }
@@ -119,7 +120,7 @@ impl OrphanedVersion {
 fn conflict(row: &KeyRow) -> Option<KeyInConflict> {
     let Conflict { kind, is_open, versions, discarded } = row.conflict()?;
     Some(KeyInConflict {
-        key: row.key.to_string(),
+        key: key::encode(owner_of(row.key.as_bytes())),
         policy: row.policy.name(),
         strategy: row.policy.strategy().map(Strategy::name),
         kind,

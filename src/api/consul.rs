@@ -158,6 +158,16 @@ pub fn redirect(path: &str, query: Option<&str>) -> Response {
     (StatusCode::MOVED_PERMANENTLY, [(LOCATION, target)]).into_response()
 }
 
+/// A key without a leading slash. The rows of collections are no keys.
+pub fn exact_key(bytes: &[u8]) -> Result<Key, crate::model::KeyError> {
+    Key::new([b"/", bytes].concat())
+}
+
+/// Lets a scan pass over the collection of this row, because Consul has none.
+pub fn past_collection(row: &KeyRow) -> Option<Visit> {
+    Some(Visit { is_full: false, group: Some(row.key.owner()?.head().as_bytes().to_vec()) })
+}
+
 /// The media type of a value with these flags.
 pub fn media_type(flags: u64) -> String {
     if flags == 0 { BYTES_TYPE.to_owned() } else { format!("{BYTES_TYPE}{FLAGS}{flags}") }
@@ -277,13 +287,15 @@ impl ConsulRead {
         let (KeySelection { start, is_prefix }, is_keys) = (&self.selection, self.is_keys);
         if *is_prefix {
             let seen = store.seen_below(start).await?;
-            let add =
-                move |found: &mut SelectedValues, row| found.add(row, is_keys).map(|()| Visit::default());
+            let add = move |found: &mut SelectedValues, row: KeyRow| match past_collection(&row) {
+                Some(visit) => Ok(visit),
+                None => found.add(row, is_keys).map(|()| Visit::default()),
+            };
             return Ok((store.scan_all(KeySpan::prefix(start), SelectedValues::default(), add).await?, seen));
         }
         let mut found = SelectedValues::default();
         // No client can have written a key that is invalid.
-        if let Ok(key) = Key::try_from(bytes::Bytes::from(start.clone())) {
+        if let Ok(key) = exact_key(start) {
             let row = store.row(&key).await?;
             if row.policy.is_history() {
                 found = store.heavy(move |_| found.add(row, false).map(|()| found)).await?;

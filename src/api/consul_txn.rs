@@ -17,7 +17,7 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::consul::{ConsulEntry, media_type, with_leader_headers};
+use super::consul::{ConsulEntry, exact_key, media_type, past_collection, with_leader_headers};
 use super::consul_index::stamp_index;
 use super::media::{self, json};
 use super::problem::{Code, Problem};
@@ -182,7 +182,7 @@ impl TxnPlay<'_> {
         if matches!(verb.as_str(), "get-tree" | "delete-tree") {
             return self.run_on_tree(name.as_bytes(), verb == "delete-tree").await.map(|()| None);
         }
-        let key = match Key::try_from(Bytes::from(name.clone())) {
+        let key = match exact_key(name.as_bytes()) {
             Ok(key) => key,
             Err(_) if name.is_empty() => return Ok(Some("Must provide key".into())),
             Err(error) => return Ok(Some(error.to_string())),
@@ -238,6 +238,9 @@ impl TxnPlay<'_> {
 
     async fn run_on_tree(&mut self, prefix: &[u8], is_delete: bool) -> Result<(), StoreError> {
         let add = |(rows, bytes): &mut (Vec<KeyRow>, usize), row: KeyRow| {
+            if let Some(visit) = past_collection(&row) {
+                return Ok(visit);
+            }
             if row.exists() {
                 *bytes += row.versions().iter().map(|version| version.size()).sum::<usize>();
                 rows.push(row);
@@ -263,7 +266,12 @@ impl TxnPlay<'_> {
 
     async fn read(&mut self, key: &Key) -> Result<Option<TxnValue>, StoreError> {
         if !self.keys.contains_key(key) {
-            self.load(self.store.row(key).await?)?;
+            let row = self.store.row(key).await?;
+            if !row.exists() {
+                // This fails for a collection, where the condition that the key is absent would never hold.
+                self.store.live_values(key).await?;
+            }
+            self.load(row)?;
         }
         Ok(self.keys[key].value.clone())
     }

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 
+use super::collections::with_directions;
 use super::context::CONTEXT;
 use super::history::{self, HistoryQuestion};
 use super::media;
@@ -96,8 +97,12 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let WriteParams { condition, ack, timeout } = WriteParams::read(&params, request.headers())?;
     let condition = state.with_token(request.headers(), &key, condition)?;
     let sibling = state.store.keeps_unread(&key).then(|| key.clone());
-    let reply = state.store.start(Request::Delete { key, condition, ack, timeout }).await?;
-    let (id, acked) = written(state.store.finish(reply, timeout).await?)?;
+    let delete = Request::Delete { key, condition, ack, timeout };
+    let (id, acked) =
+        written(match state.store.finish(state.store.start(delete.clone()).await?, timeout).await {
+            Ok(reply) => reply,
+            Err(error) => Box::pin(state.store.delete_in_steps(delete, error)).await?,
+        })?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
     let mut response = (StatusCode::NO_CONTENT, headers).into_response();
     state.add_context(response.headers_mut(), sibling.as_ref(), id).await?;
@@ -108,10 +113,7 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
 pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let key = key(&request)?;
     let params = Params::parse(request.uri().query(), &["add", "ttl"])?;
-    let lifetime = match params.text("ttl")? {
-        Some("never") => Lifetime::Forever,
-        _ => params.duration("ttl", TTL_MAX)?.map_or(Lifetime::Keep, Lifetime::For),
-    };
+    let lifetime = params::lifetime(params.text("ttl")?)?;
     let text = params.text("add")?;
     if text.is_none() && lifetime == Lifetime::Keep {
         let problem =
@@ -181,7 +183,10 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     let if_match = Tags::read(request.headers(), &IF_MATCH)?;
     let if_none_match = Tags::read(request.headers(), &IF_NONE_MATCH)?;
 
-    let LiveValues { versions: mut live, token } = state.store.read(&key, quorum).await?;
+    let LiveValues { versions: mut live, token } = match state.store.read(&key, quorum).await {
+        Ok(found) => found,
+        Err(error) => return Err(Box::pin(with_directions(&state.store, &key, error)).await),
+    };
     let context = token.and_then(|token| state.context_key.header(&key, &token));
     let mut response = match row::tag(&live) {
         None if if_match.is_some() => {

@@ -14,6 +14,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
+use super::collection_json::DescribedKey;
 use super::lines::{NDJSON, accepts, json_line};
 use super::media::{self, json};
 use super::params::{self, Params};
@@ -41,14 +42,15 @@ pub async fn list(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
         let next = next.map(|(last, _)| URL_SAFE_NO_PAD.encode(query.cursor(&last)));
         let missing = |partition| MissingPartition::of(partition, &state.app.info.placement);
         let unserved = unserved.into_iter().map(missing).collect();
+        let collections = found.collections.iter().map(|(key, head)| DescribedKey::of(key, *head)).collect();
         if in_lines {
-            return lines(in_order(found, &query, ListingLine::Next { next, unserved }));
+            return lines(in_order(found, &query, ListingLine::Next { next, collections, unserved }));
         }
         let items = found.items.into_iter();
         let items =
             items.map(|(key, values)| ListedItem::of(&key, values, &query, media::raw_json)).collect();
         let prefixes = found.groups.iter().map(|prefix| key::encode(prefix)).collect();
-        json(&Listing { items, prefixes, next, unserved })
+        json(&Listing { items, prefixes, next, collections, unserved })
     };
     Ok(store.list_page_as(asked, format).await?)
 }
@@ -107,6 +109,9 @@ pub struct Listing {
     items: Vec<ListedItem>,
     prefixes: Vec<String>,
     next: Option<String>,
+    /// The keys of this page that hold a collection.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    collections: Vec<DescribedKey>,
     /// Partitions whose keys are missing in this page. Only with `partial`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unserved: Vec<MissingPartition>,
@@ -122,6 +127,9 @@ pub enum ListingLine {
     },
     Next {
         next: Option<String>,
+        /// The keys of this page that hold a collection.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        collections: Vec<DescribedKey>,
         /// Partitions whose keys are missing in this page. Only with `partial`.
         #[serde(skip_serializing_if = "Vec::is_empty")]
         unserved: Vec<MissingPartition>,

@@ -13,6 +13,8 @@ mod backup;
 mod batch;
 mod changes;
 mod cluster;
+pub(crate) mod collection_json;
+mod collections;
 mod conflicts;
 mod consul;
 mod consul_index;
@@ -42,6 +44,7 @@ mod placed_tests;
 pub(crate) mod problem;
 mod read;
 mod restore;
+mod restore_collections;
 mod routes;
 pub(crate) mod schemas;
 mod scrape;
@@ -84,7 +87,7 @@ use routes::{KEY_ROUTE, ROUTES, RouteGroup};
 pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
-pub(crate) use transfer::write_line as write_export_line;
+pub(crate) use transfer::{exported_key, write_line as write_export_line};
 
 /// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a snapshot while
 /// its client is connected.

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use super::problem::{Code, Problem};
-use crate::model::{Ack, Key, KeyError, duration, key};
+use crate::model::{Ack, Key, KeyError, Lifetime, duration, key};
+use crate::store::TTL_MAX;
 
 /// The parameters of one request.
 #[derive(Debug)]
@@ -85,6 +86,18 @@ pub fn duration_within(name: &str, text: &str, max: Duration) -> Result<Duration
         return Err(bad(detail).with_limit(max.as_secs()));
     }
     Ok(duration)
+}
+
+/// A new time to live: a duration, or `never`.
+///
+/// # Errors
+/// The text is neither.
+pub fn lifetime(ttl: Option<&str>) -> Result<Lifetime, Problem> {
+    match ttl {
+        None => Ok(Lifetime::Keep),
+        Some("never") => Ok(Lifetime::Forever),
+        Some(text) => duration_within("ttl", text, TTL_MAX).map(Lifetime::For),
+    }
 }
 
 /// The problem of an invalid parameter.

@@ -108,6 +108,8 @@ pub enum Code {
     BadContext,
     /// A bug.
     Internal,
+    /// The key holds another type than the request needs.
+    WrongType,
 }
 
 impl Code {
@@ -157,6 +159,7 @@ impl Code {
             Code::TooManySiblings => "too-many-siblings",
             Code::BadContext => "bad-context",
             Code::Internal => "internal",
+            Code::WrongType => "wrong-type",
         }
     }
 
@@ -206,6 +209,7 @@ impl Code {
             Code::TooManySiblings => "The key has the maximum number of concurrent values",
             Code::BadContext => "The causality token is invalid",
             Code::Internal => "Internal error",
+            Code::WrongType => "The key holds another type",
         }
     }
 
@@ -250,6 +254,7 @@ impl Code {
             | Code::HistoryHeads
             | Code::HistoryFull
             | Code::Siblings
+            | Code::WrongType
             | Code::TooManySiblings => StatusCode::CONFLICT,
         }
     }
@@ -454,6 +459,11 @@ impl From<StoreError> for Problem {
     fn from(error: StoreError) -> Problem {
         let problem = |code| Problem::new(code, error.to_string());
         match error.cause() {
+            _ if error.is_wrong_type() => {
+                let detail =
+                    format!("{error}; plain values are under /kv/, and elements under /collections/");
+                Problem::new(Code::WrongType, detail)
+            }
             Cause::Refused(refusal) => refused(refusal, problem),
             Cause::Key(KeyError::TooLong { .. }) => {
                 problem(Code::KeyTooLong).with_limit(crate::model::Key::BYTES_MAX as u64)

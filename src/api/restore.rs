@@ -15,9 +15,10 @@ use super::export_format::ImportFormats;
 use super::media::json;
 use super::params::Params;
 use super::problem::{Code, Problem};
+use super::restore_collections::CollectionRestore;
 use super::state::ApiState;
 use super::transfer::{BodyLines, ExportedKey};
-use crate::model::{Condition, KeyRecord, Version};
+use crate::model::{Condition, Key, Version};
 use crate::store::{self, KeyRow, Store, StoreError, TTL_MAX};
 
 /// Maximum number of keys that are written at once.
@@ -37,12 +38,28 @@ pub(crate) struct RestoreSummary {
     pub expired: u64,
 }
 
+impl RestoreSummary {
+    /// Counts a key by the result of its write.
+    pub(super) fn count(&mut self, key: &Key, written: Result<(), StoreError>) -> Result<(), Problem> {
+        match written {
+            Ok(()) => self.restored += 1,
+            Err(error) if error.is_condition_failed() => self.kept += 1,
+            Err(error) => {
+                let detail = format!("{key}: {error}");
+                return Err(Problem::new(Problem::from(error).code(), detail));
+            }
+        }
+        Ok(())
+    }
+}
+
 /// `POST /restore?overwrite=`: an error names its line or key. Other keys may have been written by then.
 pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let overwrites = Params::parse(parts.uri.query(), &["overwrite"])?.switch("overwrite")?;
     let (mut lines, mut formats) = (BodyLines::new(body), ImportFormats::default());
     let (mut summary, mut part, mut bytes, mut number) = (RestoreSummary::default(), Vec::new(), 0, 0_u64);
+    let mut collections = CollectionRestore::new(overwrites);
     while let Some(line) = lines.next().await? {
         number += 1;
         let line = crate::text::without_mark(&line);
@@ -51,41 +68,40 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         }
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {number}: {what}"));
         let exported: ExportedKey = serde_json::from_slice(line).map_err(|error| bad(error.to_string()))?;
-        part.push(exported.into_record(&state.store, &mut formats).map_err(bad)?);
+        let record = exported.into_record(&state.store, &mut formats).map_err(bad)?;
+        let row = KeyRow::of(record, &state.app.info.policies, state.store.now().0);
+        collections.add(&state.store, &row, &mut summary).await?;
+        part.push(row);
         bytes += line.len();
         if part.len() >= PART_KEYS_MAX || bytes >= PART_BYTES {
             write_part(&state, std::mem::take(&mut part), overwrites, &mut summary).await?;
+            collections.flush(&state.store, false, &mut summary).await?;
             bytes = 0;
         }
     }
     write_part(&state, part, overwrites, &mut summary).await?;
+    collections.flush(&state.store, true, &mut summary).await?;
     Ok(json(&summary))
 }
 
+/// Writes the plain values among some rows.
 async fn write_part(
     state: &ApiState,
-    records: Vec<KeyRecord>,
+    rows: Vec<KeyRow>,
     overwrites: bool,
     summary: &mut RestoreSummary,
 ) -> Result<(), Problem> {
-    let rows =
-        records.into_iter().map(|record| KeyRow::of(record, &state.app.info.policies, state.store.now().0));
+    let rows = rows.into_iter().filter(|row| row.key.row_part().is_none());
     let (live, over): (Vec<_>, Vec<_>) =
         rows.map(|row| (row.values_to_restore(), row)).partition(|(values, _)| !values.is_empty());
     let has_expired = |row: &KeyRow| row.versions().iter().any(|version| version.expires_at.is_some());
     summary.expired += over.iter().filter(|(_, row)| has_expired(row)).count() as u64;
     let writes = live.iter().map(|(values, row)| write_key(&state.store, row, values, overwrites));
-    for (written, (_, row)) in join_all(writes).await.into_iter().zip(&live) {
-        match written {
-            Ok(()) => summary.restored += 1,
-            Err(error) if error.is_condition_failed() => summary.kept += 1,
-            Err(error) => {
-                let detail = format!("{}: {error}", row.key);
-                return Err(Problem::new(Problem::from(error).code(), detail));
-            }
-        }
-    }
-    Ok(())
+    join_all(writes)
+        .await
+        .into_iter()
+        .zip(&live)
+        .try_for_each(|(written, (_, row))| summary.count(&row.key, written))
 }
 
 /// Writes the values of a key. Several of them become siblings again.
@@ -100,7 +116,14 @@ async fn write_key(
         store::put(row.key.clone(), version.value.clone(), version.content_type.clone(), ttl, condition)
     };
     let condition = if overwrites { Condition::None } else { Condition::Absent };
-    store.replace(put(&values[0], condition), Duration::ZERO).await?;
+    let first = || store.replace(put(&values[0], condition.clone()), Duration::ZERO);
+    match first().await {
+        Err(error) if overwrites && error.is_too_many_elements() => {
+            store.clear_in_steps(&row.key).await?;
+            first().await?
+        }
+        result => result?,
+    };
     for sibling in &values[1..] {
         store.write(put(sibling, Condition::None), Duration::ZERO).await?;
     }

@@ -11,8 +11,8 @@ use super::openapi::operation::ApiOperation;
 use super::openapi::{self, operations as described};
 use super::state::ApiState;
 use super::{
-    backup, batch, changes, cluster, conflicts, consul, consul_txn, events, health, kv, list, merkle,
-    partitions, restore, scrape, sizes, sync, transfer, ui,
+    backup, batch, changes, cluster, collections, conflicts, consul, consul_txn, events, health, kv, list,
+    merkle, partitions, restore, scrape, sizes, sync, transfer, ui,
 };
 use crate::driver::tokio_world::peers;
 use RouteGroup::{Apart, Batches, Members, Transfers, Unlimited, Values, Watches};
@@ -21,6 +21,9 @@ pub(super) static ROUTES: &[Route] = &[
     route("/kv", Prefix, Values, described::LIST, || get(list::list)),
     route("/kv/", Prefix, Values, &[], || get(list::list).put(kv::put).post(kv::add).delete(kv::delete)),
     KEY_ROUTE,
+    route("/collections/{*key}", Key, Batches, described::COLLECTION, || {
+        get(collections::get).post(collections::change)
+    }),
     route("/", Public, Unlimited, &[], || get(ui::root)),
     route("/ui", Public, Unlimited, described::UI, || get(ui::page)),
     route("/batch", EachOperation, Batches, described::BATCH, || post(batch::batch)),

@@ -12,8 +12,8 @@ use super::media::json;
 use super::params::{self, Params};
 use super::problem::Problem;
 use super::state::ApiState;
-use crate::model::key;
-use crate::store::{KeyRow, KeySpan, Visit, group_of};
+use crate::model::{Key, key};
+use crate::store::{CollectionRows, KeyRow, KeySpan, StoreError, Visit, group_of};
 
 /// Maximum number of prefixes on a page.
 const PREFIXES_MAX: usize = 1000;
@@ -22,7 +22,7 @@ pub(crate) const LARGEST_MAX: usize = 10;
 /// Longest delimiter, in bytes.
 const DELIMITER_BYTES_MAX: usize = 16;
 
-/// The sizes of the keys on one page. A size counts the key and its live values, without metadata and copies.
+/// The sizes of the keys on one page. A size counts the key and its live values or elements, without metadata and copies.
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Sizes")]
 pub(crate) struct SizesPage {
@@ -83,28 +83,73 @@ pub async fn sizes(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
         return Err(params::bad(format!("delimiter must have 1 to {DELIMITER_BYTES_MAX} bytes")));
     }
     let span = KeySpan::prefix(&prefix).starting_at(params::key_part(&params, "start")?.as_deref());
-    let add = move |page: &mut SizesPage, row: KeyRow| {
-        if row.exists() {
-            let group = group_of(row.key.as_bytes(), &prefix, &delimiter);
-            page.add(&row, group.map(|group| key::encode(&group)));
-        }
-        Visit::until(page.prefixes.len() >= PREFIXES_MAX)
-    };
-    let scanned = state.store.scan_page(span, false, SizesPage::default(), add).await?;
-    Ok(json(&SizesPage { next: scanned.next.map(|(_, key)| key.to_string()), ..scanned.found }))
+    let scan = SizesScan { page: SizesPage::default(), open: None, following: None, prefix, delimiter };
+    let mut scanned = state.store.scan_page(span.clone(), false, scan, SizesScan::add).await?;
+    let mut next = scanned.next.map(|(_, key)| key);
+    // A page has each collection as a whole.
+    while let Some(row) = next.take_if(|next| scanned.found.is_within_collection(next)) {
+        let add = |scan: &mut SizesScan, row: KeyRow| {
+            let is_within = scan.is_within_collection(&row.key);
+            if is_within {
+                scan.add(row)?;
+            } else {
+                scan.following = Some(row.key);
+            }
+            Visit::until(!is_within)
+        };
+        scanned = state
+            .store
+            .scan_page(span.clone().starting_at(Some(row.as_bytes())), false, scanned.found, add)
+            .await?;
+        next = scanned.found.following.take().or(scanned.next.map(|(_, key)| key));
+    }
+    let last = scanned.found.open.take();
+    scanned.found.add_collection(last);
+    Ok(json(&SizesPage { next: next.map(|key| key.to_string()), ..scanned.found.page }))
 }
 
-impl SizesPage {
-    fn add(&mut self, row: &KeyRow, group: Option<String>) {
-        let values: usize = row.values().unwrap_or_default().iter().map(|version| version.value.len()).sum();
-        let size = KeysSize { keys: 1, bytes: (row.key.as_bytes().len() + values) as u64 };
-        match group {
-            Some(name) => NamedSize { name, size }.add_to(&mut self.prefixes),
-            None => self.others += size,
+struct SizesScan {
+    page: SizesPage,
+    open: Option<CollectionRows>,
+    /// The key after the last collection of a full page.
+    following: Option<Key>,
+    prefix: Vec<u8>,
+    delimiter: Vec<u8>,
+}
+
+impl SizesScan {
+    fn add(&mut self, row: KeyRow) -> Result<Visit, StoreError> {
+        let ended = CollectionRows::turn_to(&mut self.open, &row);
+        self.add_collection(ended);
+        if let Some(open) = &mut self.open {
+            open.add(&row);
+        } else if row.exists() {
+            let values: usize =
+                row.values().unwrap_or_default().iter().map(|version| version.value.len()).sum();
+            self.add_key(&row.key, (row.key.as_bytes().len() + values) as u64);
         }
-        if self.largest.get(LARGEST_MAX - 1).is_none_or(|smallest| smallest.size.bytes < size.bytes) {
-            self.largest.push(NamedSize { name: row.key.to_string(), size });
-            NamedSize::keep_largest(&mut self.largest, LARGEST_MAX);
+        Visit::until(self.page.prefixes.len() + usize::from(self.open.is_some()) >= PREFIXES_MAX)
+    }
+
+    fn is_within_collection(&self, key: &Key) -> bool {
+        self.open.as_ref().zip(key.owner()).is_some_and(|(open, owner)| open.owner == owner)
+    }
+
+    fn add_collection(&mut self, rows: Option<CollectionRows>) {
+        if let Some(CollectionRows { owner, bytes: Some(bytes), .. }) = rows {
+            self.add_key(&owner, bytes);
+        }
+    }
+
+    fn add_key(&mut self, key: &Key, bytes: u64) {
+        let (page, size) = (&mut self.page, KeysSize { keys: 1, bytes });
+        match group_of(key.as_bytes(), &self.prefix, &self.delimiter) {
+            Some(group) => NamedSize { name: key::encode(&group), size }.add_to(&mut page.prefixes),
+            None => page.others += size,
+        }
+        if page.largest.get(LARGEST_MAX - 1).is_none_or(|smallest| smallest.size.bytes < size.bytes) {
+            page.largest.push(NamedSize { name: key.to_string(), size });
+            NamedSize::keep_largest(&mut page.largest, LARGEST_MAX);
         }
     }
 }

@@ -28,7 +28,7 @@ use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyRecord, Origin, Stamp, Version, WallTime,
+    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyError, KeyRecord, Origin, Stamp, Version, WallTime,
 };
 use crate::old_names;
 use crate::store::{self, KeySpan, OrphanPosition, Store};
@@ -94,7 +94,7 @@ pub struct ExportedVersion {
 impl ExportedKey {
     /// The key with its versions in the current format.
     pub(super) fn into_record(self, store: &Store, formats: &mut ImportFormats) -> Result<KeyRecord, String> {
-        let key = Key::from_path(&self.key).map_err(|error| error.to_string())?;
+        let key = exported_key(&self.key).map_err(|error| error.to_string())?;
         let mut versions = Vec::new();
         for exported in self.versions {
             let named = exported.format;
@@ -108,6 +108,14 @@ impl ExportedKey {
         }
         Ok(KeyRecord { key, versions: Some(versions) })
     }
+}
+
+/// The key of a line. Only here can it be that of a collection's row.
+pub(crate) fn exported_key(path: &str) -> Result<Key, KeyError> {
+    Key::from_path(path).or_else(|error| {
+        let row = Key::try_from(Bytes::from(crate::model::key::decode(path)?));
+        row.ok().filter(|row| !row.is_head()).ok_or(error)
+    })
 }
 
 fn is_zero(number: &u16) -> bool {
@@ -275,7 +283,11 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         }
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {}: {what}", summary.lines));
         let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
-        let key = Key::from_path(&line.key).map_err(|error| bad(error.to_string()))?;
+        let key = exported_key(&line.key).map_err(|error| bad(error.to_string()))?;
+        if level < ClusterLevel::SEVENTH && key.row_part().is_some() {
+            level = ClusterLevel::SEVENTH;
+            state.require_level(&format!("line {}: a collection", summary.lines), level).await?;
+        }
         for exported in line.versions {
             let (named, policy) = (exported.format, state.store.policy(&key));
             ImportFormats::check(named).map_err(bad)?;

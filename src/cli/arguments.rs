@@ -200,6 +200,9 @@ pub enum ClientCommand {
         /// with -o json
         #[arg(long, value_name = "CURSOR", default_value = "now")]
         since: String,
+        /// Also name the keys whose hash, set, sorted set, list or stream has changed
+        #[arg(long)]
+        collections: bool,
         /// Exit after this number of changes
         #[arg(short = 'n', long, value_name = "COUNT")]
         limit: Option<usize>,
@@ -288,6 +291,9 @@ pub struct ImportArguments {
     /// Leave out this many records at the start, to continue an import that has stopped
     #[arg(long, default_value = "0", value_name = "COUNT")]
     pub skip: usize,
+    /// Leave out the hashes, sets, sorted sets, lists and streams of a Redis
+    #[arg(long)]
+    pub strings_only: bool,
 }
 
 fn encoding(name: &str) -> Result<&'static Encoding, &'static str> {

@@ -13,6 +13,7 @@ use super::show::{print_json, print_table, text, time_text};
 use crate::client::HttpClient;
 use crate::model::Key;
 use crate::old_names;
+use crate::store::KeyDescription;
 
 /// Reads the versions of a key from every member that the node knows.
 pub fn explain(client: &HttpClient, output: OutputFormat, key: &Key) -> Result<(), CliFailure> {
@@ -41,7 +42,7 @@ pub fn explain(client: &HttpClient, output: OutputFormat, key: &Key) -> Result<(
     }
 }
 
-/// One row per version that a member has, or one row that says `nothing`.
+/// One row per version that a member has, or one row for a collection or for `nothing`.
 fn versions_of(client: &HttpClient, member: &Json, key: &Key) -> Result<Vec<Json>, CliFailure> {
     let id = text(member, "id");
     let (address, client) = (text(member, "address"), client.at(&text(member, "address"))?);
@@ -50,6 +51,10 @@ fn versions_of(client: &HttpClient, member: &Json, key: &Key) -> Result<Vec<Json
     let found = text(&status["node"], "id");
     if found != id {
         return Ok(vec![json!({ "member": id, "holds": format!("unknown: {address} belongs to {found}") })]);
+    }
+    // Earlier releases cannot describe a key.
+    if let Ok(Some(KeyDescription { kind: Some(kind), len, .. })) = client.describe(key) {
+        return Ok(vec![json!({ "member": id, "holds": format!("{} of {len}", kind.name()) })]);
     }
     let mut versions = export_of(&client, key)?;
     if versions.is_empty() {

@@ -18,7 +18,7 @@ const SHORT_CHARS_MAX: usize = 60;
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Item {
-    /// The kind of a change, such as `put`.
+    /// The kind of a change, such as `put`, or the type of a collection.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub kind: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -42,6 +42,9 @@ pub struct Item {
     pub timestamp: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<u64>,
+    /// Number of elements.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub count: Option<u64>,
     /// Number of concurrent values.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub siblings: Option<u64>,
@@ -117,6 +120,9 @@ impl Item {
 
     /// The value on one line, as the API returned it. Long values are cut.
     pub fn short(&self) -> String {
+        if let (Some(kind), Some(count)) = (&self.kind, self.count) {
+            return format!("({kind} of {count})");
+        }
         if let Some(count) = self.siblings {
             return format!("({count} concurrent values)");
         }

@@ -87,6 +87,7 @@ impl KeyListing<'_> {
         let written = time_text(item.timestamp);
         match self.with_values {
             true => vec![key, item.short(), written],
+            false if item.count.is_some() => vec![key, written, item.short()],
             false => vec![key, written, item.content_type.clone().unwrap_or_default()],
         }
     }
@@ -125,7 +126,8 @@ impl KeyListing<'_> {
     /// Merges the keys and groups of a page into one sorted list.
     fn in_order(&self, page: KeyPage) -> Vec<KeyOrPrefix> {
         let groups = page.prefixes.into_iter().map(|prefix| KeyOrPrefix::Group { prefix });
-        let items = page.items.into_iter().map(|item| KeyOrPrefix::Key(Box::new(item)));
+        let items =
+            page.items.into_iter().chain(page.collections).map(|item| KeyOrPrefix::Key(Box::new(item)));
         let mut entries: Vec<_> = items.chain(groups).collect();
         // The names are percent-encoded, so they have to be decoded to sort by bytes.
         entries.sort_by_cached_key(|entry| key::decode(&name(entry)).unwrap_or_default());
@@ -162,6 +164,8 @@ fn readable(entry: KeyOrPrefix) -> KeyOrPrefix {
 #[derive(Deserialize)]
 struct KeyPage {
     items: Vec<Item>,
+    #[serde(default)]
+    collections: Vec<Item>,
     prefixes: Vec<String>,
     next: Option<String>,
     #[serde(default)]

@@ -15,11 +15,13 @@ use crate::client::{ClientError, HttpClient, ProblemResponse};
 const OPERATIONS_MAX: usize = 1000;
 /// A request is sent once it has this many bytes.
 const BATCH_BYTES: usize = 4 << 20;
+/// The same after a change of a collection, where a few bytes can be a write of their own.
+const CHANGES_BYTES: usize = 128 << 10;
 
 /// One operation of a batch.
 #[derive(Debug, Default, Serialize)]
 pub struct Operation {
-    /// `put` or `delete`.
+    /// `put`, `delete` or `change`.
     pub op: &'static str,
     /// The percent-encoded key.
     pub key: String,
@@ -38,14 +40,18 @@ pub struct Operation {
     /// The time to live, with its unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ttl: Option<String>,
+    /// Whether it writes a further part of the previous key.
+    #[serde(skip)]
+    pub is_continuation: bool,
 }
 
 /// Collects operations and sends them in batches.
 pub struct BatchWriter<'a> {
     client: &'a HttpClient,
     lines: Vec<u8>,
-    waiting: usize,
-    /// Number of successful operations.
+    /// Whether each operation in `lines` begins a key.
+    waiting: Vec<bool>,
+    /// Number of keys with a successful operation.
     pub done: u64,
     /// The position of the first operation that the node refused in the last batch.
     pub first_failed: Option<usize>,
@@ -54,38 +60,40 @@ pub struct BatchWriter<'a> {
 impl<'a> BatchWriter<'a> {
     /// Starts without operations.
     pub fn new(client: &'a HttpClient) -> BatchWriter<'a> {
-        BatchWriter { client, lines: Vec::new(), waiting: 0, done: 0, first_failed: None }
+        BatchWriter { client, lines: Vec::new(), waiting: Vec::new(), done: 0, first_failed: None }
     }
 
     /// Whether all operations have been sent.
     pub fn is_empty(&self) -> bool {
-        self.waiting == 0
+        self.waiting.is_empty()
     }
 
     /// Adds an operation, and sends the batch if it is full.
     pub fn push(&mut self, operation: &Operation) -> Result<(), CliFailure> {
         serde_json::to_writer(&mut self.lines, operation).expect("our structs serialize");
         self.lines.push(b'\n');
-        self.waiting += 1;
-        if self.waiting == OPERATIONS_MAX || self.lines.len() >= BATCH_BYTES { self.send() } else { Ok(()) }
+        self.waiting.push(!operation.is_continuation);
+        let bytes = if operation.op == "change" { CHANGES_BYTES } else { BATCH_BYTES };
+        if self.waiting.len() == OPERATIONS_MAX || self.lines.len() >= bytes { self.send() } else { Ok(()) }
     }
 
     /// Sends the remaining operations. Returns an error for the first operation that failed. The others of its
     /// batch may have succeeded, and count as done.
     pub fn send(&mut self) -> Result<(), CliFailure> {
-        if self.waiting == 0 {
+        if self.waiting.is_empty() {
             return Ok(());
         }
         let answer = self.client.post("/batch", &[], &self.lines)?;
         let outcomes = serde_json::Deserializer::from_slice(&answer).into_iter::<Outcome>();
         let outcomes: Vec<_> = outcomes.collect::<Result<_, _>>().map_err(not_understood)?;
-        if outcomes.len() != self.waiting {
+        if outcomes.len() != self.waiting.len() {
             return Err(
                 ClientError::Answer("the batch does not have an outcome for each operation".into()).into()
             );
         }
-        (self.lines, self.waiting) = (Vec::new(), 0);
-        self.done += outcomes.iter().filter(|outcome| outcome.status < 300).count() as u64;
+        self.lines = Vec::new();
+        let keys = self.waiting.drain(..).zip(&outcomes);
+        self.done += keys.filter(|(is_key, outcome)| *is_key && outcome.status < 300).count() as u64;
         self.first_failed = outcomes.iter().position(|outcome| outcome.status >= 300);
         let Some(Outcome { key, status, code, detail }) = self.first_failed.map(|at| &outcomes[at]) else {
             return Ok(());

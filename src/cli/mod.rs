@@ -4,6 +4,7 @@ mod arguments;
 mod backup;
 mod bench;
 mod certificates;
+mod elements;
 mod explain;
 mod failure;
 #[doc(hidden)]

@@ -57,8 +57,13 @@ impl ClientSession {
                 };
                 listing.print(client, output, limit.unwrap_or(usize::MAX))
             }
-            ClientCommand::Watch { prefix, since, limit } => {
-                let filter = ChangeFilter { prefix: &prefix.0, since, limit: limit.unwrap_or(usize::MAX) };
+            ClientCommand::Watch { prefix, since, limit, collections } => {
+                let filter = ChangeFilter {
+                    prefix: &prefix.0,
+                    since,
+                    collections: *collections,
+                    limit: limit.unwrap_or(usize::MAX),
+                };
                 watch::watch(client, output, &filter, self.timeout)
             }
             ClientCommand::Export { prefix, file, orphaned } => {

@@ -10,6 +10,7 @@ use super::items::Item;
 use super::list::{KeyListing, KeyOrPrefix};
 use super::options::{OutputFormat, Resolution};
 use super::show::{print, print_json, warn};
+use crate::api::Code;
 use crate::client::{ClientError, HttpClient, RequestOptions, WriteAnswer};
 use crate::model::{Key, Version};
 
@@ -22,6 +23,12 @@ pub fn get(
 ) -> Result<(), CliFailure> {
     let parameters: Vec<_> = read.iter().map(|nodes| ("read", *nodes)).collect();
     let found = client.get_with(key, &parameters);
+    if matches!(&found, Err(ClientError::Refused(problem)) if problem.code == Code::WrongType.name()) {
+        if read.is_some_and(|nodes| nodes != "local") {
+            return Err(CliFailure::Argument("one node reads a collection; leave out --read".into()));
+        }
+        return super::elements::get(client, output, key);
+    }
     if let (OutputFormat::Json, Err(ClientError::Siblings { tag, document, .. })) = (output, &found) {
         let siblings = siblings(document)?.into_iter().map(Item::printed).collect();
         print_json(&ConcurrentValues { etag: tag.clone(), siblings })?;

@@ -36,6 +36,8 @@ pub struct ChangeFilter<'a> {
     pub since: &'a str,
     /// Maximum number of changes to print.
     pub limit: usize,
+    /// Whether collections are followed, too.
+    pub collections: bool,
 }
 
 /// Prints changes until the limit is reached.
@@ -45,7 +47,7 @@ pub fn watch(
     filter: &ChangeFilter<'_>,
     timeout: Duration,
 ) -> Result<(), CliFailure> {
-    let ChangeFilter { prefix, since, limit } = *filter;
+    let ChangeFilter { prefix, since, limit, collections } = *filter;
     let wait = WAIT_MAX.min(timeout / 2).max(Duration::from_millis(1));
     let mut cursor = (since != "start").then(|| since.to_owned());
     let (mut left, mut has_answered) = (limit, false);
@@ -56,6 +58,7 @@ pub fn watch(
         // not printed.
         parameters.push(("limit", left.min(CHANGES_MAX).to_string().into_bytes()));
         parameters.extend(cursor.iter().map(|cursor| ("since", cursor.clone().into_bytes())));
+        parameters.extend(collections.then(|| ("collections", Vec::new())));
         let polled: ChangesAnswer = match client.read("/changes", &parameters) {
             Ok(answer) => serde_json::from_slice(&answer).map_err(not_understood)?,
             Err(error) if has_answered && is_retryable(&error) => {
@@ -113,7 +116,7 @@ fn line(output: OutputFormat, change: Item, next: Option<&str>) -> String {
                 (change.kind.as_deref().unwrap_or_default(), change.key.as_deref().unwrap_or_default());
             let uuid = change.uuid.clone().filter(|_| old_names::kv::is_running());
             let last = uuid.unwrap_or_else(|| change.short());
-            let line = format!("{} {kind:<8} {} {last}", time_text(change.timestamp), api_to_text(key));
+            let line = format!("{:<24} {kind:<8} {} {last}", time_text(change.timestamp), api_to_text(key));
             return line.trim_end().to_owned() + "\n";
         }
         OutputFormat::Raw => serde_json::to_string(&change.printed()),

@@ -17,7 +17,7 @@ use crate::storage::{Read, StorageError, Table};
 /// The name of the type follows this in the media type of a listed collection.
 const MEDIA_TYPE: &str = "application/vnd.reknit.";
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct KeyHead {
     /// `None` for a string.
     pub kind: Option<CollectionKind>,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::collection_element::KeyDescription;
 use super::error::{Cause, StoreError};
 use super::options::{ListOptions, Mutation, ReadOptions, invalid, key_part, parse_key};
 use super::read::{QuorumRead, READ_PATIENCE};
@@ -19,6 +20,8 @@ use crate::model::{Ack, Key, Lifetime, Request};
 pub struct Page {
     /// The values in the order of their keys. A key with concurrent values occurs once for each.
     pub values: Vec<KeyValue>,
+    /// The keys that hold a collection, in order.
+    pub collections: Vec<KeyDescription>,
     /// The beginnings of the keys that contain the delimiter, up to and including it.
     pub groups: Vec<Bytes>,
     /// Keys that exist, but cannot be read now. [`Store::get`] says why.
@@ -34,7 +37,7 @@ impl Store {
     /// The value of a key.
     ///
     /// # Errors
-    /// `Conflict` if the key has concurrent values. [`Store::get_all`] returns them.
+    /// `Conflict` if the key has concurrent values. [`Store::get_all`] returns them. `Invalid` if it holds a collection.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<KeyValue>, StoreError> {
         let key = parse_key(key)?;
         Ok(KeyValue::all(&key, self.read_single(&key).await?.into_iter().collect()).pop())
@@ -63,7 +66,7 @@ impl Store {
         self.write_step(Mutation::put(key, value).into_step()?, Ack::Local).await
     }
 
-    /// Deletes a key, even if it has no value.
+    /// Deletes a key, even if it has no value. A collection of more than 65,536 elements goes in steps.
     ///
     /// # Errors
     /// After `Unconfirmed`, the key may have been deleted.
@@ -83,7 +86,7 @@ impl Store {
         number.ok_or_else(|| StoreError::new(Cause::Internal, "the value of a counter is no number"))
     }
 
-    /// Gives the value of a key a new time to live, or none. Returns whether the key has a value.
+    /// Gives a value or a collection a new time to live, or none. Returns whether the key exists.
     ///
     /// This is no new value: a delete or a later write on any node beats it. Of concurrent changes, the longest life wins.
     ///
@@ -153,7 +156,9 @@ impl Store {
         let next =
             scanned.next.map(|(last, _)| ListOptions(super::list::ListQuery { after: Some(last), ..query }));
         let groups = scanned.found.groups.into_iter().map(Bytes::from).collect();
-        let mut page = Page { values: Vec::new(), groups, unreadable: Vec::new(), next };
+        let collections =
+            scanned.found.collections.into_iter().map(|(key, head)| KeyDescription::of(key, head)).collect();
+        let mut page = Page { values: Vec::new(), collections, groups, unreadable: Vec::new(), next };
         for (key, versions) in scanned.found.items {
             match versions {
                 Ok(versions) => page.values.extend(KeyValue::all(&key, versions)),

@@ -6,6 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use tokio::sync::oneshot;
+
+use super::collection_call::CollectionCall;
+use super::collection_rows::CollectionRows;
 use super::error::StoreError;
 use super::feed::RETRY_PAUSE;
 use super::row::KeyRow;
@@ -27,8 +31,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Default)]
 struct CacheSurvey {
     bytes: u64,
-    /// Each with its size, and the condition under which it is unchanged.
-    nearest: BTreeMap<(WallTime, Key), (u64, Condition)>,
+    /// Each with its size, and the condition under which it is unchanged. A collection only has to keep its deadline.
+    nearest: BTreeMap<(WallTime, Key), (u64, Option<Condition>)>,
+    open: Option<CollectionRows>,
 }
 
 impl Store {
@@ -55,26 +60,37 @@ impl Store {
             }
             self.sleep(PAUSE).await;
             while bytes <= limit {
-                let rows = feed.next_rows().await?;
-                bytes = if rows.is_empty() {
-                    u64::MAX
-                } else {
-                    rows.iter().map(size).fold(bytes, u64::saturating_add)
-                };
+                match feed.look().await? {
+                    Some(step) if step.is_reset => break,
+                    Some(step) if !step.is_whole || step.rows.len() + step.elements.len() > 0 => {
+                        bytes =
+                            step.rows.iter().chain(&step.elements).map(size).fold(bytes, u64::saturating_add);
+                    }
+                    _ => feed.wait(Duration::MAX).await?,
+                }
             }
         }
     }
 
     /// Runs one round. Returns the size before and after it.
     async fn evict(&self, prefix: &[u8], limit: u64) -> Result<(u64, u64), StoreError> {
-        let found = self.scan_all(KeySpan::prefix(prefix), CacheSurvey::default(), CacheSurvey::add).await?;
-        let (mut left, mut victims) = (found.bytes, Vec::new());
-        for ((_, key), (bytes, condition)) in found.nearest {
+        let mut found =
+            self.scan_all(KeySpan::prefix(prefix), CacheSurvey::default(), CacheSurvey::add).await?;
+        let last = found.open.take();
+        found.add_collection(last);
+        let (mut left, mut victims, mut collections) = (found.bytes, Vec::new(), Vec::new());
+        for ((deadline, key), (bytes, condition)) in found.nearest {
             if found.bytes <= limit || left <= limit - limit / FREED_SHARE {
                 break;
             }
             left -= bytes;
-            victims.push((key, condition, bytes));
+            match condition {
+                Some(condition) => victims.push((key, condition, bytes)),
+                None => collections.push((key, deadline, bytes)),
+            }
+        }
+        for step in collections.chunks(STEP_KEYS_MAX) {
+            left += self.evict_collections(step).await?;
         }
         for step in victims.chunks(STEP_KEYS_MAX) {
             let _permit = self.reserve(step.len()).await;
@@ -97,22 +113,50 @@ impl Store {
         }
         Ok((found.bytes, left))
     }
+
+    /// Deletes collections together. Returns the size of those that were renewed meanwhile.
+    async fn evict_collections(&self, victims: &[(Key, WallTime, u64)]) -> Result<u64, StoreError> {
+        let start = |(key, deadline, bytes): (Key, WallTime, u64)| {
+            let (store, (sender, answer)) = (self.clone(), oneshot::channel());
+            self.spawn(async move {
+                drop(sender.send(store.ask_collection(&key, CollectionCall::Evict(deadline)).await))
+            });
+            (answer, bytes)
+        };
+        let mut kept = 0;
+        for (answer, bytes) in Vec::from_iter(victims.iter().cloned().map(start)) {
+            kept += answer.await.map_err(|_| StoreError::panicked())??.head.map_or(0, |_| bytes);
+        }
+        Ok(kept)
+    }
 }
 
 impl CacheSurvey {
     fn add(&mut self, row: KeyRow) -> Result<Visit, StoreError> {
+        while self.nearest.len() >= VICTIMS_MAX {
+            self.nearest.pop_last();
+        }
+        let ended = CollectionRows::turn_to(&mut self.open, &row);
+        self.add_collection(ended);
+        if let Some(open) = &mut self.open {
+            open.add(&row);
+            return Ok(Visit::default());
+        }
         let bytes = size(&row);
         self.bytes += bytes;
         let deadlines: Option<Vec<WallTime>> =
             row.versions().iter().filter(|it| !it.tombstone).map(|it| it.expires_at).collect();
         if let (Some(deadline), Ok(values)) = (deadlines.into_iter().flatten().max(), row.values()) {
             let condition = row::tag(&values).map_or(Condition::Absent, |tag| Condition::Matches(vec![tag]));
-            self.nearest.insert((deadline, row.key), (bytes, condition));
-        }
-        if self.nearest.len() > VICTIMS_MAX {
-            self.nearest.pop_last();
+            self.nearest.insert((deadline, row.key), (bytes, Some(condition)));
         }
         Ok(Visit::default())
+    }
+
+    fn add_collection(&mut self, rows: Option<CollectionRows>) {
+        let Some(CollectionRows { owner, deadline, bytes: Some(bytes), .. }) = rows else { return };
+        self.bytes += bytes;
+        self.nearest.extend(deadline.map(|deadline| ((deadline, owner), (bytes, None))));
     }
 }
 

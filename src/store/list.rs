@@ -8,6 +8,7 @@ use super::row::KeyRow;
 use super::scan::{RowVisitor, ScannedPage, Visit};
 use super::span::{KeySpan, Position, group_of};
 use super::state::Store;
+use crate::collections::KeyHead;
 use crate::model::{Key, Version};
 
 /// A page ends once its keys and values have this many bytes.
@@ -38,6 +39,7 @@ pub(crate) struct ListQuery {
 pub(crate) struct ListPage {
     /// Each key with its values, or with the reason why they cannot be read: a corrupt record or a forked history.
     pub items: Vec<(Key, Result<Vec<Version>, StoreError>)>,
+    pub collections: Vec<(Key, KeyHead)>,
     pub groups: Vec<Vec<u8>>,
     bytes: usize,
 }
@@ -87,6 +89,10 @@ impl ListQuery {
         page.bytes += key.as_bytes().len();
         if let Some(group) = &group {
             page.groups.push(group.clone());
+        } else if let Ok([version]) = values.as_deref()
+            && let head @ KeyHead { kind: Some(_), .. } = KeyHead::of(version)
+        {
+            page.collections.push((key, head));
         } else {
             for version in values.iter_mut().flatten() {
                 if self.keys_only {
@@ -96,7 +102,7 @@ impl ListQuery {
             }
             page.items.push((key, values));
         }
-        let count = page.items.len() + page.groups.len();
+        let count = page.items.len() + page.collections.len() + page.groups.len();
         Visit { is_full: count >= self.limit || page.bytes >= PAGE_BYTES_MAX, group }
     }
 

@@ -1,5 +1,8 @@
 //! Picks a key at random.
 
+use itertools::Itertools;
+
+use super::collection_call::CollectionCall;
 use super::cursor::FeedCursor;
 use super::error::StoreError;
 use super::feed::{NO_KEYS, SMALL_STEP};
@@ -53,10 +56,17 @@ impl Store {
             let is_end = parts.iter().all(|part| part.is_whole || part.cursor.is_none());
             let records = parts.into_iter().flat_map(|part| part.changes);
             let rows = records.map(|record| KeyRow::of(record, &self.0.policies, millis));
-            let mut live: Vec<Key> =
-                rows.filter(KeyRow::exists).map(|row| row.key).filter(is_wanted).collect();
-            if !live.is_empty() {
-                return Ok(Some(live.swap_remove(random as usize % live.len())));
+            let keys = rows
+                .filter(KeyRow::exists)
+                .map(|row| row.key.owner().map_or((row.key, true), |owner| (owner, false)));
+            let mut found = Vec::from_iter(keys.filter(|(key, _)| is_wanted(key)).dedup());
+            while !found.is_empty() {
+                let (key, is_value) = found.swap_remove(random as usize % found.len());
+                // A row does not tell whether its collection has expired.
+                if is_value || self.call_collection(&key, CollectionCall::Describe).await?.head.is_some() {
+                    return Ok(Some(key));
+                }
+                found.retain(|(other, _)| *other != key);
             }
             if is_end {
                 return Ok(None);

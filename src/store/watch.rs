@@ -4,6 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use bytes::Bytes;
+use itertools::Itertools;
 
 use super::error::StoreError;
 use super::feed::{Feed, FeedStep, KEYS_MAX, StepBounds};
@@ -11,6 +12,7 @@ use super::options::key_part;
 use super::state::Store;
 use super::value::KeyValue;
 use crate::model::Key;
+use crate::model::collection::PROBE;
 
 const BOUNDS: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 2 << 20 };
 
@@ -20,6 +22,7 @@ const BOUNDS: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 2 << 20 }
 /// when it expires. The node keeps no queue, so a slow program costs it nothing.
 pub struct Watch {
     feed: Feed,
+    has_collections: bool,
     /// Whether the last changes were current.
     is_current: bool,
 }
@@ -34,14 +37,24 @@ pub struct Changes {
     pub keys: Vec<(Key, Vec<KeyValue>)>,
     /// Changed keys that cannot be read now. They arrive again once they are repaired or resolved.
     pub unreadable: Vec<Key>,
+    /// Keys whose collection has changed or is gone; read them again. Only [`Watch::with_collections`] names them.
+    pub collections: Vec<Key>,
     /// Whether the program has all changes that the node had.
     pub is_current: bool,
 }
 
+impl FeedStep {
+    /// The keys whose elements or deadlines have changed, each once.
+    pub fn collections(&self) -> Vec<Key> {
+        let rows = self.elements.iter().filter(|row| !matches!(row.key.row_part(), Some([PROBE, ..])));
+        rows.filter_map(|row| row.key.owner()).sorted().dedup().collect()
+    }
+}
+
 impl Changes {
     fn of(FeedStep { rows, is_whole, is_reset, .. }: FeedStep) -> Changes {
-        let mut changes =
-            Changes { is_reset, keys: Vec::new(), unreadable: Vec::new(), is_current: is_whole };
+        let (keys, unreadable, collections) = Default::default();
+        let mut changes = Changes { is_reset, keys, unreadable, collections, is_current: is_whole };
         for row in rows {
             let key = row.key.clone();
             match row.into_values() {
@@ -69,7 +82,7 @@ impl Store {
 
     /// Follows the keys that start with `prefix`: first all that exist, then their changes.
     pub fn watch(&self, prefix: impl AsRef<[u8]>) -> Watch {
-        Watch { feed: self.new_feed(key_part(&prefix), BOUNDS), is_current: false }
+        Watch { feed: self.new_feed(key_part(&prefix), BOUNDS), has_collections: false, is_current: false }
     }
 
     /// Continues after a [`Watch::cursor`] for the same prefix. It may come from another node or process.
@@ -77,11 +90,21 @@ impl Store {
     /// # Errors
     /// `Invalid` if the bytes are no cursor.
     pub fn watch_after(&self, prefix: impl AsRef<[u8]>, cursor: &[u8]) -> Result<Watch, StoreError> {
-        Ok(Watch { feed: self.feed_after(key_part(&prefix), cursor, BOUNDS)?, is_current: false })
+        Ok(Watch {
+            feed: self.feed_after(key_part(&prefix), cursor, BOUNDS)?,
+            has_collections: false,
+            is_current: false,
+        })
     }
 }
 
 impl Watch {
+    /// Also follows collections, in [`Changes::collections`].
+    #[must_use]
+    pub fn with_collections(self) -> Watch {
+        Watch { has_collections: true, ..self }
+    }
+
     /// Waits for changes. It also returns when the program becomes current, even without any. Dropping the future loses
     /// nothing.
     ///
@@ -94,14 +117,19 @@ impl Watch {
                 self.feed.wait(Duration::MAX).await?;
                 continue;
             };
-            if step.rows.is_empty() && !step.is_reset && (!step.is_whole || self.is_current) {
+            let collections = if self.has_collections { step.collections() } else { Vec::new() };
+            if step.rows.is_empty()
+                && collections.is_empty()
+                && !step.is_reset
+                && (!step.is_whole || self.is_current)
+            {
                 if step.is_whole {
                     self.feed.wait(Duration::MAX).await?;
                 }
                 continue;
             }
             self.is_current = step.is_whole;
-            return Ok(Changes::of(step));
+            return Ok(Changes { collections, ..Changes::of(step) });
         }
     }
 

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::collection_call::CollectionCall;
 use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::driver::PendingReply;
@@ -33,6 +34,31 @@ impl Store {
 
     /// Carries out a write within the quota. `timeout` is its time for confirmations.
     pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
+        let delete = matches!(request, Request::Delete { .. }).then(|| request.clone());
+        match (self.write_once(request, timeout).await, delete) {
+            (Err(error), Some(delete)) => Box::pin(self.delete_in_steps(delete, error)).await,
+            (result, _) => result,
+        }
+    }
+
+    /// Repeats a delete that has failed at the size of a collection, without the elements. Passes on any other error.
+    pub(crate) async fn delete_in_steps(
+        &self,
+        request: Request,
+        error: StoreError,
+    ) -> Result<Reply, StoreError> {
+        match request {
+            Request::Delete { ref key, condition: Condition::None, timeout, .. }
+                if error.is_too_many_elements() =>
+            {
+                self.clear_in_steps(key).await?;
+                self.write_once(request, timeout).await
+            }
+            _ => Err(error),
+        }
+    }
+
+    async fn write_once(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
         let _permit = self.reserve(1).await;
         self.finish(self.start(request).await?, timeout).await
     }
@@ -125,6 +151,10 @@ impl Store {
             .await
         {
             Err(error) if error.is_condition_failed() => Ok(false),
+            Err(error) if error.is_wrong_type() => {
+                let ttl = if let Lifetime::For(ttl) = lifetime { Some(ttl) } else { None };
+                Ok(self.ask_collection(key, CollectionCall::Expire(ttl)).await?.head.is_some())
+            }
             result => result.map(|_| true),
         }
     }

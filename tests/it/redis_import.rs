@@ -11,7 +11,7 @@ use crate::server::{Server, free_port};
 
 #[test]
 #[ignore = "needs redis-server"]
-fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
+fn an_import_copies_the_keys_of_a_server_and_of_its_dump() {
     let folder = TempDir::new().unwrap();
     let redis = RealRedis::start(&folder);
     let (port, redis_port) = (free_port(), free_port());
@@ -22,8 +22,12 @@ fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
     );
     let mut connections = [redis_port, redis.port].map(Connection::to);
     let commands = |lines: &str| lines.split(", ").map(words).collect::<Vec<_>>();
-    let fill = "SET /a 7, SETRANGE packed 500 x, SET brief x EX 5000, HSET h f v, SADD s m, SADD t m, XADD x * f v, \
+    let fill = "SET /a 7, SETRANGE packed 500 x, SET brief x EX 5000, HSET h f v, SADD s m, SADD t -70000, EXPIRE h 5000, \
+        ZADD z -inf a 0.25 b, XADD x 1-5 f v, XADD x 2-0 g w h -5, XADD x 3-0 f v, XDEL x 3-0, \
         SETRANGE large 2000000 x, SELECT 3, SET a//b other, SELECT 0, SAVE, CONFIG SET requirepass p@ss";
+    let numbers = (-600..600_i64).map(|number| format!(" {number} {}", number.pow(5))).collect::<String>();
+    let sizes = [70, 16_378, 20_000].map(|size| "w".repeat(size)).join(" ");
+    connections[1].ask(&commands(&format!("RPUSH l {sizes}{numbers}, ZADD y{numbers}, HSET g{numbers}")));
     connections[1].ask(&commands(fill));
     let import = |source: &str| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_reknit"));
@@ -46,11 +50,14 @@ fn an_import_copies_the_strings_of_a_server_and_of_its_dump() {
     for source in ["dump.rdb", &format!("redis://:p%40ss@127.0.0.1:{}", redis.port)] {
         connections[0].ask(&commands("FLUSHALL"));
         let output = import(source);
-        let counts = serde_json::json!({"keys": 4, "left_out_hash": 1, "left_out_set": 2, "left_out_stream": 1, "left_out_large_value": 1});
+        let counts = serde_json::json!({"keys": 12, "left_out_large_value": 1});
         assert_eq!(serde_json::from_slice(&output.stdout).ok(), Some(counts), "{output:?}");
         let reads =
             commands("MGET /a packed brief a//b, TTL brief, TTL /a, SELECT 3, GET a//b, DBSIZE, SELECT 0");
         assert_eq!(differences(&mut connections, &reads), [""; 0]);
+        let reads = "HGETALL h, TTL h, SMEMBERS s, SMEMBERS t, ZRANGE z 0 -1 WITHSCORES, ZRANGE y 0 -1 WITHSCORES, \
+            LRANGE l 0 -1, HLEN g, HGET g -599, XRANGE x - +, XADD x 3-0 f v";
+        assert_eq!(differences(&mut connections, &commands(reads)), [""; 0]);
     }
 }
 
@@ -89,7 +96,10 @@ fn current_servers_give_the_same_keys_by_dump_by_tls_and_to_a_reader() {
         let certified = format!("{secure}?ssl_certfile=certs/a.pem&ssl_keyfile=certs/a-key.pem");
 
         let all = counts("dump.rdb");
-        assert_eq!((&all["keys"], &all["left_out_hash"]), (&json!(3), &json!(4)), "{program}");
+        let shown =
+            ["keys", "left_out_expiring_field", "left_out_consumer_groups"].map(|name| all[name].clone());
+        assert_eq!(shown, [14, 2, 1], "{program}");
+        assert!(client.ok(&["import", "dump.rdb", "--dry-run", "--strings-only"]).contains("left_out_hash"));
         assert_eq!(counts(&format!("valkey://reader:sesame@{plain}")), all);
         assert_eq!(counts(&format!("{certified}&ssl_ca_certs=certs/ca.pem")), all);
         assert_eq!(counts(&format!("redis://{plain}?db=3")), json!({"keys": 1}));

@@ -8,8 +8,8 @@ use super::parameters::*;
 use crate::api::lines::{EVENT_STREAM, NDJSON};
 use crate::api::problem::Code;
 use crate::api::{
-    batch, changes, cluster, conflicts, events, explain, health, history, list, media, merkle, partitions,
-    restore, scrape, siblings, sizes, sync, transfer, written,
+    batch, changes, cluster, collection_json, conflicts, events, explain, health, history, list, media,
+    merkle, partitions, restore, scrape, siblings, sizes, sync, transfer, written,
 };
 
 const HTML: &str = "text/html";
@@ -49,6 +49,7 @@ const WRITES: &[Code] = &[
     Code::Siblings,
     Code::TooManySiblings,
     Code::BadContext,
+    Code::WrongType,
 ];
 const OPERATOR_REQUESTS: &[Code] =
     &[Code::BadBody, Code::InvalidJson, Code::ValueTooLarge, Code::BodyTimeout, Code::MemberRefused];
@@ -88,6 +89,7 @@ const READ_PROBLEMS: &[&[Code]] = &[
         Code::TooManyPending,
         Code::HistoryHeads,
         Code::PolicyRefused,
+        Code::WrongType,
     ],
 ];
 const NOT_MODIFIED: ResponseSpec = ResponseSpec {
@@ -229,6 +231,50 @@ pub const KEY: &[ApiOperation] = &[
     },
 ];
 
+pub const COLLECTION: &[ApiOperation] = &[
+    ApiOperation {
+        method: "get",
+        id: "elements",
+        about: "Returns the elements of a hash, set, sorted set, list or stream, page by page",
+        parameters: &[&LIMIT_ELEMENTS, &CURSOR, &NAME, &DESCRIBE],
+        body: None,
+        responses: &[ResponseSpec::new(
+            200,
+            "A page",
+            &[(media::JSON, BodyShape::Json(of::<collection_json::CollectionPage>))],
+        )],
+        problems: &[
+            KEYS,
+            PARAMETERS,
+            NODE,
+            DISK,
+            &[Code::NotFound, Code::WrongType, Code::BadCursor],
+            &[Code::Siblings, Code::HistoryHeads, Code::PolicyRefused, Code::ReadTimeout],
+        ],
+    },
+    ApiOperation {
+        method: "post",
+        id: "change",
+        about: "Writes, increments and removes elements of a collection, all or none",
+        parameters: &[&COLLECTION_TTL],
+        body: Some(RequestBody {
+            media_type: media::JSON,
+            about: "At most 10,000 elements with about 1 MiB together",
+            shape: BodyShape::Json(of::<collection_json::RequestedChange>),
+            is_required: true,
+        }),
+        responses: &[
+            ResponseSpec::new(
+                200,
+                "Stored",
+                &[(media::JSON, BodyShape::Json(of::<collection_json::ChangedElements>))],
+            ),
+            ResponseSpec::new(204, "Stored, with a token that may not read", &[]),
+        ],
+        problems: &[KEYS, PARAMETERS, BODIES, NODE, DISK, WRITES, &[Code::ReadTimeout]],
+    },
+];
+
 pub const LIST: &[ApiOperation] = &[ApiOperation {
     method: "get",
     id: "list",
@@ -293,7 +339,7 @@ pub const CHANGES: &[ApiOperation] = &[ApiOperation {
     method: "get",
     id: "changes",
     about: "Returns the keys that changed since a cursor, as a long poll or a stream",
-    parameters: &[&SINCE, &PREFIX, &WAIT, &LIMIT_CHANGES, &LAST_EVENT_ID],
+    parameters: &[&SINCE, &PREFIX, &WAIT, &LIMIT_CHANGES, &COLLECTIONS, &LAST_EVENT_ID],
     body: None,
     responses: &[ResponseSpec::new(
         200,

@@ -71,7 +71,7 @@ pub static AT: Parameter = query(
     || json!({ "type": "string", "pattern": "^[0-9a-f]{32}$" }),
 );
 pub static LIMIT_KEYS: Parameter =
-    query("limit", "Maximum number of items and prefixes", up_to::<{ list::LIMIT_MAX }>);
+    query("limit", "Maximum number of items, collections and prefixes", up_to::<{ list::LIMIT_MAX }>);
 pub static LIMIT_CHANGES: Parameter =
     query("limit", "Maximum number of keys", up_to::<{ changes::KEYS_MAX }>);
 pub static LIMIT_TRANSACTIONS: Parameter =
@@ -126,3 +126,15 @@ pub static STREAM: Parameter = query(
 );
 pub static OVERWRITE: Parameter =
     query("overwrite", "Also replaces the values of keys that have one now", switch);
+pub static LIMIT_ELEMENTS: Parameter =
+    query("limit", "Maximum number of elements", up_to::<{ crate::store::PAGE_ELEMENTS_MAX }>);
+pub static NAME: Parameter = query("name", "Only the field or member with this name", text);
+pub static DESCRIBE: Parameter =
+    query("describe", "No elements; the key can also hold a plain value", switch);
+pub static COLLECTION_TTL: Parameter =
+    query("ttl", "The new time to live of the whole collection, or `never`", NEW_TTL.shape);
+pub static COLLECTIONS: Parameter = query(
+    "collections",
+    "Also names the keys whose collection has changed, with the type `collection`",
+    switch,
+);

@@ -135,6 +135,7 @@ proptest! {
             let document = document();
             let bed = bed();
             bed.put("a", "1").await;
+            bed.send("POST /collections/b", &[], CHANGE).await;
             bed.put("log/x", "[1,2]").await;
             bed.put("cart/x", "1").await;
             bed.put("cart/x", "2").await;
@@ -173,6 +174,7 @@ proptest! {
     }
 }
 
+const CHANGE: &str = r#"{"type":"hash","put":[{"name":"a","value":{"base64":"/w=="}}]}"#;
 const PROBLEM: &str = "application/problem+json";
 
 /// A node with an unreachable member, one that is down, a corrupt record and a history.
@@ -465,6 +467,7 @@ impl RandomRequests {
                 let count = self.rng.random_range(1..5);
                 (0..count).map(|_| *self.of(&lines)).collect::<Vec<_>>().join("\n").into_bytes()
             }
+            "change" => CHANGE.into(),
             "import" | "restore" => self.exported.clone().into_bytes(),
             "join" => br#"{"address":"127.0.0.1:1"}"#.to_vec(),
             "remove" => {

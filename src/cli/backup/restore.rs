@@ -1,9 +1,10 @@
 //! `reknit restore`: writes the keys of a backup to a running cluster.
 
-use std::io::BufReader;
+use std::io::{BufReader, Seek, Write};
 use std::path::PathBuf;
 
 use clap::Args;
+use tempfile::{SpooledData, SpooledTempFile};
 
 use super::node::failure;
 use crate::api::{self, RestoreSummary};
@@ -16,10 +17,12 @@ use crate::cli::show::{show, status_table, warn};
 use crate::client::HttpClient;
 use crate::storage::backup::{BackupReader, BackupRecords};
 
-/// Maximum number of keys in one request.
-const REQUEST_KEYS_MAX: usize = 1000;
+/// A request is sent once it has this many rows. It never ends within a collection.
+const REQUEST_ROWS: usize = 1000;
 /// A request is sent once it has this many bytes.
 const REQUEST_BYTES: usize = 4 << 20;
+/// A larger request waits in a temporary file.
+const MEMORY_BYTES_MAX: usize = 16 << 20;
 
 /// The arguments of `reknit restore`.
 #[derive(Args)]
@@ -48,8 +51,11 @@ impl RestoreArguments {
         }
         let mut summary = RestoreSummary::default();
         self.write(client, &file, &mut records, &mut summary).map_err(|why| {
-            let outcome =
-                format!("at least {} keys were restored; the command can be repeated", summary.restored);
+            let outcome = format!(
+                "at least {} keys were restored; the command can be repeated. \
+                 A large collection may be incomplete, and then needs --overwrite",
+                summary.restored
+            );
             CliFailure::Stopped(Box::new(why), outcome)
         })?;
         if summary.kept > 0 {
@@ -72,31 +78,44 @@ impl RestoreArguments {
     ) -> Result<(), CliFailure> {
         let failed = |error| failure(&self.file, error);
         let mut reader = BackupReader::open(BufReader::new(ProgressLine::new(file))).map_err(failed)?;
-        let (mut lines, mut count) = (Vec::new(), 0);
+        let new_request = || (SpooledTempFile::new(MEMORY_BYTES_MAX), 0, 0);
+        let ((mut lines, mut count, mut bytes), mut last) = (new_request(), None);
         while let Some(row) = reader.next_row().map_err(failed)? {
             let Some((key, record)) = records.record(row).map_err(failed)? else { continue };
+            let owner = key.owner().unwrap_or_else(|| key.clone());
+            if last.replace(owner) != last && (count >= REQUEST_ROWS || bytes >= REQUEST_BYTES) {
+                self.send(client, lines, count, summary)?;
+                (lines, count, bytes) = new_request();
+            }
             if !record.is_sound() {
                 warn(&format!("left out: the record of {} was corrupt", keys::to_text(key.as_bytes())));
             } else if record.versions().iter().any(|version| !version.tombstone) {
-                api::write_export_line(&mut lines, &key, record.versions());
-                count += 1;
-            }
-            if count >= REQUEST_KEYS_MAX || lines.len() >= REQUEST_BYTES {
-                self.send(client, &std::mem::take(&mut lines), summary)?;
-                count = 0;
+                let mut line = Vec::new();
+                api::write_export_line(&mut line, &key, record.versions());
+                lines.write_all(&line).map_err(spool_failure)?;
+                (count, bytes) = (count + 1, bytes + line.len());
             }
         }
-        self.send(client, &lines, summary)
+        self.send(client, lines, count, summary)
     }
 
     fn send(
         &self,
         client: &HttpClient,
-        lines: &[u8],
+        mut lines: SpooledTempFile,
+        count: usize,
         summary: &mut RestoreSummary,
     ) -> Result<(), CliFailure> {
-        let answer =
-            client.post("/restore", &[("overwrite", self.overwrite.to_string().into_bytes())], lines)?;
+        lines.rewind().map_err(spool_failure)?;
+        let path = format!("/restore?overwrite={}", self.overwrite);
+        // A large collection gets no time limit.
+        let answer = match lines.into_inner() {
+            SpooledData::InMemory(lines) if count <= 2 * REQUEST_ROWS => {
+                client.post(&path, &[], lines.get_ref())?
+            }
+            SpooledData::InMemory(mut lines) => client.post_stream(&path, &mut lines)?,
+            SpooledData::OnDisk(mut file) => client.post_stream(&path, &mut file)?,
+        };
         let RestoreSummary { restored, kept, expired } =
             serde_json::from_slice(&answer).map_err(not_understood)?;
         summary.restored += restored;
@@ -104,4 +123,8 @@ impl RestoreArguments {
         summary.expired += expired;
         Ok(())
     }
+}
+
+fn spool_failure(error: std::io::Error) -> CliFailure {
+    CliFailure::Io("a temporary file".into(), error)
 }

@@ -78,15 +78,24 @@ impl ImportCheck {
 
     fn add_valid(&mut self, ImportRecord { place, key, action }: &ImportRecord, now: u64) {
         let (name, count) = match action {
-            ImportAction::Put { expiry: Some(ImportExpiry::At(at)), .. } if *at <= now => {
+            _ if action.is_continuation() => return,
+            ImportAction::Put { expiry: Some(ImportExpiry::At(at)), .. }
+            | ImportAction::Elements { expiry: Some(ImportExpiry::At(at)), .. }
+                if *at <= now =>
+            {
                 ("skip", &mut self.counts.expired)
             }
-            ImportAction::Put { .. } => ("put", &mut self.counts.keys),
+            ImportAction::Put { .. } | ImportAction::Elements { .. } => ("put", &mut self.counts.keys),
             ImportAction::Delete => ("delete", &mut self.counts.deleted),
             ImportAction::Versions(_) => ("merge", &mut self.counts.keys),
         };
         *count += 1;
         let mut row = Vec::new();
+        if let ImportAction::Elements { kind, expiry, .. } = action {
+            self.has_deadlines |= expiry.is_some();
+            row =
+                vec![String::new(), kind.name().into(), time_text(expiry.map(|expiry| expiry.deadline(now)))];
+        }
         if let ImportAction::Put { value, content_type, expiry } = action {
             self.has_deadlines |= matches!(expiry, Some(ImportExpiry::At(_)));
             let (bytes, hash) = (key.as_bytes(), xxhash_rust::xxh3::xxh3_64(key.as_bytes()));

@@ -11,6 +11,7 @@ use super::record::{
     FilePlace, FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord, foreign_key, from_base64,
     key_of, quoted,
 };
+use crate::api::collection_json::parse_kind;
 use crate::cli::arguments::ImportFormat;
 use crate::cli::items::is_json;
 use crate::cli::json_text::compact;
@@ -145,6 +146,8 @@ impl<'a> ObjectFields<'a> {
         }
         Err(if self.get("siblings").or(self.get("versions")).is_some() {
             "the key has concurrent values, which only `reknit export` keeps".into()
+        } else if self.scalar("type") == "collection" || parse_kind(&self.scalar("type")).is_ok() {
+            "the key holds a collection, which only `reknit export` keeps".into()
         } else if self.get("uuid").is_some() && self.get("error").is_none() {
             "the field `value` is missing; `reknit ls` needs --values".into()
         } else {
@@ -181,7 +184,7 @@ impl<'a> ObjectFields<'a> {
     /// Checks only what all formats of exports have in common. The node reads the rest.
     fn export(&self, object: &str) -> Result<(Key, ImportAction), String> {
         let key = self.key()?;
-        let key = Key::from_path(&key).map_err(|error| format!("{}: {error}", quoted(&key)))?;
+        let key = crate::api::exported_key(&key).map_err(|error| format!("{}: {error}", quoted(&key)))?;
         let versions = self.get("versions").ok_or_else(|| self.missing("versions"))?;
         let versions: Vec<ObjectFields<'_>> =
             serde_json::from_str(versions.get()).map_err(|error| format!("`versions`: {}", cause(&error)))?;

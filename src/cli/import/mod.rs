@@ -54,7 +54,8 @@ impl ImportArguments {
         output: OutputFormat,
         origin: &RedisOrigin<'_>,
     ) -> Result<(), CliFailure> {
-        let (open, mut ahead) = (|| origin.records(now).map_err(|error| self.refused(error)), 0);
+        let (open, mut ahead) =
+            (|| origin.records(now, self.strings_only).map_err(|error| self.refused(error)), 0);
         // A server is read only once, because its keys change.
         if self.dry_run || matches!(origin, RedisOrigin::Dump(_)) {
             let mut records = open()?;

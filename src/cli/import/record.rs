@@ -10,6 +10,7 @@ use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 use crate::api::TTL_MAX;
 use crate::cli::items::is_json;
 use crate::cli::value::too_large;
+use crate::model::collection::CollectionKind;
 use crate::model::{Key, Version, duration};
 
 /// Maximum size of one row or object, in bytes. The largest value takes 6 MiB if each of its bytes is escaped.
@@ -48,6 +49,17 @@ pub enum ImportAction {
     Delete,
     /// Adds versions. Contains the line of an export with all its fields.
     Versions(String),
+    /// Writes a collection, or the next part of a large one.
+    Elements {
+        /// Its type.
+        kind: CollectionKind,
+        /// The change, as JSON for the node.
+        change: String,
+        /// Whether this is the first part, which replaces the key.
+        is_first: bool,
+        /// The end of the collection's life, if it has one.
+        expiry: Option<ImportExpiry>,
+    },
 }
 
 /// The end of a value's life.
@@ -113,6 +125,11 @@ impl fmt::Display for FilePlace {
 }
 
 impl ImportAction {
+    /// Whether an earlier record has begun its key.
+    pub(super) fn is_continuation(&self) -> bool {
+        matches!(self, ImportAction::Elements { is_first: false, .. })
+    }
+
     /// A write that the node will accept.
     pub(super) fn put(
         value: Vec<u8>,

@@ -4,6 +4,7 @@ use std::io::{self, Cursor, Read};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use serde_json::value::RawValue;
 
 use super::check::ImportCounts;
 use super::record::{FilePlace, ImportAction, ImportError, ImportRecord};
@@ -31,11 +32,12 @@ pub(super) fn values(
             ))
         })?;
         let (place, is_delete) = (record.place, record.action == ImportAction::Delete);
+        let keys = u64::from(!record.action.is_continuation());
         let Some(operation) = operation(record, now()) else {
-            counts.expired += 1;
+            counts.expired += keys;
             continue;
         };
-        *(if is_delete { &mut counts.deleted } else { &mut counts.keys }) += 1;
+        *(if is_delete { &mut counts.deleted } else { &mut counts.keys }) += keys;
         waiting.push((number, place));
         batch.push(&operation).map_err(|failure| stopped(failure, &batch, &waiting))?;
         if batch.is_empty() {
@@ -48,25 +50,28 @@ pub(super) fn values(
 
 /// The operation for a record; `None` if its value has expired.
 fn operation(ImportRecord { key, action, .. }: ImportRecord, now: u64) -> Option<Operation> {
-    let key = key.to_string();
-    let ImportAction::Put { value, content_type, expiry } = action else {
-        assert_eq!(action, ImportAction::Delete, "exports are sent as a stream");
-        return Some(Operation { op: "delete", key, ..Operation::default() });
+    let put = Operation {
+        op: "put",
+        key: key.to_string(),
+        is_continuation: action.is_continuation(),
+        ..Operation::default()
+    };
+    let (operation, expiry) = match action {
+        ImportAction::Put { value, content_type, expiry } => {
+            let (text, base64) = match String::from_utf8(value) {
+                Ok(text) => (Some(text), None),
+                Err(error) => (None, Some(STANDARD.encode(error.as_bytes()))),
+            };
+            (Operation { text, base64, content_type: Some(content_type), ..put }, expiry)
+        }
+        ImportAction::Elements { change, expiry, .. } => {
+            (Operation { op: "change", value: RawValue::from_string(change).ok(), ..put }, expiry)
+        }
+        ImportAction::Delete => (Operation { op: "delete", ..put }, None),
+        ImportAction::Versions(_) => unreachable!("exports are sent as a stream"),
     };
     let ttl = expiry.map(|expiry| expiry.deadline(now).saturating_sub(now));
-    let (text, base64) = match String::from_utf8(value) {
-        Ok(text) => (Some(text), None),
-        Err(error) => (None, Some(STANDARD.encode(error.as_bytes()))),
-    };
-    (ttl != Some(0)).then(|| Operation {
-        op: "put",
-        key,
-        text,
-        base64,
-        content_type: Some(content_type),
-        ttl: ttl.map(|millis| format!("{millis}ms")),
-        ..Operation::default()
-    })
+    (ttl != Some(0)).then(|| Operation { ttl: ttl.map(|millis| format!("{millis}ms")), ..operation })
 }
 
 fn stopped(failure: CliFailure, batch: &BatchWriter<'_>, waiting: &[(usize, FilePlace)]) -> CliFailure {

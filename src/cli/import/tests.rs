@@ -8,7 +8,7 @@ fn read(bytes: impl AsRef<[u8]>) -> Result<Vec<String>, String> {
     let line = |record: ImportRecord| match record.action {
         ImportAction::Put { value, .. } => format!("{}={}", record.key, value.escape_ascii()),
         ImportAction::Delete => format!("{} deleted", record.key),
-        ImportAction::Versions(line) => line,
+        ImportAction::Versions(line) | ImportAction::Elements { change: line, .. } => line,
     };
     let lines = records(bytes.as_ref()).and_then(|records| records.map(|read| read.map(line)).collect());
     lines.map_err(|error| error.to_string())

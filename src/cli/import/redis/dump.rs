@@ -1,9 +1,12 @@
 //! Reads the keys of a dump of Redis, a file such as `dump.rdb`.
 //!
-//! It holds one key and one value at most. The crate `rdb` reads strings of any size whole, and lacks the types of current servers.
+//! It holds one key and one value at most. The crate `rdb` reads values of any size whole, skips streams, and lacks
+//! the types of current servers.
 
+use std::collections::VecDeque;
 use std::io::{BufReader, Read};
 
+use super::dump_collection::DumpCollection;
 use super::dump_fields::DumpFields;
 use super::item::{LARGE_VALUE, LONG_KEY, RedisItem, RedisItems};
 use crate::cli::import::record::ImportError;
@@ -30,7 +33,7 @@ pub(super) fn items(source: &InputFile) -> Result<RedisItems<'_>, ImportError> {
     source.rewind()?;
     let mut fields = DumpFields(BufReader::new(Box::new(ProgressLine::new(source))));
     let is_valkey = fields.array::<{ HEAD_BYTES as usize }>()?.starts_with(b"VALKEY");
-    let mut dump = DumpKeys { fields, is_valkey, database: 0 };
+    let mut dump = DumpKeys { fields, is_valkey, database: 0, open: None, found: VecDeque::new() };
     Ok(Box::new(std::iter::from_fn(move || dump.next().transpose()).fuse()))
 }
 
@@ -38,10 +41,21 @@ struct DumpKeys<'a> {
     fields: DumpFields<'a>,
     is_valkey: bool,
     database: u32,
+    open: Option<DumpCollection>,
+    /// The items of the last unit of a collection.
+    found: VecDeque<RedisItem>,
 }
 
 impl DumpKeys<'_> {
     fn next(&mut self) -> Result<Option<RedisItem>, ImportError> {
+        while let (true, Some(open)) = (self.found.is_empty(), &mut self.open) {
+            self.found = open.next(&mut self.fields)?.into();
+            self.open.take_if(|_| matches!(self.found.back(), Some(RedisItem::End(_))));
+        }
+        self.found.pop_front().map_or_else(|| self.next_key(), |item| Ok(Some(item)))
+    }
+
+    fn next_key(&mut self) -> Result<Option<RedisItem>, ImportError> {
         let (fields, mut deadline) = (&mut self.fields, None);
         loop {
             match fields.array()? {
@@ -51,6 +65,15 @@ impl DumpKeys<'_> {
                 [254] => self.database = fields.number()?.try_into().unwrap_or(u32::MAX),
                 [255] => return Ok(None),
                 [code] => {
+                    self.open = DumpCollection::of(code, self.is_valkey);
+                    if let Some(DumpCollection { kind, .. }) = self.open {
+                        return Ok(Some(match fields.string(Key::BYTES_MAX)?.map(Into::into) {
+                            Some(name) => {
+                                RedisItem::Collection { database: self.database, name, kind, deadline }
+                            }
+                            None => RedisItem::LeftOut(LONG_KEY.into()),
+                        }));
+                    }
                     let (kind, layout) = layout(code, self.is_valkey).ok_or_else(|| unknown(code))?;
                     fields.skip(layout.as_bytes())?;
                     if !kind.is_empty() {
@@ -69,31 +92,10 @@ impl DumpKeys<'_> {
     }
 }
 
-/// The type of an entry's key, if it has one, and its fields in the notation of [`DumpFields::skip`]. The codes are those of
-/// `rdb.h` in Redis 8.8 and Valkey 9.1. From 22 on, the two differ.
+/// An entry that is skipped: the type of its key, if it has one, and its fields in the notation of [`DumpFields::skip`].
 fn layout(code: u8, is_valkey: bool) -> Option<(&'static str, &'static str)> {
     Some(match (code, is_valkey) {
-        (1 | 14, _) => ("list", "s(s)"),
-        (10, _) => ("list", "ss"),
-        (18, _) => ("list", "s(ns)"),
-        (2, _) => ("set", "s(s)"),
-        (11 | 20, _) => ("set", "ss"),
-        (3, _) => ("zset", "s(sf)"),
-        (5, _) => ("zset", "s(s8)"),
-        (12 | 17, _) => ("zset", "ss"),
-        (4, _) => ("hash", "s(ss)"),
-        (9 | 13 | 16, _) | (23, false) => ("hash", "ss"),
-        (22, true) => ("hash", "s(ss8)"),
-        (22, false) => ("hash", "s(nss)"),
-        (24, false) => ("hash", "s8(nss)"),
-        (25, false) => ("hash", "s8s"),
         (7, _) => ("module", "snm"),
-        // Entries, ids and counts, groups with pending entries and consumers, and idempotent producers.
-        (15, _) => ("stream", "s(ss) nnn (snn (888n) (s8(88)))"),
-        (19, _) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s8(88)))"),
-        (21, _) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88)))"),
-        (26, false) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88))) nn(s(snn))nn"),
-        (27, false) => ("stream", "s(ss) nnnnnnnn (snnn (888n) (s88(88)) (88)) nn(s(snn))nn"),
         (28, false) => ("array", "sa"),
         // Data of modules, cluster slots, functions, statistics of a key, and facts about the server.
         (243, false) => ("", "(4m)"),

@@ -49,11 +49,19 @@ impl DumpFields<'_> {
         whole.map(Some).ok_or_else(|| invalid("compressed string"))
     }
 
+    /// Reads a fraction as text.
+    pub fn fraction(&mut self) -> Result<Vec<u8>, ImportError> {
+        match self.array()? {
+            [length @ ..253] => (0..length).map(|_| self.array().map(|[byte]| byte)).collect(),
+            [code] => Ok(["nan", "inf", "-inf"][usize::from(code - 253)].into()),
+        }
+    }
+
     /// Skips fields. Each takes at least one byte, so no count in a damaged file makes this run long.
     ///
     /// | sign | field |
     /// |---|---|
-    /// | `n`, `s`, `f` | a number, a string, a fraction as text |
+    /// | `n`, `s` | a number, a string |
     /// | a digit | that many bytes |
     /// | `(…)` | a count, and these fields that often |
     /// | `m`, `a` | the data of a module, of an array |
@@ -63,10 +71,6 @@ impl DumpFields<'_> {
                 b' ' | b')' => {}
                 b'n' => drop(self.number()?),
                 b's' => drop(self.string(0)?),
-                // The three greatest lengths stand for NaN and the infinities.
-                b'f' => self
-                    .array()
-                    .and_then(|[length]| self.skip_bytes(if length < 253 { length.into() } else { 0 }))?,
                 b'm' => self.skip_module()?,
                 b'a' => self.skip_array()?,
                 b'(' => {
@@ -119,7 +123,7 @@ impl DumpFields<'_> {
     }
 }
 
-fn invalid(what: &str) -> ImportError {
+pub(super) fn invalid(what: &str) -> ImportError {
     ImportError::File(format!("the dump has an invalid {what}; import from the running server instead"))
 }
 

@@ -1,26 +1,32 @@
-//! Imports the strings of a running Redis or of its dump, with their deadlines and databases. Counts all other keys.
+//! Imports the keys of a running Redis or of its dump, with their deadlines and databases. Counts those that do not fit.
 
 mod dump;
+mod dump_collection;
 mod dump_fields;
 mod item;
 mod link;
+mod packed;
 mod server;
+mod server_collection;
 mod url;
 
 use std::collections::BTreeMap;
 
+use bytes::Bytes;
 use serde::Serialize;
 
 use super::check::{ImportCheck, ImportCounts};
 use super::record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
 use super::send;
 use crate::api::TTL_MAX;
+use crate::api::collection_json::RequestedChange;
 use crate::cli::failure::CliFailure;
 use crate::cli::input::InputFile;
 use crate::client::HttpClient;
+use crate::model::collection::OWNER_BYTES_MAX;
 use crate::model::key_space::DATABASES;
 use crate::model::{Key, Version};
-use crate::store::BYTES_TYPE;
+use crate::store::{BYTES_TYPE, CollectionChange, ExistingKey};
 pub(super) use dump::{HEAD_BYTES, is_dump};
 use item::{RedisItem, RedisItems};
 pub(super) use url::{is_url, without_password};
@@ -38,6 +44,9 @@ pub(super) struct RedisRecords<'a> {
     items: RedisItems<'a>,
     read: usize,
     now: u64,
+    strings_only: bool,
+    /// The current collection, with its deadline and the elements that are in no record yet.
+    open: Option<(Key, Option<u64>, CollectionChange)>,
     /// The number of keys that cannot be imported, by their type or by the limit that they exceed.
     left_out: BTreeMap<String, u64>,
     pub error: Option<ImportError>,
@@ -53,12 +62,20 @@ struct RedisCounts<'a> {
 
 impl<'a> RedisOrigin<'a> {
     /// Reads the keys from the start. `now` is in milliseconds since 1970.
-    pub fn records(&self, now: fn() -> u64) -> Result<RedisRecords<'a>, ImportError> {
+    pub fn records(&self, now: fn() -> u64, strings_only: bool) -> Result<RedisRecords<'a>, ImportError> {
         let items = match *self {
             RedisOrigin::Server(url, client) => server::items(url, &client.authorities(), now)?,
             RedisOrigin::Dump(source) => dump::items(source)?,
         };
-        Ok(RedisRecords { items, read: 0, now: now(), left_out: BTreeMap::new(), error: None })
+        Ok(RedisRecords {
+            items,
+            read: 0,
+            now: now(),
+            strings_only,
+            open: None,
+            left_out: BTreeMap::new(),
+            error: None,
+        })
     }
 }
 
@@ -66,7 +83,7 @@ impl RedisRecords<'_> {
     /// Reads all keys, and writes nothing.
     pub fn check(&mut self, skip: usize) -> Result<ImportCheck, ImportError> {
         let (mut check, now) = (ImportCheck::default(), self.now);
-        self.by_ref().skip(skip).try_for_each(|record| check.add(Ok(record), now))?;
+        self.numbered(skip).try_for_each(|(_, record)| check.add(Ok(record), now))?;
         self.error.take().map_or(Ok(check), Err)
     }
 
@@ -77,7 +94,7 @@ impl RedisRecords<'_> {
         skip: usize,
         now: impl Fn() -> u64,
     ) -> Result<ImportCounts, CliFailure> {
-        send::values(client, self.by_ref().enumerate().skip(skip).map(Ok), now)
+        send::values(client, self.numbered(skip).map(Ok), now)
     }
 
     /// The counts as JSON.
@@ -87,28 +104,64 @@ impl RedisRecords<'_> {
         serde_json::to_vec(&RedisCounts { counts, left_out }).expect("our structs serialize")
     }
 
-    fn record(&self, item: RedisItem) -> Result<ImportRecord, String> {
-        let (database, name, value, deadline) = match item {
-            RedisItem::Text { database, name, value, deadline } => (database, name, value, deadline),
-            RedisItem::LeftOut(reason) => return Err(reason),
+    /// The records after `skip` keys, each with the number of keys before it.
+    fn numbered(&mut self, skip: usize) -> impl Iterator<Item = (usize, ImportRecord)> {
+        let numbered = self.scan(0, |keys, record| {
+            *keys += usize::from(!record.action.is_continuation());
+            Some((*keys - 1, record))
+        });
+        numbered.skip_while(move |(number, _)| *number < skip)
+    }
+
+    /// The action that an item completes. The error is a reason to leave the item out.
+    fn action(&mut self, item: RedisItem) -> Result<Option<(Key, ImportAction)>, String> {
+        let part = match (item, &mut self.open) {
+            (RedisItem::LeftOut(reason), _) => return Err(reason),
+            (RedisItem::Text { database, name, value, deadline }, _) => {
+                let key = self.key(database, &name, deadline)?;
+                if value.len() > Version::VALUE_BYTES_MAX {
+                    return Err(item::LARGE_VALUE.into());
+                }
+                let expiry = deadline.map(ImportExpiry::At);
+                return Ok(Some((key, ImportAction::Put { value, content_type: BYTES_TYPE.into(), expiry })));
+            }
+            (RedisItem::Collection { kind, .. }, _) if self.strings_only => return Err(kind.name().into()),
+            (RedisItem::Collection { database, name, kind, deadline }, _) => {
+                let key = Some(self.key(database, &name, deadline)?)
+                    .filter(|key| key.as_bytes().len() <= OWNER_BYTES_MAX);
+                let change =
+                    CollectionChange { existing: ExistingKey::Replace, ..CollectionChange::of(kind) };
+                self.open = Some((key.ok_or(item::LONG_KEY)?, deadline, change));
+                None
+            }
+            // The whole collection is left out.
+            (_, None) => None,
+            (RedisItem::PartLeftOut(reason), _) => return Err(reason.into()),
+            (RedisItem::Element(element), _) if element.size() > Version::VALUE_BYTES_MAX => {
+                return Err(item::LARGE_ELEMENT.into());
+            }
+            (RedisItem::Element(element), Some((key, deadline, rest))) => {
+                rest.put.push(element);
+                rest.split_part().map(|part| (key.clone(), *deadline, part))
+            }
+            (RedisItem::End(last_id), Some((.., rest))) => {
+                rest.last_id = last_id;
+                self.open.take().filter(|(.., rest)| !rest.put.is_empty() || last_id.is_some())
+            }
         };
+        Ok(part.map(|(key, deadline, part)| {
+            let (kind, is_first) = (part.kind, part.existing == ExistingKey::Replace);
+            let (change, expiry) = (RequestedChange::text(part), deadline.map(ImportExpiry::At));
+            (key, ImportAction::Elements { kind, change, is_first, expiry })
+        }))
+    }
+
+    fn key(&self, database: u32, name: &Bytes, deadline: Option<u64>) -> Result<Key, &'static str> {
         let database =
             u8::try_from(database).ok().filter(|number| *number < DATABASES).ok_or("database_above_15")?;
-        let key = Key::named(database, &name).map_err(|_| item::LONG_KEY)?;
-        if value.len() > Version::VALUE_BYTES_MAX {
-            return Err(item::LARGE_VALUE.into());
-        }
-        if deadline
-            .is_some_and(|deadline| u128::from(deadline.saturating_sub(self.now)) > TTL_MAX.as_millis())
-        {
-            return Err("ttl_above_ten_years".into());
-        }
-        let action = ImportAction::Put {
-            value,
-            content_type: BYTES_TYPE.into(),
-            expiry: deadline.map(ImportExpiry::At),
-        };
-        Ok(ImportRecord { place: FilePlace { line: 0, entry: Some(self.read) }, key, action })
+        let key = Key::named(database, name).map_err(|_| item::LONG_KEY)?;
+        let is_far = |deadline: u64| u128::from(deadline.saturating_sub(self.now)) > TTL_MAX.as_millis();
+        if deadline.is_some_and(is_far) { Err("ttl_above_ten_years") } else { Ok(key) }
     }
 }
 
@@ -118,9 +171,13 @@ impl Iterator for RedisRecords<'_> {
     fn next(&mut self) -> Option<ImportRecord> {
         while self.error.is_none() {
             let item = self.items.next()?.map_err(|error| self.error = Some(error)).ok()?;
-            self.read += 1;
-            match self.record(item) {
-                Ok(record) => return Some(record),
+            let is_key =
+                matches!(item, RedisItem::Text { .. } | RedisItem::LeftOut(_) | RedisItem::Collection { .. });
+            self.read += usize::from(is_key);
+            let place = FilePlace { line: 0, entry: Some(self.read) };
+            match self.action(item) {
+                Ok(Some((key, action))) => return Some(ImportRecord { place, key, action }),
+                Ok(None) => {}
                 Err(reason) => *self.left_out.entry(reason).or_default() += 1,
             }
         }

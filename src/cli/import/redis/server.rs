@@ -8,10 +8,13 @@ use rustls::pki_types::CertificateDer;
 
 use super::item::{LARGE_VALUE, RedisItem, RedisItems};
 use super::link::{RedisLink, failure, unexpected};
+use super::server_collection::ServerCollection;
 use super::url::RedisUrl;
+use crate::api::collection_json::parse_kind;
 use crate::cli::import::record::ImportError;
 use crate::cli::show::warn;
 use crate::model::Version;
+use crate::model::collection::CollectionKind;
 
 /// The number of keys in one step of the scan.
 const STEP_KEYS: &str = "200";
@@ -39,6 +42,7 @@ pub(super) fn items(
         selected: 0,
         cursor: "0".into(),
         found: VecDeque::new(),
+        open: Vec::new(),
     };
     scan.databases = match url.database {
         Some(only) => [only].into(),
@@ -58,6 +62,8 @@ struct RedisScan {
     selected: u32,
     cursor: Bytes,
     found: VecDeque<RedisItem>,
+    /// The collections of the last step, the current one last.
+    open: Vec<ServerCollection>,
 }
 
 impl RedisScan {
@@ -88,16 +94,34 @@ impl RedisScan {
     }
 
     fn next(&mut self) -> Result<Option<RedisItem>, ImportError> {
-        while let (true, Some(&database)) = (self.found.is_empty(), self.databases.front()) {
-            self.select(database)?.map_or(Ok(()), |refusal| Err(unexpected(&refusal)))?;
-            let names = self.step()?;
-            let strings = self.keep_strings(names)?;
-            self.read(strings)?;
-            if self.cursor == "0" {
-                self.databases.pop_front();
+        while self.found.is_empty() {
+            match (self.open.last_mut(), self.databases.front()) {
+                (Some(open), _) if !open.items.is_empty() => self.found.append(&mut open.items),
+                (Some(open), _) if open.is_complete() => _ = self.open.pop(),
+                (Some(open), _) => ServerCollection::read_pages(&mut self.link, std::slice::from_mut(open))?,
+                (None, Some(&database)) => self.read_keys(database)?,
+                (None, None) => break,
             }
         }
         Ok(self.found.pop_front())
+    }
+
+    fn read_keys(&mut self, database: u32) -> Result<(), ImportError> {
+        self.select(database)?.map_or(Ok(()), |refusal| Err(unexpected(&refusal)))?;
+        let (names, mut collections) = (self.step()?, Vec::new());
+        let strings = self.keep_strings(names, &mut collections)?;
+        self.read(strings)?;
+        if self.cursor == "0" {
+            self.databases.pop_front();
+        }
+        let commands = Vec::from_iter(collections.iter().map(|(name, _)| vec![&b"PTTL"[..], name]));
+        let (asked, replies) = ((self.now)(), self.link.try_ask(&commands)?);
+        for ((name, kind), reply) in collections.into_iter().zip(replies) {
+            let Frame::Integer(left) = reply else { return Err(unexpected(&reply)) };
+            let deadline = u64::try_from(left).ok().map(|left| asked.saturating_add(left));
+            self.open.extend((left != -2).then(|| ServerCollection::new(database, name, kind, deadline)));
+        }
+        ServerCollection::read_pages(&mut self.link, &mut self.open)
     }
 
     fn step(&mut self) -> Result<Vec<Bytes>, ImportError> {
@@ -117,9 +141,19 @@ impl RedisScan {
     }
 
     /// The keys whose values fit. A string may have 512 MiB. A key that is gone by now is left out in silence.
-    fn keep_strings(&mut self, names: Vec<Bytes>) -> Result<Vec<Bytes>, ImportError> {
+    fn keep_strings(
+        &mut self,
+        names: Vec<Bytes>,
+        collections: &mut Vec<(Bytes, CollectionKind)>,
+    ) -> Result<Vec<Bytes>, ImportError> {
         let (replies, mut strings) = (self.ask_each([b"TYPE", b"STRLEN"], &names)?, Vec::new());
         for (name, pair) in names.into_iter().zip(replies.as_chunks().0) {
+            if let [Frame::SimpleString(kind), _] = pair
+                && let Ok(kind) = parse_kind(&String::from_utf8_lossy(kind))
+            {
+                collections.push((name, kind));
+                continue;
+            }
             self.found.push_back(RedisItem::LeftOut(match pair {
                 [Frame::SimpleString(kind), _] if kind == "none" => continue,
                 [Frame::SimpleString(kind), _] if kind != "string" => kind.escape_ascii().to_string(),

@@ -1,0 +1,206 @@
+//! Collections through the `Store` and through HTTP: without placement rules, at their holder, and at another node.
+
+use serde_json::{Value as Json, json};
+
+use super::tests::config;
+use super::*;
+use crate::api::testbed::{Bed, TestResponse, problem};
+use crate::redis::tests::ask_store;
+use crate::{CollectionElement, CollectionKind, ListOptions};
+
+const ALL_TYPES: &str = "HSET h f v | SADD s m | ZADD z 0.1 a inf b | RPUSH l b a | XADD x 5-1 f v | SET t 1";
+
+struct Doors {
+    cluster: TestCluster,
+    store: Store,
+    bed: Bed,
+}
+
+fn everywhere(test: impl Fn(&Doors)) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+    let _context = runtime.enter();
+    for (rules, node) in [("", 0), ("=1x1", 0), ("=1x1", 1)] {
+        println!("node {node} with the rules {rules:?}");
+        let cluster = TestCluster::new(1, 2, &config(&[("placement", rules)]));
+        let store = cluster.store(node).clone();
+        test(&Doors { bed: Bed::over(store.clone()), store, cluster });
+    }
+}
+
+impl Doors {
+    fn redis(&self, lines: &str) -> String {
+        self.cluster.run(ask_store(&self.store, lines))
+    }
+
+    fn send(&self, line: &str, body: impl ToString) -> TestResponse {
+        self.cluster.run(self.bed.send(line, &[], body.to_string()))
+    }
+
+    fn get(&self, path: &str) -> Json {
+        self.send(&format!("GET {path}"), "").json()
+    }
+
+    /// One field of all pages.
+    fn pages(&self, path: &str, field: &str) -> Json {
+        let (mut all, mut page) = (Vec::new(), self.get(path));
+        loop {
+            all.extend(page[field].as_array().cloned().unwrap_or_default());
+            let Some(cursor) = page["next"].as_str() else { return all.into() };
+            page = self.get(&format!("{path}&cursor={cursor}"));
+        }
+    }
+}
+
+#[test]
+fn a_program_changes_maps_and_sets() {
+    everywhere(|Doors { cluster, store, .. }| {
+        cluster.run(async {
+            assert_eq!(store.map_put("m", [("a", "1"), ("b", "x")]).await.unwrap(), 2);
+            assert_eq!(store.map_increment("m", "a", 4).await.unwrap(), 5);
+            assert_eq!(store.map_remove("m", ["b", "c"]).await.unwrap(), 1);
+            assert_eq!(store.map_get("m", "a").await.unwrap().unwrap(), "5");
+            assert_eq!(store.set_add("s", ["a", "b", "a"]).await.unwrap(), 2);
+            assert_eq!(store.set_remove("s", ["b"]).await.unwrap(), 1);
+            assert!(
+                store.set_contains("s", "a").await.unwrap() && !store.set_contains("s", "b").await.unwrap()
+            );
+            assert_eq!(
+                store.elements("s", None).await.unwrap().elements,
+                [CollectionElement::Member("a".into())]
+            );
+            assert!(store.map_get("s", "a").await.unwrap_err().is_wrong_type());
+            assert!(store.get("s").await.unwrap_err().is_wrong_type());
+
+            assert!(store.expire("m", Some(Duration::from_secs(5))).await.unwrap());
+            store.delete("s").await.unwrap();
+            let map = store.describe("m").await.unwrap().unwrap();
+            assert_eq!((map.kind, map.len, map.expires_at.is_some()), (Some(CollectionKind::Hash), 1, true));
+            assert_eq!(store.random_key(7).await.unwrap().unwrap(), map.key);
+            let page = store.list(ListOptions::prefix("")).await.unwrap();
+            assert_eq!((page.values, page.collections), (vec![], vec![map]));
+            assert_eq!(store.watch("m").next().await.unwrap().collections, []);
+            let changes = store.watch("m").with_collections().next().await.unwrap();
+            assert_eq!(format!("{:?} {:?}", changes.keys, changes.collections), "[] [m]");
+            cluster.sleep(Duration::from_secs(6)).await;
+            assert_eq!(
+                (store.describe("m").await.unwrap(), store.random_key(7).await.unwrap()),
+                (None, None)
+            );
+        })
+    });
+}
+
+#[test]
+fn http_shows_each_type_but_never_as_a_value() {
+    everywhere(|doors| {
+        let long = |end| "n".repeat(2000) + end;
+        doors.redis(&format!("{ALL_TYPES} | ZADD y 1 {} 1 {} 1 {}", long("c"), long("a"), long("b")));
+        for (key, elements) in [
+            ("h", json!([{"name": "f", "value": "v"}])),
+            ("s", json!([{"name": "m"}])),
+            ("z", json!([{"name": "a", "score": 0.1}, {"name": "b", "score": "inf"}])),
+            ("y", json!(["a", "b", "c"].map(|end| json!({"name": long(end), "score": 1.0})))),
+            ("l", json!([{"value": "b"}, {"value": "a"}])),
+            ("x", json!([{"id": "5-1", "fields": [["f", "v"]]}])),
+        ] {
+            assert_eq!(doors.pages(&format!("/collections/{key}?limit=1"), "elements"), elements);
+        }
+        assert_eq!(doors.get("/kv/h")["detail"], "h holds a hash; GET /collections/h reads it");
+        assert_eq!(doors.send("GET /collections/t", "").problem(), problem(409, "wrong-type"));
+        for options in ["", "&keys_only", "&reverse", "&partial"] {
+            let count =
+                |field| doors.pages(&format!("/kv?limit=1{options}"), field).as_array().unwrap().len();
+            assert_eq!((count("items"), count("collections")), (1, 6), "{options}");
+        }
+        assert_eq!(
+            doors.get("/kv?prefix=l")["collections"],
+            json!([{"key": "l", "type": "list", "count": 2}])
+        );
+        assert_eq!(doors.get("/sizes?prefix=h")["others"], json!({"keys": 1, "bytes": 3}));
+        assert_eq!(doors.get("/changes?prefix=z")["changes"], json!([]));
+        assert_eq!(
+            doors.get("/changes?prefix=z&collections")["changes"],
+            json!([{"key": "z", "type": "collection"}])
+        );
+        assert_eq!(doors.get("/v1/kv/?keys"), json!(["t"]));
+        assert_eq!(doors.send("GET /v1/kv/h%00%01hf", "").status, 404);
+        for (verb, key) in [("delete", "h\0\u{1}hf"), ("cas", "h")] {
+            assert_eq!(doors.send("PUT /v1/txn", json!([{"KV": {"Verb": verb, "Key": key}}])).status, 409);
+        }
+    });
+}
+
+#[test]
+fn a_change_is_whole_and_keeps_its_place_in_a_batch() {
+    everywhere(|doors| {
+        let put = json!([{"name": {"base64": "/wA="}, "value": "x"}]);
+        let broken = json!({"type": "hash", "put": put, "add": [{"name": put[0]["name"], "by": 1}]});
+        for change in [broken, json!({"type": "set", "put": put}), json!({"type": "list", "remove": ["a"]})] {
+            assert_eq!(doors.send("POST /collections/k", change).status, 400);
+        }
+        assert_eq!(doors.redis("EXISTS k"), ":0");
+        let change = json!({"op": "change", "key": "k", "value": {"type": "hash", "put": put}, "ttl": "1m"});
+        let [delete, get] = ["delete", "get"].map(|op| json!({"op": op, "key": "k"}));
+        let answer = doors.send("POST /batch", format!("{change}\n{delete}\n{get}\n{change}\n{get}"));
+        let statuses = answer.text().lines().map(|line| line.parse::<Json>().unwrap()["status"].clone());
+        assert_eq!(Vec::from_iter(statuses), [200, 204, 404, 200, 409]);
+        assert_eq!(doors.get("/collections/k?name=%FF%00")["elements"], put);
+        assert_eq!(doors.redis("TTL k"), ":60");
+    });
+}
+
+#[test]
+fn a_restore_keeps_deadlines_and_revives_no_expired_element() {
+    everywhere(|doors| {
+        doors.redis(&format!(
+            "{ALL_TYPES} | XDEL x 5-1 | EXPIRE h 1000 | PEXPIRE s 500 | SADD e m | EXPIRE e 2"
+        ));
+        doors.cluster.advance(Duration::from_millis(600));
+        doors.redis("SADD s new");
+        let lines = doors.send("GET /export", "").text().to_owned();
+        doors.redis("FLUSHALL | ZADD z 1 newer");
+        doors.cluster.advance(Duration::from_secs(10));
+
+        assert_eq!(
+            doors.send("POST /restore", &lines).json(),
+            json!({"restored": 5, "kept": 1, "expired": 1})
+        );
+        assert_eq!(doors.redis("SMEMBERS s | TTL s | ZCARD z | XADD x 5-* f v"), "*1 $3 new :-1 :1 $3 5-2");
+        assert!(doors.redis("TTL h").starts_with(":98"));
+        assert_eq!(doors.send("POST /restore?overwrite", &lines).json()["restored"], 6);
+        assert_eq!(doors.redis("LRANGE l 0 -1 | ZCARD z"), "*2 $1 b $1 a :2");
+        let reversed = Vec::from_iter(lines.lines().rev()).join("\n");
+        assert_eq!(doors.send("POST /restore", reversed).problem(), problem(400, "bad-body"));
+    });
+}
+
+#[test]
+fn a_restore_takes_the_type_that_hides_the_others() {
+    everywhere(|doors| {
+        let mut lines = Vec::new();
+        for commands in ["RPUSH a i | SET b 1", "SADD a m | HSET b f v", "ZADD a 1 m"] {
+            doors.redis(commands);
+            let export = doors.send("GET /export", "");
+            lines.extend(export.text().lines().filter(|line| !line.contains("deleted")).map(str::to_owned));
+            doors.redis("FLUSHALL");
+        }
+        lines.sort();
+        assert_eq!(doors.send("POST /restore?overwrite", lines.join("\n")).json()["restored"], 2);
+        assert_eq!(doors.redis("TYPE a | TYPE b"), "+set +string");
+    });
+}
+
+#[test]
+fn a_cache_evicts_whole_collections_with_a_deadline() {
+    everywhere(|doors| {
+        doors.store.limit_cache(Vec::new(), 3000);
+        let value = "v".repeat(600);
+        doors.redis(&format!(
+            "RPUSH near {value} {value} | EXPIRE near 100 | HSET far f {value} | EXPIRE far 200"
+        ));
+        doors.cluster.advance(Duration::from_secs(2));
+        assert_eq!(doors.redis(&format!("DBSIZE | HSET lasting f {value} g {value}")), ":2 :2");
+        doors.cluster.advance(Duration::from_secs(2));
+        assert_eq!(doors.redis("EXISTS near | EXISTS far lasting"), ":0 :2");
+    });
+}

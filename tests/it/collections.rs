@@ -1,0 +1,46 @@
+//! Collections through the HTTP client and the program.
+
+use reknit::client::HttpClient;
+use reknit::{CollectionKind, Key};
+use serde_json::{Value as Json, json};
+
+use crate::client::Client;
+use crate::server::{PATIENCE, Server};
+
+#[test]
+fn a_collection_of_several_pages_is_printed_and_restored() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let client = Client::of(&[node.http.port]);
+    let http = HttpClient::new(std::slice::from_ref(&client.nodes), PATIENCE).unwrap();
+    let [map, set] = ["map", "set"].map(|name| Key::new(name).unwrap());
+    assert_eq!(http.map_put(&map, [(&b"\xff"[..], "1"), (b"b", "2")]).unwrap(), Some(2));
+    assert_eq!(http.map_increment(&map, &b"\xff"[..], 2).unwrap(), Some(3));
+    assert_eq!(http.map_remove(&map, ["b"]).unwrap(), Some(1));
+    assert_eq!(http.set_add(&set, (1000..3101).map(|number| number.to_string())).unwrap(), Some(2101));
+    assert_eq!(http.set_remove(&set, ["1000"]).unwrap(), Some(1));
+
+    client.ok(&["backup", "file"]);
+    client.ok(&["del", "--prefix", "s", "--yes"]);
+    assert_eq!(http.describe(&set).unwrap(), None);
+    let document = |words: &[&str]| client.ok(&[words, &["-o", "json"]].concat()).parse::<Json>().unwrap();
+    assert_eq!(document(&["restore", "file"]), json!({"restored": 1, "kept": 1, "expired": 0}));
+
+    assert_eq!(http.describe(&set).unwrap().unwrap().kind, Some(CollectionKind::Set));
+    assert_eq!(http.map_get(&map, b"\xff").unwrap().unwrap(), "3");
+    assert!(http.set_contains(&set, "3100").unwrap() && http.set_contains(&map, "b").is_err());
+    assert_eq!(http.elements(&set, http.elements(&set, None).unwrap().next).unwrap().elements.len(), 1000);
+    assert_eq!(document(&["get", "set"])["elements"].as_array().unwrap().len(), 2100);
+    assert_eq!(client.ok(&["get", "map"]), "FIELD    VALUE\n$'\\xFF'  3\n");
+    assert_eq!(document(&["ls", "s"]), json!([{"key": "set", "type": "set", "count": 2100}]));
+    assert_eq!(document(&["du"])["total"], json!({"keys": 2, "bytes": 5 + 3 + 4 * 2100}));
+    assert_eq!(
+        client.ok(&["watch", "m", "--since", "start", "--collections", "-n", "1"]).trim(),
+        "collection map"
+    );
+
+    let marked = "\u{feff}{\r\n\"type\": \"set\",\r\n\"put\": [{\"name\": \"größe\"}]\r\n}\r\n";
+    let wide = Vec::from_iter(marked.encode_utf16().flat_map(u16::to_le_bytes));
+    node.http.request("POST", "/collections/set", "application/json", &wide).unwrap();
+    assert!(http.set_contains(&set, "größe").unwrap());
+}
