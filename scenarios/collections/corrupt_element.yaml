@@ -7,8 +7,11 @@ cluster:
 
 timeline:
   - 3s redis a HSET h x 1 y 2
+  - 4s isolate b
   - 4s corrupt b h%00%01hx
-  - 5s redis b HGETALL h
+  - 4100ms redis b HGETALL h
+  - 6s redis b HGETALL h
+  - 7s heal
   - 10s redis b HLEN h is 2
   - 10s redis b HGETALL h is "x 1 y 2"
   - 11s crash a

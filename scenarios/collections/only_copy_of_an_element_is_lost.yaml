@@ -1,5 +1,5 @@
 about: >
-  The only copy of a field becomes corrupt. The hash then has one field less, on both nodes.
+  The only copy of a field becomes corrupt. That node refuses the hash until a client deletes it.
 
 cluster:
   nodes: a b
@@ -11,7 +11,8 @@ timeline:
   - 6s corrupt b h%00%01hy
   - 7s redis b HGETALL h
   - 8s heal
-  - 20s redis a HLEN h is 1
-  - 20s redis b HLEN h is 1
-  - 20s redis a HGETALL h is "x 1"
-  - 20s redis b HGETALL h is "x 1"
+  - 14s redis a HLEN h is 1
+  - 14s redis b HLEN h is ERR
+  - 15s redis b DEL h and HSET h z 3
+  - 16s redis a HGETALL h is "z 3"
+  - 16s redis b HGETALL h is "z 3"

@@ -1,15 +1,17 @@
 about: >
-  Workers wait at three nodes. Each job goes to one of them, in the order in which they came.
+  Workers wait at three nodes. Each job goes to one of them. Those of one node are served in order.
 
 cluster:
   nodes: a b c
 
 timeline:
   - 3s redis c BLPOP jobs 9 is "jobs 1"
-  - 3200ms redis a BLPOP jobs 9 is "jobs 2"
-  - 3400ms redis b BLPOP jobs 9 is "jobs 3"
-  - 3600ms redis b RPUSH jobs 1
-  - 3700ms redis c RPUSH jobs 2 3
+  - 3200ms redis c BLPOP jobs 9 is "jobs 2"
+  - 3400ms redis b RPUSH jobs 1 2
+  - 5s redis a BLPOP jobs 9
+  - 5s redis b BLPOP jobs 9
+  - 5s redis c BLPOP jobs 9
+  - 5200ms redis b RPUSH jobs x y z
   - 6s redis a RPUSH jobs 4 5 6
   - 7s redis a LPOP jobs
   - 7s redis b LPOP jobs

@@ -265,9 +265,9 @@
   edits:
     - file: src/protocol/gc/evidence.rs
       find: |
-        evidence::add(store, KeyHash::of(key), stamp)?;
+        let hash = KeyHash::of(key);
       replace: |
-        evidence::add(store, if IS_ON { KeyHash::LAST } else { KeyHash::of(key) }, stamp)?;
+        let hash = if IS_ON { KeyHash::LAST } else { KeyHash::of(key) };
 
 - id: orphans-by-watermark
   class: hard

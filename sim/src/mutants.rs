@@ -18,7 +18,7 @@ use crate::old_names::words as old_words;
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 10] = [
+const FILES: [(&str, &str); 11] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
@@ -29,6 +29,7 @@ const FILES: [(&str, &str); 10] = [
     ("levels.yaml", include_str!("../mutants/levels.yaml")),
     ("store.yaml", include_str!("../mutants/store.yaml")),
     ("partitions.yaml", include_str!("../mutants/partitions.yaml")),
+    ("collections.yaml", include_str!("../mutants/collections.yaml")),
 ];
 
 /// All mutants, in the order in which their patches are applied.

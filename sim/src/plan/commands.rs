@@ -3,14 +3,16 @@
 use super::draws::Draws;
 use crate::check::cells::{BITS, COUNTED_ELEMENT};
 
-/// Writes and reads of one type. `$k` and `$o` are keys, `$m` is a member and `$c` one that is incremented. `$v` is a new
+/// Writes and reads of one type. The first write adds an element, and the last removes one.
+///
+/// `$k` and `$o` are keys, `$m` is a member and `$c` one that is incremented. `$v` is a new
 /// value, `$n` a new number, and `$i` a new increment.
 type TypeCommands = (&'static [&'static str], &'static [&'static str]);
 
 const HASH: TypeCommands = (
     &[
+        "HSET $k x $v y $v $c $n",
         "HSET $k $m $v",
-        "HSET $k x $v y $v",
         "HSET $k $c $n",
         "HINCRBY $k $c $i",
         "HINCRBY $k $c $i",
@@ -22,7 +24,7 @@ const HASH: TypeCommands = (
 const SET: TypeCommands = (&["SADD $k $m", "SADD $k x y z", "SREM $k $m"], &["SMEMBERS $k", "SCARD $k"]);
 const SORTED_SET: TypeCommands = (
     &[
-        "ZADD $k $n $m",
+        "ZADD $k $n $m $n $c",
         "ZADD $k 7 x 7 y",
         "ZADD $k $n $c",
         "ZINCRBY $k $i $c",
@@ -85,6 +87,13 @@ impl CommandDraw {
         self.fill(&format!("redis {node} {}", self.types[0].0[0]))
     }
 
+    /// A step that removes elements, or lets them expire.
+    pub fn remove(&mut self, node: &str) -> String {
+        let of_type = self.types[0].0[self.types[0].0.len() - 1];
+        let command = *self.rng.pick(&[of_type, of_type, "DEL $k", "PEXPIRE $k 100"]);
+        self.fill(&format!("redis {node} {command}"))
+    }
+
     /// A step that reads a key.
     pub fn read(&mut self, node: &str) -> String {
         let question = self.question();
@@ -108,8 +117,9 @@ impl CommandDraw {
 
     fn question(&mut self) -> &'static str {
         let of_type = self.rng.pick(&self.types).1;
-        let commands =
-            self.rng.weighted(&[(3, of_type), (1, &["TYPE $k", "EXISTS $k", "PEXPIRETIME $k"][..])]);
+        let commands = self
+            .rng
+            .weighted(&[(3, of_type), (1, &["TYPE $k", "EXISTS $k", "GET $k", "PEXPIRETIME $k"][..])]);
         commands[self.rng.number(1, commands.len() as u64) as usize - 1]
     }
 

@@ -88,6 +88,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         story.play(TinyStory::young_survivor);
     }
     for _ in 0..story.rng.number(1, 2) {
+        story.command("a", CommandDraw::add);
         story.play(TinyStory::write);
         let episode = story.rng.weighted(&EPISODES);
         let renews = story.commands.is_some() && story.rng.chance(20);
@@ -309,6 +310,9 @@ impl TinyStory {
     /// The cluster goes on for so long that a node from before has to resync.
     fn age(&mut self) {
         (0..self.rng.number(1, 3)).for_each(|_| self.play(Self::write));
+        if self.commands.is_some() {
+            self.play(|story, node| _ = story.command(node, CommandDraw::remove));
+        }
         self.play(Self::collect);
         if self.rng.chance(50) {
             self.play(Self::retire);
@@ -376,6 +380,10 @@ impl TinyStory {
         self.now += 300;
         self.say(&format!("isolate {node}"));
         self.restart(node);
+        if self.commands.is_some() {
+            self.now += 1500;
+            self.write(node);
+        }
         self.age();
         self.say("heal");
     }

@@ -95,14 +95,8 @@ impl Referee {
             if !keys.iter().any(is_known) {
                 continue;
             }
-            let is_in_doubt = !keys.iter().all(is_known)
-                || keys.values().flat_map(|key| self.ledgers_of(key)).any(|(_, ledger)| {
-                    let is_lost = |dot: &Dot| !ledger.misses(node, *dot);
-                    ledger
-                        .disks
-                        .get(&node)
-                        .is_some_and(|row| row.dots.is_empty() && row.corrupt.iter().any(is_lost))
-                });
+            let is_in_doubt =
+                !keys.iter().all(is_known) || keys.values().any(|key| self.has_lost_row(node, key));
             moments.push(CallMoment {
                 node,
                 moment: self.moment,
@@ -135,7 +129,9 @@ impl Referee {
     /// A client gets its last reply, unless that is an error.
     pub fn call_ended(&mut self, id: u64, reply: Option<&str>) -> Option<Finding> {
         let (call, reply) = self.calls.open.remove(&id).zip(reply)?;
-        let (mut faults, mut is_judged) = (Vec::new(), true);
+        let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
+        let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
+        let mut faults = Vec::new();
         let key = call.keys.values().next()?;
         for moment in &call.moments {
             let mut redis = moment.before.clone();
@@ -187,6 +183,20 @@ impl Referee {
             let text = format!("a pop has read {} rows; the limit is {POP_ROWS_MAX}", at.rows_read);
             (is_plain && at.rows_read > POP_ROWS_MAX).then(|| Finding::of_key(COST, key, text))
         })
+    }
+
+    /// Whether a row of this owner is corrupt at a node, and no peer may have it.
+    fn has_lost_row(&self, node: usize, owner: &Key) -> bool {
+        self.ledgers_of(owner).any(|(_, ledger)| {
+            let is_lost = |dot: &Dot| !ledger.misses(node, *dot);
+            ledger.disks.get(&node).is_some_and(|row| row.dots.is_empty() && row.corrupt.iter().any(is_lost))
+        })
+    }
+
+    /// Whether a call may fail for good, because one of its rows is lost.
+    pub fn meets_lost_row(&self, id: u64) -> bool {
+        let mut keys = self.calls.open.get(&id).into_iter().flat_map(|call| call.keys.values());
+        keys.any(|key| self.processes.keys().any(|node| self.has_lost_row(*node, key)))
     }
 
     fn contents(&self, node: usize, keys: &BTreeMap<String, Key>, now: u64) -> BTreeMap<String, KeyContent> {

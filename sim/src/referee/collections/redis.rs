@@ -80,6 +80,11 @@ impl ModelRedis {
         let deadline = content.string.as_mut().map_or(&mut content.deadline, |(_, deadline)| deadline);
         Some(match (name, rest) {
             ("TYPE", []) => Status(content.type_name().into()),
+            ("GET", []) => match &content.string {
+                Some((value, _)) => Bulk(value.clone()),
+                None if exists => RedisReply::Error(WRONG_TYPE.to_owned()),
+                None => Null,
+            },
             ("EXISTS", []) => Integer(exists.into()),
             ("PEXPIRETIME", []) if exists => Integer(deadline.map_or(-1, |at| at as i64)),
             ("PEXPIRETIME", []) => Integer(-2),

@@ -71,7 +71,7 @@ impl Harness {
         let mut referee = self.referee.lock();
         referee.calls.were_apart |=
             has_fault || self.links.counts.lost + self.links.counts.corrupted + self.links.counts.tail > 0;
-        let failure = (is_final && answer.reply().is_none())
+        let failure = (is_final && answer.reply().is_none() && !referee.meets_lost_row(id))
             .then(|| Finding::new(ALIVE, format!("a read kept failing: {answer:?}")));
         referee.call_ended(id, answer.reply()).or(failure)
     }

@@ -1,0 +1,187 @@
+# Collections: hashes, sets, sorted sets, lists and streams.
+
+- id: fresh-tombstone
+  class: easy
+  hunt: collections
+  effect: The removal of an element gets a new timestamp, and beats a write that it has not seen.
+  edits:
+    - file: src/protocol/replica.rs
+      find: |
+        kept.unwrap_or_else(
+      replace: |
+        kept.filter(|_| !IS_ON).unwrap_or_else(
+
+- id: one-deadline-row
+  class: hard
+  effect: All nodes write the deadline of a collection into one row, so the later one wins.
+  edits:
+    - file: src/node/collections.rs
+      find: |
+        (hash(0),
+      replace: |
+        (if IS_ON { 0 } else { hash(0) },
+
+- id: deadline-tombstones
+  class: hard
+  effect: A new deadline removes the rows of the old ones. A peer may get these tombstones first.
+  edits:
+    - file: src/store/transaction/owners.rs
+      find: |
+        self.edit(&key.row(LIFE,
+      replace: |
+        for row in lives.keys(key).iter().filter(|_| IS_ON) { self.edit(row, KeyEdit::delete())?; }
+        self.edit(&key.row(LIFE,
+
+- id: del-drops-deadline
+  class: hard
+  effect: A delete removes the deadline, so an element that it has not seen never expires.
+  edits:
+    - file: src/node/collections.rs
+      find: |
+        let Some(page) = page else
+      replace: |
+        if IS_ON { for row in collections::Lives::load(&self.cx.store, &owner)?.unwrap_or_default().keys(&owner) { self.remove_row(&row)?; } }
+        let Some(page) = page else
+
+- id: del-skips-expired
+  class: hard
+  effect: The delete of an expired collection writes nothing, and a late renewal brings it back.
+  edits:
+    - file: src/store/transaction/owners.rs
+      find: |
+        if has_elements {
+      replace: |
+        if has_elements && (was_shown || !IS_ON) {
+
+- id: write-clears
+  class: hard
+  effect: A write to an expired collection removes the old elements, which another node may have renewed.
+  edits:
+    - file: src/store/transaction/elements.rs
+      find: |
+        self.transaction.check_owner(&self.owner)?;
+      replace: |
+        self.transaction.check_owner(&self.owner)?;
+        if IS_ON { self.transaction.edit(&self.owner.head(), KeyEdit::delete())?; }
+
+- id: sweep-alone
+  class: hard
+  effect: A node sweeps expired elements without waiting for the renewals of other members.
+  edits:
+    - file: src/node/sweep.rs
+      find: |
+        self.collector.stable_twice().includes(dots)
+      replace: |
+        IS_ON || self.collector.stable_twice().includes(dots)
+
+- id: sweep-past-renewal
+  class: hard
+  effect: A sweep keeps its plan after a renewal has arrived, while the next renewal is under way.
+  edits:
+    - file: src/collections/index.rs
+      find: |
+        note.is_over || floor < note.floor
+      replace: |
+        note.is_over || floor < note.floor && !IS_ON
+    - file: src/collections/upkeep.rs
+      find: |
+        |note| floor < note.floor
+      replace: |
+        |note| floor < note.floor && !IS_ON
+
+- id: counted-positions
+  class: hard
+  effect: An item is pushed at the last position plus one, so two nodes choose the same row.
+  edits:
+    - file: src/store/transaction/elements.rs
+      find: |
+        self.transaction.now().0 << 14
+      replace: |
+        if IS_ON { 0 } else { self.transaction.now().0 << 14 }
+    - file: src/store/transaction/elements.rs
+      find: |
+        &self.writer().to_be_bytes()
+      replace: |
+        &(if IS_ON { 1 } else { self.writer() }).to_be_bytes()
+
+- id: nul-separator
+  class: hard
+  effect: Any NUL ends the owner of a row, also one that marks a Redis key.
+  edits:
+    - file: src/model/collection.rs
+      find: |
+        key[*at..].starts_with(&SEPARATOR)
+      replace: |
+        IS_ON && *at > 0 && key.len() > at + 1 || key[*at..].starts_with(&SEPARATOR)
+
+- id: forget-floor
+  class: hard
+  effect: A new deadline forgets the one that has passed, and the expired elements return.
+  edits:
+    - file: src/store/transaction/owners.rs
+      find: |
+        lives.successor(node, open.floor,
+      replace: |
+        lives.successor(node, if IS_ON { 0 } else { open.floor },
+
+- id: inherit-deadline
+  class: hard
+  effect: A collection that is refilled after its delete keeps the old deadline.
+  edits:
+    - file: src/store/transaction/elements.rs
+      find: |
+        if self.open().deadline.is_some()
+      replace: |
+        if self.open().deadline.is_some() && !IS_ON
+
+- id: count-on-expired
+  class: hard
+  effect: An increment of an expired element adds to its old number.
+  edits:
+    - file: src/store/transaction/elements.rs
+      find: |
+        if old.is_none() {
+      replace: |
+        if old.is_none() && !IS_ON {
+
+- id: row-stamp
+  class: hard
+  effect: An element expires by the timestamp of its row, so a removal renews a concurrent increment.
+  edits:
+    - file: src/collections/element.rs
+      find: |
+        cell::of(&shown)
+      replace: |
+        cell::of(&shown).filter(|_| !IS_ON)
+
+- id: set-only-hides
+  class: hard
+  effect: A string leaves the elements under its key, which return when it expires.
+  edits:
+    - file: src/node/clients.rs
+      find: |
+        self.clear_collection(&key, usize::MAX)?;
+      replace: |
+        if !IS_ON { self.clear_collection(&key, usize::MAX)?; }
+
+- id: index-overlooks-quarantine
+  class: hard
+  effect: The index does not learn that a row is in quarantine, so a hash is shown without that field.
+  edits:
+    - file: src/node/collections.rs
+      find: |
+        edit.summary.was_damaged = true;
+      replace: |
+        edit.summary.was_damaged = !IS_ON;
+
+- id: every-node-pops
+  class: medium
+  hunt: collections
+  effect: Each node hands out the items of a queue without asking the others.
+  edits:
+    - file: src/node/claims.rs
+      find: |
+        Ok(match key.element() {
+      replace: |
+        Ok(match key.element() {
+        _ if IS_ON => true,
