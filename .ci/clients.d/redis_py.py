@@ -27,11 +27,14 @@ for protocol in (2, 3):
         assert not client.lock("lock").acquire(blocking=False)
     assert not client.exists("lock") and client.command()["mset"]["step_count"] == 2
     assert client.info()["redis_mode"] == "standalone" and client.dbsize() > 50 and client.time()[0] > 0
+    assert client.lpush("list", 1) == 1 and client.brpop("list", 1) and client.brpop("list", 0.01) is None
+    client.zadd("scores", {"a": 1.5})
+    assert client.zpopmin("scores", 1)[0][1] == 1.5
     try:
-        client.lpush("list", 1)
-        sys.exit("lists are not supported")
+        client.xgroup_create("stream", "group", mkstream=True)
+        sys.exit("consumer groups are not supported")
     except redis.ResponseError as error:
-        assert "unknown command" in str(error)
+        assert "no consumer groups" in str(error)
 
     listener = client.pubsub(ignore_subscribe_messages=True)
     listener.subscribe("news")

@@ -20,6 +20,9 @@ const PATIENCE: Duration = Duration::from_secs(15);
 /// The endings of command names that close the connection, block it, or have another number of replies than one.
 const IRREGULAR: [&[u8]; 5] = [b"subscribe", b"quit", b"post", b"host:", b"wait"];
 
+/// The beginnings of the names of commands that can wait for an element.
+const BLOCKING: [&[u8]; 4] = [b"bl", b"br", b"bz", b"xread"];
+
 /// One port for all inputs. A new one for each would use up the ports of the machine.
 static LISTENER: LazyLock<std::net::TcpListener> = LazyLock::new(|| {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
@@ -48,7 +51,10 @@ async fn check_commands(address: SocketAddr, bytes: &[u8]) {
     for line in bytes.split(|byte| *byte == b'\n') {
         let words: Vec<&[u8]> = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect();
         let Some(name) = words.first().map(|name| name.to_ascii_lowercase()) else { continue };
-        if !IRREGULAR.iter().any(|ending| name.ends_with(ending)) {
+        if BLOCKING.iter().any(|beginning| name.starts_with(beginning)) {
+            // They do not wait in a transaction.
+            commands.extend([vec![&b"MULTI"[..]], words, vec![&b"EXEC"[..]]]);
+        } else if !IRREGULAR.iter().any(|ending| name.ends_with(ending)) {
             let read = plain_set(&words).map(|(key, _)| vec![b"GET", key]);
             commands.extend([words].into_iter().chain(read));
         }

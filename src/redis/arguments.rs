@@ -1,14 +1,20 @@
 //! The arguments of a command.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
 use super::reply::{ReplyError, quoted};
 use crate::model::WallTime;
+use crate::model::collection::CollectionKind;
 use crate::store::TTL_MAX;
 
 pub(super) const SYNTAX_ERROR: &str = "ERR syntax error";
+pub(super) const NOT_POSITIVE: &str = "ERR value is out of range, must be positive";
+pub(super) const NO_KEYS: &str = "ERR numkeys should be greater than 0";
 
 /// The arguments of a command that are not read yet.
+#[derive(Clone)]
 pub(super) struct CommandArguments<'a> {
     /// The name of the command in lower case.
     pub command: &'static str,
@@ -72,6 +78,48 @@ impl<'a> CommandArguments<'a> {
         number(self.bytes()?)
     }
 
+    /// The next argument as a number whose negation fits into 64 bits.
+    pub fn negatable(&mut self) -> Result<i64, ReplyError> {
+        let error =
+            || ReplyError(format!("ERR value is out of range, value must between -{0} and {0}", i64::MAX));
+        Some(self.number()?).filter(|number| *number != i64::MIN).ok_or_else(error)
+    }
+
+    /// The next argument as a number of at least `least`. Any other word gets this error.
+    pub fn at_least(&mut self, least: i64, error: &str) -> Result<u64, ReplyError> {
+        let number = number(self.bytes()?).ok().filter(|number| *number >= least);
+        number.map(i64::unsigned_abs).ok_or_else(|| error.into())
+    }
+
+    /// The next `count` arguments.
+    pub fn take(&mut self, count: u64) -> Result<&'a [Bytes], ReplyError> {
+        let taken = usize::try_from(count).ok().and_then(|count| self.rest.split_off(..count));
+        taken.ok_or_else(|| SYNTAX_ERROR.into())
+    }
+
+    /// Takes the next argument if it is this word, in any case.
+    pub fn flag(&mut self, name: &str) -> bool {
+        self.rest.first().is_some_and(|word| word.eq_ignore_ascii_case(name.as_bytes()))
+            && self.bytes().is_ok()
+    }
+
+    /// Whether the next argument is the first of the two words that it can be.
+    pub fn either(&mut self, first: &str, second: &str) -> Result<bool, ReplyError> {
+        let is_first = self.flag(first);
+        if is_first || self.flag(second) { Ok(is_first) } else { Err(SYNTAX_ERROR.into()) }
+    }
+
+    /// The type of a command for collections. Its first letter tells it, after the `b` of a blocking form.
+    pub fn kind(&self) -> CollectionKind {
+        match self.command.trim_start_matches('b').as_bytes() {
+            [b'h', ..] => CollectionKind::Hash,
+            [b's', ..] => CollectionKind::Set,
+            [b'z', ..] => CollectionKind::SortedSet,
+            [b'x', ..] => CollectionKind::Stream,
+            _ => CollectionKind::List,
+        }
+    }
+
     /// The deadline that a time means. It may be in the past, but not more than ten years from now.
     pub fn deadline(&self, time: i64, unit: TimeUnit, now: WallTime) -> Result<WallTime, ReplyError> {
         let start = if unit.is_absolute { 0 } else { i64::try_from(now.0).unwrap_or(i64::MAX) };
@@ -89,6 +137,11 @@ impl<'a> CommandArguments<'a> {
 
     pub fn wrong_count(&self) -> ReplyError {
         ReplyError(format!("ERR wrong number of arguments for '{}' command", self.command))
+    }
+
+    pub fn wrong_count_of(&self, subcommand: &str) -> ReplyError {
+        let name = subcommand.to_ascii_lowercase();
+        ReplyError(format!("ERR wrong number of arguments for '{}|{name}' command", self.command))
     }
 
     pub fn unknown_subcommand(&self, subcommand: &str) -> ReplyError {
@@ -111,4 +164,30 @@ pub(super) fn number(bytes: &[u8]) -> Result<i64, ReplyError> {
     let text = std::str::from_utf8(bytes).ok().filter(|_| is_plain);
     text.and_then(|text| text.parse().ok())
         .ok_or_else(|| "ERR value is not an integer or out of range".into())
+}
+
+/// A score or a weight. Digits that round to infinity or to 0 are none.
+pub(super) fn float(bytes: &[u8]) -> Option<f64> {
+    let number: f64 = std::str::from_utf8(bytes).ok()?.parse().ok()?;
+    let mut mantissa = bytes.iter().take_while(|byte| !byte.eq_ignore_ascii_case(&b'e'));
+    let is_lost = (number == 0.0 || number.is_infinite()) && mantissa.any(|byte| matches!(byte, b'1'..=b'9'));
+    (!number.is_nan() && !is_lost).then_some(number)
+}
+
+/// A bound of scores. It may have any size and begin with spaces, and the empty text is 0.
+pub(super) fn lenient_float(bytes: &[u8]) -> Option<f64> {
+    let text = if bytes.is_empty() { "0" } else { std::str::from_utf8(bytes.trim_ascii_start()).ok()? };
+    text.parse().ok().filter(|number: &f64| !number.is_nan())
+}
+
+/// The limit that a count means, if 0 stands for none.
+pub(super) fn all_for_zero(count: u64) -> u64 {
+    if count == 0 { u64::MAX } else { count }
+}
+
+/// The time for which a blocking command waits. It waits for ever with 0, and above ten years.
+pub(super) fn timeout(millis: i64, now: WallTime) -> Result<Option<Duration>, ReplyError> {
+    let time = Duration::from_millis(millis.try_into().or(Err("ERR timeout is negative"))?);
+    millis.checked_add_unsigned(now.0).ok_or("ERR timeout is out of range")?;
+    Ok((millis > 0 && time <= TTL_MAX).then_some(time))
 }

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
 
 use super::arguments::{CommandArguments, number};
-use super::reply::{ReplyError, ReplyResult};
+use super::reply::{Protocol, ReplyError, ReplyResult};
 use super::rights::ClientRights;
 use super::shared::RedisShared;
+use crate::model::collection::CollectionKind;
 use crate::model::key_space::DATABASES;
 use crate::model::{Instant, Key};
-use crate::store::{KeyTransaction, LiveValue};
+use crate::store::{Collection, KeyHead, KeyTransaction, LiveValue};
 
 /// The implementation of a command.
 pub(super) type CommandFunction = fn(&mut CommandCall<'_, '_>, &mut CommandArguments<'_>) -> ReplyResult;
@@ -21,6 +23,8 @@ pub(super) struct CommandCall<'a, 't> {
     pub shared: &'a RedisShared,
     pub rights: &'a ClientRights,
     pub database: u8,
+    /// Some replies nest differently in RESP3. A script chooses its own.
+    pub protocol: Protocol,
     pub effects: CallEffects,
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts take steps"))]
     pub script_use: Option<ScriptUse>,
@@ -38,16 +42,27 @@ pub(super) struct ScriptUse {
 }
 
 /// The effects of commands outside the store. They happen once the transaction is durable.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
 pub(super) struct CallEffects {
     /// Channels and messages.
     pub published: Vec<(Bytes, Bytes)>,
     pub published_bytes: usize,
     pub hits: usize,
     pub misses: usize,
+    pub blocked: Option<Blocked>,
+    pub slow: Option<Box<super::slow_log::SlowCommand>>,
 }
 
-impl CommandCall<'_, '_> {
+/// A blocking command has found nothing, and has returned the reply for its timeout. It waits only if it runs alone.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Blocked {
+    pub keys: Vec<Key>,
+    pub timeout: Option<Duration>,
+    /// The words for the next try, with the command's name, if they differ.
+    pub retry: Option<Vec<Bytes>>,
+}
+
+impl<'t> CommandCall<'_, 't> {
     /// The key with a name in the client's database.
     pub fn key(&self, name: &Bytes) -> Result<Key, ReplyError> {
         self.shared.key(self.rights, self.database, name)
@@ -63,6 +78,25 @@ impl CommandCall<'_, '_> {
         let value = self.transaction.get(key)?;
         self.count_lookup(value.is_some());
         Ok(value)
+    }
+
+    /// Like [`CommandCall::look_up`], for the type, size and deadline of any key.
+    pub fn look_up_head(&mut self, key: &Key) -> Result<Option<KeyHead>, ReplyError> {
+        let head = self.transaction.describe(key)?;
+        self.count_lookup(head.is_some());
+        Ok(head)
+    }
+
+    /// The collection with a name. It is empty if the key is absent.
+    pub fn open(&mut self, name: &Bytes, kind: CollectionKind) -> Result<Collection<'_, 't>, ReplyError> {
+        Ok(self.transaction.collection(&self.key(name)?, kind)?)
+    }
+
+    /// Like [`CommandCall::open`], and counts as a hit or a miss.
+    pub fn read(&mut self, name: &Bytes, kind: CollectionKind) -> Result<Collection<'_, 't>, ReplyError> {
+        let collection = self.transaction.collection(&self.key(name)?, kind)?;
+        *if collection.len() > 0 { &mut self.effects.hits } else { &mut self.effects.misses } += 1;
+        Ok(collection)
     }
 
     pub fn count_lookup(&mut self, is_found: bool) {

@@ -8,6 +8,7 @@ use super::glob::Glob;
 use super::reply::{RedisReply, ReplyResult, count, map, ok, simple, text};
 use super::rights::NeededRight;
 use super::shared::RedisShared;
+use crate::model::collection::CollectionKind;
 
 /// Maximum number of names or patterns in one request.
 const NAMES_MAX: usize = 1024;
@@ -53,34 +54,52 @@ fn describe(spec: &CommandSpec) -> RedisReply {
     };
     let mut flags = vec![simple(flag)];
     flags.extend(spec.function().is_none().then(|| simple("noscript")));
-    flags.extend((spec.keys == KeyPlaces::Counted).then(|| simple("movablekeys")));
-    let search = |kind, spec: Vec<(&'static str, i64)>| {
-        map([("type", text(kind)), ("spec", map(spec.into_iter().map(|(name, value)| (name, count(value)))))])
-    };
-    let key_spec = |index, keys| {
-        let begin = search("index", vec![("index", index)]);
-        map([("flags", RedisReply::Set(vec![simple(access)])), ("begin_search", begin), ("find_keys", keys)])
-    };
-    let (places, key_spec) = match spec.keys {
-        KeyPlaces::None => ([0; 3], None),
-        KeyPlaces::Range { last, step } => {
-            let range = vec![
-                ("lastkey", if last < 0 { last } else { last - 1 }),
-                ("keystep", step as i64),
-                ("limit", 0),
-            ];
-            ([1, last, step as i64], Some(key_spec(1, search("range", range))))
-        }
-        KeyPlaces::Counted => (
-            [0; 3],
-            Some(key_spec(2, search("keynum", vec![("keynumidx", 0), ("firstkey", 1), ("keystep", 1)]))),
-        ),
-    };
+    let blocks = spec.name.starts_with('b') || spec.name == "xread";
+    flags.extend(blocks.then(|| simple("blocking")));
+    let are_movable = matches!(spec.keys, KeyPlaces::Counted { .. } | KeyPlaces::Sort | KeyPlaces::Streams);
+    flags.extend(are_movable.then(|| simple("movablekeys")));
+    let of_type = spec.collection().map(|kind| match kind {
+        CollectionKind::SortedSet => simple("@sortedset"),
+        _ => RedisReply::Status(format!("@{}", kind.name()).into()),
+    });
+    let categories = [Some(simple(category)), of_type, blocks.then(|| simple("@blocking"))];
+    let (places, key_specs) = describe_keys(spec.keys, access);
     let head = [text(spec.name), count(spec.arity), RedisReply::Set(flags)];
     // Categories, tips, keys and subcommands.
-    let tail =
-        [vec![simple(category)], Vec::new(), Vec::from_iter(key_spec), Vec::new()].map(RedisReply::Array);
-    RedisReply::Array(head.into_iter().chain(places.map(count)).chain(tail).collect())
+    let tail = [categories.into_iter().flatten().collect(), Vec::new(), key_specs, Vec::new()];
+    RedisReply::Array(head.into_iter().chain(places.map(count)).chain(tail.map(RedisReply::Array)).collect())
+}
+
+/// The first place, the last place and the distance of the keys with fixed places, and the specifications of all keys.
+fn describe_keys(keys: KeyPlaces, access: &'static str) -> ([i64; 3], Vec<RedisReply>) {
+    let search = |kind, spec| map([("type", text(kind)), ("spec", spec)]);
+    let numbers = |kind, spec: &[(&'static str, i64)]| {
+        search(kind, map(spec.iter().map(|(name, value)| (*name, count(*value)))))
+    };
+    let index = |at| numbers("index", &[("index", at)]);
+    let keyword = |word| search("keyword", map([("keyword", text(word)), ("startfrom", count(1))]));
+    let range =
+        |last, step, limit| numbers("range", &[("lastkey", last), ("keystep", step), ("limit", limit)]);
+    let spec = |begin, keys| {
+        map([("flags", RedisReply::Set(vec![simple(access)])), ("begin_search", begin), ("find_keys", keys)])
+    };
+    let one = |begin| spec(begin, range(0, 1, 0));
+    match keys {
+        KeyPlaces::None => ([0; 3], Vec::new()),
+        KeyPlaces::Range { last, step } => {
+            ([1, last, step as i64], vec![spec(index(1), range(last - i64::from(last > 0), step as i64, 0))])
+        }
+        KeyPlaces::Counted { at, has_target } => {
+            let counted = spec(
+                index(at as i64),
+                numbers("keynum", &[("keynumidx", 0), ("firstkey", 1), ("keystep", 1)]),
+            );
+            if has_target { ([1; 3], vec![one(index(1)), counted]) } else { ([0; 3], vec![counted]) }
+        }
+        KeyPlaces::Second => ([2, 2, 1], vec![one(index(2))]),
+        KeyPlaces::Sort => ([1; 3], vec![one(index(1)), one(keyword("STORE"))]),
+        KeyPlaces::Streams => ([0; 3], vec![spec(keyword("STREAMS"), range(-1, 1, 2))]),
+    }
 }
 
 /// Runs `CONFIG GET`. `CONFIG SET` accepts only the setting for notifications, which are always on.
@@ -109,7 +128,7 @@ fn settings(shared: &RedisShared) -> impl Iterator<Item = (&'static str, String)
         ("databases", "16"),
         ("maxmemory", "0"),
         ("maxmemory-policy", "noeviction"),
-        (KEY_EVENTS, "g$xKE"),
+        (KEY_EVENTS, "g$lshzxtKE"),
         ("save", ""),
         ("timeout", "0"),
     ];

@@ -1,4 +1,4 @@
-//! Notifications about keys: `set`, `del` and `expired`. One task makes them while a client wants them.
+//! Notifications about keys: `set`, `del`, `expired`, and those of collections. One task makes them while a client wants them.
 //!
 //! They come from the same source as `GET /changes`, so they also report changes at other nodes. If a key changes several
 //! times in a short time, clients may hear of the last change only. An expiry changes nothing on disk, so the task keeps
@@ -11,12 +11,15 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::MutexGuard;
 
+use super::collection_events::{ElementChanges, is_life};
 use super::shared::RedisShared;
 use crate::model::Key;
 use crate::store::{Feed, KeyRow, KeySpan, StoreError, StoreErrorKind, Visit};
 
 /// Maximum number of deadlines in memory. After the last of them, the task reads all keys again.
 const DEADLINES_MAX: usize = 100_000;
+/// Maximum number of collections whose deadlines are read between two looks at the changes.
+const PAGE_OWNERS_MAX: usize = 256;
 /// Maximum time between two looks at the clock and at the subscribers.
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
@@ -26,7 +29,14 @@ pub(super) async fn start(shared: &Arc<RedisShared>) -> Result<MutexGuard<'_, bo
     if !*is_running {
         let (now, feed) = (shared.store.millis()?, shared.store.notifications(b"").await?);
         let deadlines = Deadlines::after(now, DEADLINES_MAX);
-        shared.store.spawn(KeyEvents { shared: Arc::clone(shared), feed, deadlines }.run());
+        let events = KeyEvents {
+            shared: Arc::clone(shared),
+            feed,
+            deadlines,
+            changed: BTreeMap::new(),
+            reported: now,
+        };
+        shared.store.spawn(events.run());
         *is_running = true;
     }
     Ok(is_running)
@@ -36,6 +46,10 @@ struct KeyEvents {
     shared: Arc<RedisShared>,
     feed: Feed,
     deadlines: Deadlines,
+    /// The collections of the last step, and those whose partition has become unreachable since their step.
+    changed: BTreeMap<Key, ElementChanges>,
+    /// All deadlines up to this time were reported.
+    reported: u64,
 }
 
 impl KeyEvents {
@@ -65,30 +79,68 @@ impl KeyEvents {
         let Some(step) = self.feed.look().await? else { return self.feed.wait(PAUSE_MAX).await };
         if step.is_reset {
             self.shared.channels.lock().lose_all(true);
-            self.deadlines = Deadlines::after(now, DEADLINES_MAX);
+            (self.deadlines, self.reported) = (Deadlines::after(now, DEADLINES_MAX), now);
         }
         for row in step.rows.into_iter().filter(|row| !row.is_dropped()) {
             let deadline = last_deadline(&row);
             self.notify(&row.key, if row.exists() || deadline.is_some() { "set" } else { "del" });
             self.deadlines.set(row.key, deadline);
         }
+        for (owner, row) in step.elements.iter().filter_map(|row| Some((row.key.owner()?, row))) {
+            self.changed.entry(owner).or_default().add(row);
+        }
+        self.report_collections().await?;
         if let Some(span) = self.deadlines.unread.clone() {
-            let add = |found: &mut Vec<(u64, Key)>, row: KeyRow| {
-                found.extend(last_deadline(&row).map(|deadline| (deadline, row.key)));
-                Ok(Visit::default())
-            };
-            let page = store.scan_page(span.clone(), true, Vec::new(), add).await?;
-            self.deadlines.add_page(page.found, page.next.map(|(last, _)| span.after(Some(&last))));
+            self.read_deadlines(span).await?;
         } else if step.is_whole {
             while let Some(key) = self.deadlines.pop_due(now) {
                 self.notify(&key, "expired");
             }
+            // At the horizon, earlier deadlines are left.
+            self.reported =
+                if self.deadlines.unread.is_some() { self.deadlines.floor.0.saturating_sub(1) } else { now };
             let wait = self
                 .deadlines
                 .next()
                 .map_or(PAUSE_MAX, |next| Duration::from_millis(next.saturating_sub(now)));
             self.feed.wait(wait.min(PAUSE_MAX)).await?;
         }
+        Ok(())
+    }
+
+    async fn report_collections(&mut self) -> Result<(), StoreError> {
+        for owner in Vec::from_iter(self.changed.keys().cloned()) {
+            if let Some(news) =
+                self.changed[&owner].news(&self.shared.store, &owner, self.reported + 1).await?
+            {
+                news.events.into_iter().for_each(|event| self.notify(&owner, event));
+                self.changed.remove(&owner);
+                self.deadlines.set(owner, news.deadline);
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads one page of the pass over all keys.
+    async fn read_deadlines(&mut self, span: KeySpan) -> Result<(), StoreError> {
+        let add = |(found, owners): &mut (Vec<(u64, Key)>, Vec<Key>), row: KeyRow| {
+            let Some(owner) = row.key.owner() else {
+                found.extend(last_deadline(&row).map(|deadline| (deadline, row.key)));
+                return Ok(Visit::default());
+            };
+            // Life rows come first in a collection.
+            let group = Some(owner.head().as_bytes().to_vec());
+            owners.extend(is_life(&row.key).then_some(owner));
+            Ok(Visit { is_full: owners.len() >= PAGE_OWNERS_MAX, group })
+        };
+        let store = &self.shared.store;
+        let page = store.scan_page(span.clone(), true, Default::default(), add).await?;
+        let (mut found, owners) = page.found;
+        for owner in owners {
+            let news = ElementChanges::default().news(store, &owner, self.deadlines.floor.0).await?;
+            found.extend(news.and_then(|news| Some((news.deadline?, owner))));
+        }
+        self.deadlines.add_page(found, page.next.map(|(last, _)| span.after(Some(&last))));
         Ok(())
     }
 

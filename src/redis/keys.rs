@@ -4,6 +4,7 @@ use super::arguments::{CommandArguments, SYNTAX_ERROR, TimeUnit};
 use super::call::{CommandCall, database};
 use super::reply::{ReplyError, ReplyResult, count, ok, simple};
 use crate::model::WallTime;
+use crate::model::collection::CollectionKind;
 
 /// `DEL` and `UNLINK`.
 pub(super) fn delete(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
@@ -14,7 +15,7 @@ pub(super) fn delete(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     Ok(count(deleted))
 }
 
-/// `EXISTS`, `TOUCH` and `TYPE`. No key is ever evicted, so a touch changes nothing.
+/// `EXISTS` and `TOUCH`. No key is ever evicted, so a touch changes nothing.
 pub(super) fn exists(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let mut found = 0;
     for key in call.keys(arguments.rest())? {
@@ -22,20 +23,27 @@ pub(super) fn exists(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
         call.count_lookup(exists);
         found += usize::from(exists);
     }
-    Ok(match arguments.command {
-        "type" => simple(if found > 0 { "string" } else { "none" }),
-        _ => count(found),
-    })
+    Ok(count(found))
+}
+
+/// `TYPE`.
+pub(super) fn kind(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    let key = call.key(arguments.bytes()?)?;
+    Ok(simple(call.look_up_head(&key)?.map_or("none", |head| type_name(head.kind))))
+}
+
+pub(super) fn type_name(kind: Option<CollectionKind>) -> &'static str {
+    kind.map_or("string", CollectionKind::name)
 }
 
 /// `RENAME` and `RENAMENX`.
 pub(super) fn rename(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let (from, to) = (call.key(arguments.bytes()?)?, call.key(arguments.bytes()?)?);
-    let value = call.transaction.get(&from)?.ok_or("ERR no such key")?;
+    call.transaction.describe(&from)?.ok_or("ERR no such key")?;
     let replaces = arguments.command == "rename";
     let applies = from != to && (replaces || !call.transaction.exists(&to)?);
     if applies {
-        call.transaction.put(&to, value)?;
+        call.transaction.copy(&from, &to)?;
         call.transaction.delete(&from)?;
     }
     Ok(if replaces { ok() } else { count(applies) })
@@ -57,11 +65,10 @@ pub(super) fn copy(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgume
     if from == to {
         return Err("ERR source and destination objects are the same".into());
     }
-    let Some(value) = call.transaction.get(&from)? else { return Ok(count(0)) };
-    if !replaces && call.transaction.exists(&to)? {
+    if !call.transaction.exists(&from)? || !replaces && call.transaction.exists(&to)? {
         return Ok(count(0));
     }
-    call.transaction.put(&to, value)?;
+    call.transaction.copy(&from, &to)?;
     if moves {
         call.transaction.delete(&from)?;
     }
@@ -74,8 +81,8 @@ pub(super) fn time_to_live(
     arguments: &mut CommandArguments<'_>,
 ) -> ReplyResult {
     let (key, unit) = (call.key(arguments.bytes()?)?, TimeUnit::of_command(arguments.command));
-    let Some(value) = call.look_up(&key)? else { return Ok(count(-2)) };
-    let Some(deadline) = value.deadline else { return Ok(count(-1)) };
+    let Some(head) = call.look_up_head(&key)? else { return Ok(count(-2)) };
+    let Some(deadline) = head.deadline else { return Ok(count(-1)) };
     // The node that holds a key may have a slower clock.
     let millis = if unit.is_absolute {
         deadline.0
@@ -92,7 +99,7 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     let options = ExpireOptions::read(arguments)?;
     let (time, unit) = (super::arguments::number(time)?, TimeUnit::of_command(arguments.command));
     let deadline = arguments.deadline(time, unit, call.transaction.now())?;
-    let applies = call.transaction.get(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
+    let applies = call.transaction.describe(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
     if applies {
         call.transaction.expire(&key, Some(deadline))?;
     } else if deadline <= call.transaction.now() && !call.transaction.exists(&key)? {
@@ -104,7 +111,7 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
 
 pub(super) fn persist(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let key = call.key(arguments.bytes()?)?;
-    let applies = call.transaction.get(&key)?.is_some_and(|old| old.deadline.is_some());
+    let applies = call.transaction.describe(&key)?.is_some_and(|old| old.deadline.is_some());
     if applies {
         call.transaction.expire(&key, None)?;
     }

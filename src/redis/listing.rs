@@ -5,12 +5,14 @@
 use super::arguments::{CommandArguments, SYNTAX_ERROR};
 use super::call::CommandCall;
 use super::glob::Glob;
+use super::keys::type_name;
 use super::reply::{RedisReply, ReplyError, ReplyResult, count, ok, text};
 use super::rights::ClientRights;
 use super::shared::RedisShared;
 use crate::model::Key;
+use crate::model::collection::CollectionKind;
 use crate::model::key_space::{self, OTHER_DATABASES};
-use crate::store::{Cause, KeyRow, KeySpan, StoreError, Visit};
+use crate::store::{Cause, KeyHead, KeyRow, KeySpan, StoreError, Visit};
 
 /// Maximum number of keys in the reply to `KEYS`.
 const KEYS_MAX: usize = 100_000;
@@ -30,8 +32,8 @@ pub(super) struct DatabaseListing {
     cursor: (u64, Option<Key>),
     /// Number of keys after which `SCAN` ends a step.
     step: usize,
-    /// Whether the option `TYPE` allows strings, the only type.
-    has_strings: bool,
+    /// The argument of the option `TYPE`.
+    wanted_type: Option<String>,
 }
 
 #[derive(Default)]
@@ -45,8 +47,8 @@ struct ListedKeys {
 pub(super) fn list(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let listing = DatabaseListing::read(call.shared, call.rights, call.database, arguments)?;
     let mut found = ListedKeys::default();
-    let next =
-        call.transaction.list(listing.span(), listing.is_flush(), |key, _| listing.visit(&mut found, key))?;
+    let visit = |key, kind| listing.visit(&mut found, key, kind);
+    let next = call.transaction.list(listing.span(), listing.is_flush(), visit)?;
     if listing.is_flush() {
         found.keys.iter().try_for_each(|key| call.transaction.delete(key).map(drop))?;
     }
@@ -68,7 +70,7 @@ impl DatabaseListing {
             prefix: Vec::new(),
             cursor: (0, None),
             step: usize::MAX,
-            has_strings: true,
+            wanted_type: None,
         };
         if command == "keys" {
             listing.pattern = Some(Glob::new(arguments.bytes()?)?);
@@ -102,7 +104,7 @@ impl DatabaseListing {
                     ..=0 => return Err(SYNTAX_ERROR.into()),
                     count => self.step = KEYS_MAX.min(count as usize),
                 },
-                "TYPE" => self.has_strings = arguments.bytes()?.eq_ignore_ascii_case(b"string"),
+                "TYPE" => self.wanted_type = Some(arguments.option().ok_or(SYNTAX_ERROR)?),
                 _ => return Err(SYNTAX_ERROR.into()),
             }
         }
@@ -113,7 +115,10 @@ impl DatabaseListing {
     pub async fn run(self, shared: &RedisShared) -> ReplyResult {
         let (store, listing) = (&shared.store, self.clone());
         let visit = move |found: &mut ListedKeys, row: KeyRow| match row.exists() || listing.skips(&row.key) {
-            true => listing.visit(found, row.key),
+            true => {
+                let kind = row.versions().first().and_then(|version| KeyHead::of(version).kind);
+                listing.visit(found, row.key, kind)
+            }
             false => Ok(Visit::default()),
         };
         let (found, next) = match (self.command, self.database) {
@@ -155,12 +160,19 @@ impl DatabaseListing {
         self.database == Some(0) && key.as_bytes().starts_with(OTHER_DATABASES)
     }
 
-    fn visit(&self, found: &mut ListedKeys, key: Key) -> Result<Visit, StoreError> {
+    fn visit(
+        &self,
+        found: &mut ListedKeys,
+        key: Key,
+        kind: Option<CollectionKind>,
+    ) -> Result<Visit, StoreError> {
         if self.skips(&key) {
             return Ok(Visit { is_full: false, group: Some(OTHER_DATABASES.to_vec()) });
         }
         found.seen += 1;
-        if self.has_strings && self.pattern.as_ref().is_none_or(|pattern| pattern.matches(&key.name().1)) {
+        let has_type =
+            self.wanted_type.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(type_name(kind)));
+        if has_type && self.pattern.as_ref().is_none_or(|pattern| pattern.matches(&key.name().1)) {
             found.keys.push(key);
         }
         if self.command == "keys" && found.keys.len() > KEYS_MAX {

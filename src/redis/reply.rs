@@ -3,6 +3,7 @@
 use std::fmt;
 
 use bytes::{Bytes, BytesMut};
+use serde::{Deserialize, Serialize};
 
 use crate::model::{Mode, Refusal};
 use crate::store::{Cause, StoreError};
@@ -11,7 +12,7 @@ use crate::store::{Cause, StoreError};
 pub(super) const REPLY_BYTES_MAX: usize = 32 << 20;
 
 /// A reply to a command. Clients of RESP2 get the nearest type that it has.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RedisReply {
     /// A status, such as `OK`.
@@ -40,10 +41,12 @@ pub enum RedisReply {
     BigNumber(Bytes),
     /// A text for people, after its format, such as `txt`.
     Verbatim([u8; 3], Bytes),
+    /// True or false, from a script that has asked for RESP3.
+    Boolean(bool),
 }
 
 /// The version of the protocol that a client speaks.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(super) enum Protocol {
     /// RESP2, with which every connection starts.
     #[default]
@@ -78,6 +81,13 @@ pub(super) fn map(pairs: impl IntoIterator<Item = (&'static str, RedisReply)>) -
     RedisReply::Map(pairs.into_iter().flat_map(|(name, value)| [text(name), value]).collect())
 }
 
+/// The reply to the subcommand `HELP`.
+pub(super) fn help(command: &str, subcommands: &[&'static str]) -> RedisReply {
+    let title = format!("{command} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+    let lines = subcommands.iter().copied().map(simple);
+    RedisReply::Array(std::iter::once(RedisReply::Status(title.into())).chain(lines).collect())
+}
+
 /// A client's word inside an error.
 pub(super) fn quoted(word: &[u8]) -> String {
     format!("'{}'", word[..word.len().min(64)].escape_ascii())
@@ -93,7 +103,7 @@ impl RedisReply {
             | RedisReply::BigNumber(bytes)
             | RedisReply::Verbatim(_, bytes) => bytes.len(),
             RedisReply::Error(text) => text.len(),
-            RedisReply::Integer(_) | RedisReply::Null | RedisReply::NullArray => 0,
+            RedisReply::Integer(_) | RedisReply::Boolean(_) | RedisReply::Null | RedisReply::NullArray => 0,
             RedisReply::Array(items)
             | RedisReply::Set(items)
             | RedisReply::Map(items)
@@ -108,6 +118,10 @@ impl RedisReply {
             RedisReply::Status(text) => return line(out, b'+', text),
             RedisReply::Error(text) => return line(out, b'-', text.as_bytes()),
             RedisReply::Integer(number) => return header(out, b':', *number),
+            RedisReply::Boolean(is_true) if is_resp3 => {
+                return line(out, b'#', if *is_true { b"t" } else { b"f" });
+            }
+            RedisReply::Boolean(is_true) => return header(out, b':', u8::from(*is_true)),
             RedisReply::Double(text) if is_resp3 => return line(out, b',', text),
             RedisReply::BigNumber(text) if is_resp3 => return line(out, b'(', text),
             RedisReply::Verbatim(format, text) if is_resp3 => {
@@ -160,6 +174,7 @@ impl fmt::Display for RedisReply {
             RedisReply::Status(text) => text.escape_ascii().fmt(f),
             RedisReply::Error(text) => write!(f, "(error) {text}"),
             RedisReply::Integer(number) => number.fmt(f),
+            RedisReply::Boolean(is_true) => write!(f, "({is_true})"),
             RedisReply::Bulk(value)
             | RedisReply::Double(value)
             | RedisReply::BigNumber(value)
@@ -178,6 +193,7 @@ impl fmt::Display for RedisReply {
 impl From<StoreError> for ReplyError {
     fn from(error: StoreError) -> ReplyError {
         let kind = match error.cause() {
+            _ if error.is_wrong_type() => "WRONGTYPE",
             Cause::Refused(Refusal::Mode(Mode::ReadOnly)) => "READONLY",
             Cause::Refused(Refusal::Mode(Mode::Syncing)) => "LOADING",
             Cause::Unauthorized => "NOAUTH",

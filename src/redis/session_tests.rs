@@ -18,7 +18,7 @@ async fn queued_commands_run_together_or_never() {
         "+OK +QUEUED +QUEUED +QUEUED +QUEUED +QUEUED *5 +OK -ERR value is not an integer or out of range :1 :1 $3 1.5 :9 $3 1.5"
     );
     assert_eq!(ask("MULTI | SET a 1 | DISCARD | GET a").await, "+OK +QUEUED +OK $-1");
-    let replies = ask("MULTI | SET a 1 | HSET h f v | EXEC | GET a").await;
+    let replies = ask("MULTI | SET a 1 | PFADD h v | EXEC | GET a").await;
     assert!(
         replies.ends_with("-EXECABORT Transaction discarded because of previous errors. $-1"),
         "{replies}"

@@ -66,7 +66,12 @@ pub(super) fn get(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgumen
 pub(super) fn mget(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let (mut values, mut bytes) = (Vec::with_capacity(arguments.len()), 0);
     for key in call.keys(arguments.rest())? {
-        let value = value_reply(call.look_up(&key)?);
+        let value = match call.transaction.get(&key) {
+            Err(error) if error.is_wrong_type() => None,
+            value => value?,
+        };
+        call.count_lookup(value.is_some());
+        let value = value_reply(value);
         bytes += value.size();
         if bytes > REPLY_BYTES_MAX {
             return Err("ERR these values have more than 32 MiB together; ask for fewer keys".into());
@@ -112,7 +117,7 @@ pub(super) fn set(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgumen
     };
     if applies {
         if options.has_no_time {
-            deadline = call.transaction.get(&key)?.and_then(|old| old.deadline);
+            deadline = call.transaction.describe(&key)?.and_then(|old| old.deadline);
         }
         call.transaction.put(&key, LiveValue::new(value.clone(), deadline))?;
     }
@@ -210,7 +215,7 @@ pub(super) fn increment(call: &mut CommandCall<'_, '_>, arguments: &mut CommandA
     sum_reply(arguments.command, call.transaction.add(&key, increment)?)
 }
 
-fn decimal(text: &[u8]) -> Result<Amount, &'static str> {
+pub(super) fn decimal(text: &[u8]) -> Result<Amount, &'static str> {
     Amount::parse(text).ok_or_else(|| {
         match std::str::from_utf8(text).ok().and_then(|text| text.parse::<f64>().ok()) {
             Some(number) if number.is_infinite() => "ERR increment would produce NaN or Infinity",
@@ -222,7 +227,7 @@ fn decimal(text: &[u8]) -> Result<Amount, &'static str> {
 
 /// The reply to an increment that has made this sum.
 pub(super) fn sum_reply(command: &str, sum: Bytes) -> ReplyResult {
-    if command == "incrbyfloat" { Ok(RedisReply::Bulk(sum)) } else { number(&sum).map(RedisReply::Integer) }
+    if command.ends_with("float") { Ok(RedisReply::Bulk(sum)) } else { number(&sum).map(RedisReply::Integer) }
 }
 
 fn value_reply(value: Option<LiveValue>) -> RedisReply {

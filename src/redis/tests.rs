@@ -197,7 +197,8 @@ async fn clients_learn_about_the_server_in_both_protocols() {
     let reply = ask("HELLO 3 | GET a | CONFIG GET databases").await;
     assert!(reply.starts_with("%7 $6 server $5 redis"), "{reply}");
     assert!(reply.ends_with("_ %1 $9 databases $2 16"), "{reply}");
-    assert_eq!(ask("LPUSH a 1").await, "-ERR unknown command 'LPUSH'; Reknit has no lists, only strings");
+    let refusal = ask("XGROUP CREATE a g 0").await;
+    assert!(refusal.starts_with("-ERR unknown command 'XGROUP'; Reknit has no consumer groups"), "{refusal}");
 }
 
 #[tokio::test]

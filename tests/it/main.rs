@@ -9,6 +9,7 @@ mod backup;
 mod bad_input;
 mod client;
 mod cluster;
+mod collections;
 mod conflict;
 mod embedding;
 mod examples;
@@ -22,6 +23,7 @@ mod partitions;
 mod pipes;
 mod redis;
 mod redis_import;
+mod redis_types;
 mod releases;
 #[path = "../../examples/seed_conflict.rs"]
 #[allow(dead_code, reason = "its `main` is not used here")]

@@ -10,6 +10,7 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use tempfile::TempDir;
 
+use crate::redis_types;
 use crate::server::{Server, eventually, free_port};
 
 /// `K` is a key, `V` a value, `N` a number, `F` a decimal number, `T` a time to live in seconds, `A` a deadline in
@@ -29,7 +30,8 @@ const OPTIONS: [&str; 9] = ["NX", "xx", "GT", "LT", "GET", "KEEPTTL", "PERSIST",
 const PATTERNS: [&str; 7] = ["*", "a*", "/*", "?", "[^a]*", "a/[./]*", "\\a"];
 
 /// Calls the command in its arguments, and shows the types of the result.
-const CALLS: [&str; 3] = [
+const CALLS: [&str; 4] = [
+    "redis.setresp(3) local reply = redis.call(unpack(ARGV)) return {type(reply), reply == nil, reply}",
     "return redis.call(unpack(ARGV))",
     "local reply = redis.pcall(unpack(ARGV)) return {type(reply), reply}",
     "redis.call('INCR', 'before') local reply = redis.call(unpack(ARGV)) redis.call('INCR', 'after') return reply",
@@ -136,7 +138,8 @@ impl RealRedis {
     pub fn start_with(program: &str, folder: &TempDir, arguments: &[String]) -> RealRedis {
         let port = free_port();
         let mut command = Command::new(program);
-        command.args(arguments);
+        // `SORT … ALPHA` follows the locale, and timeouts end at a tick.
+        command.args(arguments).env("LC_ALL", "C").args(["--hz", "100"]);
         command.args(["--port", &port.to_string(), "--bind", "127.0.0.1", "--save", ""]).current_dir(folder);
         RealRedis { port, child: command.stdout(Stdio::null()).spawn().expect("the server is installed") }
     }
@@ -159,6 +162,7 @@ fn eval(script: &str, arguments: Words) -> Words {
 struct Generator {
     rng: ChaCha8Rng,
     now: u64,
+    has_collections: bool,
     /// The times to live that are left. Each is used once, so that the two clocks cannot decide a comparison.
     times: Vec<u64>,
 }
@@ -169,6 +173,9 @@ impl Generator {
     }
 
     fn command(&mut self) -> Words {
+        if self.has_collections {
+            return redis_types::command(&mut self.rng);
+        }
         let template = self.pick(&COMMANDS.split(", ").collect::<Vec<_>>());
         template.split(' ').flat_map(|word| self.fill(word)).collect()
     }
@@ -195,6 +202,7 @@ impl Generator {
     /// A command or a script.
     fn call(&mut self) -> Words {
         match self.rng.random_range(0..60) {
+            0..3 | 12..18 if self.has_collections && !self.rng.random_ratio(1, 10) => self.command(),
             0 => words(&self.pick(&["FLUSHDB", "FLUSHALL ASYNC", "FLUSHDB x"])),
             1 | 2 => words("MGET before after"),
             3..12 => eval(&self.pick(&CALLS), self.command()),
@@ -233,7 +241,12 @@ fn agree(command: &Words, ours: &Frame, theirs: &Frame) -> bool {
     match (ours, theirs) {
         (Frame::Many(kind, ours), Frame::Many(other, theirs)) => {
             let (mut ours, mut theirs) = (Vec::from_iter(ours), Vec::from_iter(theirs));
-            if has(&["KEYS", "SCAN"]) {
+            if has(&["XINFO"]) && ours.contains(&&Frame::Single('"', "length".into())) {
+                // Redis has further fields about its own structures.
+                return kind == other
+                    && ours.chunks(2).all(|field| theirs.chunks(2).any(|same| same == field));
+            }
+            if has(&Vec::from_iter(redis_types::UNORDERED.split(' '))) {
                 ours.sort();
                 theirs.sort();
             }
@@ -303,7 +316,7 @@ fn a_node_answers_as_redis_does() {
     let found = [found, differences(&mut connections, &scripts)].concat();
     assert!(found.is_empty(), "{}", found.join("\n"));
 
-    let seeds = std::env::var("REKNIT_REDIS_SEEDS").unwrap_or("0..2".into());
+    let seeds = std::env::var("REKNIT_REDIS_SEEDS").unwrap_or("0..4".into());
     let (first, end) = seeds.split_once("..").unwrap();
     for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
         for connection in &mut connections {
@@ -317,9 +330,10 @@ fn a_node_answers_as_redis_does() {
         let mut generator = Generator {
             rng: ChaCha8Rng::seed_from_u64(seed),
             now,
+            has_collections: seed % 4 >= 2,
             times: (1..5000).map(|n| n * 1000).collect(),
         };
-        for _ in 0..25 {
+        for _ in 0..if generator.has_collections { 100 } else { 25 } {
             let commands: Vec<Words> = (0..20).flat_map(|_| generator.commands()).collect();
             let found = differences(&mut connections, &commands);
             assert!(

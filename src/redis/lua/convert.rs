@@ -1,10 +1,13 @@
-//! Converts between replies and the values of Lua, by the rules of Redis. Scripts get replies in RESP2.
+//! Converts between replies and the values of Lua, by the rules of Redis. Scripts get replies in RESP2, until they
+//! call `redis.setresp(3)`.
 
 use bytes::Bytes;
+use itertools::Itertools;
 use mlua::{Lua, Table, Value};
 
 use super::budget::{DEPTH_MAX, ScriptBudget};
-use super::number::number_text;
+use crate::redis::arguments::float;
+use crate::redis::number::number_text;
 use crate::redis::reply::{REPLY_BYTES_MAX, RedisReply, ReplyError};
 
 pub(super) fn strings(lua: &Lua, budget: &ScriptBudget, words: &[Bytes]) -> mlua::Result<Table> {
@@ -36,9 +39,30 @@ pub(super) fn request(words: &Table, count: usize) -> mlua::Result<Result<Vec<By
     })
 }
 
-pub(super) fn to_lua(lua: &Lua, budget: &ScriptBudget, reply: RedisReply) -> mlua::Result<Value> {
+pub(super) fn to_lua(
+    lua: &Lua,
+    budget: &ScriptBudget,
+    reply: RedisReply,
+    is_resp3: bool,
+) -> mlua::Result<Value> {
     let field = |name, text: &[u8]| lua.create_table_from([(name, lua.create_string(text)?)]);
+    let wrap = |name, value: Value| lua.create_table_from([(name, value)]).map(Value::Table);
+    let convert = |item| to_lua(lua, budget, item, is_resp3);
+    let table = |name, pairs: Vec<(RedisReply, RedisReply)>| {
+        let table = lua.create_table()?;
+        pairs.into_iter().try_for_each(|(key, value)| table.raw_set(convert(key)?, convert(value)?))?;
+        wrap(name, Value::Table(table))
+    };
     Ok(match reply {
+        RedisReply::Null | RedisReply::NullArray if is_resp3 => Value::Nil,
+        RedisReply::Double(text) if is_resp3 => {
+            wrap("double", Value::Number(float(&text).unwrap_or(f64::NAN)))?
+        }
+        RedisReply::Map(items) if is_resp3 => table("map", items.into_iter().tuples().collect())?,
+        RedisReply::Set(items) if is_resp3 => {
+            table("set", items.into_iter().map(|item| (item, RedisReply::Boolean(true))).collect())?
+        }
+        RedisReply::Boolean(is_true) => Value::Boolean(is_true),
         RedisReply::Status(text) => Value::Table(field("ok", &text)?),
         RedisReply::Error(text) => Value::Table(field("err", text.as_bytes())?),
         RedisReply::Integer(number) => Value::Number(number as f64),
@@ -52,25 +76,27 @@ pub(super) fn to_lua(lua: &Lua, budget: &ScriptBudget, reply: RedisReply) -> mlu
         | RedisReply::Map(items)
         | RedisReply::Push(items) => {
             let table = lua.create_table_with_capacity(items.len(), 0)?;
-            items.into_iter().try_for_each(|item| table.raw_push(to_lua(lua, budget, item)?))?;
+            (1..).zip(items).try_for_each(|(place, item)| table.raw_set(place, convert(item)?))?;
             Value::Table(table)
         }
     })
 }
 
-pub(super) fn to_reply(value: Value, budget: &ScriptBudget) -> mlua::Result<RedisReply> {
-    ReplyBuilder { budget, bytes: 0 }.reply(value, 0)
+pub(super) fn to_reply(value: Value, budget: &ScriptBudget, is_resp3: bool) -> mlua::Result<RedisReply> {
+    ReplyBuilder { budget, bytes: 0, is_resp3 }.reply(value, 0)
 }
 
 /// A table can contain another one many times, so a reply can be far larger than its script's memory.
 struct ReplyBuilder<'a> {
     budget: &'a ScriptBudget,
     bytes: usize,
+    is_resp3: bool,
 }
 
 impl ReplyBuilder<'_> {
     fn reply(&mut self, value: Value, depth: usize) -> mlua::Result<RedisReply> {
         let reply = match value {
+            Value::Boolean(is_true) if self.is_resp3 => RedisReply::Boolean(is_true),
             Value::Boolean(true) => RedisReply::Integer(1),
             Value::Integer(number) => RedisReply::Integer(number),
             Value::Number(number) => RedisReply::Integer(number as i64),

@@ -9,7 +9,6 @@ mod json;
 mod json_decoder;
 mod library;
 mod msgpack;
-mod number;
 mod pattern;
 mod search;
 
@@ -22,7 +21,7 @@ use mlua::{Function, HookTriggers, Lua, LuaOptions, StdLib, Table, Value, VmStat
 use reknit_lua as _;
 
 use super::call::CommandCall;
-use super::reply::{RedisReply, ReplyError, ReplyResult};
+use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult};
 use super::script_cache::ScriptId;
 use crate::store::{Cause, StoreError};
 use budget::{MEMORY_BYTES_MAX, ScriptBudget};
@@ -172,13 +171,17 @@ impl Interpreter {
         let (lua, budget, seed) = (&self.lua, &self.budget, call.shared.draw() as u32);
         let (keys, values) =
             (convert::strings(lua, budget, script.keys)?, convert::strings(lua, budget, script.values)?);
-        let (is_ok, result): (bool, Value) = lua.scope(|scope| {
-            let command =
-                scope.create_function_mut(|lua, (words, count, only_checks): (Table, usize, bool)| {
+        let (is_ok, result, is_resp3): (bool, Value, bool) = lua.scope(|scope| {
+            let command = scope.create_function_mut(
+                |lua, (words, count, only_checks, is_resp3): (Table, usize, bool, bool)| {
+                    let protocol = if is_resp3 { Protocol::Resp3 } else { Protocol::Resp2 };
+                    let outer = std::mem::replace(&mut call.protocol, protocol);
                     let reply = convert::request(&words, count)?.and_then(|request| match only_checks {
                         true => commands::is_allowed(call, &request),
                         false => commands::run(call, &request, script.is_read_only),
                     });
+                    // A script never waits.
+                    (call.protocol, call.effects.blocked) = (outer, None);
                     if call.transaction.has_failed() {
                         return Err(budget.exceed("reads and writes"));
                     }
@@ -186,11 +189,12 @@ impl Interpreter {
                     if let Err(error) = &reply {
                         *failed = current_line(lua).map(|line| (error.0.clone(), line));
                     }
-                    convert::to_lua(lua, budget, reply.into())
-                })?;
+                    convert::to_lua(lua, budget, reply.into(), is_resp3)
+                },
+            )?;
             self.enter.call((function, command, keys, values, seed))
         })?;
-        Ok((is_ok, convert::to_reply(result, budget)?))
+        Ok((is_ok, convert::to_reply(result, budget, is_resp3)?))
     }
 }
 

@@ -345,10 +345,13 @@ local redis = {
   status_reply = function(status) return { ok = text(status, 1, "status_reply") } end,
 }
 
-function redis.pcall(...) return command({ ... }, select("#", ...)) end
+-- Whether the script has asked for RESP3.
+local resp3
+
+function redis.pcall(...) return command({ ... }, select("#", ...), false, resp3) end
 
 function redis.call(...)
-  local reply = command({ ... }, select("#", ...))
+  local reply = command({ ... }, select("#", ...), false, resp3)
   if type(reply) == "table" and reply.err then error(reply) end
   return reply
 end
@@ -375,7 +378,9 @@ function redis.set_repl(flags)
 end
 
 function redis.setresp(version)
-  if version ~= 2 then error("scripts get replies in RESP2 only", 2) end
+  version = tonumber(version)
+  if version ~= 2 and version ~= 3 then error("RESP version must be 2 or 3.", 2) end
+  resp3 = version == 3
 end
 
 globals.redis = sealed(redis)
@@ -394,9 +399,9 @@ local environment = setmetatable({}, {
 })
 
 return environment, function(script, run_command, keys, values, seed)
-  command, globals.KEYS, globals.ARGV, json_settings = run_command, keys, values, {}
+  command, globals.KEYS, globals.ARGV, json_settings, resp3 = run_command, keys, values, {}, false
   numbers.randomseed(seed)
   local ok, result = checked(pcall(script))
   command, globals.KEYS, globals.ARGV = nil, nil, nil
-  return ok, result
+  return ok, result, resp3
 end

@@ -1,0 +1,170 @@
+//! Reads, removals and replies that several types share.
+
+use std::ops::Range;
+
+use bytes::Bytes;
+
+use crate::model::Key;
+use crate::model::collection::CollectionKind;
+use crate::model::steps::TRANSACTION_STEPS_MAX;
+use crate::redis::arguments::number;
+use crate::redis::call::CommandCall;
+use crate::redis::number::number_text;
+use crate::redis::reply::{Protocol, REPLY_BYTES_MAX, RedisReply, ReplyError, ReplyResult, count};
+use crate::store::{Collection, Element, ElementOrder, ElementRange, StoreError};
+
+/// The bytes that a command has gathered in memory.
+#[derive(Default)]
+pub(super) struct GatheredBytes(usize);
+
+impl GatheredBytes {
+    /// Counts one item, and fails above the limit of a reply.
+    pub fn add(&mut self, bytes: usize) -> Result<(), ReplyError> {
+        self.0 += bytes + RedisReply::Null.size();
+        if self.0 > REPLY_BYTES_MAX {
+            return Err("ERR these elements have more than 32 MiB together; ask for fewer".into());
+        }
+        Ok(())
+    }
+}
+
+/// Like [`Collection::walk`], with a visitor that can fail.
+pub(super) fn try_walk(
+    collection: &mut Collection<'_, '_>,
+    range: &ElementRange,
+    mut visit: impl FnMut(Element) -> Result<bool, ReplyError>,
+) -> Result<(), ReplyError> {
+    let mut result = Ok(true);
+    collection.walk(range, |element| {
+        result = visit(element);
+        result == Ok(true)
+    })?;
+    result.map(drop)
+}
+
+/// The first or the last elements of a sorted set, list or stream, from that end on.
+pub(super) fn from_end(reverse: bool, limit: u64) -> ElementRange {
+    ElementRange { reverse, limit, ..ElementRange::all(ElementOrder::Sorted) }
+}
+
+/// The indexes from `first` to `last`. Negative ones count from the end.
+pub(super) fn indexes(len: u64, first: i64, last: i64) -> Range<u64> {
+    let place = |index: i64| if index < 0 { index + len as i64 } else { index };
+    let (start, end) = (place(first).max(0), place(last).min(len as i64 - 1) + 1);
+    if start < end { start as u64..end as u64 } else { 0..0 }
+}
+
+/// The elements at these indexes, read from the nearer end. With `reverse`, index 0 is the last element.
+pub(super) fn from_nearer_end(len: u64, indexes: Range<u64>, reverse: bool) -> ElementRange {
+    let (before, after) = (indexes.start, len - indexes.end);
+    ElementRange { skip: before.min(after), ..from_end(reverse != (after < before), indexes.end - before) }
+}
+
+/// The elements of a range, in ascending order unless `reverse`.
+pub(super) fn in_order(
+    collection: &mut Collection<'_, '_>,
+    range: &ElementRange,
+    reverse: bool,
+) -> Result<Vec<Element>, StoreError> {
+    let mut elements = collection.range(range)?;
+    if range.reverse != reverse {
+        elements.reverse();
+    }
+    Ok(elements)
+}
+
+/// Removes up to `limit` elements of a range that `is_wanted` accepts. Returns their number.
+pub(super) fn remove_where(
+    collection: &mut Collection<'_, '_>,
+    range: &ElementRange,
+    limit: u64,
+    is_wanted: impl Fn(&Element) -> bool,
+) -> Result<u64, StoreError> {
+    // One more than a transaction can remove makes it fail.
+    let (limit, mut names) = (limit.min(TRANSACTION_STEPS_MAX as u64 + 1), Vec::new());
+    collection.walk(range, |element| {
+        names.extend(is_wanted(&element).then_some(element.name));
+        (names.len() as u64) < limit
+    })?;
+    names.iter().try_for_each(|name| collection.remove(name).map(drop))?;
+    Ok(names.len() as u64)
+}
+
+pub(super) fn remove_range(
+    collection: &mut Collection<'_, '_>,
+    range: &ElementRange,
+) -> Result<u64, StoreError> {
+    remove_where(collection, range, u64::MAX, |_| true)
+}
+
+/// Replaces a key of any type with a set, sorted set or list. Only a sorted set keeps the scores.
+pub(super) fn store(
+    call: &mut CommandCall<'_, '_>,
+    key: &Key,
+    kind: CollectionKind,
+    items: impl IntoIterator<Item = (Bytes, f64)>,
+) -> ReplyResult {
+    call.transaction.delete(key)?;
+    let stored = call.transaction.collection(key, kind).and_then(|mut target| {
+        items.into_iter().try_for_each(|(item, score)| match kind {
+            CollectionKind::List => target.push(false, item).map(drop),
+            CollectionKind::SortedSet => target.put_score(&item, score).map(drop),
+            _ => target.put(&item, Bytes::new()).map(drop),
+        })?;
+        Ok(count(target.len()))
+    });
+    // The delete must not stay alone.
+    stored.map_err(|error| call.transaction.fail(error).into())
+}
+
+/// Orders the members of a set: integers by number, then the others by name.
+pub(super) fn member_order(name: &Bytes) -> Result<i64, Bytes> {
+    number(name).map_err(|_| name.clone())
+}
+
+/// Sorts elements for a reply.
+pub(super) fn sort_elements(kind: CollectionKind, elements: &mut [Element]) {
+    match kind {
+        CollectionKind::Set => elements.sort_by_cached_key(|element| member_order(&element.name)),
+        CollectionKind::SortedSet => {
+            elements.sort_by(|a, b| a.score().total_cmp(&b.score()).then_with(|| a.name.cmp(&b.name)));
+        }
+        _ => elements.sort_by(|a, b| a.name.cmp(&b.name)),
+    }
+}
+
+pub(super) fn scored(element: Element) -> (Bytes, f64) {
+    let score = element.score();
+    (element.name, score)
+}
+
+pub(super) fn score_reply(score: f64) -> RedisReply {
+    RedisReply::Double(number_text(score).into())
+}
+
+pub(super) fn bulk_or_null(value: Option<Bytes>) -> RedisReply {
+    value.map_or(RedisReply::Null, RedisReply::Bulk)
+}
+
+/// A list of pairs. RESP2 has it flat.
+pub(super) fn pairs_reply(protocol: Protocol, pairs: impl Iterator<Item = [RedisReply; 2]>) -> RedisReply {
+    RedisReply::Array(match protocol {
+        Protocol::Resp2 => pairs.flatten().collect(),
+        Protocol::Resp3 => pairs.map(|pair| RedisReply::Array(pair.into())).collect(),
+    })
+}
+
+/// The members of a sorted set, alone or with their scores.
+pub(super) fn scored_reply(
+    protocol: Protocol,
+    members: impl Iterator<Item = (Bytes, f64)>,
+    with_scores: bool,
+) -> RedisReply {
+    if with_scores {
+        return pairs_reply(
+            protocol,
+            members.map(|(name, score)| [RedisReply::Bulk(name), score_reply(score)]),
+        );
+    }
+    RedisReply::Array(members.map(|(name, _)| RedisReply::Bulk(name)).collect())
+}
