@@ -91,9 +91,11 @@ impl<S: Storage> Node<S> {
     /// The reachable members that hold some keys, in the same order on all nodes: those that take writes first, then by id.
     pub(crate) fn holders(&self, holds: impl Fn(&Member) -> bool) -> Vec<Option<NodeId>> {
         let membership = &self.cx.membership;
-        let peers = membership
-            .others()
-            .filter(|it| it.state <= MemberState::Suspect && membership.takes_data_from(&it.id));
+        let peers = membership.others().filter(|it| {
+            it.state <= MemberState::Suspect
+                && it.mode != Mode::Draining
+                && membership.takes_data_from(&it.id)
+        });
         let mut holders: Vec<&Member> =
             peers.chain([membership.me()]).filter(|member| holds(member)).collect();
         holders.sort_by_key(|member| (member.mode != Mode::Normal, &member.id));

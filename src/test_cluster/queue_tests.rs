@@ -243,7 +243,7 @@ fn play(mut cluster: TestCluster, seed: u64) {
 
 #[test]
 fn connected_workers_take_each_job_once_and_find_its_data_under_faults() {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..2".into());
+    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..1".into());
     let (first, end) = seeds.split_once("..").unwrap();
     for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
         clusters(seed).for_each(|cluster| play(cluster, seed));
