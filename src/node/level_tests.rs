@@ -115,7 +115,7 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let Reply::Refused(Refusal::NotMember(reason)) = cluster.put('c', "k", "v") else {
         panic!("c takes writes")
     };
-    assert!(reason.contains("is at cluster level 6, but c works at level 1 at most"), "{reason}");
+    assert!(reason.contains("is at cluster level 7, but c works at level 1 at most"), "{reason}");
     restart(&mut cluster, "c", LATEST);
     assert_eq!([cluster.get('a', "old"), cluster.get('c', "new")], ["1", "2"]);
 }

@@ -98,5 +98,5 @@ fn a_backup_names_its_format_and_a_later_one_is_refused() {
     latest.splice(..MAGIC.len(), *b"reknit backup 12\n");
 
     let error = check(&mut latest.as_slice()).unwrap_err().to_string();
-    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 7"), "{error}");
+    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 8"), "{error}");
 }

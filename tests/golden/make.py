@@ -33,6 +33,7 @@ class Node:
         self.data, self.flags = data, ["--node-id", name, *flags]
         self.command = [*command, "--port", str(self.port), "--data-dir", str(data), *self.flags]
         self.keys: set[str] = set()
+        self.collections: set[str] = set()
         self.start()
 
     def start(self) -> None:
@@ -58,6 +59,16 @@ class Node:
         if status >= 300:
             raise RuntimeError(f"cannot write {target}: {body!r}")
         self.keys.add(target.split("?")[0])
+
+    def change(self, target: str, kind: str, **change: object) -> None:
+        status, body, _ = self.ask("POST", "/collections/" + target, json.dumps({"type": kind, **change}).encode())
+        if status >= 300:
+            raise RuntimeError(f"cannot change {target}: {body!r}")
+        self.collections.add(target.split("?")[0])
+
+    def elements(self, key: str) -> list[Any]:
+        page = json.loads(self.ask("GET", "/collections/" + key)[1])
+        return [page.get(field) for field in ("type", "count", "elements")]
 
     def context(self, key: str) -> str:
         return self.ask("GET", "/kv/" + key)[2]["x-reknit-context"]
@@ -134,6 +145,22 @@ def fill_runs(node: Node, run: int) -> None:
     time.sleep(45)
 
 
+def fill_collections(node: Node, run: int) -> None:
+    """The five types, which format 8 adds. The second run continues those of the first."""
+    names: list[object] = [f"name {run}", "long" * 100 + str(run), {"base64": "/wAB"}, "removed"]
+    node.change("hash?ttl=1h", "hash", put=[{"name": name, "value": str(run)} for name in names])
+    node.change("hash?ttl=never", "hash", add=[{"name": "sum", "by": run}], remove=["removed"])
+    node.change("set", "set", put=[{"name": name} for name in names])
+    scores = [run / 10, -run, "inf", 0]
+    node.change("zset", "zset", put=[{"name": name, "score": score} for name, score in zip(names, scores)])
+    node.change("list", "list", put=[{"value": value} for value in [*names, "large" * 2000]])
+    node.change("stream", "stream", put=[{"id": f"{run}-1", "fields": [names[:2], names[2:]]}], last_id=f"{run}-9")
+    for key in ("expired", "refilled"):
+        node.change(f"{key}?ttl=50ms", "set", put=[{"name": "gone"}])
+    time.sleep(0.1)
+    node.change("refilled", "set", put=[{"name": f"after {run}"}])
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -145,6 +172,7 @@ def save(node: Node, folder: Path, with_copies: bool) -> None:
     expected = {
         "flags": node.flags,
         "keys": {key: node.shown(key) for key in sorted(node.keys)},
+        "collections": {key: node.elements(key) for key in sorted(node.collections)},
         "cursor": json.loads(node.ask("GET", "/changes?since=now")[1])["next"],
         "context": node.context("siblings/concurrent"),
     }
@@ -170,6 +198,8 @@ def alone(command: list[str], work: Path, folder: Path, flags: list[str], number
             fill_cells(node, run)
         if number >= 7:
             fill_runs(node, run)
+        if number >= 8:
+            fill_collections(node, run)
     save(node, folder, with_copies=True)
 
 

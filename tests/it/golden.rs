@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 15] = [
+const NODES: [&str; 17] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -25,6 +25,8 @@ const NODES: [&str; 15] = [
     "format-6/partitioned",
     "format-7/alone",
     "format-7/partitioned",
+    "format-8/alone",
+    "format-8/partitioned",
 ];
 
 fn expected(node: &str) -> Json {
@@ -88,6 +90,10 @@ fn assert_whole(server: &Server, expected: &Json, node: &str) {
     assert!(keys.len() > 40);
     for (key, was) in keys {
         assert_eq!(shown(server, key, !was["transactions"].is_null()), *was, "{key} of {node}");
+    }
+    for (key, was) in expected["collections"].as_object().into_iter().flatten() {
+        let page = server.http.get(&format!("/collections/{key}")).json();
+        assert_eq!(json!([page["type"], page["count"], page["elements"]]), *was, "{key} of {node}");
     }
     assert_eq!(server.http.put("/kv/fail/patched?offset=3", "text/plain", b"3").status, 200, "{node}");
     assert!(server.http.get("/kv/fail/patched").text().starts_with(".123."), "{node}");
