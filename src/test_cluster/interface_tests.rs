@@ -1,4 +1,4 @@
-//! Collections through the `Store` and through HTTP: without placement rules, at their holder, and at another node.
+//! Collections in HTTP, restores and caches: without placement rules, at their holder, and at another node.
 
 use serde_json::{Value as Json, json};
 
@@ -6,7 +6,6 @@ use super::tests::config;
 use super::*;
 use crate::api::testbed::{Bed, TestResponse, problem};
 use crate::redis::tests::ask_store;
-use crate::{CollectionElement, CollectionKind, ListOptions};
 
 const ALL_TYPES: &str = "HSET h f v | SADD s m | ZADD z 0.1 a inf b | RPUSH l b a | XADD x 5-1 f v | SET t 1";
 
@@ -52,41 +51,11 @@ impl Doors {
 }
 
 #[test]
-fn a_program_changes_maps_and_sets() {
-    everywhere(|Doors { cluster, store, .. }| {
-        cluster.run(async {
-            assert_eq!(store.map_put("m", [("a", "1"), ("b", "x")]).await.unwrap(), 2);
-            assert_eq!(store.map_increment("m", "a", 4).await.unwrap(), 5);
-            assert_eq!(store.map_remove("m", ["b", "c"]).await.unwrap(), 1);
-            assert_eq!(store.map_get("m", "a").await.unwrap().unwrap(), "5");
-            assert_eq!(store.set_add("s", ["a", "b", "a"]).await.unwrap(), 2);
-            assert_eq!(store.set_remove("s", ["b"]).await.unwrap(), 1);
-            assert!(
-                store.set_contains("s", "a").await.unwrap() && !store.set_contains("s", "b").await.unwrap()
-            );
-            assert_eq!(
-                store.elements("s", None).await.unwrap().elements,
-                [CollectionElement::Member("a".into())]
-            );
-            assert!(store.map_get("s", "a").await.unwrap_err().is_wrong_type());
-            assert!(store.get("s").await.unwrap_err().is_wrong_type());
-
-            assert!(store.expire("m", Some(Duration::from_secs(5))).await.unwrap());
-            store.delete("s").await.unwrap();
-            let map = store.describe("m").await.unwrap().unwrap();
-            assert_eq!((map.kind, map.len, map.expires_at.is_some()), (Some(CollectionKind::Hash), 1, true));
-            assert_eq!(store.random_key(7).await.unwrap().unwrap(), map.key);
-            let page = store.list(ListOptions::prefix("")).await.unwrap();
-            assert_eq!((page.values, page.collections), (vec![], vec![map]));
-            assert_eq!(store.watch("m").next().await.unwrap().collections, []);
-            let changes = store.watch("m").with_collections().next().await.unwrap();
-            assert_eq!(format!("{:?} {:?}", changes.keys, changes.collections), "[] [m]");
-            cluster.sleep(Duration::from_secs(6)).await;
-            assert_eq!(
-                (store.describe("m").await.unwrap(), store.random_key(7).await.unwrap()),
-                (None, None)
-            );
-        })
+fn a_random_key_is_a_collection_that_lives() {
+    everywhere(|doors| {
+        assert_eq!(doors.redis("SADD s a b | EXPIRE s 1 | RANDOMKEY"), ":2 :1 $1 s");
+        doors.cluster.advance(Duration::from_millis(1100));
+        assert_eq!(doors.redis("RANDOMKEY"), "$-1");
     });
 }
 

@@ -1,11 +1,54 @@
-//! Collections through the HTTP client and the program.
+//! Collections through the `Store`, the HTTP client and the program.
+
+use std::time::Duration;
 
 use reknit::client::HttpClient;
-use reknit::{CollectionKind, Key};
+use reknit::{CollectionElement, CollectionKind, Config, Key, ListOptions, TestCluster};
 use serde_json::{Value as Json, json};
 
 use crate::client::Client;
 use crate::server::{PATIENCE, Server};
+
+#[test]
+fn a_program_changes_maps_and_sets() {
+    for (rules, node) in [("", 0), ("=1x1", 0), ("=1x1", 1)] {
+        let cluster = TestCluster::new(
+            1,
+            2,
+            &Config::from_settings([("node_id", "any"), ("placement", rules)]).unwrap(),
+        );
+        let store = cluster.store(node);
+        cluster.run(async {
+            assert_eq!(store.map_put("m", [("a", "1"), ("b", "x")]).await.unwrap(), 2);
+            assert_eq!(store.map_increment("m", "a", 4).await.unwrap(), 5);
+            assert_eq!(store.map_remove("m", ["b", "c"]).await.unwrap(), 1);
+            assert_eq!(store.map_get("m", "a").await.unwrap().unwrap(), "5");
+            assert_eq!(store.set_add("s", ["a", "b", "a"]).await.unwrap(), 2);
+            assert_eq!(store.set_remove("s", ["b"]).await.unwrap(), 1);
+            assert!(
+                store.set_contains("s", "a").await.unwrap() && !store.set_contains("s", "b").await.unwrap()
+            );
+            assert_eq!(
+                store.elements("s", None).await.unwrap().elements,
+                [CollectionElement::Member("a".into())]
+            );
+            assert!(store.map_get("s", "a").await.unwrap_err().is_wrong_type());
+            assert!(store.get("s").await.unwrap_err().is_wrong_type());
+
+            assert!(store.expire("m", Some(Duration::from_secs(5))).await.unwrap());
+            store.delete("s").await.unwrap();
+            let map = store.describe("m").await.unwrap().unwrap();
+            assert_eq!((map.kind, map.len, map.expires_at.is_some()), (Some(CollectionKind::Hash), 1, true));
+            let page = store.list(ListOptions::prefix("")).await.unwrap();
+            assert_eq!((page.values, page.collections), (vec![], vec![map]));
+            assert_eq!(store.watch("m").next().await.unwrap().collections, []);
+            let changes = store.watch("m").with_collections().next().await.unwrap();
+            assert_eq!(format!("{:?} {:?}", changes.keys, changes.collections), "[] [m]");
+            cluster.sleep(Duration::from_secs(6)).await;
+            assert_eq!(store.describe("m").await.unwrap(), None);
+        });
+    }
+}
 
 #[test]
 fn a_collection_of_several_pages_is_printed_and_restored() {

@@ -135,7 +135,10 @@ proptest! {
             let document = document();
             let bed = bed();
             bed.put("a", "1").await;
-            bed.send("POST /collections/b", &[], CHANGE).await;
+            // The other node of a pair has no store that could serve the call.
+            if placed::holds_data() != Some(false) {
+                bed.send("POST /collections/b", &[], CHANGE).await;
+            }
             bed.put("log/x", "[1,2]").await;
             bed.put("cart/x", "1").await;
             bed.put("cart/x", "2").await;

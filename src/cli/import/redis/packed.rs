@@ -87,10 +87,10 @@ fn words(
 ) -> Option<Vec<Bytes>> {
     take(&mut bytes, head)?;
     let mut words = Vec::new();
-    while let first @ ..END = bytes.try_get_u8().ok()? {
-        words.push(word(first, &mut bytes)?);
+    while *bytes.first()? != END {
+        words.push(word(bytes.get_u8(), &mut bytes)?);
     }
-    bytes.is_empty().then_some(words)
+    (bytes.len() == 1).then_some(words)
 }
 
 fn after_short_length(high: u8, bytes: &mut Bytes) -> Option<Bytes> {
