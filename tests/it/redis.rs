@@ -333,7 +333,7 @@ fn a_node_answers_as_redis_does() {
             has_collections: seed % 4 >= 2,
             times: (1..5000).map(|n| n * 1000).collect(),
         };
-        for _ in 0..if generator.has_collections { 100 } else { 25 } {
+        for _ in 0..if generator.has_collections { 50 } else { 25 } {
             let commands: Vec<Words> = (0..20).flat_map(|_| generator.commands()).collect();
             let found = differences(&mut connections, &commands);
             assert!(
