@@ -1,6 +1,6 @@
 about: >
   A string is deleted, and its key becomes a hash. A node that copies the data gets the tombstone before the fields. It
-  called the key absent. From seed 269 of random-collections.
+  called the key absent.
 
 cluster:
   nodes: a b

@@ -14,7 +14,8 @@ pub(super) fn collections_run(seed: u64) -> Scenario {
     let mut rng = Draws::of(seed, "collections");
     let run = match rng.number(0, 19) {
         0 => workers(&mut rng),
-        1..=4 => under_all_faults(seed, &mut rng),
+        1 => busy(seed, &mut rng),
+        2..=4 => under_all_faults(seed, &mut rng),
         _ => tiny::story(seed, Some(CommandDraw::new(seed, &["k"]))),
     };
     let about = format!("Run of seed {seed} with collections.");
@@ -57,6 +58,21 @@ fn under_all_faults(seed: u64, rng: &mut Draws) -> Scenario {
         placement::add(seed, &mut run);
     }
     run
+}
+
+/// Many commands at two nodes with a slow link, so that their elements arrive between each other.
+fn busy(seed: u64, rng: &mut Draws) -> Scenario {
+    let (mut commands, mut at) = (CommandDraw::new(seed, &["k"]), 3000);
+    let mut steps = vec!["2s set delay 1ms..60ms".to_owned()];
+    for _ in 0..150 {
+        at += rng.pick(&[0, 5, 20, 100]);
+        let node = *rng.pick(&["a", "b"]);
+        steps.push(format!(
+            "{at}ms {}",
+            if rng.chance(70) { commands.write(node) } else { commands.read(node) }
+        ));
+    }
+    written("nodes: a b", &steps)
 }
 
 /// Workers at all nodes take the jobs of a long queue, without any fault.

@@ -5,8 +5,8 @@ use crate::check::cells::{BITS, COUNTED_ELEMENT};
 
 /// Writes and reads of one type. The first write adds an element, and the last removes one.
 ///
-/// `$k` and `$o` are keys, `$m` is a member and `$c` one that is incremented. `$v` is a new
-/// value, `$n` a new number, and `$i` a new increment.
+/// `$k` and `$o` are keys, `$m` is a member and `$c` one that is incremented. `$v` is a new value, `$n` a new number,
+/// `$s` a small score, and `$i` a new increment.
 type TypeCommands = (&'static [&'static str], &'static [&'static str]);
 
 const HASH: TypeCommands = (
@@ -25,7 +25,8 @@ const SET: TypeCommands = (&["SADD $k $m", "SADD $k x y z", "SREM $k $m"], &["SM
 const SORTED_SET: TypeCommands = (
     &[
         "ZADD $k $n $m $n $c",
-        "ZADD $k 7 x 7 y",
+        "ZADD $k $s x $s y",
+        "ZADD $k $s $m",
         "ZADD $k $n $c",
         "ZINCRBY $k $i $c",
         "ZINCRBY $k $i $c",
@@ -133,6 +134,7 @@ impl CommandDraw {
                 "$k" => key.to_owned(),
                 "$o" => (*self.rng.pick(self.keys)).to_owned(),
                 "$m" => (*self.rng.pick(&["x", "y", "z"])).to_owned(),
+                "$s" => self.rng.number(0, 6).to_string(),
                 "$c" => COUNTED_ELEMENT.to_owned(),
                 "$v" => format!("v{}", self.values),
                 "$n" => (self.values << BITS).to_string(),

@@ -157,7 +157,9 @@ impl Referee {
         let is_final = !self.removals.may_miss_renewals
             && self.is_steady_since(owner, *born)
             && known.iter().all(|life| life.floor <= *time);
-        (is_final && bounds(&all, *floor).0 <= *time)
+        // A later life names only the last deadline that has passed.
+        let passed = all.iter().map(|life| life.floor).fold(*floor, Ord::max);
+        (is_final && bounds(&all, passed).0 <= *time)
             .then(|| format!("a sweep has removed {key}, which a node renewed in time"))
     }
 
