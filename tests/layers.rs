@@ -12,6 +12,7 @@ const LAYERS: &[&str] = &[
     "model",
     "storage",
     "protocol",
+    "collections",
     "node",
     "partitioned",
     "testing",

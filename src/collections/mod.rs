@@ -23,3 +23,6 @@ pub(crate) use index::CollectionIndex;
 pub(crate) use life::Lives;
 pub(crate) use section::{EntryPlace, SectionId, borrowed};
 pub(crate) use summary::{OwnerSummary, Timetable};
+
+#[cfg(test)]
+mod tests;

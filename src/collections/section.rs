@@ -87,15 +87,15 @@ pub(crate) struct IndexSection {
     pub(super) count: u64,
     /// The first and the last place, unless it is empty.
     pub(super) ends: [EntryPlace; 2],
-    /// Number of entries that were added between others. Each outdates what entries know of their neighbours.
-    insertions: u64,
+    /// Names the current series of entries that were added at one end, which is its last bit. Only these know their neighbours.
+    series: u64,
     /// The generation and the place from which entries of earlier generations are left.
     pub(super) stale_from: Option<Vec<u8>>,
 }
 
 impl IndexSection {
     pub(super) fn new(id: SectionId, generation: u64) -> IndexSection {
-        IndexSection { id, generation, count: 0, ends: Default::default(), insertions: 0, stale_from: None }
+        IndexSection { id, generation, count: 0, ends: Default::default(), series: 0, stale_from: None }
     }
 
     fn key(&self, owner: &Key, place: &[u8]) -> Vec<u8> {
@@ -149,10 +149,11 @@ impl IndexSection {
             let side = usize::from(place > self.ends[1]);
             let neighbour = std::mem::replace(&mut self.ends[side], place);
             if self.id.is_sorted() {
-                value = [&self.insertions.to_be_bytes()[..], &neighbour].concat();
+                self.series += (self.series ^ side as u64) & 1;
+                value = [&self.series.to_be_bytes()[..], &neighbour].concat();
             }
         } else {
-            self.insertions += 1;
+            self.series += 2;
         }
         self.count += 1;
         batch.put(INDEX, key, value);
@@ -169,7 +170,7 @@ impl IndexSection {
         let Some(value) = self.get(store, owner, place)? else { return Ok(()) };
         if let Some(side) = self.ends.iter().position(|end| end == place).filter(|_| self.count > 1) {
             let is_inward = |neighbour: &&[u8]| self.id.is_sorted() && (*neighbour < place) == (side == 1);
-            let neighbour = value.strip_prefix(&self.insertions.to_be_bytes()).filter(is_inward);
+            let neighbour = value.strip_prefix(&self.series.to_be_bytes()).filter(is_inward);
             let mut range = [Bound::Unbounded; 2];
             range[side] = neighbour.map_or(Bound::Excluded(place), Bound::Included);
             if let Some(next) = self.places(store, owner, (range[0], range[1]), 1, side == 1)?.pop() {

@@ -119,6 +119,15 @@ impl OwnerSummary {
         self.sections.iter().find(|section| section.id == id)
     }
 
+    /// Limits a reader's copy of a section to the first and the last entry that it sees.
+    pub fn narrow(&mut self, id: SectionId, [first, last]: [Vec<u8>; 2]) {
+        if let Some(section) = self.sections.iter_mut().find(|section| section.id == id) {
+            let [low, high] = std::mem::take(&mut section.ends);
+            section.ends = [low.max(first), high.min(last)];
+            section.count *= u64::from(section.ends[0] <= section.ends[1]);
+        }
+    }
+
     pub(super) fn count(&self, id: SectionId) -> u64 {
         self.section(id).map_or(0, |section| section.count)
     }

@@ -10,7 +10,7 @@ use rand::Rng;
 use super::steps::StepReplicas;
 use super::{Node, is_due};
 use crate::model::steps::AtomicStep;
-use crate::model::{Ack, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
+use crate::model::{Ack, ClusterLevel, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
 use crate::protocol::Message;
 use crate::protocol::gate::{Doubt, RowUse, doubt_about};
 use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX};
@@ -135,10 +135,22 @@ impl<S: Storage> Node<S> {
         }
     }
 
-    /// Moves a corrupt record to quarantine. Returns the doubt about the key, and whether it has any versions.
+    /// Moves a corrupt record to quarantine. Returns the doubt about the key, and whether it has versions that give an answer.
     fn examine(&mut self, key: &Key, usage: RowUse) -> Result<Option<(Doubt, bool)>, StorageError> {
         let record = self.salvaged(key)?;
-        Ok(self.doubt(key, usage, &record)?.map(|doubt| (doubt, !record.versions().is_empty())))
+        let replica = &self.cx.replica;
+        let may_be_collection = |doubt| {
+            doubt == Doubt::NotCopied
+                && self.cluster_level() >= ClusterLevel::SEVENTH
+                && !replica.policy(key).keeps_concurrent()
+                && record
+                    .versions()
+                    .iter()
+                    .all(|it| replica.is_over(self.cx.now, it) && Some(it.dot.origin) != replica.origin())
+        };
+        Ok(self
+            .doubt(key, usage, &record)?
+            .map(|doubt| (doubt, !record.versions().is_empty() && !may_be_collection(doubt))))
     }
 
     /// The reason to refuse a request once the peers have had their turn.

@@ -4,6 +4,7 @@
 use bytes::Bytes;
 
 use super::Node;
+use crate::model::collection::WRONG_TYPE;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Amount, Condition, Key, Lifetime, Now, Refusal, Reply};
 use crate::protocol::changes::weight;
@@ -100,6 +101,9 @@ impl<S: Storage> Node<S> {
         let policy = self.cx.replica.policy(&step.key);
         let refusal = match change_of(step.action.clone()) {
             Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
+            None if step.action == StepAction::Read => {
+                self.shows_collection(&step.key, &record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
+            }
             None if step.condition != StepCondition::Absent => None,
             None => self.shows_collection(&step.key, &record)?.then_some(Refusal::Condition { found: None }),
         };

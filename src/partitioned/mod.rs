@@ -35,7 +35,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) use self::replies::common_prefix;
 use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
-    ReplicaState, Reply, Stamp,
+    ReplicaState, Reply,
 };
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine, prefetch_puts};
 use crate::protocol::Message;
@@ -122,8 +122,6 @@ pub struct PartitionedNode<S> {
     has_unsaved_readable: bool,
     /// Whether the events of replicas with level `info` are reported, too.
     reports_all: bool,
-    /// The latest timestamp of all partitions.
-    clock: Stamp,
     /// The cluster level that all replicas have reached.
     replicas_level: ClusterLevel,
     outputs: Vec<Output>,
@@ -203,7 +201,6 @@ impl<S: Storage> PartitionedNode<S> {
             watchers: ChangeWatchers::default(),
             has_unsaved_readable: false,
             reports_all: false,
-            clock: Stamp::default(),
             outputs: Vec::new(),
         };
         if moved.records > 0 {
@@ -280,14 +277,14 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Lets the replica of a partition handle an input.
     fn input(&mut self, now: Now, partition: PartitionId, input: Input) -> Result<(), StorageError> {
-        let clock = self.clock;
+        let clock = self.main.clock();
         let after = self.run(partition, |node| {
             // Writes of one client to several partitions get timestamps in the same order.
             node.observe_clock(now, clock);
             node.handle(now, input)?;
             Ok(node.clock())
         })?;
-        self.clock = self.clock.max(after.unwrap_or_default());
+        self.main.observe_clock(now, after.unwrap_or_default());
         Ok(())
     }
 

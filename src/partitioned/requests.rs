@@ -92,7 +92,7 @@ impl<S: Storage> PartitionedNode<S> {
         request: Request,
     ) -> Result<(), StorageError> {
         if let Request::Procedure(procedure) = &request {
-            return match self.plan(self.main.read_millis(now).max(self.clock.millis), procedure)? {
+            return match self.plan(self.main.read_millis(now), procedure)? {
                 Some(request) => self.on_request(now, recipient, request),
                 None => self.answer(now, recipient, Reply::Done),
             };

@@ -178,7 +178,7 @@ impl<S: Storage> StepReplicas for PartitionedNode<S> {
         key: &Key,
         work: impl FnOnce(&mut Node<PartitionStore<S>>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
-        let (partition, clock) = (self.own.placement.partition_of(key.as_bytes()), self.clock);
+        let (partition, clock) = (self.own.placement.partition_of(key.as_bytes()), self.main.clock());
         if partition == PartitionId::UNPLACED {
             return work(&mut self.main);
         }
@@ -187,7 +187,7 @@ impl<S: Storage> StepReplicas for PartitionedNode<S> {
             Ok((work(node)?, node.clock()))
         })?;
         let (result, after) = done.expect("this node serves the partitions of the steps");
-        self.clock = self.clock.max(after);
+        self.main.observe_clock(now, after);
         Ok(result)
     }
 }

@@ -37,7 +37,7 @@ pub(crate) fn known_record(
     Ok(doubt_about(store, key, policy, &record)?.map_or(Ok(record), Err))
 }
 
-/// Concurrent versions are lost and copied one by one, so their row may be a part.
+/// Concurrent versions are lost and copied one by one, so their row may be a part. Behind a value that has ended, there may be a collection.
 pub(crate) fn doubt_about(
     store: &dyn Read,
     key: &Key,
@@ -46,7 +46,10 @@ pub(crate) fn doubt_about(
 ) -> Result<Option<Doubt>, StorageError> {
     Ok(match record {
         Record::Corrupt => Some(Doubt::Corrupt),
-        Record::Row(_) if !policy.keeps_concurrent() => None,
+        Record::Row(row) if !policy.keeps_concurrent() => {
+            let may_end = row.versions.iter().any(|it| it.tombstone || it.expires_at.is_some());
+            (may_end && rows::may_lack_keys(store)?).then_some(Doubt::NotCopied)
+        }
         Record::Row(_) if store.get(Table::Quarantine, key.as_bytes())?.is_some() => Some(Doubt::Corrupt),
         Record::Row(_) | Record::Absent => rows::may_lack_keys(store)?.then_some(Doubt::NotCopied),
     })

@@ -29,6 +29,7 @@ impl Store {
         prefix: &[u8],
         except: Option<&'static [u8]>,
     ) -> Result<u64, StoreError> {
+        let prefix_bytes = prefix.len();
         let permit = Arc::clone(&self.0.prefix_deletes).try_acquire_owned().map_err(|_| {
             let text = "too many prefixes are being deleted, or this node is stopping; nothing was changed";
             StoreError::new(Cause::Busy(PREFIX_DELETES_MAX as usize), text)
@@ -37,12 +38,15 @@ impl Store {
             (self.clone(), KeySpan::prefix(prefix).without_values(), oneshot::channel());
         self.0.tasks.spawn(Box::pin(async move {
             let mut deleted = 0;
-            let ended = store.delete_steps(span, except, &mut deleted).await.map_err(|error| match deleted {
-                0 => error,
-                _ => {
-                    let text = format!("deleted {deleted} keys, but not all: {error}; repeat the request");
-                    tracing::warn!(event = "prefix-not-deleted", "{text}");
-                    StoreError::new(Cause::Stopped, text)
+            let ended = store.delete_steps(span, prefix_bytes, except, &mut deleted).await.map_err(|error| {
+                match deleted {
+                    0 => error,
+                    _ => {
+                        let text =
+                            format!("deleted {deleted} keys, but not all: {error}; repeat the request");
+                        tracing::warn!(event = "prefix-not-deleted", "{text}");
+                        StoreError::new(Cause::Stopped, text)
+                    }
                 }
             });
             drop((sender.send(ended.map(|()| deleted)), permit));
@@ -53,6 +57,7 @@ impl Store {
     async fn delete_steps(
         &self,
         mut span: KeySpan,
+        prefix_bytes: usize,
         except: Option<&'static [u8]>,
         deleted: &mut u64,
     ) -> Result<(), StoreError> {
@@ -63,7 +68,13 @@ impl Store {
             if let Some(owner) = row.key.owner() {
                 let group =
                     (row.exists() && (row.is_corrupt() || row.key.element().is_some())).then(|| owner.head());
-                deletes.extend(group.clone().map(|head| (head, Condition::None, false)));
+                // A prefix that ends with NUL also covers the rows of a shorter key.
+                deletes.extend(
+                    group
+                        .clone()
+                        .filter(|_| owner.as_bytes().len() >= prefix_bytes)
+                        .map(|head| (head, Condition::None, false)),
+                );
                 return Ok(Visit {
                     is_full: deletes.len() >= STEP_KEYS_MAX,
                     group: group.map(|head| head.as_bytes().to_vec()),

@@ -187,3 +187,26 @@ fn an_exported_orphan_is_restored_at_any_node_but_not_after_another_delete() {
         assert_eq!(cluster.get_everywhere("both"), ["-"; 3]);
     }
 }
+
+#[test]
+fn removed_elements_displace_no_evidence_of_other_keys_and_their_gap_reaches_peers() {
+    for pause in [1, 1000] {
+        let (mut store, mut peer, queue) = (store_with([]), store_with([]), key("queue"));
+        let item = |number: u64| (queue.row(b'l', &number.to_be_bytes()), at(100_000 + number * pause));
+        record(&mut store, ClusterLevel::LATEST, &queue, at(5)).unwrap();
+        for (key, stamp) in (0..2000).map(item) {
+            record(&mut store, ClusterLevel::LATEST, &key, stamp).unwrap();
+        }
+        let gaps = copy(&store, &mut peer).gaps;
+
+        assert!(is_deleted(&peer, &queue, at(5)).unwrap() && gaps == Gaps::default());
+        assert!(evidence::page(&store, None, KeyHash::LAST, 9999).unwrap().len() < 400);
+        for (key, stamp) in (0..2000).map(item) {
+            assert!(
+                is_deleted(&peer, &key, stamp).unwrap()
+                    || stamp <= evidence::own_gap(&peer, KeyHash::of(&key)).unwrap()
+            );
+        }
+        assert_eq!(is_deleted(&peer, &item(1999).0, item(1999).1).unwrap(), pause > 1);
+    }
+}

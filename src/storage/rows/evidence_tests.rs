@@ -21,7 +21,7 @@ fn a_key_keeps_its_latest_timestamp_in_the_group_of_its_watermark() {
     }
 
     assert_eq!(page(&store, None, KeyHash::LAST, 9).unwrap(), [(hash, at(Stamp::MILLIS_MAX))]);
-    assert_eq!(count(&store, rows::chunk(&key)).unwrap(), 1);
+    assert_eq!(count(&store, hash).unwrap(), 1);
     assert_eq!(rows::gc_watermarks(&store).unwrap(), []);
 }
 

@@ -66,7 +66,7 @@ impl SurveyedStore {
     }
 
     fn walk(&self, range: Range<'_>, reverse: bool, live_at: Option<u64>) -> Vec<(Key, Record)> {
-        RecordWalk::new(&self.0, range, reverse, RecordNeed { live_at, has_values: true }, 4)
+        RecordWalk::new(&self.0, range, reverse, RecordNeed { live_at, folds_at: None, has_values: true }, 4)
             .listed()
             .map(Result::unwrap)
             .collect()

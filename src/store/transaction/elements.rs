@@ -6,12 +6,17 @@ use bytes::Bytes;
 
 use super::KeyTransaction;
 use super::owners::OpenCollection;
-use crate::collections::{Element, SectionId, position_between, score_of, stored_name, stored_value};
+use crate::collections::{
+    Element, ElementOrder, SectionId, position_between, score_of, stored_name, stored_value,
+};
 use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::model::{Amount, Key};
 use crate::storage::rows;
 use crate::store::error::{Cause, StoreError};
 use crate::store::key_edit::{KeyEdit, LiveValue, NumberIncrement};
+
+/// Number of removals after which a transaction looks for the ends of a collection.
+const NARROW_INTERVAL: u64 = 128;
 
 /// A collection inside a transaction.
 pub(crate) struct Collection<'t, 'a> {
@@ -47,10 +52,32 @@ impl Collection<'_, '_> {
     /// Returns whether the element was there.
     pub fn remove(&mut self, name: &[u8]) -> Result<bool, StoreError> {
         let row = self.row(name);
-        let Some(old) = self.element(&row)? else { return Ok(false) };
+        let Some(old) = self.element(&row)? else {
+            // A late renewal must not bring an expired element back.
+            if self.open().floor > 0 && self.open().stored.has_elements() {
+                self.transaction.edit(&row, KeyEdit::delete())?;
+            }
+            return Ok(false);
+        };
         self.transaction.edit(&row, KeyEdit::delete())?;
         self.note_change(&row, Some(&old))?;
+        self.narrow()?;
         Ok(true)
+    }
+
+    /// Forgets removed entries at the ends, so that the pops of a long script do not pass all earlier ones.
+    fn narrow(&mut self) -> Result<(), StoreError> {
+        let id = SectionId::of(self.kind, ElementOrder::Sorted);
+        if !self.len().is_multiple_of(NARROW_INTERVAL) {
+            return Ok(());
+        }
+        let mut end = |reverse| self.next_places(id, &mut [Bound::Unbounded, Bound::Unbounded], 1, reverse);
+        if let ([first, ..], [last, ..]) = (&end(false)?[..], &end(true)?[..]) {
+            let open = self.transaction.collections.get_mut(&self.owner).expect("it is open");
+            open.stored.narrow(id, [first.clone(), last.clone()]);
+            open.entries.entry(id).or_default().retain(|place, _| (first..=last).contains(&place));
+        }
+        Ok(())
     }
 
     /// Adds to the number in an element, and returns the sum. Increments of all nodes add up, unless the name is long.
@@ -156,7 +183,9 @@ impl Collection<'_, '_> {
                     .map(|(element, _)| element),
             },
         };
-        self.transaction.count_read(element.as_ref().map_or(0, |it| it.name.len() + it.value.len()))?;
+        self.transaction.count_read(
+            super::ranges::ENTRY_BYTES + element.as_ref().map_or(0, |it| it.name.len() + it.value.len()),
+        )?;
         Ok(element)
     }
 

@@ -16,7 +16,7 @@ const PAGE_MAX: usize = 1024;
 /// Maximum size of the elements of one range in memory.
 const RANGE_BYTES_MAX: usize = 32 << 20;
 /// An entry counts as this many bytes toward the limit of a transaction's reads.
-const ENTRY_BYTES: usize = 64;
+pub(super) const ENTRY_BYTES: usize = 64;
 /// The rank and the beginning of a long name. The index does not know the order of the entries that share these.
 const TIE_BYTES: usize = 8 + NAME_BYTES_MAX;
 
