@@ -55,7 +55,9 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
     match section {
         "Server" => server(shared),
         "Clients" => {
-            let mut fields = numbers(&[("connected_clients", shared.clients.lock().connected.len() as u64)]);
+            let connected = shared.clients.lock().connected.len() as u64;
+            let blocked = shared.blocked.lock().count() as u64;
+            let mut fields = numbers(&[("connected_clients", connected), ("blocked_clients", blocked)]);
             fields.extend(shared.listener.map(|(_, clients)| ("maxclients", clients.to_string())));
             fields
         }
