@@ -157,6 +157,7 @@ async fn a_connection_that_falls_silent_is_replaced() {
         let (mut near, mut far) =
             (proxy.accept().await.unwrap().0, TcpStream::connect(&target).await.unwrap());
         tokio::select! {
+            biased;
             ended = tokio::io::copy_bidirectional(&mut near, &mut far) => panic!("{ended:?}"),
             () = receives(&b, count as usize) => silent.push((near, far)),
         }
