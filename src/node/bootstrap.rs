@@ -204,7 +204,7 @@ impl<S: Storage> Node<S> {
             _ if present == Mode::Draining => present,
             _ if self.settings.mode != Mode::Normal => self.settings.mode,
             Some(CatchUp { takes_writes: false, .. }) => Mode::Syncing,
-            _ if !self.disk.is_enough() => Mode::ReadOnly,
+            _ if !self.takes_values_of_peers() => Mode::ReadOnly,
             _ => Mode::Normal,
         };
         if mode != present {

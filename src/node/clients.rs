@@ -375,9 +375,9 @@ impl<S: Storage> Node<S> {
         if let Some(reason) = self.cx.membership.refused() {
             return Some(Refusal::NotMember(reason.to_owned()));
         }
-        let me = self.cx.membership.me();
-        if me.mode != Mode::Normal {
-            return Some(Refusal::Mode(me.mode));
+        let mode = self.write_mode();
+        if mode != Mode::Normal {
+            return Some(Refusal::Mode(mode));
         }
         let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
         let asked = needed.nodes;

@@ -10,7 +10,7 @@
 use std::time::Duration;
 
 use super::{Level, Node, is_due};
-use crate::model::{DotSet, Entry, Instant, Now, Refusal};
+use crate::model::{DotSet, Entry, Instant, Mode, Now, Refusal};
 use crate::protocol::Message;
 use crate::storage::{DiskRoom, Storage, StorageError};
 
@@ -85,8 +85,24 @@ impl<S: Storage> Node<S> {
         (self.room >= DiskRoom::Short).then_some(Refusal::DiskFull)
     }
 
+    /// If not, the node shows as read-only, so that no shop relies on it as a hub.
+    pub(super) fn takes_values_of_peers(&self) -> bool {
+        self.disk.is_enough() && self.room < DiskRoom::Scarce
+    }
+
+    /// The mode that applies to writes at this node. A node that shows as read-only for lack of room still deletes.
+    pub(crate) fn write_mode(&self) -> Mode {
+        match self.cx.membership.me().mode {
+            Mode::ReadOnly if self.disk.is_enough() && self.room == DiskRoom::Scarce => self.settings.mode,
+            mode => mode,
+        }
+    }
+
     fn follow_room(&mut self) {
         let before = std::mem::replace(&mut self.room, self.cx.store.room());
+        if (before == DiskRoom::Scarce) != (self.room == DiskRoom::Scarce) {
+            self.announce_mode();
+        }
         let (level, name, text) = match (before.min(DiskRoom::Short), self.room.min(DiskRoom::Short)) {
             (before, now) if before == now => return,
             (_, DiskRoom::Short) => (

@@ -100,7 +100,7 @@ impl<S: Storage> PartitionedNode<S> {
         if let Some(refusal) = self.main.refuses_keys(&request) {
             return self.answer(now, recipient, Reply::Refused(refusal));
         }
-        let mode = self.main.membership().me().mode;
+        let mode = self.main.write_mode();
         let takes_no_writes = matches!(mode, Mode::ReadOnly | Mode::Draining);
         if takes_no_writes && is_write(&request) && matches!(recipient, Recipient::Client(_)) {
             // Another node might accept the write.

@@ -135,7 +135,7 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
     fn refuses_writes(&self, key: &Key) -> bool {
         match self.own.placement.partition_of(key.as_bytes()) {
             PartitionId::UNPLACED => self.main.refuses_writes(key),
-            _ => matches!(self.main.membership().me().mode, Mode::ReadOnly | Mode::Draining),
+            _ => matches!(self.main.write_mode(), Mode::ReadOnly | Mode::Draining),
         }
     }
 
