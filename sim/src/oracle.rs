@@ -341,6 +341,7 @@ impl Oracle {
     fn observe_multi_version(&mut self, sighting: Sighting, from: &str, key: &Key, version: &Version) {
         self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
         let (is_history, is_corrupt) = (self.histories.applies_to(key), self.is_corrupt(sighting.node, key));
+        self.siblings.fastest_clock = self.fastest_clock(sighting.at);
         let finding = match (is_history, is_corrupt) {
             (true, false) => self.histories.observed(from, key, version),
             (false, false) => self.siblings.observed(from, key, version),

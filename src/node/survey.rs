@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use super::Node;
 use crate::model::{Ack, ClusterLevel, Instant, Key, Version, WallTime};
-use crate::protocol::conflict::{cell, view};
+use crate::protocol::conflict::view;
 use crate::storage::rows::outlook::{NEVER, Outlook, RowLife};
 use crate::storage::{DiskRoom, Storage, StorageError, rows};
 
@@ -112,7 +112,7 @@ impl<S: Storage> Node<S> {
         let (mut next, millis) = (NEVER, self.read_millis(self.cx.now));
         for (key, life) in lives.iter_mut().filter(|(_, life)| life.is_bulky) {
             let policy = self.cx.replica.policy(key);
-            let Some(end) = life.end.filter(|_| cell::has_cells(policy)) else { continue };
+            let Some(end) = life.end.filter(|_| !policy.is_history()) else { continue };
             if end > by || *bytes >= STEP_BYTES_MAX {
                 next = next.min(end);
                 continue;

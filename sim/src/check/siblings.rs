@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use reknit::model::{Condition, Dot, DotSet, Key, Policies, Policy, Request, Version};
+use reknit::model::{Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
 use reknit::protocol::conflict::siblings;
 
 use super::dump::Dump;
@@ -21,6 +21,8 @@ pub struct SiblingChecker {
     keys: BTreeMap<Key, SiblingFacts>,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     orphaned: DotSet,
+    /// The latest time that any clock may have shown.
+    pub(crate) fastest_clock: Option<WallTime>,
 }
 
 /// Facts about one key.
@@ -33,6 +35,8 @@ struct SiblingFacts {
     was_corrupt: bool,
     /// Number of submitted writes that are deletes or expire.
     hiders: usize,
+    /// Whether a value with a deadline is large enough for a marker in its place.
+    has_bulky: bool,
     /// All versions observed.
     versions: BTreeMap<Dot, Version>,
     /// Versions that were durable at each node.
@@ -72,6 +76,7 @@ impl SiblingChecker {
                 let facts = self.keys.entry(key.clone()).or_default();
                 facts.submitted.insert(value.clone());
                 facts.hiders += usize::from(ttl.is_some());
+                facts.has_bulky |= ttl.is_some() && value.len() >= 512;
             }
             Request::Delete { key, .. } => {
                 let facts = self.keys.entry(key.clone()).or_default();
@@ -110,7 +115,11 @@ impl SiblingChecker {
         }
         facts.versions.insert(version.dot, version.clone());
         let is_submitted = match version.tombstone {
-            true => facts.is_deleted || facts.was_corrupt && facts.hiders > 0,
+            true => {
+                facts.is_deleted
+                    || facts.was_corrupt && facts.hiders > 0
+                    || facts.drops_expired(version, self.fastest_clock)
+            }
             false => facts.submitted.contains(&version.value),
         };
         if !is_submitted {
@@ -209,6 +218,26 @@ impl SiblingFacts {
         self.versions.get(&dot).is_some_and(|version| !version.tombstone && version.expires_at.is_none())
     }
 
+    /// The replaced version whose timestamp a marker has taken. The delete of a client has a later one.
+    fn marked_by(&self, marker: &Version) -> Option<&Version> {
+        let replaced = marker.tombstone.then(|| siblings::replaces(marker))?;
+        self.versions.values().find(|old| old.stamp == marker.stamp && replaced.contains(old.dot))
+    }
+
+    /// Whether a tombstone only takes the place of values whose deadlines a clock has reached.
+    fn drops_expired(&self, marker: &Version, fastest: Option<WallTime>) -> bool {
+        let values = || self.versions.values().filter(|version| !version.tombstone);
+        let ended = siblings::replaces(marker)
+            .minus(&self.replaced_by(self.versions.values().filter(|it| it.dot != marker.dot)));
+        // The only holder of a key may have dropped a value before it was observed.
+        let has_unobserved = values().filter(|value| value.expires_at.is_some()).count() < self.hiders;
+        let has_passed =
+            |value: &Version| value.expires_at.map_or(has_unobserved, |end| Some(end) <= fastest);
+        self.has_bulky
+            && (has_unobserved || self.marked_by(marker).is_some())
+            && values().filter(|value| ended.contains(value.dot)).all(has_passed)
+    }
+
     /// Checks the versions that a node holds now against those it held before.
     fn judge_node(
         &self,
@@ -252,7 +281,7 @@ impl SiblingFacts {
         // replaced.
         let mut hiders = 0;
         for version in self.versions.values().filter(|version| !self.is_permanent(version.dot)) {
-            hiders += 1;
+            hiders += usize::from(!self.has_bulky || self.marked_by(version).is_none());
             may_replace.insert(version.dot);
             may_replace.union(&siblings::replaces(version));
         }

@@ -114,3 +114,19 @@ fn a_version_that_no_client_wrote_violates_noinv() {
     let deleted = Version { tombstone: true, ..version(dot(11, 1), &[]) };
     assert_eq!(texts(checker.observed("x", &key(), &deleted)), [format!("NOINV no client wrote {B}")]);
 }
+
+#[test]
+fn a_marker_replaces_only_large_values_that_have_expired() {
+    let is_accepted = |has_bulky, now, replaced: &[Dot]| {
+        let mut checker = SiblingChecker { fastest_clock: Some(WallTime(now)), ..checker() };
+        checker.keys.get_mut(&key()).unwrap().has_bulky = has_bulky;
+        checker
+            .add_version(&key(), &Version { expires_at: Some(WallTime(2_000)), ..version(dot(10, 1), &[]) });
+        checker.add_version(&key(), &version(dot(11, 1), &[]));
+        checker.observed("a", &key(), &Version { tombstone: true, ..version(dot(10, 2), replaced) }).is_none()
+    };
+    assert!(is_accepted(true, 2_000, &[dot(10, 1)]));
+    assert!(!is_accepted(true, 1_999, &[dot(10, 1)]));
+    assert!(!is_accepted(false, 2_000, &[dot(10, 1)]));
+    assert!(!is_accepted(true, 2_000, &[dot(10, 1), dot(11, 1)]));
+}

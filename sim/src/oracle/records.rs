@@ -267,6 +267,7 @@ impl Oracle {
     fn judge_multi_version_records(&mut self, sighting: Sighting, records: &Dump) {
         let name = self.facts.node_name(sighting.node);
         let mut findings = self.histories.judge_dump(name, records);
+        self.siblings.fastest_clock = self.fastest_clock(sighting.at);
         findings.extend(self.siblings.judge_dump(name, records));
         findings.extend(self.orphans.judge_dump(records));
         self.report_findings(sighting, findings);
@@ -330,14 +331,16 @@ impl Oracle {
         self.facts.add(VersionFacts { key, dot, rank, content: Some(version.clone()), acked: None })
     }
 
+    /// The latest time that any clock may have shown by now.
+    pub(super) fn fastest_clock(&self, at: Duration) -> Option<reknit::model::WallTime> {
+        self.facts.fastest_clock.max(self.clock_bounds.map(|bounds| bounds.fastest(at)))
+    }
+
     /// Whether a version is the marker of a large value whose deadline a clock has reached. `value` is the one that it names.
     fn drops_expired(&self, at: Duration, marker: &Version, value: Option<&Version>) -> bool {
         let has_passed = |value: &Version| {
             value.value.len() >= 512
-                && value.expires_at.is_some_and(|end| {
-                    Some(end)
-                        <= self.facts.fastest_clock.max(self.clock_bounds.map(|bounds| bounds.fastest(at)))
-                })
+                && value.expires_at.is_some_and(|end| Some(end) <= self.fastest_clock(at))
         };
         marker.tombstone && marker.vote_winner.is_some() && value.is_some_and(has_passed)
     }

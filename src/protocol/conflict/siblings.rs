@@ -160,6 +160,13 @@ pub fn link(key: KeyState<'_>, saw: &Saw, version: Version) -> Version {
     Version { causality: Causality::Replaces(replaced), ..version }
 }
 
+/// Lets a tombstone take the place of siblings that have all expired. It gets their latest timestamp, so its garbage collection leaves
+/// the same evidence as theirs.
+pub(crate) fn marker(key: KeyState<'_>, tombstone: Version) -> Version {
+    let stamp = key.versions.iter().map(|version| version.stamp).max().unwrap_or_default();
+    link(key, &Saw::Nothing, Version { stamp, ..tombstone })
+}
+
 /// The same version under another dot. If the version stores which dots it replaces, the renamed version also
 /// replaces the old dot.
 pub fn rename(old: &Version, dot: Dot) -> Version {

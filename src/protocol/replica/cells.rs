@@ -3,10 +3,11 @@
 use rand::Rng;
 
 use super::{Change, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
+use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Policy, Stamp, Version, WallTime};
 use crate::protocol::conflict::cell::stale::{self, CellPart};
 use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
+use crate::protocol::conflict::siblings;
 use crate::storage::{Storage, StorageError, rows};
 
 /// The fields of a [`CellWriter`] that last from one write to the next.
@@ -52,10 +53,14 @@ impl Replica {
         let dot = self.next_dot(rng);
         let writer = self.own_writes.writer(Stamp::at(reached), dot, author_joined);
         let state = KeyState { millis: reached.0, ..self.key_state(Now::default(), versions) };
-        Entry {
-            key: key.clone(),
-            version: cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Keep)),
-        }
+        let version = match self.policy(key) {
+            Policy::Siblings => siblings::marker(
+                state,
+                Change::Tombstone.into_version(reached, Stamp::default(), dot, author_joined),
+            ),
+            policy => cell::write(policy, state, writer, Change::Expire(Lifetime::Keep)),
+        };
+        Entry { key: key.clone(), version }
     }
 
     /// Removes a part of a key's value that other nodes have deleted. Returns whether it still counted.
