@@ -8,6 +8,7 @@
 //! A digest holds the number of versions and the sum of their keyed hashes. The *scrub* recounts one chunk
 //! each second, or a part of one with large values. A missing row then changes the digest, so the next sync session finds it.
 
+mod large_hashes;
 mod scrub;
 mod surveys;
 
@@ -21,6 +22,7 @@ use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::storage::rows::StoredChunk;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Read, StorageError, rows};
+use large_hashes::LargeHashes;
 
 /// Number of rows that are read first. A row holds up to 1 MiB, and more with several versions.
 const PAGE: usize = 16;
@@ -33,6 +35,7 @@ pub struct Chunks {
     by_start: ChunkTable,
     total: RangeDigest,
     scrubbing: Option<scrub::ScrubbedPart>,
+    large: LargeHashes,
     /// A recent hybrid time. Outlooks forget the keys that have ended by then.
     pub(crate) now: u64,
 }
@@ -79,7 +82,14 @@ impl Chunks {
         };
         if is_whole && by_start.get(&[]).is_some() {
             by_start.mark_saved();
-            return Ok(Chunks { key, by_start, total, scrubbing: None, now: 0 });
+            return Ok(Chunks {
+                key,
+                by_start,
+                total,
+                scrubbing: None,
+                large: LargeHashes::default(),
+                now: 0,
+            });
         }
         let mut counted = Chunks::count_all(store, key)?;
         for StoredChunk { start, .. } in &chunks {
@@ -106,7 +116,7 @@ impl Chunks {
             total.join(&digest);
             by_start.update(at.as_bytes(), |chunk| chunk.join(&digest), |_| false);
         })?;
-        Ok(Chunks { key, by_start, total, scrubbing: None, now: 0 })
+        Ok(Chunks { key, by_start, total, scrubbing: None, large: LargeHashes::default(), now: 0 })
     }
 
     /// Updates the digests after the row of `key` changed from `before` to `after` in the store.
@@ -126,6 +136,8 @@ impl Chunks {
             digest.join(&new);
         };
         replace(&mut self.total);
+        self.large.remove(before);
+        self.large.insert(after, &new);
         self.scrubbing.iter_mut().filter_map(|part| part.digest_with(key)).for_each(replace);
         let keeps = |outlook: &mut rows::outlook::Outlook| {
             outlook.change(key, before, after, self.now);
@@ -327,7 +339,7 @@ impl Chunks {
     /// Splits the chunk that contains `key` in two. The second one starts at `key`.
     fn split(&mut self, store: &(impl Read + ?Sized), key: &Key) -> Result<(), StorageError> {
         let (start, key) = (self.start_of(key.as_bytes()).to_vec(), key.as_bytes());
-        let upper = count(store, &self.key, &self.range_of(key))?;
+        let upper = self.large.count(store, &self.key, &self.range_of(key))?;
         if upper.corrupt.is_empty() {
             self.by_start.update(&start, |lower| lower.part(&upper.digest), |_| false);
             self.by_start.insert(key, upper.digest);

@@ -173,3 +173,30 @@ fn the_range_of_a_prefix_contains_exactly_its_keys() {
     let key = Key::from_path("a").unwrap();
     assert!(KeyRange::one(&key).contains(b"a") && !KeyRange::one(&key).contains(b"a/b"));
 }
+
+#[test]
+fn a_split_reads_no_large_value_that_was_written_or_scrubbed() {
+    for is_restarted in [false, true] {
+        let (mut store, large) = (Memory::default(), Key::from_path("large").unwrap());
+        let (mut replica, mut value) = (open(&store), row(vec![(1, false, Some(5))]));
+        replica.use_format_of(crate::model::ClusterLevel::SIXTH);
+        value.versions[0].value = vec![7; 100_000].into();
+        replica.set_row(&mut store, &large, &value, &[]).unwrap();
+        if is_restarted {
+            persist(&mut store, &mut replica);
+            replica = open(&store);
+            replica.chunks_mut().scrub(&store, &[]).unwrap();
+        }
+        let place = rows::place_of_value(&store, &large).unwrap().unwrap();
+        let body = |value| {
+            Batch::from_iter([crate::storage::RowChange { table: Table::Bodies, key: &place, value }])
+        };
+
+        store.apply(body(None)).unwrap();
+        replica.set_row(&mut store, &keys()[0], &row(vec![(2, false, None)]), &[]).unwrap();
+        store.apply(body(Some(&value.versions[0].value[..]))).unwrap();
+
+        persist(&mut store, &mut replica);
+        assert_eq!((replica.chunks().len(), judge(&store, &secret()).unwrap()), (2, None));
+    }
+}

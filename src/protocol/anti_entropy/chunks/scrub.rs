@@ -35,7 +35,9 @@ impl Chunks {
         let mut walk = RecordWalk::new(store, (from, chunk.upper()), false, RecordNeed::ALL, 1);
         let mut digest = begun.map(|part| part.digest).unwrap_or_default();
         while let Some((key, record)) = walk.next_record()? {
-            digest.join(&self.key.digest(&key, record.versions()));
+            let of_row = self.key.digest(&key, record.versions());
+            self.large.insert(record.versions(), &of_row);
+            digest.join(&of_row);
             corrupt.extend((!record.is_sound()).then(|| key.clone()));
             if !walk.is_apart && self.by_start.saves_outlooks {
                 rows::move_apart(moves, &key, record.versions());

@@ -1,0 +1,60 @@
+//! The hashes of large values that this process has written or scrubbed.
+//!
+//! A split needs the hashes of about 256 rows within one turn. With values of 1 MiB, it would read 256 MiB for them.
+
+use super::*;
+use crate::model::{Dot, Fingerprint};
+
+/// A split reads smaller values.
+const VALUE_BYTES_MIN: usize = 16 << 10;
+/// Maximum number of hashes, which then take about 3 MiB.
+const HASHES_MAX: usize = 32_768;
+
+#[derive(Debug, Default)]
+pub(super) struct LargeHashes(BTreeMap<Dot, Fingerprint>);
+
+impl LargeHashes {
+    /// Notes the digest of a stored row.
+    pub fn insert(&mut self, versions: &[Version], digest: &RangeDigest) {
+        let Some(dot) = dot_if_large(versions) else { return };
+        if self.0.len() >= HASHES_MAX {
+            self.0.pop_first();
+        }
+        self.0.insert(dot, digest.live);
+    }
+
+    pub fn remove(&mut self, versions: &[Version]) {
+        if let Some(dot) = dot_if_large(versions) {
+            self.0.remove(&dot);
+        }
+    }
+
+    /// Like [`count`], but reads no value whose hash is known. It therefore does not notice if such a value is corrupt.
+    pub fn count(
+        &self,
+        store: &(impl Read + ?Sized),
+        key: &FingerprintKey,
+        range: &KeyRange,
+    ) -> Result<Count, StorageError> {
+        let mut count = Count::default();
+        let mut walk = RecordWalk::new(store, range.bounds(), false, RecordNeed::HEADS, PAGE);
+        while let Some((at, mut record)) = walk.next_record()? {
+            let head = record.versions().first().filter(|_| walk.is_apart);
+            let known = head.and_then(|head| self.0.get(&head.dot).copied());
+            if walk.is_apart && known.is_none() {
+                record = rows::record(store, &at)?;
+            }
+            let digest = key.digest(&at, record.versions());
+            count.digest.join(&RangeDigest { live: known.unwrap_or(digest.live), ..digest });
+            count.corrupt.extend((!record.is_sound()).then_some(at));
+        }
+        Ok(count)
+    }
+}
+
+fn dot_if_large(versions: &[Version]) -> Option<Dot> {
+    match versions {
+        [only] if only.value.len() >= VALUE_BYTES_MIN => Some(only.dot),
+        _ => None,
+    }
+}
