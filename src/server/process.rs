@@ -118,7 +118,7 @@ impl NodeProcess {
             clock: Arc::new(clock),
             info: info(config, cluster),
             value_bytes_max: Version::VALUE_BYTES_MAX,
-            limits: RequestLimits::default(),
+            limits: request_limits(config.memory),
             notifier,
             connections: metrics.clone(),
             storage_metrics,
@@ -253,6 +253,17 @@ fn expect_seeds(config: &Config, store: &Store, peers: &Peers) {
 
 pub(super) fn has_seeds(config: &Config) -> bool {
     config.seed_nodes.iter().any(|seed| *seed != config.advertise_address)
+}
+
+/// Lowers the memory for bodies with the setting `memory`. The largest batch and its response still fit.
+fn request_limits(memory: usize) -> RequestLimits {
+    let defaults = RequestLimits::default();
+    RequestLimits {
+        request_memory_max: (memory.saturating_sub(128 << 20) / 3)
+            .clamp(17 << 20, defaults.request_memory_max),
+        response_memory_max: (memory / 2).clamp(64 << 20, defaults.response_memory_max),
+        ..defaults
+    }
 }
 
 /// Limits the number of client connections according to the maximum number of open files. At the limit, the server
