@@ -10,9 +10,10 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import median
 
 KEY = "session:0123456789ab__rand_int__"
 LIMITER = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('EXPIRE', KEYS[1], 2) end"
@@ -110,14 +111,45 @@ def grow(program: str, millions: int, flags: list[str]) -> None:
             print(f"A copy took {time.monotonic() - began:.0f} s, and its source read {size:,} bytes for each key.")
 
 
+def reads(programs: list[str], keys: int, flags: list[str]) -> None:
+    """Reads stores that were written in random order. The programs take turns, because the speed of a machine varies."""
+    loads = {
+        "GET of 10,000 keys": (200_000, 10_000, ["GET", KEY], 16),
+        "GET of all keys": (100_000, keys, ["GET", KEY], 16),
+        "GET of absent keys": (100_000, keys, ["GET", f"{KEY}x"], 16),
+        "listing of one key": (10_000, keys, ["KEYS", f"{KEY}*"], 1),
+        "listing of 1,000 keys": (320, keys, ["SCAN", "0", "COUNT", "1000"], 1),
+    }
+
+    def micros(server: Server, name: str) -> float:
+        before = server.seconds()
+        server.load(*loads[name])
+        return (server.seconds() - before) * 1e6 / loads[name][0]
+
+    with ExitStack() as running:
+        servers = [running.enter_context(started(program, *flags)) for program in programs]
+        for server in servers:
+            server.load(2 * keys, keys, ["SET", KEY, "v" * 200], 64)
+        time.sleep(40)
+        print("| processor, µs |", *(f"{Path(program).name} |" for program in programs))
+        print("|---" * (len(programs) + 1) + "|")
+        for name in loads:
+            rounds = [[micros(server, name) for server in servers] for _ in range(5)]
+            print(f"| {name} |", *(f"{median(times):.1f} |" for times in zip(*rounds, strict=True)), flush=True)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", nargs="+", help="builds of reknit")
     parser.add_argument("--keys", type=int, default=30_000, help="N")
     parser.add_argument("--load", type=int, help="instead, load this many million keys; with 1, also copy them")
+    parser.add_argument("--reads", action="store_true", help="instead, read and list N keys")
     parser.add_argument("--memory", help="the setting `memory`")
     given = parser.parse_args()
     flags = ["--memory", given.memory] if given.memory else []
+    if given.reads:
+        reads(given.programs, given.keys, flags)
+        return
     print("| work | keys | server | per second | p99, ms | processor, µs | bytes written | peak MiB |")
     print("|---" * 8 + "|")
     if given.load:
