@@ -85,7 +85,7 @@ impl<S: Storage> Node<S> {
 
     /// Whether this node does not even forward writes.
     pub(crate) fn is_read_only(&self) -> bool {
-        matches!(self.cx.membership.me().mode, Mode::ReadOnly | Mode::Draining)
+        matches!(self.write_mode(), Mode::ReadOnly | Mode::Draining)
     }
 
     /// The reachable members that hold some keys, in the same order on all nodes: those that take writes first, then by id.
