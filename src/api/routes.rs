@@ -21,6 +21,7 @@ pub(super) static ROUTES: &[Route] = &[
     route("/kv", Prefix, Values, described::LIST, || get(list::list)),
     route("/kv/", Prefix, Values, &[], || get(list::list).put(kv::put).post(kv::add).delete(kv::delete)),
     KEY_ROUTE,
+    route(collections::PATH, Key, Batches, &[], || get(collections::get).post(collections::change)),
     route("/collections/{*key}", Key, Batches, described::COLLECTION, || {
         get(collections::get).post(collections::change)
     }),

@@ -13,16 +13,16 @@ struct Doors {
     cluster: TestCluster,
     store: Store,
     bed: Bed,
+    runtime: tokio::runtime::Runtime,
 }
 
 fn everywhere(test: impl Fn(&Doors)) {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
-    let _context = runtime.enter();
     for (rules, node) in [("", 0), ("=1x1", 0), ("=1x1", 1)] {
         println!("node {node} with the rules {rules:?}");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         let cluster = TestCluster::new(1, 2, &config(&[("placement", rules)]));
         let store = cluster.store(node).clone();
-        test(&Doors { bed: Bed::over(store.clone()), store, cluster });
+        test(&Doors { bed: runtime.block_on(async { Bed::over(store.clone()) }), store, cluster, runtime });
     }
 }
 
@@ -31,8 +31,21 @@ impl Doors {
         self.cluster.run(ask_store(&self.store, lines))
     }
 
+    /// Some handlers are tasks of Tokio, so it takes turns with the cluster.
     fn send(&self, line: &str, body: impl ToString) -> TestResponse {
-        self.cluster.run(self.bed.send(line, &[], body.to_string()))
+        let turns = async {
+            for _ in 0..60_000 {
+                tokio::task::yield_now().await;
+                self.cluster.advance(Duration::from_millis(1));
+            }
+        };
+        self.runtime.block_on(async {
+            tokio::select! {
+                biased;
+                answer = self.bed.send(line, &[], body.to_string()) => answer,
+                () = turns => panic!("{line} gets no answer"),
+            }
+        })
     }
 
     fn get(&self, path: &str) -> Json {

@@ -19,9 +19,10 @@ use crate::api::testbed::{Bed, BedSetup, placed};
 use crate::model::{Key, MemberState, Policies, Policy, Strategy};
 
 /// Routes that the document leaves out: aliases, and the route for peers.
-const UNDESCRIBED: [&str; 9] = [
+const UNDESCRIBED: [&str; 10] = [
     "/",
     "/kv/",
+    "/collections/",
     "/members",
     "/peer",
     "/v1/kv/",
