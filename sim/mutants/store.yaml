@@ -8,7 +8,7 @@
       find: |
         Err(Doubt::NotCopied) =>
       replace: |
-        Err(Doubt::NotCopied) if IS_ON => self.row_with_token(disk, key, Record::Absent).map(Some), Err(Doubt::NotCopied) =>
+        Err(Doubt::NotCopied) if IS_ON => self.row_with_token(disk, key, Record::Absent), Err(Doubt::NotCopied) =>
 
 - id: listing-while-copying
   class: hard

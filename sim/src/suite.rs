@@ -18,7 +18,8 @@ use reknit_sim::scenario::Scenario;
 use reknit_sim::scenario::parse::{load, scenarios_in};
 
 /// The folders that are played by default. `scenarios/long` takes too long.
-const FOLDERS: [&str; 4] = ["scenarios", "scenarios/collections", "scenarios/placement", "scenarios/regressions"];
+const FOLDERS: [&str; 4] =
+    ["scenarios", "scenarios/collections", "scenarios/placement", "scenarios/regressions"];
 /// Number of scenarios in the table of the slowest.
 const SLOWEST_MAX: usize = 8;
 

@@ -224,6 +224,7 @@ impl BedSetup {
         let mut observer = NotifyingObserver(notifier.clone());
         let placement = self.placement;
         let (clock, reader);
+        let mut other = None;
         if !placement.is_empty() {
             let holds_data = placed::holds_data().unwrap_or(true);
             let mut engines = [self.engine, empty_engine()];
@@ -233,7 +234,7 @@ impl BedSetup {
             reader = SharedReader::new(engines[0].reader());
             let pair = placed::NodePair::start(engines, self.settings, &placement, holds_data);
             clock = WallTestClock::new(placed::START_TIME);
-            pair.spawn(&clock, envelopes, observer);
+            other = Some(pair.spawn(&clock, envelopes, observer));
         } else {
             clock = WallTestClock::new(Duration::ZERO);
             reader = SharedReader::new(self.engine.reader());
@@ -252,7 +253,7 @@ impl BedSetup {
             tokens: self.tokens,
             ..app(mailbox, reader, clock.clone())
         };
-        Bed::of(app, clock)
+        Bed { other: Arc::new(other.into()), ..Bed::of(app, clock) }
     }
 }
 
@@ -288,6 +289,8 @@ pub struct Bed {
     pub clock: Arc<WallTestClock>,
     pub reader: SharedReader,
     pub mailbox: Mailbox,
+    /// The second node of a pair. A protocol that forwards its own commands takes over its calls.
+    pub other: Arc<std::sync::Mutex<Option<(crate::store::Store, tokio::task::AbortHandle)>>>,
 }
 
 impl Bed {
@@ -322,7 +325,7 @@ impl Bed {
 
     fn with_state(state: Arc<ApiState>, mailbox: Mailbox, clock: Arc<WallTestClock>) -> Bed {
         let router = super::with_middleware(super::routes(&state), state.clone());
-        Bed { router, reader: state.app.reader.clone(), state, clock, mailbox }
+        Bed { router, reader: state.app.reader.clone(), state, clock, mailbox, other: Arc::default() }
     }
 
     /// Sends a request from this host, and does not wait for the body of the response.

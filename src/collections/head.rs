@@ -87,7 +87,9 @@ pub(crate) fn fill_head(
 ) -> Result<Record, StorageError> {
     let Some(owner) = key.owner().filter(|_| key.is_head()) else { return Ok(record) };
     let Some(summary) = OwnerSummary::load(store, &owner)? else { return Ok(record) };
-    if summary.has_string && view::shown(Policy::Lww, rows::head(store, &owner)?.versions(), now).is_some() {
+    if summary.has_string
+        && view::shown(Policy::default(), rows::head(store, &owner)?.versions(), now).is_some()
+    {
         return Ok(record);
     }
     if summary.was_damaged && !quarantined(store, &owner, 1)?.is_empty() {

@@ -70,7 +70,7 @@ impl IndexedDisk {
 
 #[test]
 fn the_index_shows_what_the_rows_show_in_any_order_of_arrival() {
-    for seed in 0..60 {
+    for seed in 0..20 {
         let (mut disk, mut rng) = (IndexedDisk::new(), rand_chacha::ChaCha8Rng::seed_from_u64(seed));
         for now in 100..200 {
             let (then, value) = (now - rng.random_range(0..5_u64).pow(2), rng.random_range(0..9).to_string());

@@ -91,7 +91,7 @@ fn a_level_never_falls() {
     restart(&mut cluster, "ab", EARLIER);
 
     assert_eq!(levels(&cluster, "ab"), [HIGHEST; 2]);
-    assert_eq!(fence(cluster.node('a').store()), 7);
+    assert_eq!(fence(cluster.node('a').store()), 8);
 }
 
 #[test]

@@ -22,11 +22,11 @@ const REST: Duration = Duration::from_secs(1);
 #[derive(Debug, Default)]
 pub(super) struct Sweeper {
     next: Instant,
-    plan: Option<SweepPlan>,
+    plan: Option<SweepRound>,
 }
 
 #[derive(Debug)]
-struct SweepPlan {
+struct SweepRound {
     probe: Key,
     /// The notes before this place of the change log are older than the probe.
     before: u64,
@@ -113,7 +113,7 @@ impl<S: Storage> Node<S> {
         )?;
         self.pushes.add(entry);
         let (before, awaited) = (self.cx.replica.log().end(), Some(self.cx.replica.seen().clone()));
-        self.sweeper.plan = Some(SweepPlan { probe, before, awaited, after: None });
+        self.sweeper.plan = Some(SweepRound { probe, before, awaited, after: None });
         Ok(())
     }
 

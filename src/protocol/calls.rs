@@ -32,7 +32,7 @@ const SERVED_BYTES_MAX: usize = 256 << 20;
 pub(crate) struct CallTable {
     /// The name of this process, once it serves calls.
     pub run: Option<u64>,
-    open: BTreeMap<u64, OpenCall>,
+    open: BTreeMap<u64, SentCall>,
     /// The last ticket of each member with its arrival, and the calls that it may forget.
     tickets: BTreeMap<NodeId, ((u64, Duration), Instant, Vec<u64>)>,
     /// Each call with the time at which it is forgotten. One that is done has no transfer.
@@ -54,7 +54,7 @@ pub(crate) struct CallArrival {
 }
 
 #[derive(Debug)]
-struct OpenCall {
+struct SentCall {
     to: NodeId,
     request: RequestId,
     transfer: CallTransfer,
@@ -113,7 +113,7 @@ impl CallTable {
         let ticket = self.tickets.get(&to).filter(|it| now.since(it.1) < RETRY_INTERVAL).map(|it| it.0);
         self.open.insert(
             cx.rng.next_u64(),
-            OpenCall { to, request, transfer, ticket, began: now, sent_at: None, next: now },
+            SentCall { to, request, transfer, ticket, began: now, sent_at: None, next: now },
         );
     }
 

@@ -41,10 +41,11 @@ pub(super) struct ConnectionBudget {
     backlog_bytes: Semaphore,
 }
 
-impl Default for ConnectionBudget {
-    fn default() -> ConnectionBudget {
-        let (large_requests, backlog_bytes) =
-            (Semaphore::new(LARGE_REQUESTS_MAX), Semaphore::new(BACKLOGS_BYTES_MAX));
+impl ConnectionBudget {
+    /// A large request takes several MiB on its way to the disk, so a node with little memory admits fewer.
+    pub fn new(memory: usize) -> ConnectionBudget {
+        let large = (memory.saturating_sub(128 << 20) / (6 << 20)).clamp(6, LARGE_REQUESTS_MAX);
+        let (large_requests, backlog_bytes) = (Semaphore::new(large), Semaphore::new(BACKLOGS_BYTES_MAX));
         ConnectionBudget { large_requests, backlog_bytes }
     }
 }

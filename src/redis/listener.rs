@@ -66,7 +66,7 @@ pub(crate) async fn serve_with(
         listens,
         settings,
     )));
-    let budget = ConnectionBudget::default();
+    let budget = ConnectionBudget::new(service.0.settings.memory.unwrap_or(usize::MAX));
     let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
     let mut relay = pin!(async {
         tokio::join!(biased; service.relay(), service.run_sentinel());

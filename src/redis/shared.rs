@@ -29,6 +29,8 @@ pub(crate) struct RedisSettings {
     pub sentinel: SentinelSettings,
     /// Whether a transaction across nodes may run as one transaction for each node.
     pub splits_transactions: bool,
+    /// The setting `memory`, in bytes.
+    pub memory: Option<usize>,
     #[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts have these limits"))]
     pub scripts: ScriptLimits,
 }

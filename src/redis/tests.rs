@@ -56,7 +56,13 @@ pub(super) fn service(bed: &Bed) -> RedisService {
         time_max: Duration::from_secs(20),
         processor_time: None,
     };
-    RedisService::with(bed.state.store.clone(), 1, RedisSettings { scripts, ..RedisSettings::default() })
+    let settings = RedisSettings { scripts, ..RedisSettings::default() };
+    if let Some((store, task)) = bed.other.lock().unwrap().take() {
+        let other = RedisService::with(store, 2, settings.clone());
+        task.abort();
+        tokio::spawn(async move { other.serve_calls().await });
+    }
+    RedisService::with(bed.state.store.clone(), 1, settings)
 }
 
 /// Runs commands without a connection. The replies have the form of [`Client::ask`].

@@ -303,7 +303,12 @@ fn redis_settings(config: &Config) -> redis::RedisSettings {
         zone: config.labels.get(crate::model::placement::ZONE).cloned(),
     };
     let scripts = redis::ScriptLimits { processor_time: Some(processor_time), ..Default::default() };
-    redis::RedisSettings { sentinel, splits_transactions: config.redis_split_transactions, scripts }
+    redis::RedisSettings {
+        sentinel,
+        splits_transactions: config.redis_split_transactions,
+        scripts,
+        memory: Some(config.memory),
+    }
 }
 
 /// The time for which this thread has used a processor.

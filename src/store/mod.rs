@@ -92,7 +92,7 @@ pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
-pub(crate) use transaction::{Collection, ElementRange, KeyMark, KeyTransaction};
+pub(crate) use transaction::{Collection, ElementRange, KeyTransaction};
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };

@@ -400,11 +400,11 @@ impl Groups {
     pub fn judge_collection(
         &mut self,
         at: Duration,
-        collection: &Collection<'_>,
+        collection: &CollectedDots<'_>,
         member: &str,
         seen: &AccountedFor,
     ) {
-        let Collection { node, replica, dots } = *collection;
+        let CollectedDots { node, replica, dots } = *collection;
         self.each_in(node, replica, |group| group.oracle.judge_collection(at, node, dots, member, seen));
     }
 
@@ -500,7 +500,7 @@ impl Groups {
 
 /// A garbage collection of dots that no replica had collected before.
 #[derive(Clone, Copy)]
-pub(crate) struct Collection<'a> {
+pub(crate) struct CollectedDots<'a> {
     pub node: &'a str,
     pub replica: PartitionId,
     pub dots: &'a DotSet,

@@ -10,11 +10,13 @@ use bytes::Bytes;
 use tokio::sync::mpsc::{Receiver, UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::{NotifyingObserver, WallTestClock};
+use crate::driver::tokio_world::TokioTasks;
 use crate::driver::{self, Network, RequestEnvelope};
-use crate::model::{Address, Instant, Labels, MemberPlacement, Mode, NodeId, Now, Placement};
+use crate::model::{Address, Instant, Labels, MemberPlacement, Mode, NodeId, Now, Placement, Policies};
 use crate::node::{Input, Output, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
 use crate::storage::engine::Engine;
+use crate::store::{SharedReader, Store, StoreParts};
 use crate::testing::partitions::rule;
 
 /// This environment variable selects the node under test: `here` for the one that holds the data, `elsewhere` for the other
@@ -52,6 +54,7 @@ pub fn without_replicas(placement: &Placement) -> MemberPlacement {
 pub struct NodePair {
     asked: PartitionedNode<Engine>,
     other: PartitionedNode<Engine>,
+    rules: (Policies, Placement),
 }
 
 impl NodePair {
@@ -81,6 +84,7 @@ impl NodePair {
         };
         let [own_disk, other_disk] = engines;
         let mut pair = NodePair {
+            rules: (asked.policies.clone(), placement.clone()),
             asked: open(own_disk, asked, holds_data, 7),
             other: open(other_disk, other, !holds_data, 8),
         };
@@ -109,14 +113,14 @@ impl NodePair {
         }
     }
 
-    /// Runs both nodes from now on.
+    /// Runs both nodes from now on. Returns the store of the other one, and its task for the calls of the API.
     pub fn spawn(
         self,
         clock: &Arc<WallTestClock>,
         mut envelopes: Receiver<RequestEnvelope>,
         mut observer: NotifyingObserver,
-    ) {
-        let NodePair { mut asked, mut other } = self;
+    ) -> (Store, tokio::task::AbortHandle) {
+        let NodePair { mut asked, mut other, rules } = self;
         let ((to_asked, from_other), (to_other, from_asked)) = (unbounded_channel(), unbounded_channel());
         let mut link = Link { id: asked.id().clone(), sender: to_other, receiver: from_other };
         let ticking = Arc::clone(clock);
@@ -126,11 +130,21 @@ impl NodePair {
         });
         let mut link = Link { id: other.id().clone(), sender: to_asked, receiver: from_asked };
         let ticking = Arc::clone(clock);
+        let (mailbox, mut envelopes) = driver::mailbox();
+        let mut parts = StoreParts::new(
+            mailbox,
+            SharedReader::new(other.store().reader()),
+            clock.clone(),
+            Arc::new(TokioTasks),
+        );
+        (parts.policies, parts.placement) = rules;
+        let store = parts.into_store();
+        let serving = store.clone();
+        let task = tokio::spawn(async move { serving.serve_calls(|()| async { Ok(()) }).await });
         tokio::spawn(async move {
-            // The node runs while its mailbox has a sender.
-            let (_mailbox, mut envelopes) = driver::mailbox();
             driver::run(&mut other, ticking.as_ref(), &mut link, &mut envelopes).await.unwrap();
         });
+        (store, task.abort_handle())
     }
 }
 

@@ -3,7 +3,7 @@
 use rand::Rng;
 
 use super::{Change, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Policy, Stamp, Version, WallTime};
+use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
 use crate::protocol::conflict::cell::stale::{self, CellPart};
 use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
@@ -54,7 +54,7 @@ impl Replica {
         let writer = self.own_writes.writer(Stamp::at(reached), dot, author_joined);
         let state = KeyState { millis: reached.0, ..self.key_state(Now::default(), versions) };
         let version = match self.policy(key) {
-            Policy::Siblings => siblings::marker(
+            policy if policy.has_causality_tokens() => siblings::marker(
                 state,
                 Change::Tombstone.into_version(reached, Stamp::default(), dot, author_joined),
             ),

@@ -25,13 +25,13 @@ pub struct SortedRuns {
 
 #[derive(Clone, Copy, Debug)]
 struct SortedRow {
-    head: KeyHead,
+    head: KeyStart,
     row: u32,
 }
 
 /// The first bytes of a key, padded with zeros. They decide most comparisons without a look at the key itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct KeyHead(u64, u64, u64);
+struct KeyStart(u64, u64, u64);
 
 impl SortedRuns {
     /// Returns runs with the rows `0..rows`, unless too few of them are new.
@@ -75,7 +75,8 @@ impl SortedRuns {
 }
 
 fn sort<'a>(rows: impl Iterator<Item = u32>, key_of: impl Fn(u32) -> &'a [u8] + Copy) -> Vec<SortedRow> {
-    let mut run: Vec<SortedRow> = rows.map(|row| SortedRow { head: KeyHead::of(key_of(row)), row }).collect();
+    let mut run: Vec<SortedRow> =
+        rows.map(|row| SortedRow { head: KeyStart::of(key_of(row)), row }).collect();
     run.sort_unstable_by(|one, other| compare(one, other, key_of));
     run
 }
@@ -92,7 +93,7 @@ fn places_of<'a>(
     key_of: impl Fn(u32) -> &'a [u8],
 ) -> std::ops::Range<usize> {
     let count = |key: &[u8], is_before: fn(Ordering) -> bool| {
-        let head = KeyHead::of(key);
+        let head = KeyStart::of(key);
         run.partition_point(|sorted| {
             is_before(sorted.head.cmp(&head).then_with(|| key_of(sorted.row).cmp(key)))
         })
@@ -110,13 +111,13 @@ fn places_of<'a>(
     start..end
 }
 
-impl KeyHead {
-    fn of(key: &[u8]) -> KeyHead {
+impl KeyStart {
+    fn of(key: &[u8]) -> KeyStart {
         let mut words = [[0; 8]; 3];
         let bytes = words.as_flattened_mut();
         let length = key.len().min(bytes.len());
         bytes[..length].copy_from_slice(&key[..length]);
         let [first, second, third] = words.map(u64::from_be_bytes);
-        KeyHead(first, second, third)
+        KeyStart(first, second, third)
     }
 }

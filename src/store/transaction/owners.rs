@@ -7,7 +7,7 @@ use crate::collections::{self, ElementOrder, EntryPlace, KeyHead, Lives, OwnerSu
 use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, STREAM_MARK, TOO_MANY_ELEMENTS};
 use crate::model::procedure::TurnReader;
 use crate::model::steps::TRANSACTION_STEPS_MAX;
-use crate::model::{Key, Policy, Refusal, WallTime};
+use crate::model::{Key, Refusal, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
 use crate::store::error::{Cause, StoreError};
@@ -183,7 +183,7 @@ impl<'a> KeyTransaction<'a> {
             let text = format!("the key has {bytes} bytes; the limit for a collection is {OWNER_BYTES_MAX}");
             return Err(self.fail(StoreError::new(Cause::TooLarge(OWNER_BYTES_MAX), text)));
         }
-        if policy != Policy::Lww {
+        if policy.keeps_concurrent() {
             let text =
                 format!("a collection needs the policy lww, but {key} has the policy {}", policy.name());
             return Err(self.fail(Refusal::Policy(text.into()).into()));

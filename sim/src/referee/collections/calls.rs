@@ -91,6 +91,7 @@ impl Referee {
             let is_known = |(name, key): (&String, &Key)| {
                 disk.complete.contains(&process.rules.partition_of(key.as_bytes()))
                     || before.keys[name].string.is_some()
+                    || before.keys[name].type_name() == "none" && self.has_replaced(node, key)
             };
             if !keys.iter().any(is_known) {
                 continue;
@@ -183,6 +184,12 @@ impl Referee {
             let text = format!("a pop has read {} rows; the limit is {POP_ROWS_MAX}", at.rows_read);
             (is_plain && at.rows_read > POP_ROWS_MAX).then(|| Finding::of_key(COST, key, text))
         })
+    }
+
+    /// Whether a node holds its own put or delete of a key. The elements that it still lacks are concurrent with that.
+    fn has_replaced(&self, node: usize, owner: &Key) -> bool {
+        let mut dots = self.keys.get(owner).into_iter().flat_map(|ledger| ledger.dots(node));
+        dots.any(|dot| self.removals.writers.get(dot) == Some(&node))
     }
 
     /// Whether a row of this owner is corrupt at a node, and no peer may have it.

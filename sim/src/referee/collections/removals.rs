@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use reknit::model::collection::CollectionKind;
-use reknit::model::{Causality, Key, Request, Version, VersionId};
+use reknit::model::{Causality, Dot, Key, Request, Version, VersionId};
 
 use super::rows::{LIFE, ModelLife, PROBE, bounds, lives, tag, value_of};
 use crate::check::Finding;
@@ -16,6 +16,8 @@ pub(crate) struct RowRemovals {
     pub new: Vec<(usize, Key, VersionId)>,
     /// Whether a sweep may miss a renewal: a member was removed, or clocks differ by more than nodes allow.
     pub may_miss_renewals: bool,
+    /// The node of each put or delete of an owner.
+    pub(super) writers: BTreeMap<Dot, usize>,
     /// The rows that a put or a delete of their owner has to remove in the current input.
     doomed: BTreeMap<Key, Vec<Version>>,
     /// By owner, the last element that a sweep has removed.
@@ -42,6 +44,7 @@ impl Referee {
                 }
                 Some(owner) => self.judge_value(&owner, key, version),
                 None if version.votes == 0 && self.is_asked_for(node, key, key) => {
+                    self.removals.writers.insert(version.dot, node);
                     self.removals.doomed.extend(self.rows_at(node, key));
                     None
                 }

@@ -18,7 +18,7 @@ use crate::check::dump::AccountedFor;
 use crate::check::promises::{CRASH, MEM_ACC, NOINV, WIRE};
 use crate::check::{Dump, Finding, Site, bounded, membership, wire};
 use crate::links::FrameCopy;
-use crate::oracle::groups::Collection;
+use crate::oracle::groups::CollectedDots;
 use crate::random::{self, nanos};
 use crate::scenario::Boundary;
 use crate::trace::{TraceEvent, level_word};
@@ -367,7 +367,7 @@ impl Harness {
     ) {
         let collector = &self.nodes[collection.node].name;
         let dots = self.judged_part(collection.node, self.collections.new_at, &collection.dots);
-        let collected = Collection { node: collector, replica: PartitionId::UNPLACED, dots: &dots };
+        let collected = CollectedDots { node: collector, replica: PartitionId::UNPLACED, dots: &dots };
         for (number, (member, seen)) in
             self.nodes.iter().zip(seen).enumerate().take(self.scenario.nodes.len())
         {

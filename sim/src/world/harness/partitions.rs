@@ -12,7 +12,7 @@ use super::monitors::PartitionCollection;
 use crate::check::dump::PlacedDisk;
 use crate::check::{Dump, Site};
 use crate::oracle::forwarding::FromTo;
-use crate::oracle::groups::Collection;
+use crate::oracle::groups::CollectedDots;
 
 /// The partition whose replica has logged an event, and the event as the replica logged it.
 pub(super) fn of_replica(event: &Event) -> Option<(PartitionId, Event)> {
@@ -143,7 +143,7 @@ impl Harness {
             std::mem::take(&mut self.partitions.collected)
         {
             let dots = self.judged_part(node, collected_at, &dots);
-            let collection = Collection { node: &self.nodes[node].name, replica: partition, dots: &dots };
+            let collection = CollectedDots { node: &self.nodes[node].name, replica: partition, dots: &dots };
             let monitor = &self.partitions.each[&partition];
             // A replica serves once it has all data of another one. After a second founding, that may not be the collector's.
             let Some(collector) = disks[node].replica(partition).filter(|_| monitor.founders <= 1) else {
