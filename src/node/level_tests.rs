@@ -64,7 +64,7 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     assert_eq!(cluster.get_everywhere("k"), ["raised"; 3]);
     assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
     cluster.crash('b');
-    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (7, Format::LATEST));
+    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (8, Format::LATEST));
 }
 
 #[test]
