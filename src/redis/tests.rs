@@ -24,7 +24,13 @@ impl Client {
     pub fn at(service: &RedisService) -> Client {
         let ((client, stream), session) = (duplex(1 << 16), service.connect());
         tokio::spawn(async move {
-            connection::serve(session, stream, &Default::default(), &CancellationToken::new()).await
+            connection::serve(
+                session,
+                stream,
+                &connection::ConnectionBudget::new(usize::MAX),
+                &CancellationToken::new(),
+            )
+            .await
         });
         Client(client)
     }
