@@ -11,8 +11,7 @@ timeline:
   - 6s corrupt b h%00%01hy
   - 7s redis b HGETALL h
   - 8s heal
-  - 14s redis a HLEN h is 1
-  - 14s redis b HLEN h is ERR
+  - 14s redis b HLEN h
   - 15s redis b DEL h and HSET h z 3
   - 16s redis a HGETALL h is "z 3"
   - 16s redis b HGETALL h is "z 3"

@@ -9,10 +9,10 @@ cluster:
 timeline:
   - 3s redis a HSET h x 1 and EXPIRE h 3
   - 4s isolate b
-  - 5s redis b EXPIRE h 9 is 1
+  - 5s redis b PEXPIRE h 6850 is 1
   - 10s heal
-  - 13s isolate b
-  - 13500ms redis b EXPIRE h 9000 is 1
+  - 11750ms isolate b
+  - 11800ms redis b EXPIRE h 9000 is 1
   - 22s heal
   - 26s redis a HGET h x is 1
   - 26s redis b HGET h x is 1

@@ -83,6 +83,18 @@
         note.is_over || floor < note.floor
       replace: |
         note.is_over || floor < note.floor && !IS_ON
+    - file: src/collections/index.rs
+      find: |
+        |note| !note.is_over
+      replace: |
+        |note| !note.is_over && !IS_ON
+    - file: src/collections/upkeep.rs
+      find: |
+        (summary.shown_times, summary.hidden_before, summary.note, summary.is_corrupt) = Default::default();
+      replace: |
+        let kept = summary.note.filter(|_| IS_ON);
+        (summary.shown_times, summary.hidden_before, summary.note, summary.is_corrupt) = Default::default();
+        summary.note = kept;
     - file: src/collections/upkeep.rs
       find: |
         |note| floor < note.floor
@@ -166,13 +178,13 @@
 
 - id: index-overlooks-quarantine
   class: hard
-  effect: The index does not learn that a row is in quarantine, so a hash is shown without that field.
+  effect: A command overlooks that a row is in quarantine, so a hash is shown without that field.
   edits:
-    - file: src/node/collections.rs
+    - file: src/store/transaction/owners.rs
       find: |
-        edit.summary.was_damaged = true;
+        if stored.was_damaged {
       replace: |
-        edit.summary.was_damaged = !IS_ON;
+        if stored.was_damaged && !IS_ON {
 
 - id: every-node-pops
   class: medium

@@ -25,6 +25,8 @@ pub(crate) struct Referee {
     pub(super) moment: u64,
     /// The last moment at which a disk was replaced, or a member or a replica came or went.
     pub(super) upset_at: u64,
+    /// By node, the last moment at which its disk was replaced.
+    pub(super) replaced_at: BTreeMap<usize, u64>,
     /// No hybrid clock is later than this.
     pub(super) latest: WallTime,
     /// Each with its node. The harness takes them after each turn.
@@ -160,6 +162,7 @@ impl Referee {
         }
         self.found(node, disk);
         self.upset();
+        self.replaced_at.insert(node, self.moment);
     }
 
     /// A record was corrupted at a node that knows these members.

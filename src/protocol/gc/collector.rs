@@ -423,6 +423,11 @@ impl Round {
         };
         let may_meet_cell = cell::has_cells(cx.replica.policy(key))
             && self.without_concurrent.as_ref().is_some_and(|twice| !twice.contains(dot));
+        // A sweep waits until this node itself finds its probe stable twice.
+        let is_probe = key.row_part() == Some(&[crate::model::collection::PROBE][..]);
+        if may_meet_cell && is_probe {
+            return false;
+        }
         // An older state of a cell would let this node continue its share from there, whatever a peer has removed.
         if may_meet_cell && (cell::of(version).is_some() || !self.elsewhere.contains(dot)) {
             return false;

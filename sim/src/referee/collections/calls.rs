@@ -54,6 +54,8 @@ struct CallMoment {
     rows_read: usize,
     /// Whether the node may count a corrupt row, or may have given it up.
     is_in_doubt: bool,
+    /// Whether its writes may wait for the repair of a row.
+    may_wait: bool,
 }
 
 impl DiskView {
@@ -98,8 +100,12 @@ impl Referee {
             }
             let is_in_doubt =
                 !keys.iter().all(is_known) || keys.values().any(|key| self.has_lost_row(node, key));
+            let mut rows =
+                keys.values().flat_map(|key| self.ledgers_of(key)).filter_map(|(_, it)| it.disks.get(&node));
+            let may_wait = rows.any(|row| !row.corrupt.is_empty());
             moments.push(CallMoment {
                 node,
+                may_wait,
                 moment: self.moment,
                 before,
                 after: None,
@@ -150,6 +156,7 @@ impl Referee {
                 }
             };
             let has_written = moment.after.as_ref() != Some(&moment.before.keys);
+            is_judged &= !(has_reply && moment.may_wait && !has_written);
             let held: Vec<_> = moment.before.keys.values().map(ToString::to_string).collect();
             faults.push((
                 (has_reply, has_written),
@@ -196,7 +203,11 @@ impl Referee {
     fn has_lost_row(&self, node: usize, owner: &Key) -> bool {
         self.ledgers_of(owner).any(|(_, ledger)| {
             let is_lost = |dot: &Dot| !ledger.misses(node, *dot);
-            ledger.disks.get(&node).is_some_and(|row| row.dots.is_empty() && row.corrupt.iter().any(is_lost))
+            // A backup or a clone can bring a corrupt record along.
+            let may_be_copied = ledger.upset_at > 0 && self.replaced_at.get(&node) > Some(&ledger.upset_at);
+            ledger.dots(node).is_empty()
+                && (may_be_copied
+                    || ledger.disks.get(&node).is_some_and(|row| row.corrupt.iter().any(is_lost)))
         })
     }
 

@@ -84,7 +84,10 @@ impl Harness {
         // Sweeps and garbage collection wait for every member.
         let tables = &self.membership.tables;
         let mut members = tables.values().flat_map(|table| &table.others);
-        let is_whole = members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
+        // After a restart, a node with seeds also waits for the member table of a peer.
+        let has_peer = tables.len() > 1 || self.nodes.len() == 1;
+        let is_whole =
+            has_peer && members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
         let left = records
             .iter()
             .filter_map(|(node, disk)| Some((leftover(disk, self.now(*node, at).wall.0)?, *node)));

@@ -94,7 +94,9 @@ impl Handshakes {
 
     /// Whether this node knows who else may hold its keys. A node with an empty disk does not, until a peer replies.
     pub(crate) fn knows_holders(&self, cx: &Context<impl Storage>) -> bool {
-        cx.membership.knows_members() && self.holders.is_some()
+        // Nobody sends a member table to the last replica of a partition.
+        let is_last = || cx.membership.is_resting() && self.sources(cx).is_some_and(|all| all.is_empty());
+        cx.membership.knows_members() && self.holders.is_some() || is_last()
     }
 
     /// All other nodes that may hold keys of this replica, reachable or not. `None` while the host of a partition does not know them.
