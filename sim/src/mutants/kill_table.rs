@@ -36,7 +36,8 @@ Bugs of the write-ahead log appear only if the disk fails at a certain write. Th
 [crash_points.rs](../sim/src/crash_points.rs) lets it fail at each write and sync.
 
 Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`. A *tiny seed* is a run of
-`scenario=random-tiny`, and a *sites seed* one of `scenario=random-sites`; these mutants get no help from a written scenario.
+`scenario=random-tiny`, a *sites seed* one of `scenario=random-sites`, and a *collections seed* one of `scenario=random-collections`.
+These mutants get no help from a written scenario.
 
 `just mutant ID seed=N world=fast shrink` replays a row. The times were measured with all cores in use.
 
