@@ -14,7 +14,8 @@ const DIFFERENT: &[&str] = &[
     "a_transaction_lists_and_flushes",
 ];
 /// Tests of the data on one node's disk.
-const OWN_DISK: &[&str] = &["orphaned_versions", "the_digest_", "a_backup_is_complete"];
+const OWN_DISK: &[&str] =
+    &["orphaned_versions", "the_digest_", "a_backup_is_complete", "a_forwarded_job_keeps"];
 /// Tests in which the node leaves. The only node with the data cannot.
 const LEAVES: &[&str] = &["an_operator_on_this_host_changes_the_members"];
 

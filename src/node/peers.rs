@@ -91,9 +91,7 @@ impl<S: Storage> Node<S> {
             Message::EvidenceRequest(request) => resync.on_evidence_request(cx, handshakes, from, request)?,
             Message::Evidence(part) => resync.on_evidence(cx, handshakes, from, &part)?,
             Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,
-            Message::ResyncVerdicts(verdicts) => {
-                resync.on_resync_verdicts(cx, handshakes, from, verdicts)?;
-            }
+            Message::ResyncVerdicts(part) => resync.on_resync_verdicts(cx, handshakes, from, part)?,
         }
         Ok(())
     }

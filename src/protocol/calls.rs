@@ -27,14 +27,16 @@ const OPEN_MAX: usize = 16_384;
 /// With this many bytes of other nodes' calls and their answers, a node begins no further one.
 const SERVED_BYTES_MAX: usize = 256 << 20;
 
+/// The last ticket of a member with its arrival, and the calls that it may forget.
+type HeldTicket = ((u64, Duration), Instant, Vec<u64>);
+
 /// The calls of a node, in both directions.
 #[derive(Debug, Default)]
 pub(crate) struct CallTable {
     /// The name of this process, once it serves calls.
     pub run: Option<u64>,
     open: BTreeMap<u64, SentCall>,
-    /// The last ticket of each member with its arrival, and the calls that it may forget.
-    tickets: BTreeMap<NodeId, ((u64, Duration), Instant, Vec<u64>)>,
+    tickets: BTreeMap<NodeId, HeldTicket>,
     /// Each call with the time at which it is forgotten. One that is done has no transfer.
     served: BTreeMap<CallId, (Instant, Option<Box<CallTransfer>>)>,
     /// At least the size of `served`.

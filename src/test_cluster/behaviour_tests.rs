@@ -79,9 +79,11 @@ fn a_node_that_is_still_copying_answers_alike_in_all_protocols() {
         cluster.settings.bootstrap_window = window;
         let node = cluster.add_node();
         let has_begun = async || {
+            // The mode is also normal before the copy, so it is read second.
+            let is_filling = cluster.store(node).is_filling().unwrap();
             let takes_writes =
                 cluster.store(node).status().await.unwrap().me.mode == crate::model::Mode::Normal;
-            cluster.store(node).is_filling().unwrap() && takes_writes == (column == 2)
+            is_filling && takes_writes == (column == 2)
         };
         cluster.run(async { while !has_begun().await {} });
         check_table(&cluster, node, column);

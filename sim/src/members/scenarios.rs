@@ -429,7 +429,7 @@ fn an_isolated_node_learns_of_a_removal_within_seconds(seed: u64) {
 }
 
 fn a_node_with_another_protocol_version_is_refused_and_both_log_it_once(seed: u64) {
-    let later = ProtocolRange { min: 7, max: 9 };
+    let later = ProtocolRange { min: 900, max: 902 };
     let other = MemberSetup { protocol: later, ..setup("c", &["a", "b"]) };
     let mut world = world(vec![setup("a", &[]), setup("b", &["a"]), other], seed);
     (0..3).for_each(|node| world.start(node));
