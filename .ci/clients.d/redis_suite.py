@@ -19,6 +19,8 @@ SHA256 = "4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982"
 # The files with tests of supported commands.
 FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit", "scripting"]
 TYPE_FILES = ["type/list", "type/zset", "type/set", "type/hash", "type/stream", "sort"]
+# The kernel gives these to no other socket. The tests use up to 32 ports below their own.
+PORTS = iter(range(12000, 20000, 40))
 IS_LONG = "--long" in sys.argv
 # Without --long, these files and tests are left out, and these patterns are replaced to make the data smaller.
 LONG_FILES = ["type/list-2", "type/list-3"]
@@ -33,8 +35,6 @@ LONG_TESTS = [
     "/^Z.* - skiplist$|RAND.* with <count> - (hashtable|intset)$",
 ]
 SMALLER = {
-    # These keys only keep the active expiry of Redis busy.
-    "type/string": (r"\$x < 9999", "$x < 99"),
     "type/hash": ("1024", "24"),
     "type/set": (r"< 200\} \{incr i\}", "< 200} {incr i [expr {$i == 6 ? 188 : 1}]}"),
     "type/stream": (r"\b10000\b", "300"),
@@ -110,8 +110,13 @@ def unpack(folder):
 
 
 def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
+    for port in PORTS:
+        try:
+            with socket.create_server(("127.0.0.1", port)):
+                return port
+        except OSError:
+            continue
+    sys.exit("FAILED: no port is free")
 
 
 def run(program, source, name):
@@ -123,13 +128,14 @@ def run(program, source, name):
         name += "-small"
     # Thousands of single writes would wait for a disk.
     memory = "/dev/shm" if os.path.isdir("/dev/shm") else None
-    with tempfile.TemporaryDirectory(dir=memory) as folder:
+    with tempfile.TemporaryDirectory(dir=memory) as folder, tempfile.TemporaryFile() as log:
         arguments = ["--port", free_port(), "--redis-port", redis, "--data-dir", folder]
-        node = subprocess.Popen([program, "serve", *map(str, arguments)], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        node = subprocess.Popen([program, "serve", *map(str, arguments)], stdout=log, stderr=log)
         try:
-            for _ in range(200):
+            for _ in range(1200):
                 if socket.socket().connect_ex(("127.0.0.1", redis)) == 0:
                     break
+                assert node.poll() is None, f"the node has ended: {os.pread(log.fileno(), 4000, 0)}"
                 time.sleep(0.05)
             tags = "-needs:debug -needs:repl -needs:config-maxmemory -large-memory" + ("" if IS_LONG else " -slow")
             options = ["--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
