@@ -110,6 +110,8 @@ Unknown words, nodes and fields are errors that name line and column.
 - A `put` of one key needs a value. A `put` of a range gives each key its own value `KEY@TIME@NODE`, such as `k/7@8s@a`.
 - `put`, `delete` and `get` go straight to a node. The verbs from `read` to `redis` call its real `Store`, in both worlds.
   Any call can also answer `invalid`, `conflict`, `unavailable`, `unconfirmed` or `failed`.
+- After `redis`, a list of replies is one quoted text, with sets and maps sorted. An error is its first word: `is WRONGTYPE`.
+  `corrupt a cart%00%01hsocks` names the row of the field `socks` in the hash `cart`.
 - `repeat 20 every 400ms:` with a list of steps runs the list 20 times. The times in the list are those of the first
   repetition. `{n}` in a step is the number of the repetition, from 0.
 - A line that contains `: ` or ` #` needs single quotes, because YAML would read it as a mapping or a comment.
