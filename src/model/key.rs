@@ -164,7 +164,9 @@ impl TryFrom<Bytes> for Key {
     // rows of collections.
     fn try_from(bytes: Bytes) -> Result<Key, KeyError> {
         check(&bytes).or_else(|error| match collection::split_row(&bytes) {
-            Some((owner, _)) if error == KeyError::Nul && owner.len() <= collection::OWNER_BYTES_MAX => {
+            Some((owner, [] | [b'a'..=b'z', ..]))
+                if error == KeyError::Nul && owner.len() <= collection::OWNER_BYTES_MAX =>
+            {
                 check(owner)
             }
             _ => Err(error),
