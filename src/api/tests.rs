@@ -243,7 +243,8 @@ async fn status_describes_the_replication_state() {
     assert_eq!(status["peers"][0]["id"], placed::peer());
     assert!(status["peers"][0]["stream"].is_string() && status["peers"][0]["in_sync"].is_boolean());
     let has_written = status["high_water"]["millis"].as_u64().unwrap() >= 1_800_000_000_000;
-    assert_eq!(has_written, dots_of_one_write() > 0);
+    // The partitions of a node share its clock.
+    assert_eq!(has_written, placed::holds_data() != Some(false));
     assert_eq!(status["seen_hash"].as_str().unwrap().len(), 16);
     assert!(status["counters"].is_object());
 }
