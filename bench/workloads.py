@@ -134,7 +134,7 @@ def reads(programs: list[str], keys: int, flags: list[str]) -> None:
         print("| processor, µs |", *(f"{Path(program).name} |" for program in programs))
         print("|---" * (len(programs) + 1) + "|")
         for name in loads:
-            rounds = [[micros(server, name) for server in servers] for _ in range(5)]
+            rounds = [[micros(server, name) for server in servers] for _ in range(9)]
             print(f"| {name} |", *(f"{median(times):.1f} |" for times in zip(*rounds, strict=True)), flush=True)
 
 

@@ -26,10 +26,10 @@
   edits:
     - file: src/store/scan.rs
       find: |
-        self.following = Some(row.key);
+        self.following.get_or_insert(row.key);
       replace: |
-        if IS_ON { self.last = Some(Position::Key(row.key.as_bytes().to_vec())); }
-        self.following = Some(row.key);
+        if IS_ON && self.following.is_none() { self.last = Some(Position::Key(row.key.as_bytes().to_vec())); }
+        self.following.get_or_insert(row.key);
 
 - id: changes-keep-expired
   class: hard

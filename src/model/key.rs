@@ -94,7 +94,7 @@ impl Key {
 
     /// Whether the key has marks. Such keys exist from cluster level 3 on.
     pub(crate) fn is_marked(&self) -> bool {
-        self.0.contains(&0)
+        memchr::memchr(0, &self.0).is_some()
     }
 
     /// The bytes of the key.
@@ -142,7 +142,10 @@ fn check_plain(bytes: &[u8]) -> Result<(), KeyError> {
     if bytes.len() > Key::BYTES_MAX {
         return Err(KeyError::TooLong { bytes: bytes.len() });
     }
-    if bytes.contains(&0) {
+    if bytes.len() > 2 && memchr::memchr2(0, b'/', bytes).is_none() {
+        return Ok(());
+    }
+    if memchr::memchr(0, bytes).is_some() {
         return Err(KeyError::Nul);
     }
     let path = bytes.strip_suffix(b"/").unwrap_or(bytes);

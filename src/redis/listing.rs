@@ -116,7 +116,8 @@ impl DatabaseListing {
         let (store, listing) = (&shared.store, self.clone());
         let visit = move |found: &mut ListedKeys, row: KeyRow| match row.exists() || listing.skips(&row.key) {
             true => {
-                let kind = row.versions().first().and_then(|version| KeyHead::of(version).kind);
+                let kind =
+                    listing.wanted_type.as_ref().and_then(|_| KeyHead::of(row.versions().first()?).kind);
                 listing.visit(found, row.key, kind)
             }
             false => Ok(Visit::default()),
@@ -199,5 +200,5 @@ impl DatabaseListing {
 }
 
 fn name(key: Key) -> RedisReply {
-    RedisReply::Bulk(key.name().1)
+    RedisReply::Bulk(if key.is_marked() { key.name().1 } else { key.into() })
 }

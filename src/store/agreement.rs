@@ -73,8 +73,12 @@ impl Store {
     /// Fails if this node may lack any key, because its settings differ from those of its cluster.
     pub(super) fn check_settings(&self) -> Result<(), StoreError> {
         let now = self.0.clock.now().mono;
-        let last = self.0.last_look.load_full().filter(|look| now.since(look.at) < LOOK_AGE_MAX);
-        match &last.map_or_else(|| self.look_at_settings(), Ok)?.found {
+        let last = self.0.last_look.load();
+        let last = last.as_ref().filter(|look| now.since(look.at) < LOOK_AGE_MAX);
+        if last.is_some_and(|look| look.found.is_none()) {
+            return Ok(());
+        }
+        match &last.cloned().map_or_else(|| self.look_at_settings(), Ok)?.found {
             Some((difference, _)) => Err(Refusal::NotMember(difference.text.clone()).into()),
             None => Ok(()),
         }

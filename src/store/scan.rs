@@ -171,7 +171,7 @@ impl Store {
                 (self.millis()?.max(need.live_at.unwrap_or(0)), is_complete || records.is_empty());
             let take = move |store: &Store| {
                 let row = |record| KeyRow::of(record, &store.0.policies, millis);
-                walk.take(records.into_iter().map(row)).map(|()| walk)
+                records.into_iter().try_for_each(|record| walk.take(row(record))).map(|()| walk)
             };
             walk = self.blocking(take).await?;
             if is_last {
@@ -231,10 +231,12 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
             )
             .listed();
             loop {
-                let Some((key, record)) = rows.next().transpose()? else { return Ok(()) };
-                let record = crate::collections::fill_head(disk, &key, record, millis)?;
+                let Some((key, mut record)) = rows.next().transpose()? else { return Ok(()) };
+                if record.versions().is_empty() {
+                    record = crate::collections::fill_head(disk, &key, record, millis)?;
+                }
                 let is_passed = self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes()));
-                self.take(std::iter::once(KeyRow::new(key, record, policies, millis)))?;
+                self.take(KeyRow::new(key, record, policies, millis))?;
                 self.is_full |= self.rows.is_multiple_of(BATCH) && !has_time();
                 if is_passed || self.following.is_some() {
                     break;
@@ -244,29 +246,30 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
         Ok(())
     }
 
-    /// Visits rows. The page ends only before a further row, which saves the client of the last page a request.
-    fn take(&mut self, rows: impl Iterator<Item = KeyRow>) -> Result<(), StoreError> {
-        for mut row in rows {
-            if self.last.as_ref().is_some_and(|last| last.covers(row.key.as_bytes())) {
-                continue;
-            }
-            if self.is_full {
-                self.following = Some(row.key);
-                break;
-            }
-            self.rows += 1;
-            self.bytes += row.versions().iter().map(Version::size).sum::<usize>();
-            let place = match self.span.need(0).folds_at.and_then(|_| row.key.owner()) {
-                Some(owner) => {
-                    row.key = owner;
-                    Position::Group(row.key.head().as_bytes().to_vec())
-                }
-                None => Position::Key(row.key.as_bytes().to_vec()),
-            };
-            let Visit { is_full, group } = (self.visit)(&mut self.found, row)?;
-            self.last = Some(group.map_or(place, Position::Group));
-            self.is_full = is_full || self.rows >= PAGE_ROWS_MAX || self.bytes >= PAGE_BYTES_MAX;
+    /// Visits a row. The page ends only before a further row, which saves the client of the last page a request.
+    fn take(&mut self, mut row: KeyRow) -> Result<(), StoreError> {
+        if self.last.as_ref().is_some_and(|last| last.covers(row.key.as_bytes())) {
+            return Ok(());
         }
+        if self.is_full {
+            self.following.get_or_insert(row.key);
+            return Ok(());
+        }
+        self.rows += 1;
+        self.bytes += row.versions().iter().map(Version::size).sum::<usize>();
+        match (self.span.need(0).folds_at.and_then(|_| row.key.owner()), &mut self.last) {
+            (Some(owner), last) => {
+                *last = Some(Position::Group(owner.head().as_bytes().to_vec()));
+                row.key = owner;
+            }
+            (None, Some(Position::Key(last))) => row.key.as_bytes().clone_into(last),
+            (None, last) => *last = Some(Position::Key(row.key.as_bytes().to_vec())),
+        }
+        let Visit { is_full, group } = (self.visit)(&mut self.found, row)?;
+        if let Some(group) = group {
+            self.last = Some(Position::Group(group));
+        }
+        self.is_full = is_full || self.rows >= PAGE_ROWS_MAX || self.bytes >= PAGE_BYTES_MAX;
         Ok(())
     }
 

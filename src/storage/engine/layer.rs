@@ -231,7 +231,11 @@ pub fn overlay<'a>(
     rows: Rows<'a>,
     reverse: bool,
 ) -> Rows<'a> {
-    let (mut changes, mut rows) = (changes.peekable(), rows.peekable());
+    let mut changes = changes.peekable();
+    if changes.peek().is_none() {
+        return rows;
+    }
+    let mut rows = rows.peekable();
     Box::new(std::iter::from_fn(move || {
         loop {
             let order = match (changes.peek(), rows.peek()) {

@@ -290,8 +290,10 @@ impl Read for Snapshot {
             return Ok(change.value.map(Vec::from));
         }
         let Contents { durable, filter, cache, .. } = &**self.contents;
-        let read =
-            || if table == Table::Records && filter.lacks(key) { Ok(None) } else { durable.get(table, key) };
+        if table == Table::Records && filter.lacks(key) {
+            return Ok(None);
+        }
+        let read = || durable.get(table, key);
         let is_cached = self.has_row_cache && durable.block_count(table)? > 0;
         if is_cached { cache.get_or_read(table, key, read) } else { read() }
     }
