@@ -44,7 +44,7 @@ pub(super) struct ConnectionBudget {
 impl ConnectionBudget {
     /// A large request takes several MiB on its way to the disk, so a node with little memory admits fewer.
     pub fn new(memory: usize) -> ConnectionBudget {
-        let large = (memory.saturating_sub(128 << 20) / (6 << 20)).clamp(6, LARGE_REQUESTS_MAX);
+        let large = (memory.saturating_sub(128 << 20) / (6 << 20)).clamp(4, LARGE_REQUESTS_MAX);
         let (large_requests, backlog_bytes) = (Semaphore::new(large), Semaphore::new(BACKLOGS_BYTES_MAX));
         ConnectionBudget { large_requests, backlog_bytes }
     }
@@ -154,6 +154,7 @@ impl<S: Io> ClientInput<'_, S> {
         }
         if is_large && self.large.is_none() {
             self.large = Some(self.budget.large_requests.acquire().await.expect("it is never closed"));
+            self.reader.reserve_word(2 * READ_BYTES);
         }
         if is_large || !self.reader.is_known {
             timeout(PROGRESS_TIMEOUT, self.read()).await?

@@ -38,6 +38,11 @@ impl RequestReader {
         self.bytes + self.input.len()
     }
 
+    /// Makes room for the announced string and some more bytes. A buffer that doubles would take four times as much.
+    pub fn reserve_word(&mut self, more: usize) {
+        self.input.reserve((self.length.unwrap_or(0) + more).saturating_sub(self.input.len()));
+    }
+
     /// The next complete command. After an error, the connection cannot continue.
     fn command(&mut self) -> Result<Option<Vec<Bytes>>, ReplyError> {
         while self.missing == 0 {
