@@ -230,10 +230,14 @@ impl Membership {
         self.in_states(&[MemberState::Alive, MemberState::Suspect, MemberState::Down])
     }
 
-    /// Whether this node knows the members: it has received a member table in this run, or it has no seed
-    /// nodes.
+    /// Whether this node knows the members: it has received a member table in this run, or it is alone.
+    /// It is alone if it has no seed nodes, or if all other members have left.
     pub fn knows_members(&self) -> bool {
-        self.joining.has_table || self.joining.is_alone() && self.peers.is_empty()
+        self.joining.has_table
+            || match self.peers.is_empty() {
+                true => self.joining.is_alone(),
+                false => self.hosted.is_none() && self.others().all(|it| it.state > MemberState::Down),
+            }
     }
 
     /// Whether this node knows other members, or knows that there are none.

@@ -84,8 +84,8 @@ impl Harness {
         // Sweeps and garbage collection wait for every member.
         let tables = &self.membership.tables;
         let mut members = tables.values().flat_map(|table| &table.others);
-        // After a restart, a node with seeds also waits for the member table of a peer.
-        let has_peer = tables.len() > 1 || self.nodes.len() == 1;
+        // A node with seeds that has never met a member cannot know that it is alone.
+        let has_peer = members.clone().next().is_some() || self.nodes.len() == 1;
         let is_whole =
             has_peer && members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
         let left = records
