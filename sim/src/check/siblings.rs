@@ -5,6 +5,7 @@
 //! what it replaces; the client's token says what it may replace.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use bytes::Bytes;
 use reknit::model::{Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
@@ -13,6 +14,9 @@ use reknit::protocol::conflict::siblings;
 use super::dump::Dump;
 use super::promises::{DOT, NOINV, SIB};
 use super::violation::Finding;
+
+/// A node may replace an expired value of this size by a marker.
+const BULKY_BYTES_MIN: usize = 512;
 
 /// Checks all keys under policy `siblings`.
 #[derive(Debug, Default)]
@@ -37,6 +41,8 @@ struct SiblingFacts {
     hiders: usize,
     /// Whether a value with a deadline is large enough for a marker in its place.
     has_bulky: bool,
+    /// Submitted values that were not observed yet, each with its time to live and the dots that its client had seen.
+    unobserved: Vec<(Bytes, Option<Duration>, Option<DotSet>)>,
     /// All versions observed.
     versions: BTreeMap<Dot, Version>,
     /// Versions that were durable at each node.
@@ -76,7 +82,8 @@ impl SiblingChecker {
                 let facts = self.keys.entry(key.clone()).or_default();
                 facts.submitted.insert(value.clone());
                 facts.hiders += usize::from(ttl.is_some());
-                facts.has_bulky |= ttl.is_some() && value.len() >= 512;
+                facts.has_bulky |= ttl.is_some() && value.len() >= BULKY_BYTES_MIN;
+                facts.unobserved.push((value.clone(), *ttl, seen_by_client(request)));
             }
             Request::Delete { key, .. } => {
                 let facts = self.keys.entry(key.clone()).or_default();
@@ -114,6 +121,9 @@ impl SiblingChecker {
             None => {}
         }
         facts.versions.insert(version.dot, version.clone());
+        if let Some(at) = facts.unobserved.iter().position(|it| !version.tombstone && it.0 == version.value) {
+            facts.unobserved.remove(at);
+        }
         let is_submitted = match version.tombstone {
             true => {
                 facts.is_deleted
@@ -230,11 +240,17 @@ impl SiblingFacts {
         let ended = siblings::replaces(marker)
             .minus(&self.replaced_by(self.versions.values().filter(|it| it.dot != marker.dot)));
         // The only holder of a key may have dropped a value before it was observed.
-        let has_unobserved = values().filter(|value| value.expires_at.is_some()).count() < self.hiders;
-        let has_passed =
-            |value: &Version| value.expires_at.map_or(has_unobserved, |end| Some(end) <= fastest);
+        let mut lives = self.unobserved.iter().filter_map(|(_, ttl, _)| *ttl);
+        let marks_unobserved = lives.any(|ttl| Some(WallTime(marker.stamp.millis).after(ttl)) <= fastest);
+        let has_passed = |value: &Version| {
+            value.expires_at.is_some_and(|end| Some(end) <= fastest)
+                || self
+                    .unobserved
+                    .iter()
+                    .any(|(.., seen)| seen.as_ref().is_none_or(|it| it.contains(value.dot)))
+        };
         self.has_bulky
-            && (has_unobserved || self.marked_by(marker).is_some())
+            && (marks_unobserved || self.marked_by(marker).is_some())
             && values().filter(|value| ended.contains(value.dot)).all(has_passed)
     }
 

@@ -130,3 +130,19 @@ fn a_marker_replaces_only_large_values_that_have_expired() {
     assert!(!is_accepted(false, 2_000, &[dot(10, 1)]));
     assert!(!is_accepted(true, 2_000, &[dot(10, 1), dot(11, 1)]));
 }
+
+#[test]
+fn an_unobserved_value_excuses_a_marker_only_after_its_deadline_and_for_what_it_replaced() {
+    let is_accepted = |now, seen: &[Dot]| {
+        let mut checker = SiblingChecker { fastest_clock: Some(WallTime(now)), ..checker() };
+        let facts = checker.keys.get_mut(&key()).unwrap();
+        facts.has_bulky = true;
+        facts.unobserved.push(("large".into(), Some(Duration::from_secs(1)), Some(dots(seen))));
+        checker.add_version(&key(), &Version { stamp: Stamp::default(), ..version(dot(11, 1), &[]) });
+        let marker = Version { tombstone: true, ..version(dot(10, 2), &[dot(10, 1), dot(11, 1)]) };
+        checker.observed("a", &key(), &marker).is_none()
+    };
+    assert!(is_accepted(2_000, &[dot(11, 1)]));
+    assert!(!is_accepted(1_999, &[dot(11, 1)]));
+    assert!(!is_accepted(2_000, &[]));
+}
