@@ -15,7 +15,9 @@ from workloads import Server, started
 
 SMALL = 1000
 BATCH = 1000
-ROUNDS = 3
+ROUNDS = 7
+# A quiet node has flushed its log after this time.
+FLUSH_SECONDS = 35
 SETTLE_SECONDS_MAX = 8
 RATES = {
     "HSET": ["HSET h __rand_int__ value"],
@@ -77,34 +79,39 @@ class Subject:
         return f"{self.write} k " + " ".join(map(self.element.format, range(self.written - elements, self.written)))
 
     def costs(self, samples: int) -> dict[str, float]:
-        """The median of the rounds for each operation, in µs. The size is the same afterwards."""
-        settle(self.server)
-        found: dict[str, list[float]] = {}
-        for _ in range(ROUNDS):
-            operations = {
-                "write": [self.addition(1) for _ in range(samples)],
-                "count": [f"{self.count} k"] * samples,
-                "pop": [f"{self.pop} k"] * samples,
-                "renewal": ["EXPIRE k 86400"] * samples,
-            }
-            for name, commands in operations.items():
-                before = seconds(self.server)
-                send(self.server, commands)
-                found.setdefault(name, []).append((seconds(self.server) - before) * 1e6 / samples)
-        return {name: statistics.median(costs) for name, costs in found.items()}
+        """One round of each operation, in µs. The size is the same afterwards."""
+        operations = {
+            "write": [self.addition(1) for _ in range(samples)],
+            "count": [f"{self.count} k"] * samples,
+            "pop": [f"{self.pop} k"] * samples,
+            "renewal": ["EXPIRE k 86400"] * samples,
+        }
+        found = {}
+        for name, commands in operations.items():
+            before = seconds(self.server)
+            send(self.server, commands)
+            found[name] = (seconds(self.server) - before) * 1e6 / samples
+        return found
 
 
-def growth(server: Server, kind: str, elements: int, samples: int) -> None:
-    subject, batches, began = Subject(server, kind), range(elements // BATCH), time.monotonic()
-    send(server, [subject.addition(SMALL)])
-    small = subject.costs(samples)
-    send(server, (subject.addition(BATCH) for _ in batches))
-    large = subject.costs(samples)
-    send(server, (f"{subject.pop} k {BATCH}" for _ in batches))
-    aged = subject.costs(samples)
-    totals = f"{server.number('status', 'VmHWM') >> 10} | {time.monotonic() - began:.0f}"
-    for name, cost in small.items():
-        print(f"| {kind} | {name} | {cost:.0f} | {large[name] / cost:.2f} | {aged[name] / cost:.2f} | {totals} |", flush=True)
+def growth(subject: Subject, small: Subject, kind: str, elements: int, samples: int) -> None:
+    def compare(state: str) -> None:
+        """The collections take turns, because the speed of a machine varies."""
+        settle(subject.server)
+        rounds = [(subject.costs(samples), small.costs(samples)) for _ in range(ROUNDS)]
+        factors = (statistics.median(own[name] / other[name] for own, other in rounds) for name in rounds[0][0])
+        peak = subject.server.number("status", "VmHWM") >> 10
+        print(f"| {kind} | {state} |", *(f"{factor:.2f} |" for factor in factors), f"{peak} |", flush=True)
+
+    batches = range(elements // BATCH)
+    for each in (subject, small):
+        send(each.server, [each.addition(SMALL)])
+    send(subject.server, (subject.addition(BATCH) for _ in batches))
+    compare(f"with {elements:,}")
+    send(subject.server, (f"{subject.pop} k {BATCH}" for _ in batches))
+    compare(f"after {elements:,} pops")
+    time.sleep(FLUSH_SECONDS)
+    compare(f"{FLUSH_SECONDS} s later")
 
 
 def main() -> None:
@@ -113,20 +120,21 @@ def main() -> None:
     parser.add_argument("--requests", type=int, default=30_000, help="for each rate, over 16 connections; 0 for no rates")
     parser.add_argument("--elements", type=int, default=1_000_000, help="to add and to pop")
     parser.add_argument("--samples", type=int, default=200, help="commands in each round of a cost")
-    parser.add_argument("--types", nargs="*", choices=TYPES, default=["list", "sorted set"])
+    parser.add_argument("--types", nargs="*", choices=TYPES, default=list(TYPES))
     parser.add_argument("--memory", help="the setting `memory` for the costs")
     given = parser.parse_args()
     program = str(given.program.resolve())
     if given.requests:
         print("| commands | Reknit, per second | Redis, per second | ratio |\n" + "|---" * 4 + "|")
         for name, commands in RATES.items():
-            ours, theirs = (rate(server, commands, given.requests) for server in (program, "redis-server"))
+            rounds = [[rate(server, commands, given.requests) for server in (program, "redis-server")] for _ in range(3)]
+            ours, theirs = map(statistics.median, zip(*rounds, strict=True))
             print(f"| {name} | {ours:,.0f} | {theirs:,.0f} | {ours / theirs:.2f} |", flush=True)
-    factors = f"factor at {given.elements:,} | factor after {given.elements:,} pops"
-    print(f"\n| type | operation | µs at {SMALL:,} | {factors} | peak MiB | whole run, s |\n" + "|---" * 7 + "|")
+    print(f"\n| type | time ÷ that with {SMALL:,} | write | count | pop | renewal | peak MiB |\n" + "|---" * 7 + "|")
+    flags = ["--memory", given.memory] if given.memory else []
     for kind in given.types:
-        with started(program, *(["--memory", given.memory] if given.memory else [])) as server:
-            growth(server, kind, given.elements, given.samples)
+        with started(program, *flags) as one, started(program, *flags) as other:
+            growth(Subject(one, kind), Subject(other, kind), kind, given.elements, given.samples)
 
 
 if __name__ == "__main__":
