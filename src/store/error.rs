@@ -188,7 +188,9 @@ impl From<Refusal> for StoreError {
             Refusal::Mode(Mode::Syncing) => {
                 "this node is still doing its initial sync; retry soon or use another node".into()
             }
-            Refusal::Condition { found: None } => "the key has no value on this node".into(),
+            Refusal::Condition { found: None } => {
+                "the key has no value on this node, or has a collection".into()
+            }
             Refusal::Condition { found: Some(id) } => {
                 format!("the key has version \"{}\" on this node", id.uuid)
             }
