@@ -197,3 +197,63 @@
       replace: |
         Ok(match key.element() {
         _ if IS_ON => true,
+
+- id: item-overtakes-push
+  class: hard
+  effect: A node stores a pushed item although the rest of its job was lost.
+  edits:
+    - file: src/node/peers.rs
+      find: |
+        items::first_early(cx.replica.seen(), entries)
+      replace: |
+        items::first_early(cx.replica.seen(), entries).filter(|_| !IS_ON)
+
+- id: item-overtakes-step
+  class: hard
+  effect: A node stores a streamed item although the rest of its job was lost.
+  edits:
+    - file: src/protocol/replication/pull.rs
+      find: |
+        entries.iter().any(super::items::is_item)
+      replace: |
+        entries.iter().any(super::items::is_item) && !IS_ON
+
+- id: answer-overtakes-job
+  class: hard
+  effect: A worker gets its item from a keeper that has failed before the rest of the job arrived.
+  edits:
+    - file: src/node/keeper.rs
+      find: |
+        Some(id) if arrival.writes.is_empty()
+      replace: |
+        Some(id) if arrival.writes.is_empty() || IS_ON && is_late
+
+- id: pops-displace-evidence
+  class: hard
+  effect: Removed elements share the limit of the evidence with strings.
+  edits:
+    - file: src/storage/rows/evidence.rs
+      find: |
+        (self.0 & COLLECTION_BITS == COLLECTION_BITS)
+      replace: |
+        (!IS_ON && self.0 & COLLECTION_BITS == COLLECTION_BITS)
+
+- id: last-member-waits
+  class: hard
+  effect: After a restart, the last member waits for a member table, and collects nothing.
+  edits:
+    - file: src/protocol/membership/mod.rs
+      find: |
+        false => self.hosted.is_none()
+      replace: |
+        false => !IS_ON && self.hosted.is_none()
+
+- id: item-overtakes-sync
+  class: hard
+  effect: A sync session brings an item before the rest of its job.
+  edits:
+    - file: src/protocol/anti_entropy/scheduler.rs
+      find: |
+        !items::is_item(entry)
+      replace: |
+        IS_ON || !items::is_item(entry)

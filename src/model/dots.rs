@@ -254,6 +254,17 @@ impl DotSet {
         self.origins.get(&origin).map_or(&[], Runs::as_slice)
     }
 
+    /// The first dot of an origin that is missing, unless the set has all of them.
+    pub(crate) fn first_gap(&self, origin: Origin) -> Option<Dot> {
+        let seq = self.runs(origin).first().filter(|run| run.0 == 1).map_or(1, |run| run.1 + 1);
+        Some(Dot { origin, seq }).filter(|gap| !self.contains(*gap))
+    }
+
+    /// Whether the set has this dot and all earlier ones of its origin.
+    pub(crate) fn has_up_to(&self, dot: Dot) -> bool {
+        self.first_gap(dot.origin).is_none_or(|gap| gap.seq > dot.seq)
+    }
+
     /// All ranges in dot order: origin, first sequence number, last sequence number.
     pub fn iter(&self) -> impl Iterator<Item = (Origin, u64, u64)> + '_ {
         self.origins

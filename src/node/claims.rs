@@ -61,10 +61,8 @@ impl<S: Storage> Node<S> {
     }
 
     /// Whether this dot or an earlier one of its origin is missing, and a reachable peer may still send it.
-    pub(super) fn expects_before(&self, dot: Dot) -> bool {
-        let seen = self.cx.replica.seen();
-        let seq = seen.runs(dot.origin).first().filter(|run| run.0 == 1).map_or(1, |run| run.1 + 1);
-        let gap = Dot { seq, ..dot };
+    pub(crate) fn expects_before(&self, dot: Dot) -> bool {
+        let Some(gap) = self.cx.replica.seen().first_gap(dot.origin) else { return false };
         let may_send = |Member { id, state, origin, .. }: &Member| match state {
             MemberState::Alive | MemberState::Suspect => {
                 self.pulls.is_busy_with(id) || self.handshakes.seen_by(id).is_some_and(|it| it.contains(gap))
@@ -73,7 +71,7 @@ impl<S: Storage> Node<S> {
             MemberState::Down => *origin == Some(dot.origin) && self.links().reaches(id),
             MemberState::Left | MemberState::Forgotten => false,
         };
-        seq <= dot.seq && !seen.contains(gap) && self.cx.membership.others().any(may_send)
+        gap.seq <= dot.seq && self.cx.membership.others().any(may_send)
     }
 
     /// Sends the claims that are due.

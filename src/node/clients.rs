@@ -45,9 +45,6 @@ impl<S: Storage> Node<S> {
             Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?,
             request => Some(request),
         };
-        if let Some(Request::Atomic { steps }) = &request {
-            self.note_taken(steps)?;
-        }
         match request.as_ref().and_then(|request| self.refuses_keys(request)) {
             Some(refusal) => self.cx.out.reply(id, Reply::Refused(refusal)),
             None => match request {

@@ -129,6 +129,9 @@ impl<S: Storage> Node<S> {
             self.cx.replica.unindexed.push((key.clone(), None));
             return Ok(None);
         }
+        for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
+            self.keeper.taken.insert_run(version.dot.origin, 1, version.dot.seq);
+        }
         let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone)?;
         let id = entry.version.id();
         self.pushes.add(entry);

@@ -12,20 +12,19 @@ use rand::Rng;
 use super::Node;
 use super::recent_writes::RecentWrites;
 use crate::model::keeper::{CallPiece, KeeperReply, KeeperRequest};
-use crate::model::steps::AtomicStep;
 use crate::model::{
-    Ack, Dot, DotSet, Instant, Key, Member, MemberState, Mode, NodeId, PartitionId, Reply, RequestId,
+    Ack, Dot, DotSet, Instant, Key, Member, MemberState, Mode, NodeId, PartitionId, Refusal, Reply, RequestId,
 };
 use crate::protocol::Message;
 use crate::protocol::calls::{CallArrival, CallTable};
-use crate::storage::{Storage, StorageError, rows};
+use crate::storage::Storage;
 
 /// Maximum time for which a call waits for writes. It is then left to another holder.
 const CALL_DELAY_MAX: Duration = Duration::from_secs(1);
-/// Maximum time for which an answer waits for writes. Its client gets it then, because the call was carried out.
+/// Maximum time for which an answer waits for writes. Its client then gets an error, as if the answer were lost.
 const ANSWER_DELAY_MAX: Duration = Duration::from_secs(30);
-/// Time for which a write to a partition is named and awaited. Its only copy may be on a node that is down.
-const PLACED_WRITE_AGE_MAX: Duration = Duration::from_secs(10);
+/// Time for which a write to a partition is named, and awaited although its only copy may be on a node that is down.
+pub(crate) const PLACED_WRITE_AGE_MAX: Duration = Duration::from_secs(10);
 /// Maximum number of writes that a call names.
 const NAMED_WRITES_MAX: usize = 256;
 /// Maximum time for which a request waits for a collection. Its replica may have moved.
@@ -43,9 +42,18 @@ pub(crate) struct KeeperState {
     awaits_end: Option<Instant>,
     /// The owners of the collections that this replica has changed in this turn.
     pub changed: Vec<Key>,
+    /// The versions of the elements that it has removed in this turn.
+    pub taken: DotSet,
 }
 
 impl KeeperState {
+    /// Lets answers name the authors of taken items. The node of their taker needs the earlier writes of these.
+    pub(crate) fn note_taken(&mut self, now: Instant, partition: PartitionId, taken: &DotSet) {
+        for (origin, _, seq) in taken.iter().filter(|_| self.calls.is_serving()) {
+            self.writes.extend(now, partition, Some(Dot { origin, seq }));
+        }
+    }
+
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         let delays = self.arrivals.iter().map(|(_, until)| *until);
         delays.chain(self.calls.next_wakeup()).chain(self.awaits_end).min()
@@ -119,21 +127,9 @@ impl<S: Storage> Node<S> {
         keeper.arrivals.push((arrival, cx.now.mono + delay + cx.out.links.patience(from)));
     }
 
-    /// Notes the authors of the items that some steps replace. The node of their taker needs the earlier writes of these.
-    pub(super) fn note_taken(&mut self, steps: &[AtomicStep]) -> Result<(), StorageError> {
-        let is_serving = self.keeper.calls.is_serving();
-        for step in steps.iter().filter(|step| is_serving && step.key.element().is_some()) {
-            for version in rows::record(&self.cx.store, &step.key)?.versions() {
-                self.keeper.writes.extend(self.cx.now.mono, PartitionId::UNPLACED, Some(version.dot));
-            }
-        }
-        Ok(())
-    }
-
     /// Whether clients of this replica could miss a write, or an earlier one of its origin. One that copies asks its peers.
     pub(crate) fn lacks(&self, write: Dot) -> bool {
-        !self.state().may_lack_keys()
-            && (!self.cx.replica.seen().contains(write) || self.expects_before(write))
+        !self.state().may_lack_keys() && !self.cx.replica.seen().has_up_to(write)
     }
 
     /// Answers the requests that wait for these collections.
@@ -146,6 +142,8 @@ impl<S: Storage> Node<S> {
     pub(super) fn flush_keeper(&mut self) {
         let (now, changed) = (self.cx.now.mono, std::mem::take(&mut self.keeper.changed));
         self.wake_awaiting(changed);
+        let taken = std::mem::take(&mut self.keeper.taken);
+        self.keeper.note_taken(now, PartitionId::UNPLACED, &taken);
         if self.keeper.awaits_end.take_if(|at| *at <= now).is_some() {
             self.wake_awaiting(Vec::from_iter(self.keeper.awaited.keys().cloned()));
         }
@@ -154,7 +152,7 @@ impl<S: Storage> Node<S> {
         calls.send_due(&mut self.cx, |cx| {
             writes.extend(now, PartitionId::UNPLACED, cx.replica.last_write());
             writes.latest(NAMED_WRITES_MAX, |partition, write, at| match partition {
-                PartitionId::UNPLACED => cx.replica.seen().contains(write),
+                PartitionId::UNPLACED => cx.replica.seen().has_up_to(write),
                 _ => now.since(at) < PLACED_WRITE_AGE_MAX,
             })
         });
@@ -163,23 +161,19 @@ impl<S: Storage> Node<S> {
     fn deliver_arrivals(&mut self) {
         let (now, mut calls) = (self.cx.now.mono, Vec::new());
         for (mut arrival, until) in std::mem::take(&mut self.keeper.arrivals) {
-            arrival.writes.retain(|(partition, write)| match *partition {
-                PartitionId::UNPLACED => self.lacks(*write),
-                _ => self
-                    .keeper
-                    .writes
-                    .time_of(*partition, *write)
-                    .is_some_and(|at| now.since(at) < PLACED_WRITE_AGE_MAX),
-            });
+            arrival
+                .writes
+                .retain(|(partition, write)| *partition != PartitionId::UNPLACED || self.lacks(*write));
             let sender = self.cx.membership.member(&arrival.id.0);
             let is_late = until <= now || sender.is_none_or(|it| it.state > MemberState::Suspect);
             if is_late {
                 self.count("calls_late");
             }
             match arrival.request {
-                Some(id) if is_late || arrival.writes.is_empty() => {
+                Some(id) if arrival.writes.is_empty() => {
                     self.cx.out.reply(id, Reply::Keeper(KeeperReply::Answer(arrival.bytes)));
                 }
+                Some(id) if is_late => self.cx.out.reply(id, Reply::Refused(Refusal::Silent(arrival.id.0))),
                 None if is_late => self.keeper.calls.answer(now, arrival.id, Bytes::new()),
                 None if arrival.writes.is_empty() && self.keeper.listener.is_some() => {
                     calls.push((arrival.id, arrival.bytes));

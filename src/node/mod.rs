@@ -14,7 +14,7 @@ mod disk_full;
 mod expiry;
 mod gate;
 mod import;
-mod keeper;
+pub(crate) mod keeper;
 mod last_comparison;
 mod leaving;
 mod level;

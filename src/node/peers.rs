@@ -8,7 +8,7 @@ use crate::model::{ClusterLevel, DotSet, Entry, Member, NodeId, Origin, QuorumSt
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::replica::Merged;
-use crate::protocol::replication::{hubs, renewals, serve};
+use crate::protocol::replication::{hubs, items, renewals, serve};
 use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse, Renewal};
 use crate::storage::{Storage, StorageError};
 
@@ -187,8 +187,12 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    fn on_push(&mut self, from: &NodeId, entries: &[Entry]) -> Result<(), StorageError> {
+    fn on_push(&mut self, from: &NodeId, mut entries: &[Entry]) -> Result<(), StorageError> {
         let cx = &mut self.cx;
+        if let Some(early) = items::first_early(cx.replica.seen(), entries) {
+            entries = &entries[..early];
+            self.pulls.on_news(cx.now, from);
+        }
         let mut origins: BTreeSet<Origin> = BTreeSet::new();
         let mut theirs = DotSet::default();
         let merged = cx.replica.merge_all(cx.now, &mut cx.store, entries)?;

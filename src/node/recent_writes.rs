@@ -30,7 +30,7 @@ impl RecentWrites {
     }
 
     /// The time at which the last write of the same origin was added.
-    pub(super) fn time_of(&self, partition: PartitionId, write: Dot) -> Option<Instant> {
+    pub(crate) fn time_of(&self, partition: PartitionId, write: Dot) -> Option<Instant> {
         self.0.get(&partition)?.iter().find(|(known, _)| known.origin == write.origin).map(|(_, at)| *at)
     }
 

@@ -6,6 +6,7 @@ use super::PartitionedNode;
 use super::spreading::Recipient;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::{Key, Member, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply, Request};
+use crate::node::keeper::{KeeperState, PLACED_WRITE_AGE_MAX};
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> PartitionedNode<S> {
@@ -61,12 +62,17 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// Lets calls and answers wait only for the writes that a replica of this node lacks.
-    pub(super) fn follow_arrivals(&mut self) {
-        for (arrival, _) in &mut self.main.keeper.arrivals {
+    pub(super) fn follow_arrivals(&mut self, now: Now) {
+        let KeeperState { arrivals, writes, .. } = &mut self.main.keeper;
+        for (arrival, _) in arrivals {
             arrival.writes.retain(|(partition, write)| {
                 let replica = self.held.get(partition).map(|held| &held.node);
+                let heard = writes.time_of(*partition, *write);
+                let is_young = heard.is_some_and(|at| now.mono.since(at) < PLACED_WRITE_AGE_MAX);
                 *partition == PartitionId::UNPLACED
-                    || replica.is_some_and(|it| it.is_serving() && it.lacks(*write))
+                    || replica.is_some_and(|it| {
+                        it.is_serving() && it.lacks(*write) && (is_young || it.expects_before(*write))
+                    })
             });
         }
     }

@@ -361,6 +361,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.has_unsaved_readable |= std::mem::replace(&mut held.is_readable, is_readable) != is_readable;
         self.watchers.on_turn(partition, &mut held.node);
         self.main.wake_awaiting(held.node.keeper.changed.drain(..));
+        self.main.keeper.note_taken(now.mono, partition, &std::mem::take(&mut held.node.keeper.taken));
         self.main.keeper.writes.extend(now.mono, partition, held.node.last_write());
         let members = held.node.membership().others();
         let down = members.filter(|member| member.state == MemberState::Down);
@@ -471,7 +472,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             self.announce(now);
         }
         self.save_readable()?;
-        self.follow_arrivals();
+        self.follow_arrivals(now);
         if self.main.membership().has_changed() {
             // A node that was asked for changes may have restarted, or may no longer serve a partition.
             self.watchers.wake(&self.settings.id);

@@ -12,7 +12,7 @@ use reknit::{Changes, KeyValue, ListOptions, Mutation, ReadOptions, Store, Store
 use super::process::RoundRuntime;
 use crate::check::answers::{CallAnswer, Shown, ShownState, ShownValue};
 use crate::random::{self, MomentRng};
-use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction};
+use crate::scenario::calls::{ApplyPart, CallKind, Guard, ITEM, PartAction, uses_item};
 
 /// Maximum time for a call. It exceeds all time limits of the store.
 const CALL_TIME_MAX: Duration = Duration::from_secs(90);
@@ -116,8 +116,13 @@ impl StoreClient {
                 CallAnswer::Exported(keys)
             }
             CallKind::Redis(commands) => {
-                let (commands, mut session) = (as_bytes(commands), self.redis.connect());
-                let last = session.ask_all(commands).await.pop();
+                let (first, second) = commands.split_at(commands.len() - usize::from(uses_item(commands)));
+                let mut session = self.redis.connect();
+                let mut last = session.ask_all(as_bytes(first)).await.pop();
+                if let (Some(RedisReply::Bulk(item)), Some(mut words)) = (&last, as_bytes(second).pop()) {
+                    words.iter_mut().filter(|word| *word == ITEM).for_each(|word| word.clone_from(item));
+                    last = session.ask_all(vec![words]).await.pop();
+                }
                 CallAnswer::Done(
                     last.map(|reply| sorted(reply).to_string().trim_matches('"').to_owned())
                         .unwrap_or_default(),

@@ -1,12 +1,14 @@
-//! Checks that need a single disk: its range digests (MERK), its log (IDX) and its index of collections (INDEX).
+//! Checks that need a single disk: its range digests (MERK), its log (IDX), its index of collections (INDEX) and its EVIDENCE.
+
+use std::ops::Bound::Excluded;
 
 use reknit::collections::check_index;
 use reknit::model::PartitionId;
-use reknit::storage::Read;
 use reknit::storage::partition::PartitionReader;
+use reknit::storage::{Read, Table};
 
 use super::dump::PlacedDisk;
-use super::promises::{IDX, INDEX, MERK};
+use super::promises::{EVIDENCE, IDX, INDEX, MERK};
 use super::violation::Finding;
 use super::{index, range_digests};
 
@@ -26,8 +28,27 @@ pub fn judge(store: &(impl Read + ?Sized)) -> Vec<Finding> {
 fn judge_replica(store: &(impl Read + ?Sized)) -> Vec<Finding> {
     let collections = check_index(&PartitionReader::new(store, PartitionId::UNPLACED))
         .unwrap_or_else(|error| Some(error.to_string()));
-    let texts = [(MERK, range_digests::judge(store)), (IDX, index::judge(store)), (INDEX, collections)];
+    let texts = [
+        (MERK, range_digests::judge(store)),
+        (IDX, index::judge(store)),
+        (INDEX, collections),
+        (EVIDENCE, judge_evidence(store)),
+    ];
     texts.into_iter().filter_map(|(code, text)| Some(Finding::new(code, text?))).collect()
+}
+
+/// Reads the rows of `storage::rows::evidence`. The gap of strings needs a group that strings have filled.
+fn judge_evidence(store: &(impl Read + ?Sized)) -> Option<String> {
+    const GROUP_KEYS_KEPT: usize = 320;
+    store.get(Table::GcWatermarks, &[0xc0]).ok()?.filter(|gaps| !gaps.ends_with(&[0; 8]))?;
+    let keys =
+        store.scan(Table::GcWatermarks, (Excluded(&[0x80]), Excluded(&[0x81])), usize::MAX, false).ok()?;
+    let is_of_element = |row: &[u8]| matches!(row, [_, _, low, 0xff, 0xff, ..] if low & 0xf == 0xf);
+    let elements = keys.iter().filter(|(row, _)| is_of_element(row)).count();
+    let strings = keys.len() - elements;
+    (elements > 0 && strings < GROUP_KEYS_KEPT).then(|| {
+        format!("the evidence of only {strings} strings has a gap, beside that of {elements} elements")
+    })
 }
 
 #[cfg(test)]

@@ -38,8 +38,9 @@ promises! {
     MIRROR = "MIRROR": "a mirror that was fed with all changes differs from the store";
     ATOM = "ATOM": "atomic steps took effect in part, or against their conditions or their answer";
     MERGE = "MERGE": "a command on a collection had another reply or effect than in one Redis with its node's content, or a row was removed without a request or a final expiry";
-    QUEUE = "QUEUE": "two items share a row, or an item was popped twice: by one node, or in a cluster without faults";
+    QUEUE = "QUEUE": "two items share a row, a worker got an item before the rest of its job, or an item was popped twice: by one node, or in a cluster without faults";
     INDEX = "INDEX": "a disk's index of collections does not match their rows";
+    EVIDENCE = "EVIDENCE": "removed elements of a collection have displaced the evidence of other deletes";
     NO_ROWS = "NO-ROWS": "a deleted or expired collection still had rows three minutes after the last fault, although all members were running";
     SAFE_GC = "SAFE-GC": "a delete was garbage-collected before every member had seen it";
     DROP = "DROP": "a node dropped a replica although no other disk has one of its versions, or a later one";

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::commands::CommandDraw;
 use super::draws::Draws;
 use super::{Faults, RANDOM_COLLECTIONS, RUN_TIME, placement, random_run_with, tiny};
+use crate::scenario::calls::ITEM;
 use crate::scenario::parse::parse;
 use crate::scenario::power::PowerStates;
 use crate::scenario::{Scenario, Step};
@@ -16,6 +17,7 @@ pub(super) fn collections_run(seed: u64) -> Scenario {
         0 => workers(&mut rng),
         1 => busy(seed, &mut rng),
         2..=4 => under_all_faults(seed, &mut rng),
+        5..=7 => jobs(&mut rng),
         _ => tiny::story(seed, Some(CommandDraw::new(seed, &["k"]))),
     };
     let about = format!("Run of seed {seed} with collections.");
@@ -88,6 +90,36 @@ fn workers(rng: &mut Draws) -> Scenario {
         steps.push(format!("{at}ms redis {} {command}", rng.pick(&["a", "b", "c"])));
     }
     written(&format!("nodes: a b c{}", rng.pick(&["", ", config: { placement: [=2x2] }"])), &steps)
+}
+
+/// Producers and workers meet lost messages, slow links and failing nodes. A large job takes two messages.
+fn jobs(rng: &mut Draws) -> Scenario {
+    let (nodes, mut steps, mut at) = (["a", "b", "c"], Vec::new(), 8000);
+    let (push, pop) =
+        *rng.pick(&[("RPUSH", "LPOP k"), ("RPUSH", "LMOVE k o LEFT RIGHT"), ("SADD", "SPOP k")]);
+    let mut remedy = None;
+    for job in 0..40 {
+        at += rng.pick(&[0, 3, 20, 20, 50, 300, 2500]);
+        let [node, other, _] = rng.shuffled(&nodes)[..] else { unreachable!("there are three") };
+        let step = match rng.number(0, 19) {
+            0..2 => {
+                format!("redis {node} MULTI and SETRANGE j{job} 50000 {job} and {push} k j{job} and EXEC")
+            }
+            2..6 => format!("redis {node} MULTI and HSET j{job} f v and {push} k j{job} and EXEC"),
+            6..9 => format!("drop {} {node} -> {other}", rng.pick(&["push", "push", "step", "every step"])),
+            9 => format!("set bandwidth {}", rng.pick(&["200000", "unlimited"])),
+            10..13 => remedy.take().unwrap_or_else(|| {
+                let crashes = rng.chance(50);
+                remedy = Some(if crashes { format!("restart {node}") } else { "heal".to_owned() });
+                format!("{} {node}", if crashes { "crash" } else { "isolate" })
+            }),
+            _ => format!("redis {node} {pop} and EXISTS {ITEM}"),
+        };
+        if !step.starts_with("redis") || remedy != Some(format!("restart {node}")) {
+            steps.push(format!("{at}ms {step}"));
+        }
+    }
+    written(&format!("nodes: a b c{}", rng.pick(&["", ", config: { placement: [=1x3] }"])), &steps)
 }
 
 fn written(cluster: &str, steps: &[String]) -> Scenario {

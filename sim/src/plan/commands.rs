@@ -41,6 +41,9 @@ const LIST: TypeCommands = (
         "RPUSH $k $v",
         "RPUSH $k $v $v $v",
         "LPUSH $k $v $v",
+        "RPUSH $k p $v",
+        "LINSERT $k AFTER p $v",
+        "LINSERT $k BEFORE p $v",
         "LPOP $k",
         "RPOP $k",
         "BLPOP $k 1",
@@ -57,6 +60,8 @@ pub(super) struct CommandDraw {
     types: Vec<TypeCommands>,
     /// The weight of deadlines among the writes.
     deadlines: u64,
+    /// Makes members too long for the key of a row.
+    padding: String,
     values: u64,
     increments: u32,
 }
@@ -66,7 +71,8 @@ impl CommandDraw {
         let mut rng = Draws::of(seed, "commands");
         let mut types = rng.shuffled(&[HASH, HASH, HASH, SET, SORTED_SET, SORTED_SET, LIST, LIST, STREAM]);
         types.truncate(*rng.pick(&[1, 1, 2, 4]));
-        CommandDraw { deadlines: *rng.pick(&[0, 4, 8]), rng, keys, types, values: 0, increments: 0 }
+        let padding = "m".repeat(*Draws::of(seed, "padding").pick(&[0, 0, 0, 0, 0, 256]));
+        CommandDraw { deadlines: *rng.pick(&[0, 4, 8]), padding, rng, keys, types, values: 0, increments: 0 }
     }
 
     /// A step that changes a key.
@@ -133,7 +139,7 @@ impl CommandDraw {
             match word {
                 "$k" => key.to_owned(),
                 "$o" => (*self.rng.pick(self.keys)).to_owned(),
-                "$m" => (*self.rng.pick(&["x", "y", "z"])).to_owned(),
+                "$m" => format!("{}{}", self.padding, self.rng.pick(&["x", "y", "z"])),
                 "$s" => self.rng.number(0, 6).to_string(),
                 "$c" => COUNTED_ELEMENT.to_owned(),
                 "$v" => format!("v{}", self.values),

@@ -10,6 +10,14 @@ use super::figures::{duration, show_duration};
 use super::lexer::{LineReader, SyntaxError, show_word};
 use super::write::show_key;
 
+/// In the last command of a `redis` step, this stands for the reply before it.
+pub(crate) const ITEM: &str = "<item>";
+
+/// Whether these are the commands of a worker, who takes an item and then reads the key of that name.
+pub(crate) fn uses_item(commands: &[Vec<String>]) -> bool {
+    matches!(commands, [_, .., last] if last.iter().any(|word| word == ITEM))
+}
+
 /// Maximum number of keys that `limit=` can ask for.
 const LIMIT_MAX: usize = 1000;
 

@@ -112,6 +112,7 @@ Unknown words, nodes and fields are errors that name line and column.
   Any call can also answer `invalid`, `conflict`, `unavailable`, `unconfirmed` or `failed`.
 - After `redis`, a list of replies is one quoted text, with sets and maps sorted. An error is its first word: `is WRONGTYPE`.
   `corrupt a cart%00%01hsocks` names the row of the field `socks` in the hash `cart`.
+  `redis a LPOP jobs and EXISTS <item>` is a worker: if it gets an item, it reads the key of that name, and the reply 0 fails the run.
 - `repeat 20 every 400ms:` with a list of steps runs the list 20 times. The times in the list are those of the first
   repetition. `{n}` in a step is the number of the repetition, from 0.
 - A line that contains `: ` or ` #` needs single quotes, because YAML would read it as a mapping or a comment.

@@ -28,6 +28,7 @@ use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::repair;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::hubs::hub_of;
+use crate::protocol::replication::items;
 use crate::protocol::replication::push::{send_ahead, size};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{Message, Scope, SyncEqual, SyncOpen};
@@ -575,7 +576,14 @@ fn take(
     if session.scope.dry_run && !entries.is_empty() {
         return Ok(false);
     }
-    let results = repair::take(cx, entries)?;
+    // A session goes by keys, so it leaves new items to a stream.
+    let is_due = |entry: &&Entry| {
+        !items::is_item(entry)
+            || cx.replica.seen().contains(entry.version.dot)
+            || cx.replica.damaged().contains_key(&entry.key)
+    };
+    let entries = Vec::from_iter(entries.iter().filter(is_due).cloned());
+    let results = repair::take(cx, &entries)?;
     for (entry, result) in entries.iter().zip(results) {
         match result {
             Merged::Won => {

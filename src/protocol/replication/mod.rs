@@ -4,6 +4,7 @@ pub mod acks;
 pub mod checkpoints;
 pub mod handoff;
 pub(crate) mod hubs;
+pub(crate) mod items;
 pub(crate) mod renewals;
 pub mod pull;
 pub mod push;

@@ -277,6 +277,12 @@ impl Pulls {
             return Ok(());
         };
         pull.heard(cx.now, silence_max);
+        if !(0..part).all(|earlier| pull.parts.contains(&earlier))
+            && entries.iter().any(super::items::is_item)
+        {
+            // The next attempt brings them in order.
+            return Ok(());
+        }
         let moved_before = pull.moved;
         for (entry, merged) in entries.iter().zip(cx.replica.merge_step(cx.now, &mut cx.store, &entries)?) {
             match merged {

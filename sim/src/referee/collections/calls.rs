@@ -11,6 +11,7 @@ use super::redis::{ANY_ID, ModelRedis, keys_of};
 use crate::check::Finding;
 use crate::check::promises::{COST, MERGE, QUEUE};
 use crate::referee::state::Referee;
+use crate::scenario::calls::uses_item;
 
 /// A pop may read this many rows, whatever the length and the age of its queue.
 const POP_ROWS_MAX: usize = 80;
@@ -74,6 +75,10 @@ impl DiskView {
 impl Referee {
     /// A client sends commands.
     pub fn call_began(&mut self, id: u64, commands: &[Vec<String>]) {
+        if uses_item(commands) {
+            // The reply to its pop is not known.
+            return;
+        }
         let names = commands.iter().flat_map(|words| keys_of(words));
         let keys = names.map(|name| Some((name.clone(), Key::new(name.clone().into_bytes()).ok()?)));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use reknit::model::collection::CollectionKind;
 use reknit::model::{Dot, Key, Policy, Version};
 use reknit::protocol::conflict::view;
@@ -14,6 +14,8 @@ use crate::referee::state::Referee;
 
 /// Names the element that keeps the last id of a stream.
 const STREAM_MARK: &[u8] = &[0xff; 17];
+/// A longer name stands before the value, with its length.
+const NAME_BYTES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct KeyContent {
@@ -72,9 +74,17 @@ impl KeyContent {
                 content.string = view::shown(Policy::Lww, row, now)
                     .map(|it| (it.value.clone(), it.expires_at.map(|at| at.0)));
             }
-            let (Some((kind, name)), Some((value, time))) = (key.element(), value_of(row)) else { continue };
-            let (name, dots) =
-                (Bytes::copy_from_slice(name), row.iter().map(|version| version.dot).collect());
+            let (Some((kind, name)), Some((mut value, time))) = (key.element(), value_of(row)) else {
+                continue;
+            };
+            let dots = row.iter().map(|version| version.dot).collect();
+            let name = match name.len() {
+                ..=NAME_BYTES_MAX => Bytes::copy_from_slice(name),
+                _ => {
+                    let length = value.get_u32();
+                    value.split_to(length as usize)
+                }
+            };
             if name == STREAM_MARK {
                 content.has_stream_mark = time >= floor;
             } else if time < floor {
@@ -84,7 +94,9 @@ impl KeyContent {
                 content.elements.entry(kind).or_default().push(ModelElement { name, value, dots });
             }
         }
-        content.sort(CollectionKind::SortedSet);
+        for kind in [CollectionKind::Hash, CollectionKind::Set, CollectionKind::SortedSet] {
+            content.sort(kind);
+        }
         content
     }
 

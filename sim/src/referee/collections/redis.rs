@@ -183,6 +183,14 @@ fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&st
             }
             count(items.len())
         }
+        ("LINSERT", [side @ ("BEFORE" | "AFTER"), pivot, value]) => {
+            let items = content.elements.entry(kind).or_default();
+            let Some(at) = items.iter().position(|it| it.value == *pivot) else {
+                return Some(Integer(if items.is_empty() { 0 } else { -1 }));
+            };
+            items.insert(at + usize::from(*side == "AFTER"), ModelElement::new(Bytes::new(), bytes(value)));
+            count(items.len())
+        }
         ("XADD", ["*", _, _]) => {
             content.filled(kind).push(ModelElement::default());
             Bulk(ANY_ID.into())

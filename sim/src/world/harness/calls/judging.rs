@@ -209,6 +209,14 @@ impl Harness {
             finding = disks.and_then(|disks| self.judge_call(at, &open, start, answer, disks));
             self.note_group(&open, start.epoch, answer, disks.is_none());
         }
+        if matches!(kind, CallKind::Redis(commands) if crate::scenario::calls::uses_item(commands))
+            && word == "0"
+        {
+            finding = Some(Finding::new(
+                crate::check::promises::QUEUE,
+                "a worker got an item before the rest of its job",
+            ));
+        }
         if matches!(kind, CallKind::Redis(_)) && self.has_collections {
             finding = self.judge_commands(at, id, answer, open.is_final).or(finding);
         }
