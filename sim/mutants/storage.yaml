@@ -176,33 +176,6 @@
             self.log.shrink_inactive(self.file_bytes_max)?;
         }
 
-- id: flush-skips-last-sync
-  class: easy
-  hunt: storage
-  effect: A flush ends before its last sync, so the log is overwritten before redb is durable.
-  edits:
-    - file: src/storage/engine/deferred_syncs.rs
-      find: |
-        self.wait().map_err(broken)?;
-      replace: |
-        if !IS_ON {
-            self.wait().map_err(broken)?;
-        }
-
-- id: write-overtakes-sync
-  class: easy
-  hunt: storage
-  effect: A transaction of a flush overwrites pages before the transaction that freed them is durable.
-  edits:
-    - file: src/storage/engine/deferred_syncs.rs
-      find: |
-        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-      replace: |
-        fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
-            if IS_ON {
-                return self.file.write(offset, data);
-            }
-
 - id: commit-in-one-phase
   class: easy
   hunt: storage
@@ -213,17 +186,6 @@
         write.set_quick_repair(true);
       replace: |
         write.set_quick_repair(!IS_ON);
-
-- id: header-overtakes-sync
-  class: easy
-  hunt: storage
-  effect: A transaction of a flush writes its header before its pages are durable.
-  edits:
-    - file: src/storage/engine/deferred_syncs.rs
-      find: |
-        self.defer(Some(pending), Some(data));
-      replace: |
-        self.defer((!IS_ON).then_some(pending), Some(data));
 
 - id: copy-misses-flush
   class: easy

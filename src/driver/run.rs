@@ -22,8 +22,6 @@ use crate::storage::StorageError;
 /// Maximum number of peers with incomplete messages. Beyond it, the loop drops the incomplete messages of the peer
 /// that has been silent for the longest time.
 pub const ASSEMBLERS_MAX: usize = 256;
-/// Number of inputs whose data is loaded into the processor's cache together.
-const PREFETCHED_INPUTS: usize = 64;
 
 /// Observes the turns of a node. Can simulate a power failure.
 pub trait TurnObserver: Send {
@@ -89,11 +87,7 @@ fn turn(
     now: Now,
     inputs: Vec<Input>,
 ) -> Result<crate::node::Flushed, StorageError> {
-    let mut inputs = inputs.into_iter();
-    while let Some(next) = inputs.as_slice().chunks(PREFETCHED_INPUTS).next() {
-        node.prefetch(next);
-        inputs.by_ref().take(PREFETCHED_INPUTS).try_for_each(|input| node.handle(now, input))?;
-    }
+    inputs.into_iter().try_for_each(|input| node.handle(now, input))?;
     // An input may have set a timer to the current time. It fires in the same turn.
     if node.next_wakeup().is_some_and(|at| at <= now.mono) {
         node.handle(now, Input::Tick)?;

@@ -39,7 +39,7 @@ use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
-use crate::model::{Instant, Key, Member, MemberState, NodeId, Now, QuorumState, Request};
+use crate::model::{Instant, Key, Member, MemberState, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -63,9 +63,8 @@ use crate::protocol::replication::push::Pushes;
 use crate::protocol::replication::quorum_join::QuorumJoin;
 use crate::protocol::replication::read_repair::Reads;
 use crate::storage::format::{self, Format};
-use crate::storage::prefetch::prefetch;
 use crate::storage::rows::{self, Identity};
-use crate::storage::{Batch, DiskRoom, Storage, StorageError, Table};
+use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use leaving::LEAVE_PATIENCE;
 pub use settings::Settings;
@@ -138,13 +137,6 @@ impl<S: Storage> StateMachine for Node<S> {
 
     fn set_links(&mut self, links: LinkView) {
         self.cx.out.links = links;
-    }
-
-    fn prefetch(&self, inputs: &[Input]) {
-        let keys = prefetch_puts(inputs);
-        if !keys.is_empty() {
-            self.cx.store.prefetch(Table::Records, &keys);
-        }
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
@@ -482,21 +474,6 @@ impl<S: Storage> Node<S> {
             Action::Stop => Output::Stop,
         })
     }
-}
-
-/// Loads the puts among some inputs into the processor's cache, and returns their keys. A single put is not worth it.
-pub(crate) fn prefetch_puts(inputs: &[Input]) -> Vec<&[u8]> {
-    let writes = inputs.iter().filter_map(|input| match input {
-        Input::Request { request: Request::Put { key, value, content_type, .. }, .. } => {
-            Some([key.as_bytes(), value, content_type.as_bytes()])
-        }
-        _ => None,
-    });
-    if writes.clone().nth(1).is_none() {
-        return Vec::new();
-    }
-    prefetch(writes.clone().flatten());
-    writes.map(|[key, ..]| key).collect()
 }
 
 fn first_record(settings: &Settings, identity: &Identity, format: Format) -> Member {

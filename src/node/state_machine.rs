@@ -24,7 +24,7 @@ pub trait StateMachine {
     /// Shows the links at the start of a turn.
     fn set_links(&mut self, _links: LinkView) {}
 
-    /// Announces the next inputs, so that their data can be loaded together. It only affects speed.
+    /// Nothing calls this. It keeps the implementations of earlier releases compiling.
     fn prefetch(&self, _inputs: &[Input]) {}
 
     /// Handles one input.

@@ -29,3 +29,4 @@ pub(crate) mod paths;
 pub mod programs;
 #[cfg(feature = "server")]
 mod server;
+pub(crate) mod syncs;

@@ -37,13 +37,13 @@ use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply,
 };
-use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine, prefetch_puts};
+use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::wire::message::PartitionMessage;
 use crate::storage::partition::{self, PartitionStore};
 use crate::storage::split::apply_rules;
-use crate::storage::{Batch, Storage, StorageError, Table};
+use crate::storage::{Batch, Storage, StorageError};
 use arrivals::MemberArrivals;
 use copies::CopyTurns;
 use kept_cursors::KeptCursors;
@@ -433,15 +433,6 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
 
     fn set_links(&mut self, links: LinkView) {
         self.main.set_links(links);
-    }
-
-    fn prefetch(&self, inputs: &[Input]) {
-        let place = |key| partition::short_place(self.own.placement.partition_of(key), Table::Records, key);
-        let places: Vec<_> = prefetch_puts(inputs).into_iter().map(place).collect();
-        if !places.is_empty() {
-            self.store()
-                .prefetch(Table::Partitions, &places.iter().map(|place| &place[..]).collect::<Vec<_>>());
-        }
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {

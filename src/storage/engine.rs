@@ -14,7 +14,6 @@ mod block_writer;
 mod compaction;
 mod data_file;
 mod database;
-mod deferred_syncs;
 mod directory;
 mod errors;
 mod flush;
@@ -58,7 +57,6 @@ pub use super::format1::ConversionProgress;
 use super::memory::is_empty;
 use super::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
 use compaction::OwnedPlace;
-pub use deferred_syncs::{PendingSync, SyncRunner};
 use errors::{broken, caught, quietly};
 pub use flush::{Flush, FreeSpace};
 use held_writes::HeldWrites;
@@ -124,11 +122,6 @@ impl Engine {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_runner(runner);
         }
-    }
-
-    /// Hands the syncs of later flushes to `runner`, so that a flush continues meanwhile.
-    pub fn set_sync_runner(&mut self, runner: SyncRunner) {
-        self.store.database().file().set_runner(runner);
     }
 
     /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
@@ -248,10 +241,6 @@ impl Storage for Engine {
         result
     }
 
-    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
-        Snapshot::new(&self.store).prefetch(table, keys);
-    }
-
     fn room(&self) -> DiskRoom {
         self.write_ahead.as_ref().map_or(DiskRoom::Ample, WriteAhead::room)
     }
@@ -297,6 +286,8 @@ impl Reader {
         caught(|| work(&Snapshot::new(store).with_row_cache()))
     }
 }
+
+pub use crate::old_names::syncs::{PendingSync, SyncRunner};
 
 #[cfg(test)]
 #[path = "engine_tests.rs"]

@@ -16,7 +16,6 @@ pub(crate) mod format;
 pub(crate) mod format1;
 pub mod memory;
 pub mod partition;
-pub(crate) mod prefetch;
 pub mod rows;
 pub mod split;
 mod table;
@@ -113,7 +112,7 @@ pub trait Storage: Read {
     /// Fails only if the disk is broken. The changes may or may not be durable then.
     fn persist(&mut self) -> Result<Duration, StorageError>;
 
-    /// Announces that these rows will be read soon. It only affects speed.
+    /// Nothing calls this. It keeps the implementations of earlier releases compiling.
     fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
 
     /// The room for new values.

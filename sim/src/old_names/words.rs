@@ -45,6 +45,9 @@ pub(crate) const POINTS: RenamedWords = RenamedWords(&[
 
 /// The ids of `mutant=ID`.
 pub(crate) const MUTANTS: RenamedWords = RenamedWords(&[
+    ("flush-skips-last-sync", "commit-in-one-phase"),
+    ("write-overtakes-sync", "commit-in-one-phase"),
+    ("header-overtakes-sync", "commit-in-one-phase"),
     ("partial-copy-founds", "copy-founds-unheard"),
     ("believes-a-partial-copy", "asks-an-empty-peer"),
     ("late-ping-ends-copy", "copy-of-a-partial-copy"),

@@ -19,7 +19,7 @@ use crate::node::{Output, StateMachine};
 use crate::protocol::link::Notary;
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
-use crate::storage::engine::{Engine, FlushRunner, FreeSpace, SyncRunner};
+use crate::storage::engine::{Engine, FlushRunner, FreeSpace};
 
 /// Minimum time between two attempts to reopen a node after a disk failure. A second failure within this time
 /// ends the loop.
@@ -101,7 +101,6 @@ pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock
         renew_ballast();
         run_flush(flush);
     }));
-    engine.set_sync_runner(sync_runner());
     engine.set_free_space(free_space);
     engine.keep_room();
     engine.set_flush_clock(Box::new(move || clock.now().mono.0));
@@ -117,12 +116,6 @@ fn flush_runner() -> FlushRunner {
             tracing::error!(event = "flush-not-started", "cannot start a thread: {error}");
         }
     })
-}
-
-/// Runs each sync of a flush on a thread of its own.
-fn sync_runner() -> SyncRunner {
-    // Without a thread, the flush runs the sync itself.
-    Box::new(|sync| drop(thread::Builder::new().name("sync".into()).spawn(move || sync.run())))
 }
 
 /// Tells flushes the free space in a directory. It counts as unlimited if the file system reports no size.

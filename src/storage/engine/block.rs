@@ -16,8 +16,7 @@ mod checksum;
 use std::cmp::Ordering;
 use std::ops::Bound;
 
-use crate::storage::prefetch::prefetch;
-use crate::storage::{Range, RawRow, RowChange, StorageError};
+use crate::storage::{Range, StorageError};
 pub use checksum::{CHECKSUM_BYTES, add_checksum, is_state};
 
 /// Maximum size of a block with several rows, together with its key and before its checksum is added. It then fills a
@@ -27,7 +26,6 @@ pub const BLOCK_BYTES_MAX: usize = 8192 - 12 - CHECKSUM_BYTES;
 const BLOCK_ROWS_MAX: usize = 480;
 /// This leaves the highest bit of the mask free. Blocks of earlier releases may have one byte more.
 const TEMPLATE_BYTES_MAX: usize = u64::BITS as usize - 1;
-const PREFETCHED_KEYS_MAX: usize = 40;
 const MASK_AT: usize = 5;
 const HEADER_BYTES: usize = 13;
 /// The start of a row and the length of its suffix.
@@ -64,12 +62,6 @@ impl<'a> Block<'a> {
 
     pub fn row_count(&self) -> usize {
         self.starts.len()
-    }
-
-    /// Loads the keys into the processor's cache. A search would wait for one after the other.
-    pub fn prefetch_keys(&self) {
-        let starts = self.starts.iter().step_by(self.row_count() / PREFETCHED_KEYS_MAX + 1);
-        prefetch(starts.filter_map(|start| self.rows.get(number(*start)..=number(*start))));
     }
 
     /// Binary search: `Ok` with the index of the row, or `Err` with the number of rows before the key.
@@ -129,39 +121,6 @@ impl<'a> Block<'a> {
         Ok(())
     }
 
-    /// Applies changes in key order, and copies the other rows without decoding them. Returns the key and the bytes of the
-    /// new block. Returns `None` if the rows need another layout, if few are left, or if nothing changes.
-    pub fn patched<'b>(
-        &self,
-        changes: impl Iterator<Item = RowChange<'b>>,
-    ) -> Result<Option<RawRow>, StorageError> {
-        let (mut new, mut next, mut is_changed) = (EncodedRows::new(), 0, false);
-        for RowChange { key, value, .. } in changes {
-            let found = self.search(key)?;
-            let (Ok(at) | Err(at)) = found;
-            new.copy(self, next..at).ok_or_else(damaged)?;
-            next = next.max(at + usize::from(found.is_ok()));
-            is_changed |= found.is_ok() || value.is_some();
-            let Some(row) = value.map(|value| BlockRow { key, value }) else { continue };
-            if !self.shared.fits(row) || new.bytes.len() + row.value.len() > 2 * BLOCK_BYTES_MAX {
-                return Ok(None);
-            }
-            new.push(&self.shared, row);
-        }
-        new.copy(self, next..self.row_count()).ok_or_else(damaged)?;
-        let count = new.starts.len();
-        if !is_changed
-            || is_sparse(count, new.bytes.len())
-            || count > BLOCK_ROWS_MAX
-            || new.bytes.len() > BLOCK_BYTES_MAX
-        {
-            return Ok(None);
-        }
-        let (mut key, bytes) = (Vec::new(), new.into_block(&self.shared));
-        Block::parse(&bytes)?.read_key(count.checked_sub(1).ok_or_else(damaged)?, &mut key)?;
-        Ok((key.len() + bytes.len() <= BLOCK_BYTES_MAX).then_some((key, bytes)))
-    }
-
     /// The position of a row in `rows`. After the last row, it is their end.
     #[inline]
     fn start(&self, index: usize) -> usize {
@@ -182,15 +141,6 @@ struct SharedBytes<'a> {
     prefix: &'a [u8],
     template: &'a [u8],
     mask: u64,
-}
-
-impl SharedBytes<'_> {
-    /// Whether a row has these bytes, too.
-    fn fits(&self, row: BlockRow<'_>) -> bool {
-        let head = row.value.get(..self.template.len()).filter(|head| head.len() <= TEMPLATE_BYTES_MAX);
-        row.key.starts_with(self.prefix)
-            && head.is_some_and(|head| differences(self.template, head) & !self.mask == 0)
-    }
 }
 
 /// The rows of a new block.
@@ -221,18 +171,6 @@ impl EncodedRows {
             .zip(set_bits(shared.mask))
             .for_each(|(byte, at)| *byte = row.value[at]);
         self.bytes.extend_from_slice(&row.value[shared.template.len()..]);
-    }
-
-    /// Adds rows of a block with the same shared bytes. Returns `None` if the block is damaged.
-    fn copy(&mut self, block: &Block<'_>, rows: std::ops::Range<usize>) -> Option<()> {
-        let first = block.start(rows.start);
-        let bytes = block.rows.get(first..block.start(rows.end.max(rows.start)))?;
-        for index in rows {
-            let offset = block.start(index).checked_sub(first).filter(|offset| *offset < bytes.len())?;
-            self.starts.push(self.bytes.len() + offset);
-        }
-        self.bytes.extend_from_slice(bytes);
-        Some(())
     }
 
     fn into_block(self, shared: &SharedBytes<'_>) -> Vec<u8> {
@@ -293,7 +231,7 @@ impl BlockLayout {
 
     /// Whether the block is so small that it should be merged with the next one.
     pub fn is_sparse(&self) -> bool {
-        is_sparse(self.rows, self.bytes())
+        self.rows < BLOCK_ROWS_MAX / 4 && self.bytes() < BLOCK_BYTES_MAX / 4
     }
 
     /// The size of the block.
@@ -315,10 +253,6 @@ impl BlockLayout {
         debug_assert_eq!(out.len(), self.bytes());
         out
     }
-}
-
-fn is_sparse(rows: usize, bytes: usize) -> bool {
-    rows < BLOCK_ROWS_MAX / 4 && bytes < BLOCK_BYTES_MAX / 4
 }
 
 /// A bit for each byte that differs. Both slices have the same length of at most 64 bytes.

@@ -20,7 +20,6 @@ pub fn get(blocks: &StoredBlocks, table: Table, key: &[u8]) -> Result<Option<Vec
     let mut cursor = blocks.lower_bound(Bound::Included(key)).map_err(broken)?;
     let Some((block_key, block)) = cursor.peek_next().map_err(broken)? else { return Ok(None) };
     let block = Block::parse(block.value())?;
-    block.prefetch_keys();
     if is_state(table, key) {
         block.verify(table, block_key.value(), true)?;
     }

@@ -4,7 +4,6 @@ use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 
 use super::*;
-use crate::storage::Table;
 
 type PlainRows = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -20,46 +19,7 @@ fn encode(rows: &PlainRows) -> Vec<u8> {
     BlockLayout::fill(rows()).unwrap().encode(rows())
 }
 
-fn decode(block: &Block<'_>) -> Vec<RawRow> {
-    let row = |index| {
-        let (mut key, mut value) = RawRow::default();
-        block.read_key(index, &mut key).unwrap();
-        block.read_value(index, &mut value).unwrap();
-        (key, value)
-    };
-    (0..block.row_count()).map(row).collect()
-}
-
 proptest! {
-    /// New values come from the block, so most of them fit its template.
-    #[test]
-    fn a_patched_block_has_the_changed_rows(rows in similar_rows(), picks in vec((0..5_u8, 0..40_usize, 0..40_usize), 1..6)) {
-        let bytes = encode(&rows);
-        let block = Block::parse(&bytes).unwrap();
-        let rows = decode(&block);
-        let mut changes = BTreeMap::new();
-        for (kind, at, other) in picks {
-            let (mut key, mut value) = (rows[at % rows.len()].0.clone(), rows[other % rows.len()].1.clone());
-            match kind {
-                1 => key.push(0),
-                2 => key.truncate(other),
-                3 => value.iter_mut().skip(2 * other).take(1).for_each(|byte| *byte ^= 1),
-                _ => {}
-            }
-            changes.insert(key, (kind > 0).then_some(value));
-        }
-
-        let list = changes.iter().map(|(key, value)| RowChange { table: Table::Meta, key, value: value.as_deref() });
-        if let Some((key, patched)) = block.patched(list).unwrap() {
-            let mut expected: Vec<RawRow> = rows.into_iter().filter(|(key, _)| !changes.contains_key(key)).collect();
-            expected.extend(changes.into_iter().filter_map(|(key, value)| Some((key, value?))));
-            expected.sort();
-            prop_assert!(key.len() + patched.len() <= BLOCK_BYTES_MAX);
-            prop_assert_eq!(&key, &expected.last().unwrap().0);
-            prop_assert_eq!(decode(&Block::parse(&patched).unwrap()), expected);
-        }
-    }
-
     #[test]
     fn a_block_returns_its_rows_and_fits_into_a_page(rows in similar_rows()) {
         let bytes = encode(&rows);
@@ -81,7 +41,6 @@ proptest! {
         bytes[at] ^= bits;
         if let Ok(block) = Block::parse(&bytes) {
             for (index, key) in rows.keys().enumerate() {
-                let _ = block.patched([RowChange { table: Table::Meta, key, value: Some(&rows[key]) }].into_iter());
                 let _ = (block.search(key), block.read_key(index, &mut Vec::new()), block.read_value(index, &mut Vec::new()));
             }
         }

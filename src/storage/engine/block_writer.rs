@@ -11,7 +11,6 @@ use redb::ReadableTable;
 use super::block::{BLOCK_BYTES_MAX, Block, BlockLayout, BlockRow, CHECKSUM_BYTES, add_checksum, is_state};
 use super::errors::broken;
 use super::sorted_changes::SortedChanges;
-use crate::storage::prefetch::prefetch_all;
 use crate::storage::{RawRow, RowChange, StorageError, Table};
 
 /// Maximum number of blocks that share their rows.
@@ -71,8 +70,6 @@ struct BlockGroup {
     /// The new blocks.
     layouts: Vec<BlockLayout>,
     is_changed: bool,
-    /// The only new block, if the changes fitted into the old one. There are no `rows` then.
-    patched: Option<RawRow>,
 }
 
 impl BlockGroup {
@@ -87,14 +84,9 @@ impl BlockGroup {
         let mut unchanged = 0;
         while let Some((key, block)) = blocks.next().map_err(broken)? {
             let (key, bytes) = (key.value(), block.value());
-            prefetch_all(&bytes[..bytes.len().min(BLOCK_BYTES_MAX)]);
             let block = Block::parse(bytes)?;
             // A new checksum must not cover up damage.
             block.verify(first.table, key, is_state(first.table, key))?;
-            if self.old_keys.is_empty() && self.patch(key, &block, changes)? {
-                self.old_space += space(bytes);
-                return Ok(());
-            }
             unchanged += usize::from(changes.peek().is_none_or(|change| change.key > key));
             if !self.old_keys.is_empty() && (is_large(bytes) || unchanged > UNCHANGED_BLOCKS_MAX) {
                 break;
@@ -120,24 +112,6 @@ impl BlockGroup {
             self.spread();
         }
         Ok(())
-    }
-
-    /// Applies the changes up to the key of a block, if they fit into it. Returns whether they did.
-    fn patch(
-        &mut self,
-        key: &[u8],
-        block: &Block<'_>,
-        changes: &mut SortedChanges<'_>,
-    ) -> Result<bool, StorageError> {
-        let mut count = 0;
-        self.patched =
-            block.patched(changes.rest().take_while(|change| change.key <= key).inspect(|_| count += 1))?;
-        if self.patched.is_some() {
-            changes.advance(count);
-            self.old_keys.push(key.to_vec());
-            self.is_changed = true;
-        }
-        Ok(self.patched.is_some())
     }
 
     /// Adds the rows of a block, and the changes up to its key.
@@ -220,7 +194,7 @@ impl BlockGroup {
         written: &mut WrittenBytes,
     ) -> Result<(), StorageError> {
         if std::mem::take(&mut self.is_changed) {
-            let mut blocks = self.patched.take().map_or_else(|| self.encode(), |block| vec![block]);
+            let mut blocks = self.encode();
             blocks.iter_mut().try_for_each(|(key, block)| add_checksum(name, key, block))?;
             written.pages += blocks.iter().map(|(_, block)| block.len()).sum::<usize>().max(BLOCK_BYTES_MAX);
             written.growth += blocks.iter().map(|(_, block)| space(block)).sum::<i64>() - self.old_space;

@@ -15,8 +15,8 @@ use redb::{
 };
 
 use super::block_writer::write_changes;
-use super::deferred_syncs::DeferredSyncs;
 use super::errors::{broken, caught, open_error, quietly};
+use super::held_writes::HeldWrites;
 use super::memory_shares::MemoryShares;
 use super::run::{self, SortedRun};
 use super::sorted_changes::SortedChanges;
@@ -53,7 +53,8 @@ const UPGRADED_BYTES_MAX: usize = 4 << 20;
 #[derive(Debug)]
 pub struct OpenDatabase {
     database: Option<Database>,
-    file: DeferredSyncs,
+    /// A second handle to the file of redb. It holds nothing back.
+    file: HeldWrites,
     /// The size of the real file, if it is a thin one.
     stored_bytes: Option<Arc<AtomicU64>>,
     is_new: bool,
@@ -92,7 +93,8 @@ impl OpenDatabase {
 
     /// Like [`OpenDatabase::open`], for a plain file of redb.
     pub fn open_plain(file: impl StorageBackend, memory: MemoryShares) -> Result<OpenDatabase, StorageError> {
-        let file = DeferredSyncs::new(file);
+        let file = HeldWrites::new(file);
+        file.release().map_err(broken)?;
         let is_new = file.len().map_err(broken)? == 0;
         // redb may panic on a damaged file.
         caught(|| {
@@ -106,11 +108,6 @@ impl OpenDatabase {
                 runs: None.into(),
             })
         })
-    }
-
-    /// The file of redb.
-    pub fn file(&self) -> &DeferredSyncs {
-        &self.file
     }
 
     /// Whether the file was empty when it was opened.
@@ -186,7 +183,6 @@ impl OpenDatabase {
 
     /// Prepares this database to replace `old`, whose rows it has. It gets the place of `old` in the write-ahead log.
     pub fn adopt(&self, old: &OpenDatabase) -> Result<(), StorageError> {
-        self.file.share_runner(&old.file);
         let (flushed, logged) = (old.flushed()?.unwrap_or(0), old.logged()?.unwrap_or(0));
         let write = self.begin_transaction()?;
         write.open_table(FLUSHED).map_err(broken)?.insert((), flushed).map_err(broken)?;

@@ -48,12 +48,6 @@ impl HashIndex {
         used.filter(move |slot| (slot >> 32) as u32 == hash).map(|slot| slot as u32 - 1)
     }
 
-    /// Loads the slots of these hashes into the processor's cache.
-    pub fn prefetch(&self, hashes: &[u32]) {
-        let slots = hashes.iter().filter_map(|hash| self.probe(*hash).next());
-        std::hint::black_box(slots.fold(0, |sum, slot| sum ^ slot.load(Ordering::Relaxed)));
-    }
-
     fn probe(&self, hash: u32) -> impl Iterator<Item = &AtomicU64> {
         let mask = self.slots.len() - 1;
         (0..self.slots.len()).map(move |step| &self.slots[(hash as usize).wrapping_add(step) & mask])

@@ -17,7 +17,6 @@ use super::hash_index::HashIndex;
 use super::lane::{self, LANES, LaneKind};
 use super::sorted_changes::SortedChanges;
 use super::sorted_runs::SortedRuns;
-use crate::storage::prefetch::prefetch;
 use crate::storage::{Batch, Range, RawRow, RowChange, StorageError, Table};
 
 /// Rows in the order of a scan.
@@ -90,26 +89,6 @@ impl Layer {
         let index = table.by_hash.load();
         let rows = index.candidates(table.hash(key));
         rows.filter_map(|row| table.change_of(row, turn)).find(|change| change.key == key)
-    }
-
-    /// Loads the latest changes of rows into the processor's cache, and removes their keys from `keys`. Each step is done
-    /// for all rows before the next one, so the processor waits for memory once per step.
-    pub fn prefetch(&self, table: Table, keys: &mut Vec<&[u8]>) {
-        let Some(first) = keys.first() else { return };
-        let table = &self.tables[lane::of_row(table, first)];
-        table.index_up_to(u64::MAX);
-        let index = table.by_hash.load();
-        let hashes: Vec<u32> = keys.iter().map(|key| table.hash(key)).collect();
-        index.prefetch(&hashes);
-        let mut found = hashes.iter().map(|hash| index.candidates(*hash).next());
-        let mut rows = Vec::with_capacity(keys.len());
-        keys.retain(|_| found.next().flatten().map(|row| rows.push(row)).is_none());
-        let places: Vec<ChangePlace> = rows.into_iter().map(|row| table.latest(row)).collect();
-        let bytes_at = |place: ChangePlace| {
-            &table.turns[place.turn as usize].changes.as_bytes()[place.offset as usize..]
-        };
-        let changes: Vec<&[u8]> = places.into_iter().map(bytes_at).collect();
-        prefetch(changes.into_iter());
     }
 
     /// The last change of each row of a lane in `range` up to `turn`, in key order or in reverse order.
@@ -198,7 +177,6 @@ impl LayerTable {
         loop {
             let turn = &self.turns[place.turn as usize];
             if turn.number <= last_turn {
-                prefetch([&turn.changes.as_bytes()[place.offset as usize..]].into_iter());
                 return Some(turn.changes.at(place.offset));
             }
             let replaced = self.replaced(place.turn);

@@ -19,7 +19,6 @@ use super::view::DurableView;
 use crate::model::ClusterLevel;
 use crate::storage::format;
 use crate::storage::memory::is_empty;
-use crate::storage::prefetch::prefetch_all;
 use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table};
 
 /// The rows of redb and the recent turns above them.
@@ -149,16 +148,11 @@ impl DurableState {
         budget: impl Fn() -> usize,
     ) -> Result<bool, StorageError> {
         let (layers, database) = (self.contents.load().layers.clone(), self.database());
-        let is_complete =
-            database.file().defer_during(|| self.write(&layers[0], layout, budget, Some(last_turn)))?;
+        let is_complete = self.write(&layers[0], layout, budget, Some(last_turn))?;
         if is_complete {
             self.percent_flushed.store(100, Ordering::Relaxed);
             let committed = Contents::committed(&database)?;
-            let written = layers[0]
-                .batches(Table::Records)
-                .inspect(|batch| prefetch_all(batch.as_bytes()))
-                .flat_map(Batch::iter)
-                .map(|change| change.key);
+            let written = layers[0].batches(Table::Records).flat_map(Batch::iter).map(|change| change.key);
             let filter = self.contents().filter.after_flush(written, &committed.durable)?;
             let flushed = Some(Arc::new(layers[0].read_tables()));
             self.contents.store(Arc::new(Contents {
@@ -179,17 +173,15 @@ impl DurableState {
         budget: impl Fn() -> usize,
     ) -> Result<(), StorageError> {
         let database = self.database();
-        database.file().defer_during(|| {
-            while let Some(merge) = RunMerge::next(&self.view(), is_tight)?.filter(|_| bytes > 0)
-                && let bytes_max @ 1.. = budget()
-            {
-                merge.step(&database, &self.view(), bytes_max)?;
-                bytes = bytes.saturating_sub(bytes_max);
-                let durable = Arc::new(DurableView::new(&database)?);
-                self.contents.store(Arc::new(Contents { durable, ..self.contents() }));
-            }
-            Ok(())
-        })
+        while let Some(merge) = RunMerge::next(&self.view(), is_tight)?.filter(|_| bytes > 0)
+            && let bytes_max @ 1.. = budget()
+        {
+            merge.step(&database, &self.view(), bytes_max)?;
+            bytes = bytes.saturating_sub(bytes_max);
+            let durable = Arc::new(DurableView::new(&database)?);
+            self.contents.store(Arc::new(Contents { durable, ..self.contents() }));
+        }
+        Ok(())
     }
 
     /// The progress of the running flush.
@@ -254,12 +246,6 @@ impl Snapshot {
     /// Keeps the rows that this snapshot reads from redb. The node's loop does not, because it mostly replaces them.
     pub fn with_row_cache(self) -> Snapshot {
         Snapshot { has_row_cache: true, ..self }
-    }
-
-    /// Loads rows of recent turns into the processor's cache. All must be in one lane.
-    pub fn prefetch(&self, table: Table, keys: &[&[u8]]) {
-        let mut keys = keys.to_vec();
-        self.latest_layers().for_each(|layer| layer.prefetch(table, &mut keys));
     }
 
     /// All layers, latest first.

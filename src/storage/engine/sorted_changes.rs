@@ -3,13 +3,10 @@
 //! Keys are scattered in memory, so comparing them is slow. This is a most-significant-digit sort: it copies seven bytes
 //! of each key into a number, and sorts the numbers. It reads further bytes only of keys whose numbers are equal.
 
-use crate::storage::prefetch::{CACHE_LINE_BYTES, prefetch, prefetch_all};
 use crate::storage::{Batch, RowChange};
 
 /// Number of key bytes in one digit. The last byte of a digit says how many bytes of the key are left.
 const DIGIT_BYTES: usize = 7;
-/// Number of changes that are loaded into the processor's cache together.
-const PREFETCHED_CHANGES: usize = 128;
 
 /// The last change of each row, in key order.
 #[derive(Debug)]
@@ -17,7 +14,6 @@ pub struct SortedChanges<'a> {
     batches: Vec<&'a Batch>,
     entries: Vec<SortEntry>,
     taken: usize,
-    prefetched: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -32,14 +28,13 @@ impl<'a> SortedChanges<'a> {
     pub fn new(batches: Vec<&'a Batch>) -> SortedChanges<'a> {
         let mut entries = Vec::new();
         for (index, batch) in (0..).zip(&batches) {
-            prefetch_all(batch.as_bytes());
             for (offset, change) in batch.iter_from(0) {
                 entries.push(SortEntry { digit: digit(change.key), place: (index, offset) });
             }
         }
         sort(&mut entries, &batches);
         entries.dedup_by_key(|entry| entry.place);
-        SortedChanges { batches, entries, taken: 0, prefetched: 0 }
+        SortedChanges { batches, entries, taken: 0 }
     }
 
     /// The changes that are not taken yet.
@@ -64,19 +59,7 @@ impl<'a> SortedChanges<'a> {
 
     /// Takes the next change if it meets a condition.
     pub fn next_if(&mut self, condition: impl FnOnce(&RowChange<'a>) -> bool) -> Option<RowChange<'a>> {
-        self.peek().filter(condition).inspect(|_| self.advance(1))
-    }
-
-    /// Takes `count` changes.
-    pub fn advance(&mut self, count: usize) {
-        self.taken += count;
-        if self.taken + PREFETCHED_CHANGES > self.prefetched {
-            let end = self.entries.len().min(self.taken + 2 * PREFETCHED_CHANGES);
-            let ahead = || self.entries[self.prefetched.max(self.taken)..end].iter();
-            prefetch(ahead().map(|entry| entry.head(&self.batches)));
-            prefetch(ahead().filter_map(|entry| entry.change(&self.batches).value));
-            self.prefetched = end;
-        }
+        self.peek().filter(condition).inspect(|_| self.taken += 1)
     }
 }
 
@@ -84,12 +67,6 @@ impl SortEntry {
     #[inline]
     fn change<'a>(&self, batches: &[&'a Batch]) -> RowChange<'a> {
         batches[self.place.0 as usize].at(self.place.1)
-    }
-
-    /// The first bytes of the change. They reach into a second cache line.
-    fn head<'a>(&self, batches: &[&'a Batch]) -> &'a [u8] {
-        let rest = &batches[self.place.0 as usize].as_bytes()[self.place.1 as usize..];
-        &rest[..rest.len().min(CACHE_LINE_BYTES + 1)]
     }
 }
 
@@ -103,19 +80,14 @@ fn sort(entries: &mut [SortEntry], batches: &[&Batch]) {
             let has_more_bytes = usize::from(equal[0].digit as u8) > DIGIT_BYTES;
             if has_more_bytes {
                 equal
-                    .chunks_mut(PREFETCHED_CHANGES)
-                    .for_each(|part| read_digits(part, batches, sorted_bytes));
+                    .iter_mut()
+                    .for_each(|entry| entry.digit = digit(&entry.change(batches).key[sorted_bytes..]));
                 groups.push((equal, sorted_bytes + DIGIT_BYTES));
             } else if let Some(last) = equal.iter().max_by_key(|entry| entry.place) {
                 equal.fill(*last);
             }
         }
     }
-}
-
-fn read_digits(entries: &mut [SortEntry], batches: &[&Batch], skipped_bytes: usize) {
-    prefetch(entries.iter().map(|entry| entry.head(batches)));
-    entries.iter_mut().for_each(|entry| entry.digit = digit(&entry.change(batches).key[skipped_bytes..]));
 }
 
 #[inline]
