@@ -24,6 +24,10 @@ impl Amount {
     /// Reads a number such as `-3`, `.25` or `5.0e3`, and rounds it to 17 places. `None` for other text, and beyond about
     /// 1.7e21.
     pub fn parse(text: &[u8]) -> Option<Amount> {
+        // Each put asks this, and most values fail at their first byte.
+        if !text.iter().all(|byte| matches!(byte, b'0'..=b'9' | b'-' | b'+' | b'.' | b'e' | b'E')) {
+            return None;
+        }
         let text = std::str::from_utf8(Some(text).filter(|text| text.len() <= TEXT_BYTES_MAX)?).ok()?;
         let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
         let (mantissa, exponent) = match unsigned.split_once(['e', 'E']) {

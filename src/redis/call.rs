@@ -49,7 +49,7 @@ pub(super) struct CallEffects {
     pub published_bytes: usize,
     pub hits: usize,
     pub misses: usize,
-    pub blocked: Option<Blocked>,
+    pub blocked: Option<Box<Blocked>>,
     pub slow: Option<Box<super::slow_log::SlowCommand>>,
 }
 

@@ -475,7 +475,7 @@ impl<'a> KeyTransaction<'a> {
     }
 
     /// Ends the run.
-    pub(super) fn end(mut self) -> TransactionEnd {
+    pub(super) fn end(&mut self) -> TransactionEnd {
         if let Some(key) = self.refused.take() {
             // The node answers this write with its reason. No tag is in the empty list, so it could change nothing.
             return TransactionEnd::Planned(Some(super::write::delete(key, Condition::Matches(Vec::new()))));
@@ -499,7 +499,7 @@ impl<'a> KeyTransaction<'a> {
         foreign.cloned().or_else(|| early.find(|owner| self.queues.contains(owner)))
     }
 
-    fn request(mut self) -> Result<Option<Request>, StoreError> {
+    fn request(&mut self) -> Result<Option<Request>, StoreError> {
         if let Some(key) = self.foreign_queue() {
             return Err(StoreError::lacking(&key));
         }

@@ -46,7 +46,7 @@ pub(in crate::redis) fn wait(
             return Ok(RedisReply::Array(words.into_iter().map(RedisReply::Bulk).chain(score).collect()));
         }
     }
-    call.effects.blocked = Some(Blocked { keys, timeout, retry: None });
+    call.effects.blocked = Some(Box::new(Blocked { keys, timeout, retry: None }));
     Ok(RedisReply::NullArray)
 }
 
@@ -75,7 +75,7 @@ pub(in crate::redis) fn pop_many(
             return Ok(RedisReply::Array(vec![RedisReply::Bulk(name.clone()), taken]));
         }
     }
-    call.effects.blocked = timeout.map(|timeout| Blocked { keys, timeout, retry: None });
+    call.effects.blocked = timeout.map(|timeout| Box::new(Blocked { keys, timeout, retry: None }));
     Ok(RedisReply::NullArray)
 }
 
@@ -90,7 +90,8 @@ pub(in crate::redis) fn transfer(
     let to_front = has_no_sides || arguments.either("LEFT", "RIGHT")?;
     let timeout = arguments.rest().first().map(|time| seconds(call, time)).transpose()?;
     let Some(item) = call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop() else {
-        call.effects.blocked = timeout.map(|timeout| Blocked { keys: vec![from], timeout, retry: None });
+        call.effects.blocked =
+            timeout.map(|timeout| Box::new(Blocked { keys: vec![from], timeout, retry: None }));
         return Ok(RedisReply::Null);
     };
     // In the other order, a list of one item would lose its deadline when it is rotated.

@@ -83,7 +83,7 @@ pub(in crate::redis) fn read(
     }
     if found.is_empty() {
         call.effects.blocked =
-            options.blocks.then_some(Blocked { keys, timeout: options.timeout, retry: Some(retry) });
+            options.blocks.then(|| Box::new(Blocked { keys, timeout: options.timeout, retry: Some(retry) }));
         return Ok(RedisReply::NullArray);
     }
     Ok(match call.protocol {
