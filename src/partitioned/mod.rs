@@ -244,6 +244,12 @@ impl<S: Storage> PartitionedNode<S> {
         self.held.get(&partition).map_or(ReplicaState::Absent, |held| held.node.replica_state())
     }
 
+    /// The hybrid clock, which all replicas of this node share.
+    #[doc(hidden)]
+    pub fn clock(&self) -> crate::model::Stamp {
+        self.main.clock()
+    }
+
     /// The cluster level that this node has stored.
     pub fn cluster_level(&self) -> ClusterLevel {
         self.main.cluster_level()

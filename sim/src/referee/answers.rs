@@ -52,14 +52,15 @@ impl Referee {
             }
             _ => return,
         };
-        let process = self.processes.entry(node).or_default();
+        let is_copy = self.processes.entry(node).or_default().is_copy == Some(true);
         let parts = parts.into_iter().map(|(key, condition, write)| {
-            let row = self.keys.entry(key.clone()).or_default().moment(node, process.is_copy == Some(true));
-            RequestPart { key: key.clone(), condition, write, rows: vec![row] }
+            let row = self.keys.entry(key.clone()).or_default().moment(node, is_copy);
+            let meets_collection = condition == Condition::Absent && self.has_collection(node, key, now.wall);
+            RequestPart { key: key.clone(), condition, write, rows: vec![row], meets_collection }
         });
         let open = OpenRequest { parts: parts.collect(), request, began: now.mono, wall: now.wall };
         // A forwarded request may arrive twice.
-        process.open.entry(name).or_insert(open);
+        self.processes.entry(node).or_default().open.entry(name).or_insert(open);
     }
 
     /// A node replies to a request that it has not forwarded.
@@ -78,6 +79,7 @@ impl Referee {
             };
             let ruling = match answer {
                 PartAnswer::Values(told) => best(part.rows.iter().map(|row| case.read(row, told))),
+                PartAnswer::Condition(false) if part.meets_collection => Some(Ok(())),
                 PartAnswer::Condition(held) => best(part.rows.iter().map(|row| case.condition(row, held))),
                 PartAnswer::Written(dot, told) => case.write(dot, told),
             };

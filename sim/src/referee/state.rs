@@ -78,6 +78,8 @@ pub(super) struct RequestPart {
     pub write: Option<Request>,
     /// All states of the row since the request arrived.
     pub rows: Vec<RowMoment>,
+    /// Whether it wants an absent key, and met a collection when it arrived.
+    pub meets_collection: bool,
 }
 
 impl SharedReferee {

@@ -185,7 +185,10 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             .zip(self.meter().judge(allowed))
             .into_iter()
             .for_each(|(tap, finding)| tap.report(finding));
-        self.tap().map_or(Ok(()), |tap| tap.handled(now, self.store(), self.meter().rows_read()))
+        // Earlier inputs of this turn may have moved the clock beyond the stored one.
+        let wall = now.wall.max(reknit::model::WallTime(either!(&self.0, node => node.clock()).millis));
+        self.tap()
+            .map_or(Ok(()), |tap| tap.handled(Now { wall, ..now }, self.store(), self.meter().rows_read()))
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {

@@ -5,7 +5,7 @@ use std::fmt;
 
 use bytes::{Buf, Bytes};
 use reknit::model::collection::CollectionKind;
-use reknit::model::{Dot, Key, Policy, Version};
+use reknit::model::{Dot, Key, Policy, Version, WallTime};
 use reknit::protocol::conflict::view;
 
 use super::rows::{bounds, lives, value_of};
@@ -49,6 +49,13 @@ impl Referee {
         let near =
             self.keys.range(owner..).take_while(|(key, _)| key.as_bytes().starts_with(owner.as_bytes()));
         near.filter(move |(key, _)| *key == owner || key.owner().as_ref() == Some(owner))
+    }
+
+    /// Whether a node has elements under a key that have not expired.
+    pub(in crate::referee) fn has_collection(&self, node: usize, owner: &Key, now: WallTime) -> bool {
+        self.calls.are_used
+            && KeyContent { string: None, ..KeyContent::new(&self.rows_at(node, owner), now.0) }.type_name()
+                != "none"
     }
 
     /// These rows at a node, with the versions that it must not overlook.
