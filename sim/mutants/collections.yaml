@@ -244,9 +244,9 @@
   edits:
     - file: src/protocol/membership/mod.rs
       find: |
-        false => self.hosted.is_none()
+        self.joining.is_unanswered()
       replace: |
-        false => !IS_ON && self.hosted.is_none()
+        !IS_ON && self.joining.is_unanswered()
 
 - id: item-overtakes-sync
   class: hard

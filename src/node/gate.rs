@@ -107,7 +107,9 @@ impl<S: Storage> Node<S> {
 
     /// Whether a procedure has to fetch this key with a request, whatever its record shows.
     pub(crate) fn holds_back(&self, key: &Key) -> bool {
-        self.gate.keys.contains(key) || self.cx.replica.damaged().contains_key(key)
+        self.gate.keys.contains(key)
+            || self.cx.replica.damaged().contains_key(key)
+            || self.holds_back_rows(key)
     }
 
     /// Whether a request about a row of this owner waits. A procedure would overtake it.

@@ -116,7 +116,7 @@ pub struct Replica {
     collected: DotSet,
     /// Origins whose stored ranges in `collected` are outdated.
     uncollected: BTreeSet<Origin>,
-    /// The latest of all GC watermarks; `None` until a write needs it.
+    /// The latest of all GC watermarks; `None` if they could not be read at the start. A write then reports the error.
     latest_watermark: Option<Stamp>,
     digest: Option<u64>,
     clock: Hlc,
@@ -191,7 +191,7 @@ impl Replica {
             has_retired: false,
             has_copied_retired: false,
             forgotten: DotSet::default(),
-            latest_watermark: None,
+            latest_watermark: rows::evidence::latest_collected(store).ok(),
             digest: None,
             clock,
             origin: None,

@@ -95,8 +95,11 @@ impl Twice {
             let (all, _) = self.next.take().expect("just looked at");
             self.cut.union(&all);
         }
-        if self.next.is_none() && !self.cut.includes(cut) {
-            self.next = moments();
+        if !self.cut.includes(cut)
+            && let Some(now) = moments()
+        {
+            // A dot that every member has lost will never be stable.
+            self.next = self.next.take().filter(|(_, any)| now.1.includes(any)).or(Some(now));
         }
     }
 }

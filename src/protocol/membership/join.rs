@@ -23,6 +23,8 @@ pub const REASON_CHARS_MAX: usize = 200;
 pub const REFUSALS_MAX: usize = 64;
 /// Maximum number of claims that are checked at a time.
 pub const CLAIMS_MAX: usize = 16;
+/// After this many attempts to join, the last member of a cluster counts as alone.
+const UNANSWERED_MAX: u32 = 5;
 /// A metered member tries unknown seed addresses this many times less often.
 const METERED_PATIENCE: u32 = 120;
 
@@ -85,6 +87,11 @@ impl Joining {
     /// Whether this node has no seed nodes to join.
     pub(super) fn is_alone(&self) -> bool {
         self.seeds.is_empty()
+    }
+
+    /// Whether a removed member has had time to return.
+    pub(super) fn is_unanswered(&self) -> bool {
+        self.failures > UNANSWERED_MAX
     }
 
     pub(super) fn has_withdrawn(&self) -> bool {

@@ -231,12 +231,16 @@ impl Membership {
     }
 
     /// Whether this node knows the members: it has received a member table in this run, or it is alone.
-    /// It is alone if it has no seed nodes, or if all other members have left.
+    /// It is alone if it has no seed nodes, or if all other members have left and no seed node answers.
     pub fn knows_members(&self) -> bool {
         self.joining.has_table
             || match self.peers.is_empty() {
                 true => self.joining.is_alone(),
-                false => self.hosted.is_none() && self.others().all(|it| it.state > MemberState::Down),
+                false => {
+                    self.hosted.is_none()
+                        && self.joining.is_unanswered()
+                        && self.others().all(|it| it.state > MemberState::Down)
+                }
             }
     }
 

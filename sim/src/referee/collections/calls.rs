@@ -140,7 +140,9 @@ impl Referee {
 
     /// A client gets its last reply, unless that is an error.
     pub fn call_ended(&mut self, id: u64, reply: Option<&str>) -> Option<Finding> {
-        let (call, reply) = self.calls.open.remove(&id).zip(reply)?;
+        let (mut call, reply) = self.calls.open.remove(&id).zip(reply)?;
+        // Equal calls can fit the same moments. Each takes one at which no other has popped, if there is one.
+        call.moments.sort_by_key(|at| self.calls.popped.values().any(|used| *used == (at.node, at.moment)));
         let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
         let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
         let mut faults = Vec::new();

@@ -46,6 +46,13 @@ impl Pulls {
                 let is_awaited = !pull.was_level && hub_of(cx, peer).is_some();
                 pull.look_at =
                     is_awaited.then(|| cx.now.mono + GAP_PATIENCE + cx.now.mono.since(self.started) / 2);
+                // Nor does anything when a bootstrap ends that has preferred another source.
+                if !pull.was_level
+                    && self.bootstrap_streams != BootstrapStreams::Several
+                    && cx.membership.data_peers().contains(peer)
+                {
+                    pull.look_at.get_or_insert(cx.now.mono + self.timing.catchup_interval);
+                }
                 pull.retry_at = None;
                 continue;
             }
