@@ -70,8 +70,12 @@ DIFFERENT = [
     # These expect `~` to remove only whole blocks of entries.
     "XADD with LIMIT delete entries no more than limit",
     "XADD with LIMIT consecutive calls",
+    "XADD with MAXLEN option and the '~' argument",
+    "XTRIM with MAXLEN option basic test",
     "XTRIM with ~ is limited",
     "XTRIM with LIMIT delete entries no more than limit",
+    # These expect 17 digits. As in Redis 7.2, a score has the shortest text that gives the same number.
+    *(f"{command} - {encoding}" for command in ["ZSCORE", "ZMSCORE"] for encoding in ["listpack", "skiplist"]),
     # It reads the size of Redis's radix tree.
     "XDEL fuzz test",
     # These need the result of DUMP from the test before them.

@@ -124,6 +124,9 @@ impl Engine {
         }
     }
 
+    /// Has no effect, because a flush runs its own syncs.
+    pub fn set_sync_runner(&mut self, _runner: SyncRunner) {}
+
     /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
     pub fn set_free_space(&mut self, free_space: FreeSpace) {
         if let Some(write_ahead) = &mut self.write_ahead {

@@ -102,6 +102,16 @@ mod tests {
     }
 
     #[test]
+    fn a_gap_of_strings_that_only_elements_explain_is_found() {
+        let (mut store, mut batch) = (disk(), Batch::default());
+        batch.put(Table::GcWatermarks, [0x80, 0, 0x0f, 0xff, 0xff, 0, 0, 0, 1], [1; 8]);
+        batch.put(Table::GcWatermarks, [0xc0], [1; 16]);
+        store.apply(batch).unwrap();
+
+        assert_eq!(codes(&store), ["EVIDENCE"]);
+    }
+
+    #[test]
     fn an_entry_without_an_element_is_found() {
         let (mut store, mut batch) = (disk(), Batch::default());
         batch.put(Table::Versions, "/estray", "");

@@ -42,10 +42,12 @@ struct WatchedCall {
     commands: Vec<Vec<String>>,
     keys: BTreeMap<String, Key>,
     moments: Vec<CallMoment>,
+    /// The times of nodes without the keys. Such a node fetches strings, and counts deadlines by its own clock.
+    times_elsewhere: BTreeSet<u64>,
 }
 
 /// A moment at which a node may have run a call.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct CallMoment {
     node: usize,
     moment: u64,
@@ -82,9 +84,15 @@ impl Referee {
         let names = commands.iter().flat_map(|words| keys_of(words));
         let keys = names.map(|name| Some((name.clone(), Key::new(name.clone().into_bytes()).ok()?)));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
-            self.calls
-                .open
-                .insert(id, WatchedCall { commands: commands.to_vec(), keys, moments: Vec::new() });
+            self.calls.open.insert(
+                id,
+                WatchedCall {
+                    commands: commands.to_vec(),
+                    keys,
+                    moments: Vec::new(),
+                    times_elsewhere: BTreeSet::new(),
+                },
+            );
         }
     }
 
@@ -93,7 +101,7 @@ impl Referee {
         self.work_ended(node);
         let Some(process) = self.processes.get(&node) else { return };
         let mut open = std::mem::take(&mut self.calls.open);
-        for WatchedCall { keys, moments, .. } in open.values_mut() {
+        for WatchedCall { keys, moments, times_elsewhere, .. } in open.values_mut() {
             let before = ModelRedis { keys: self.contents(node, keys, now), now, popped: Vec::new() };
             let is_known = |(name, key): (&String, &Key)| {
                 disk.complete.contains(&process.rules.partition_of(key.as_bytes()))
@@ -101,6 +109,7 @@ impl Referee {
                     || before.keys[name].type_name() == "none" && self.has_replaced(node, key)
             };
             if !keys.iter().any(is_known) {
+                times_elsewhere.insert(now);
                 continue;
             }
             let is_in_doubt =
@@ -143,11 +152,19 @@ impl Referee {
         let (mut call, reply) = self.calls.open.remove(&id).zip(reply)?;
         // Equal calls can fit the same moments. Each takes one at which no other has popped, if there is one.
         call.moments.sort_by_key(|at| self.calls.popped.values().any(|used| *used == (at.node, at.moment)));
+        let strings = call.moments.iter().filter(|at| at.before.keys.values().all(|it| it.string.is_some()));
+        let fetched = strings.flat_map(|at| {
+            let at_time = |now: &u64| CallMoment {
+                before: ModelRedis { now: *now, ..at.before.clone() },
+                ..at.clone()
+            };
+            call.times_elsewhere.iter().map(at_time)
+        });
         let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
         let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
         let mut faults = Vec::new();
         let key = call.keys.values().next()?;
-        for moment in &call.moments {
+        for moment in call.moments.iter().cloned().chain(fetched) {
             let mut redis = moment.before.clone();
             let right = redis.run(&call.commands).map(|right| right.to_string());
             is_judged &= right.is_some() && !moment.is_in_doubt;
@@ -159,7 +176,7 @@ impl Referee {
                 Some(fault) => fault,
                 None => {
                     self.shares.add("collections", true);
-                    return self.judge_pops(key, moment, &redis);
+                    return self.judge_pops(key, &moment, &redis);
                 }
             };
             let has_written = moment.after.as_ref() != Some(&moment.before.keys);
@@ -201,9 +218,11 @@ impl Referee {
     }
 
     /// Whether a node holds its own put or delete of a key. The elements that it still lacks are concurrent with that.
+    /// Any version will do if the key never had elements, as below cluster level 7.
     fn has_replaced(&self, node: usize, owner: &Key) -> bool {
         let mut dots = self.keys.get(owner).into_iter().flat_map(|ledger| ledger.dots(node));
-        dots.any(|dot| self.removals.writers.get(dot) == Some(&node))
+        let is_plain = self.ledgers_of(owner).all(|(row, ledger)| row == owner || ledger.versions.is_empty());
+        dots.any(|dot| is_plain || self.removals.writers.get(dot) == Some(&node))
     }
 
     /// Whether a row of this owner is corrupt at a node, and no peer may have it.

@@ -96,6 +96,12 @@ impl ModelRedis {
                 }
                 Integer(exists.into())
             }
+            ("SETRANGE", [offset, value]) if !exists => {
+                let string = [&vec![0; offset.parse::<u16>().ok()?.into()], value.as_bytes()].concat();
+                let length = count(string.len());
+                *content = KeyContent { string: Some((string.into(), None)), ..KeyContent::default() };
+                length
+            }
             ("DEL", []) => {
                 *content = KeyContent::default();
                 Integer(exists.into())
