@@ -253,7 +253,10 @@ impl Grant {
 
     /// The name, the scopes and the prefix, for another node that acts for the client.
     pub(crate) fn to_parts(&self) -> (Option<String>, Vec<String>, Vec<u8>) {
-        (self.name.clone(), self.scopes.iter().map(TokenScope::to_string).collect(), self.prefix.clone())
+        // A build without tokens sends only `admin`, too. A seed then has the same trace in both.
+        let scopes =
+            if self.scopes.contains(&TokenScope::Admin) { &[TokenScope::Admin] } else { &self.scopes[..] };
+        (self.name.clone(), scopes.iter().map(TokenScope::to_string).collect(), self.prefix.clone())
     }
 
     pub(crate) fn from_parts(name: Option<String>, scopes: &[String], prefix: Vec<u8>) -> Grant {
