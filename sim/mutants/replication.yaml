@@ -36,9 +36,9 @@
   edits:
     - file: src/protocol/replication/serve.rs
       find: |
-        let at = replica.log_start(store, known, pull.position)?;
+        let after = replica.log_start(store, known, pull.position)?;
       replace: |
-        let at = replica.log_start(store, known, pull.position)? + u64::from(IS_ON);
+        let after = replica.log_start(store, known, pull.position)? + u64::from(IS_ON);
 
 - id: step-overwrites
   class: easy

@@ -306,8 +306,8 @@
   class: hard
   effect: A copy in key order misses the writes behind its position.
   edits:
-    - file: src/protocol/replication/serve/key_order.rs
+    - file: src/protocol/replication/serve/bookmarks.rs
       find: |
-        position(pass.covers.at)
+        position(pass.covers().at)
       replace: |
-        position(if IS_ON { cx.replica.log().end() } else { pass.covers.at })
+        position(if IS_ON { cx.replica.log().end() } else { pass.covers().at })

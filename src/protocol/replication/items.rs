@@ -6,11 +6,16 @@
 use std::collections::BTreeMap;
 
 use crate::model::collection::CollectionKind;
-use crate::model::{DotSet, Entry};
+use crate::model::{DotSet, Entry, Key};
 
 /// Whether a worker can take this entry from a collection.
 pub(crate) fn is_item(entry: &Entry) -> bool {
-    !entry.version.tombstone && entry.key.element().is_some_and(|(kind, _)| kind != CollectionKind::Hash)
+    !entry.version.tombstone && is_item_row(&entry.key)
+}
+
+/// Whether this row holds an item, or its removal.
+pub(crate) fn is_item_row(key: &Key) -> bool {
+    key.element().is_some_and(|(kind, _)| kind != CollectionKind::Hash)
 }
 
 /// The place of the first item in a push that follows a gap in the writes of its author.

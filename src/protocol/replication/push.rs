@@ -36,7 +36,7 @@ pub struct Pushes {
     awaited: BTreeMap<NodeId, DotSet>,
     /// The place in the log up to which each peer was offered renewals.
     pub(crate) offered: BTreeMap<NodeId, u64>,
-    pub(crate) bookmarks: BTreeMap<NodeId, super::serve::KeyBookmarks>,
+    pub(crate) bookmarks: BTreeMap<NodeId, super::serve::StreamBookmarks>,
 }
 
 /// Unconfirmed pushes to one peer.

@@ -9,8 +9,10 @@
 //! The log also contains versions that this node holds but has not marked as seen. They are sent, too: one of them
 //! may have replaced a version that is in `seen`.
 //!
-//! The server needs no memory between two pulls. Its notes only spare slow links and the disk.
+//! The server needs no memory between two pulls. If it forgets its [bookmarks](StreamBookmarks), it only sends some versions again.
 
+mod bookmarks;
+mod items_last;
 mod key_order;
 
 use rand::Rng;
@@ -23,7 +25,7 @@ use crate::protocol::replication::renewals;
 use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
-pub(crate) use key_order::KeyBookmarks;
+pub(crate) use bookmarks::StreamBookmarks;
 
 /// Maximum number of bytes of entries in one step, whatever the puller asks for.
 pub const STEP_BYTES_MAX: usize = 4 << 20;
@@ -80,9 +82,8 @@ pub(crate) fn offer_renewals(
     if !is_spared(cx, from) {
         return Ok(false);
     }
-    let position =
-        Some(cx.replica.log().position(cx.replica.log_start(&cx.store, known, pull.position)?.max(*offered)));
-    let step = read_step(&cx.store, &cx.replica, &Pull { position, ..pull.clone() }, known)?;
+    let after = cx.replica.log_start(&cx.store, known, pull.position)?.max(*offered);
+    let step = read_step(&cx.store, &cx.replica, pull, after, |entry| !known.contains(entry.dot))?;
     *offered = step.at;
     let has_value = |entry: &&Entry| {
         entry.version.vote_winner.is_some_and(|first| known.contains(first))
@@ -97,8 +98,9 @@ pub(crate) fn offer_renewals(
 /// Answers a pull with an empty step. It arrives behind the pushes that are under way, so the next pull names them as seen.
 pub(crate) fn put_off(cx: &mut Context<impl Storage>, from: &NodeId, pull: &Pull) {
     let log = cx.replica.log();
-    let position =
-        log.position(pull.position.filter(|position| log.is_valid(*position)).map_or(0, |it| it.at));
+    // A bookmark is valid in no log, and stays as it is.
+    let bookmark = pull.position.filter(|position| !log.is_valid(*position));
+    let position = bookmark.unwrap_or_else(|| log.position(pull.position.map_or(0, |it| it.at)));
     let end = StepEnd { request: pull.request, answer: cx.rng.next_u32(), parts: 0, position, seen: None };
     cx.out.send(from, Message::StepEnd(end));
 }
@@ -110,13 +112,14 @@ pub(crate) fn on_pull_at(
     from: &NodeId,
     pull: &Pull,
     known: &DotSet,
-    bookmarks: Option<&mut KeyBookmarks>,
+    bookmarks: Option<&mut StreamBookmarks>,
 ) -> Result<(Vec<Key>, bool), StorageError> {
     let pull =
         &Pull { credit: pull.credit.min(cx.out.links.step_bytes(from).unwrap_or(u32::MAX)), ..pull.clone() };
-    let by_key = bookmarks.map_or(Ok(None), |it| it.answer(cx, from, pull, known))?;
-    let Answer { entries, position, seen, corrupt } =
-        by_key.map_or_else(|| answer_to(&cx.store, &cx.replica, pull, known), Ok)?;
+    let Answer { entries, position, seen, corrupt } = match bookmarks {
+        Some(bookmarks) => bookmarks.answer(cx, from, pull, known)?,
+        None => answer_to(&cx.store, &cx.replica, pull, known)?,
+    };
     let is_last = seen.is_some();
     cx.out.count("stream_entries_sent", entries.len() as u64);
     let (request, answer) = (pull.request, cx.rng.next_u32());
@@ -145,7 +148,9 @@ fn answer_to(
     pull: &Pull,
     known: &DotSet,
 ) -> Result<Answer, StorageError> {
-    let StepContent { entries, at, is_end, corrupt, .. } = read_step(store, replica, pull, known)?;
+    let after = replica.log_start(store, known, pull.position)?;
+    let StepContent { entries, at, is_end, corrupt, .. } =
+        read_step(store, replica, pull, after, |entry| !known.contains(entry.dot))?;
     // `seen` contains the versions of corrupt records until these are in quarantine, so it is not sent before.
     let is_last = is_end && corrupt.is_empty() && !matches!(pull.selection, Selection::Recent { .. });
     // A damaged replica still claims the dots that its lost versions had replaced, so it vouches for none.
@@ -154,15 +159,16 @@ fn answer_to(
     Ok(Answer { entries, position: replica.log().position(at), seen, corrupt })
 }
 
+/// Reads the wanted versions that follow a place in the log.
 fn read_step(
     store: &impl Read,
     replica: &Replica,
     pull: &Pull,
-    known: &DotSet,
+    after: u64,
+    is_wanted: impl Fn(&LogEntry) -> bool,
 ) -> Result<StepContent, StorageError> {
     let credit = usize::try_from(pull.credit).unwrap_or(usize::MAX).min(STEP_BYTES_MAX);
-    let at = replica.log_start(store, known, pull.position)?;
-    let mut step = StepContent { at, ..StepContent::default() };
+    let mut step = StepContent { at: after, ..StepContent::default() };
     let mut left = replica.bounds().step_entries.max(1);
     while !step.is_end {
         let limit = left.min(PAGE);
@@ -170,7 +176,7 @@ fn read_step(
         let is_last = page.len() < limit;
         for entry in page {
             let at = entry.at;
-            if !known.contains(entry.dot) {
+            if is_wanted(&entry) {
                 if step.bytes >= credit && !step.entries.is_empty() {
                     return Ok(step);
                 }
