@@ -102,6 +102,7 @@ impl CollectionIndex {
         if edit.summary.was_damaged {
             edit.look_for_damage()?;
         }
+        edit.summary.sections.iter_mut().try_for_each(|section| section.compact(edit.store, owner))?;
         edit.normalize();
         let is_needed = edit.summary.has_elements() || edit.summary.over_at.is_some();
         if is_new && is_needed {

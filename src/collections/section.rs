@@ -7,7 +7,8 @@
 //! ```
 //!
 //! A section is emptied at once by a new generation. The engine has to pass removed entries for a while, so a section knows its
-//! first and last entry, and an entry that was added at an end knows its neighbour.
+//! first and last entry, and an entry that was added at an end knows its neighbour. In the order of hashes, removed entries lie
+//! everywhere, so the few that are left [move](IndexSection::compact) to a new generation.
 
 use std::ops::{Bound, RangeBounds};
 
@@ -20,6 +21,11 @@ use crate::model::collection::CollectionKind;
 use crate::storage::{Batch, Range, Read, Storage, StorageError, Table};
 
 pub(super) const INDEX: Table = Table::Versions;
+
+/// An unsorted section is compacted once it has had this many entries for each one that is left.
+const THINNING_MAX: u64 = 16;
+/// Maximum number of entries that a compaction moves. A larger section has few removed entries between two others.
+const COMPACTED_MAX: u64 = 16_384;
 
 /// The rank and the name of an entry.
 pub(crate) type EntryPlace = Vec<u8>;
@@ -88,6 +94,7 @@ pub(crate) struct IndexSection {
     /// The first and the last place, unless it is empty.
     pub(super) ends: [EntryPlace; 2],
     /// Names the current series of entries that were added at one end, which is its last bit. Only these know their neighbours.
+    /// In an unsorted section, each entry is a series of its own.
     series: u64,
     /// The generation and the place from which entries of earlier generations are left.
     pub(super) stale_from: Option<Vec<u8>>,
@@ -151,6 +158,8 @@ impl IndexSection {
             if self.id.is_sorted() {
                 self.series += (self.series ^ side as u64) & 1;
                 value = [&self.series.to_be_bytes()[..], &neighbour].concat();
+            } else {
+                self.series += 2;
             }
         } else {
             self.series += 2;
@@ -183,10 +192,39 @@ impl IndexSection {
         store.apply(batch)
     }
 
+    /// Moves the entries to a new generation if most of this one are removed. A random pick would have to pass these.
+    pub(super) fn compact(&mut self, store: &mut impl Storage, owner: &Key) -> Result<(), StorageError> {
+        let is_thin = self.series / 2 >= THINNING_MAX * (self.count + 1);
+        if self.id.is_sorted()
+            || !is_thin
+            || !(2..=COMPACTED_MAX).contains(&self.count)
+            || self.stale_from.is_some()
+        {
+            return Ok(());
+        }
+        let (range, name_at) = (
+            self.ends.each_ref().map(|end| Bound::Included(self.key(owner, end))),
+            self.key(owner, &[]).len(),
+        );
+        let rows = store.scan(INDEX, borrowed(&range), self.count as usize + 1, false)?;
+        self.series = 2 * self.count;
+        if rows.len() as u64 != self.count {
+            // The disk is damaged. The scrub or a read rebuilds the section.
+            return Ok(());
+        }
+        self.generation += 1;
+        let mut batch = Batch::default();
+        for (key, value) in rows {
+            batch.put(INDEX, self.key(owner, &key[name_at..]), value);
+            batch.remove(INDEX, key);
+        }
+        store.apply(batch)
+    }
+
     /// Makes all entries stale.
     pub(super) fn retire(&mut self) {
         self.stale_from.get_or_insert_with(|| self.generation.to_be_bytes().into());
-        (self.generation, self.count) = (self.generation + 1, 0);
+        (self.generation, self.count, self.series) = (self.generation + 1, 0, 0);
     }
 
     /// Removes some stale entries, and returns the keys of their elements.

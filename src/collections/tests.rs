@@ -6,7 +6,7 @@ use rand::{RngExt, SeedableRng};
 
 use super::section::{INDEX, below};
 use super::*;
-use crate::model::collection::LIFE;
+use crate::model::collection::{CollectionKind, LIFE};
 use crate::model::{Dot, Key, Origin, Stamp, WallTime};
 use crate::protocol::conflict::change::Change;
 use crate::storage::memory::{Memory, Tables};
@@ -108,6 +108,22 @@ fn the_index_shows_what_the_rows_show_in_any_order_of_arrival() {
             assert_eq!(check_index(&disk.store).unwrap(), None, "{seed} at {now}");
         }
     }
+}
+
+#[test]
+fn the_last_members_of_a_set_leave_the_removed_entries_behind() {
+    let (mut disk, id) = (IndexedDisk::new(), SectionId::Names(CollectionKind::Set));
+    let generation = |disk: &IndexedDisk| disk.summary().section(id).unwrap().generation;
+    (0..400).for_each(|name| disk.write(b's', name, Some(Bytes::new()), 5));
+    let first = generation(&disk);
+
+    (30..400).for_each(|name| disk.write(b's', name, None, 5));
+    assert_eq!(generation(&disk), first);
+    (10..30).for_each(|name| disk.write(b's', name, None, 5));
+
+    assert_eq!((generation(&disk), disk.summary().counts()[1]), (first + 1, 10));
+    let entries = disk.store.scan(INDEX, borrowed(&below(&id.prefix(&disk.owner))), 99, false).unwrap();
+    assert_eq!((entries.len(), check_index(&disk.store).unwrap()), (10, None));
 }
 
 #[test]
