@@ -134,10 +134,11 @@ const FLAGS: u8 = FLAG_TOMBSTONE | FLAG_VOTE_WINNER | FLAG_EXPIRES | FLAG_CAUSAL
 /// # Errors
 /// The disk is broken.
 pub fn record(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
-    if let Some(record) = stored_record(store, key)? {
-        return Ok(record);
-    }
-    // A key with a record in quarantine counts neither as present nor as absent.
+    stored_record(store, key)?.map_or_else(|| missing_record(store, key), Ok)
+}
+
+/// A key with a record in quarantine counts neither as present nor as absent.
+fn missing_record(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
     let is_quarantined = store.get(Table::Quarantine, key.as_bytes())?.is_some();
     Ok(if is_quarantined { Record::Corrupt } else { Record::Absent })
 }
@@ -271,7 +272,7 @@ fn put_apart(batch: &mut Batch, key: &Key, version: &Version) {
     };
     let hash = hash_of_body(body);
     let mut out = vec![0; HEAD_BYTES];
-    encode_version(&mut out, &Version { value: Bytes::new(), ..version.clone() });
+    encode_header(&mut out, version);
     out.extend_from_slice(&hash);
     batch.put(Table::Versions, place_apart(key, version.dot), seal(FORMAT_BODILESS, key, out));
     batch.put(Table::Bodies, place_of_body(key, &hash), body);
@@ -409,6 +410,12 @@ fn seal(format: u8, key: &Key, mut record: Vec<u8>) -> Vec<u8> {
 
 /// Appends the header, media type and value of a version to `out`. Equal versions have equal bytes.
 pub fn encode_version(out: &mut Vec<u8>, version: &Version) {
+    encode_header(out, version);
+    out.extend_from_slice(&version.value);
+}
+
+/// Like [`encode_version`], without the value.
+pub(crate) fn encode_header(out: &mut Vec<u8>, version: &Version) {
     let mut flags = 0;
     if version.tombstone {
         flags |= FLAG_TOMBSTONE;
@@ -438,7 +445,6 @@ pub fn encode_version(out: &mut Vec<u8>, version: &Version) {
     let content_type = version.content_type.as_bytes();
     out.push(u8::try_from(content_type.len()).expect("media types are bounded at the door"));
     out.extend_from_slice(content_type);
-    out.extend_from_slice(&version.value);
 }
 
 /// Reads the bytes of [`encode_record`]; all others are [`Record::Corrupt`].

@@ -130,13 +130,12 @@ impl Chunks {
         before: &[Version],
         after: &[Version],
     ) -> Result<(), StorageError> {
-        let (old, new) = (self.key.digest(key, before), self.key.digest(key, after));
+        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
         let replace = |digest: &mut RangeDigest| {
             digest.part(&old);
             digest.join(&new);
         };
         replace(&mut self.total);
-        self.large.remove(before);
         self.large.insert(after, &new);
         self.scrubbing.iter_mut().filter_map(|part| part.digest_with(key)).for_each(replace);
         let keeps = |outlook: &mut rows::outlook::Outlook| {

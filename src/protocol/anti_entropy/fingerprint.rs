@@ -15,6 +15,9 @@ const BOUNDARY_MASK: u8 = 0xff;
 /// Versions up to this size are hashed with SipHash-2-4, and larger ones with BLAKE3. Each is the faster one there.
 const SHORT_BYTES_MAX: usize = 4096;
 
+/// A large version is hashed in two parts, of which the first has a multiple of this size.
+const ALIGNMENT: usize = 16 << 10;
+
 /// The secret key of a cluster's hashes.
 #[derive(Clone, PartialEq, Eq)]
 pub struct FingerprintKey {
@@ -47,14 +50,22 @@ impl FingerprintKey {
 
     /// The hash of one version together with its key.
     pub fn hash(&self, key: &Key, version: &Version) -> u128 {
-        let mut bytes = Vec::with_capacity(key.as_bytes().len() + version.value.len() + 128);
+        let value = &version.value[..];
+        let mut bytes = Vec::with_capacity(key.as_bytes().len() + value.len().min(SHORT_BYTES_MAX) + 128);
         bytes.extend_from_slice(&(key.as_bytes().len() as u32).to_be_bytes());
         bytes.extend_from_slice(key.as_bytes());
-        rows::encode_version(&mut bytes, version);
-        if bytes.len() <= SHORT_BYTES_MAX {
+        rows::encode_header(&mut bytes, version);
+        if bytes.len() + value.len() <= SHORT_BYTES_MAX {
+            bytes.extend_from_slice(value);
             return SipHasher24::new_with_key(&self.siphash).hash(&bytes).as_u128();
         }
-        u128::from_be_bytes(first_bytes(blake3::keyed_hash(&self.blake3, &bytes).into()))
+        // BLAKE3 is fastest on parts that begin at a multiple of their size.
+        let (first, rest) =
+            value.split_at((bytes.len().next_multiple_of(ALIGNMENT) - bytes.len()).min(value.len()));
+        bytes.extend_from_slice(first);
+        u128::from_be_bytes(first_bytes(
+            blake3::Hasher::new_keyed(&self.blake3).update(&bytes).update(rest).finalize().into(),
+        ))
     }
 
     /// Whether `key` starts a chunk. All nodes agree, and clients cannot predict it.

@@ -74,6 +74,7 @@ impl Pushes {
 
     pub(crate) fn send(&mut self, cx: &mut Context<impl Storage>, peers: &[NodeId], entries: Vec<Entry>) {
         for batch in batches(entries) {
+            let has_large_renewal = batch.iter().any(renewals::is_large);
             for peer in peers {
                 let (window, links) = (self.windows.entry(peer.clone()).or_default(), &cx.out.links);
                 if links.holds(peer, window.pushed) {
@@ -83,7 +84,7 @@ impl Pushes {
                     || !window.admit(cx.now.mono, &batch)
                 {
                     cx.out.count("pushes_left_to_pull", 1);
-                } else if is_spared(cx, peer) {
+                } else if is_spared(cx, peer) || has_large_renewal && knows_renewals(cx) {
                     send_shortened(&mut cx.out, peer, &batch);
                 } else {
                     cx.out.send(peer, Message::Push(Push { entries: batch.clone() }));
@@ -183,7 +184,11 @@ impl Window {
 
 /// Whether a peer is far, and knows the messages that spare its link.
 pub(super) fn is_spared<S>(cx: &Context<S>, peer: &NodeId) -> bool {
-    cx.out.links.is_far(peer) && cx.membership.me().protocol.min >= ClusterLevel::FIFTH.number()
+    cx.out.links.is_far(peer) && knows_renewals(cx)
+}
+
+fn knows_renewals<S>(cx: &Context<S>) -> bool {
+    cx.membership.me().protocol.min >= ClusterLevel::FIFTH.number()
 }
 
 /// Pushes a batch in its order, with each renewal in its short form.

@@ -8,6 +8,13 @@ use crate::storage::{Read, StorageError, rows};
 
 /// A shorter value costs less than a second attempt might.
 const VALUE_BYTES_MIN: usize = 128;
+/// The same on a fast link.
+const LARGE_BYTES_MIN: usize = 16 << 10;
+
+/// Whether this is a renewal whose short form pays even on a fast link.
+pub(super) fn is_large(entry: &Entry) -> bool {
+    entry.version.vote_winner.is_some() && entry.version.value.len() >= LARGE_BYTES_MIN
+}
 
 /// The short form of a version that repeats the value of an earlier one.
 pub(super) fn shortened(Entry { key, version }: &Entry) -> Option<Renewal> {

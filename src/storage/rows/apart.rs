@@ -34,10 +34,12 @@ pub fn place_of_value(store: &(impl Read + ?Sized), key: &Key) -> Result<Option<
 /// Adds the record, and the value unless it is `stored` already.
 pub(super) fn put(batch: &mut Batch, key: &Key, version: &Version, stored: Option<&Version>) {
     let mut out = vec![0; HEAD_BYTES];
-    encode_version(&mut out, &Version { value: Bytes::new(), ..version.clone() });
+    encode_header(&mut out, version);
     out.extend_from_slice(&xxh3_64(&version.value).to_be_bytes());
     batch.put(Table::Records, key.as_bytes(), seal(FORMAT_APART, key, out));
-    if stored.is_none_or(|old| old.value != version.value) {
+    if stored.is_none_or(|old| {
+        old.value.as_ptr_range() != version.value.as_ptr_range() && old.value != version.value
+    }) {
         batch.put(Table::Bodies, place(key), &version.value);
     }
 }
@@ -72,7 +74,7 @@ pub(crate) fn head(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, St
     match store.get(Table::Records, key.as_bytes())? {
         Some(bytes) if is_apart(&bytes) => decode(store, key, &bytes.into(), |_| false),
         Some(bytes) => decode_stored(store, key, bytes.into()),
-        None => record(store, key),
+        None => missing_record(store, key),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The hashes of large values that this process has written or scrubbed.
 //!
-//! A split needs the hashes of about 256 rows within one turn. With values of 1 MiB, it would read 256 MiB for them.
+//! A split needs the hashes of about 256 rows within one turn. With values of 1 MiB, it would read 256 MiB for them. A new deadline
+//! needs the hash of the version that it replaces.
 
 use super::*;
 use crate::model::{Dot, Fingerprint};
@@ -23,9 +24,14 @@ impl LargeHashes {
         self.0.insert(dot, digest.live);
     }
 
-    pub fn remove(&mut self, versions: &[Version]) {
-        if let Some(dot) = dot_if_large(versions) {
-            self.0.remove(&dot);
+    /// The digest of a row that is replaced. Its hash is forgotten.
+    pub fn take(&mut self, key: &FingerprintKey, at: &Key, versions: &[Version]) -> RangeDigest {
+        let Some(live) = dot_if_large(versions).and_then(|dot| self.0.remove(&dot)) else {
+            return key.digest(at, versions);
+        };
+        RangeDigest {
+            live,
+            ..key.digest(at, &[Version { value: Default::default(), ..versions[0].clone() }])
         }
     }
 
