@@ -11,13 +11,21 @@ use bytes::Bytes;
 use super::key::Key;
 use super::version::Version;
 
+/// The part of a record that a reader needs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum RecordPart {
+    Whole,
+    /// A large value may stay empty.
+    Head,
+}
+
 /// The rows of a node, with the changes of its current turn.
 pub(crate) trait TurnReader {
     /// The hybrid time, in milliseconds. Deadlines are checked against it, and times to live count from it.
     fn millis(&self) -> u64;
 
     /// The stored versions of a key. `None` if only another node can tell.
-    fn versions(&mut self, key: &Key) -> Option<Vec<Version>>;
+    fn versions(&mut self, key: &Key, part: RecordPart) -> Option<Vec<Version>>;
 
     /// Whether the node refuses all writes of a key now, for example because it is read-only.
     fn refuses_writes(&self, key: &Key) -> bool;

@@ -6,9 +6,9 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::{Node, scan};
-use crate::model::procedure::{Procedure, TurnReader};
+use crate::model::procedure::{Procedure, RecordPart, TurnReader};
 use crate::model::{Ack, Key, Now, PartitionId, RecordQuery, Request, Version};
-use crate::protocol::gate::known_record;
+use crate::protocol::gate::known_part;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::Record;
 use crate::storage::rows::walk::RecordNeed;
@@ -20,7 +20,7 @@ const ROWS_AT_A_TIME: u32 = 256;
 /// The rows that a procedure can read.
 pub(crate) trait ProcedureRows {
     /// The record of a key, unless it is in doubt.
-    fn record(&self, key: &Key) -> Result<Option<Record>, StorageError>;
+    fn record(&self, key: &Key, part: RecordPart) -> Result<Option<Record>, StorageError>;
 
     /// Whether this node refuses all writes of a key now.
     fn refuses_writes(&self, key: &Key) -> bool;
@@ -48,8 +48,8 @@ pub(crate) trait ProcedureRows {
 }
 
 impl<S: Storage> ProcedureRows for Node<S> {
-    fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
-        Ok(known_record(&self.cx.store, key, self.cx.replica.policy(key))?
+    fn record(&self, key: &Key, part: RecordPart) -> Result<Option<Record>, StorageError> {
+        Ok(known_part(&self.cx.store, key, self.cx.replica.policy(key), part)?
             .ok()
             .filter(|_| !self.holds_back(key)))
     }
@@ -71,7 +71,7 @@ impl<S: Storage> ProcedureRows for Node<S> {
     }
 
     fn keeps(&self, key: &Key) -> Result<bool, StorageError> {
-        self.may_take(self, key, || self.record(key))
+        self.may_take(self, key, || self.record(key, RecordPart::Head))
     }
 
     fn writers(&self) -> (u64, u64) {
@@ -98,8 +98,8 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
         self.millis
     }
 
-    fn versions(&mut self, key: &Key) -> Option<Vec<Version>> {
-        let record = self.rows.record(key).map_err(|error| self.failure.set(Some(error))).ok()??;
+    fn versions(&mut self, key: &Key, part: RecordPart) -> Option<Vec<Version>> {
+        let record = self.rows.record(key, part).map_err(|error| self.failure.set(Some(error))).ok()??;
         Some(record.row().unwrap_or_default().versions)
     }
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::PartitionedNode;
+use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{
     Ack, ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
@@ -12,7 +13,7 @@ use crate::model::{
 use crate::node::procedure::ProcedureRows;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
-use crate::protocol::gate::known_record;
+use crate::protocol::gate::known_part;
 use crate::storage::partition::{PartitionReader, PartitionStore};
 use crate::storage::rows::Record;
 use crate::storage::{Read, Storage, StorageError};
@@ -120,16 +121,16 @@ fn needs_third_level(request: &Request) -> bool {
 }
 
 impl<S: Storage> ProcedureRows for PartitionedNode<S> {
-    fn record(&self, key: &Key) -> Result<Option<Record>, StorageError> {
+    fn record(&self, key: &Key, part: RecordPart) -> Result<Option<Record>, StorageError> {
         let partition = self.own.placement.partition_of(key.as_bytes());
         if partition == PartitionId::UNPLACED {
-            return self.main.record(key);
+            return self.main.record(key, part);
         }
         let rows = PartitionReader::new(self.store(), partition);
         if !self.serves(partition) || self.held[&partition].node.holds_back(key) {
             return Ok(None);
         }
-        Ok(known_record(&rows, key, self.settings.policies.of(key))?.ok())
+        Ok(known_part(&rows, key, self.settings.policies.of(key), part)?.ok())
     }
 
     fn refuses_writes(&self, key: &Key) -> bool {
@@ -160,7 +161,7 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             partition if self.serves(partition) => &self.held[&partition].node,
             _ => return Ok(false),
         };
-        replica.may_take(&self.main, key, || self.record(key))
+        replica.may_take(&self.main, key, || self.record(key, RecordPart::Head))
     }
 
     fn writers(&self) -> (u64, u64) {

@@ -3,6 +3,7 @@
 //! It gives the row, or a [`Doubt`]. The node then asks its peers. If the doubt remains, it refuses every request that would give
 //! a wrong answer, or would leave a part of the value behind.
 
+use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
 use crate::model::{Amount, Condition, Key, Policies, Policy, Request};
 use crate::storage::rows::{self, Record};
@@ -33,7 +34,19 @@ pub(crate) fn known_record(
     key: &Key,
     policy: Policy,
 ) -> Result<Result<Record, Doubt>, StorageError> {
-    let record = rows::record(store, key)?;
+    known_part(store, key, policy, RecordPart::Whole)
+}
+
+/// Like [`known_record`], but reads only as much as is needed.
+pub(crate) fn known_part(
+    store: &dyn Read,
+    key: &Key,
+    policy: Policy,
+    part: RecordPart,
+) -> Result<Result<Record, Doubt>, StorageError> {
+    // Under other policies, the tag or the existence of a key can depend on its value.
+    let is_head = part == RecordPart::Head && policy == Policy::Lww;
+    let record = if is_head { rows::head(store, key)? } else { rows::record(store, key)? };
     Ok(doubt_about(store, key, policy, &record)?.map_or(Ok(record), Err))
 }
 

@@ -80,9 +80,9 @@ impl<'t> CommandCall<'_, 't> {
         Ok(value)
     }
 
-    /// Like [`CommandCall::look_up`], for the type, size and deadline of any key.
+    /// Like [`CommandCall::look_up`], for the type and deadline of any key.
     pub fn look_up_head(&mut self, key: &Key) -> Result<Option<KeyHead>, ReplyError> {
-        let head = self.transaction.describe(key)?;
+        let head = self.transaction.outline(key)?;
         self.count_lookup(head.is_some());
         Ok(head)
     }

@@ -39,7 +39,7 @@ pub(super) fn type_name(kind: Option<CollectionKind>) -> &'static str {
 /// `RENAME` and `RENAMENX`.
 pub(super) fn rename(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let (from, to) = (call.key(arguments.bytes()?)?, call.key(arguments.bytes()?)?);
-    call.transaction.describe(&from)?.ok_or("ERR no such key")?;
+    call.transaction.outline(&from)?.ok_or("ERR no such key")?;
     let replaces = arguments.command == "rename";
     let applies = from != to && (replaces || !call.transaction.exists(&to)?);
     if applies {
@@ -99,7 +99,7 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     let options = ExpireOptions::read(arguments)?;
     let (time, unit) = (super::arguments::number(time)?, TimeUnit::of_command(arguments.command));
     let deadline = arguments.deadline(time, unit, call.transaction.now())?;
-    let applies = call.transaction.describe(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
+    let applies = call.transaction.outline(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
     if applies {
         call.transaction.expire(&key, Some(deadline))?;
     } else if deadline <= call.transaction.now() && !call.transaction.exists(&key)? {
@@ -111,7 +111,7 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
 
 pub(super) fn persist(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let key = call.key(arguments.bytes()?)?;
-    let applies = call.transaction.describe(&key)?.is_some_and(|old| old.deadline.is_some());
+    let applies = call.transaction.outline(&key)?.is_some_and(|old| old.deadline.is_some());
     if applies {
         call.transaction.expire(&key, None)?;
     }

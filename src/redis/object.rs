@@ -27,9 +27,11 @@ pub(super) fn object(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
             Some(SortedSet) => "skiplist",
             Some(List) => "quicklist",
             Some(Stream) => "stream",
-            None if head.len > EMBEDDED_BYTES_MAX => "raw",
-            None if call.transaction.get(&key)?.is_some_and(|value| number(&value.bytes).is_ok()) => "int",
-            None => "embstr",
+            None => match call.transaction.get(&key)?.map(|value| value.bytes).unwrap_or_default() {
+                value if value.len() as u64 > EMBEDDED_BYTES_MAX => "raw",
+                value if number(&value).is_ok() => "int",
+                _ => "embstr",
+            },
         })),
         _ => Err("ERR idle time and access frequency are not tracked".into()),
     }

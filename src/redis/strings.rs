@@ -117,7 +117,7 @@ pub(super) fn set(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgumen
     };
     if applies {
         if options.has_no_time {
-            deadline = call.transaction.describe(&key)?.and_then(|old| old.deadline);
+            deadline = call.transaction.outline(&key)?.and_then(|old| old.deadline);
         }
         call.transaction.put(&key, LiveValue::new(value.clone(), deadline))?;
     }

@@ -100,7 +100,7 @@ impl Store {
         // The node takes both requests in order, so no change falls between them.
         let mut changed = self.send(Request::Keeper(KeeperRequest::Await(key.clone())))?;
         let code = move |transaction: &mut KeyTransaction<'_>| {
-            Ok((transaction.mark(&key)?, transaction.describe(&key)?.and_then(|head| head.kind)))
+            Ok((transaction.mark(&key)?, transaction.outline(&key)?.and_then(|head| head.kind)))
         };
         let (mark, kind) = self.read_in_turn(code).await?;
         drop(permit);

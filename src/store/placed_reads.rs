@@ -2,7 +2,8 @@
 
 use super::disk;
 use super::state::Store;
-use crate::model::{Key, WallTime};
+use crate::model::procedure::RecordPart;
+use crate::model::{Key, Policy, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
@@ -16,13 +17,17 @@ impl Store {
         disk: &dyn Read,
         number: usize,
         key: &Key,
+        part: RecordPart,
     ) -> Result<Option<Record>, StorageError> {
         if !partition::is_readable(disk, number)? {
             return Ok(None);
         }
         let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
         // A readable partition has nothing in quarantine.
-        let record = rows::stored_record(&replica, key)?.unwrap_or(Record::Absent);
+        let record = match part == RecordPart::Head && self.policy(key) == Policy::Lww {
+            true => rows::head(&replica, key)?,
+            false => rows::stored_record(&replica, key)?.unwrap_or(Record::Absent),
+        };
         let has_expired = match record.versions().iter().filter_map(|version| version.expires_at).min() {
             Some(deadline) => {
                 deadline.0 <= disk::read_millis(&replica, WallTime(disk::read_millis(disk, self.now())?))?

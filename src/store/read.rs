@@ -10,6 +10,7 @@ use super::error::{Cause, StoreError};
 use super::row::KeyRow;
 use super::state::Store;
 use crate::collections::OwnerSummary;
+use crate::model::procedure::RecordPart;
 use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
 use crate::protocol::conflict::siblings;
 use crate::protocol::gate::{Doubt, doubt_about, known_record};
@@ -94,7 +95,7 @@ impl Store {
     fn read_partition(&self, number: usize, key: &Key) -> Result<Option<LiveValues>, StoreError> {
         let found = self.snapshot(|disk| {
             let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
-            let record = self.placed_record(disk, number, key)?;
+            let record = self.placed_record(disk, number, key, RecordPart::Whole)?;
             record.map_or(Ok(None), |record| self.row_with_token(&replica, key, record))
         })?;
         found.map(|(row, token)| Ok(LiveValues { versions: row.into_values()?, token })).transpose()

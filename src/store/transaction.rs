@@ -26,12 +26,12 @@ use super::span::{KeySpan, Position};
 use super::state::Store;
 use crate::collections::KeyHead;
 use crate::model::collection::CollectionKind;
-use crate::model::procedure::TurnReader;
+use crate::model::procedure::{RecordPart, TurnReader};
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
 use crate::model::{ClusterLevel, Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
-use crate::protocol::gate::known_record;
+use crate::protocol::gate::known_part;
 use crate::storage::Read;
 use crate::storage::rows::Record;
 
@@ -178,7 +178,7 @@ impl<'a> KeyTransaction<'a> {
 
     /// The value of a key. Fails if it has several, or a collection.
     pub fn get(&mut self, key: &Key) -> Result<Option<LiveValue>, StoreError> {
-        match self.string(key)? {
+        match self.string(key, RecordPart::Whole)? {
             None if self.collection_head(key)?.is_some() => Err(StoreError::wrong_type()),
             value => Ok(value),
         }
@@ -186,7 +186,16 @@ impl<'a> KeyTransaction<'a> {
 
     /// The type, the size and the deadline of a key. Fails if it has several values.
     pub fn describe(&mut self, key: &Key) -> Result<Option<KeyHead>, StoreError> {
-        match self.string(key)? {
+        self.head(key, RecordPart::Whole)
+    }
+
+    /// Like [`KeyTransaction::describe`], but reads no large value, and gives 0 as its size.
+    pub fn outline(&mut self, key: &Key) -> Result<Option<KeyHead>, StoreError> {
+        self.head(key, RecordPart::Head)
+    }
+
+    fn head(&mut self, key: &Key, part: RecordPart) -> Result<Option<KeyHead>, StoreError> {
+        match self.string(key, part)? {
             Some(value) => {
                 Ok(Some(KeyHead { kind: None, len: value.bytes.len() as u64, deadline: value.deadline }))
             }
@@ -194,17 +203,20 @@ impl<'a> KeyTransaction<'a> {
         }
     }
 
-    fn string(&mut self, key: &Key) -> Result<Option<LiveValue>, StoreError> {
-        if let Some(edit) = self.edits.get(key) {
+    fn string(&mut self, key: &Key, part: RecordPart) -> Result<Option<LiveValue>, StoreError> {
+        // A change of the deadline alone may not have read the value.
+        let renewal = self.edits.get(key).filter(|edit| edit.is_only_deadline()).map(KeyEdit::deadline);
+        if let (Some(edit), None) = (self.edits.get(key), renewal) {
             let value = edit.value.clone();
             self.count_read(value.as_ref().map_or(0, |value| value.bytes.len()))?;
             return Ok(value);
         }
-        let mut values = self.read(key)?;
+        let mut values = self.read(key, part)?;
         if values.len() > 1 {
             return Err(StoreError::siblings(key, values.len()));
         }
-        Ok(values.pop().map(LiveValue::from))
+        let value = values.pop().map(LiveValue::from);
+        Ok(value.map(|value| LiveValue { deadline: renewal.unwrap_or(value.deadline), ..value }))
     }
 
     /// Whether a key has a value, several, or a collection.
@@ -215,7 +227,7 @@ impl<'a> KeyTransaction<'a> {
     fn has_string(&mut self, key: &Key) -> Result<bool, StoreError> {
         match self.edits.get(key) {
             Some(edit) => Ok(edit.value.is_some()),
-            None => Ok(!self.read(key)?.is_empty()),
+            None => Ok(!self.read(key, RecordPart::Head)?.is_empty()),
         }
     }
 
@@ -233,7 +245,7 @@ impl<'a> KeyTransaction<'a> {
 
     /// The state of a key before the transaction.
     pub fn mark(&mut self, key: &Key) -> Result<KeyMark, StoreError> {
-        let (row, values) = (self.local_row(key)?, self.read(key)?);
+        let (row, values) = (self.local_row(key, RecordPart::Head)?, self.read(key, RecordPart::Head)?);
         let is_shown = values.is_empty() && self.collection_head(key)?.is_some();
         Ok(KeyMark {
             tag: row::tag(&values),
@@ -267,7 +279,7 @@ impl<'a> KeyTransaction<'a> {
 
     fn needs_delete(&mut self, key: &Key) -> Result<bool, StoreError> {
         let known = self
-            .local_row(key)?
+            .local_row(key, RecordPart::Head)?
             .map(|row| row.needs_delete())
             .or_else(|| self.fetched.get(key)?.needs_delete);
         if known.is_none() {
@@ -297,7 +309,7 @@ impl<'a> KeyTransaction<'a> {
             return self.delete(key).map(drop);
         }
         self.store.check_value(&[], "", self.time_until(deadline))?;
-        let Some(old) = self.string(key)? else {
+        let Some(old) = self.string(key, RecordPart::Head)? else {
             return self.collection_head(key)?.map_or(Ok(()), |_| self.set_life(key, deadline));
         };
         self.change(key, Some(old), |edit| edit.expire(deadline))
@@ -377,7 +389,7 @@ impl<'a> KeyTransaction<'a> {
         let is_covered = |key: &Key| span.contains(key) && last.as_ref().is_none_or(|last| key <= last);
         let edited = self.edits.keys().filter(|key| key.row_part().is_none()).chain(self.collections.keys());
         for key in Vec::from_iter(edited.filter(|key| is_covered(key)).cloned()) {
-            keys.extend(self.describe(&key)?.map(|head| (key, head.kind)));
+            keys.extend(self.outline(&key)?.map(|head| (key, head.kind)));
         }
         let place = |last: Key| match last.owner() {
             Some(owner) => Position::Group(owner.head().as_bytes().to_vec()),
@@ -387,13 +399,13 @@ impl<'a> KeyTransaction<'a> {
     }
 
     /// The live values before the transaction.
-    fn read(&mut self, key: &Key) -> Result<Vec<Version>, StoreError> {
+    fn read(&mut self, key: &Key, part: RecordPart) -> Result<Vec<Version>, StoreError> {
         if std::mem::take(&mut self.may_write)
             && matches!(&self.source, TransactionSource::Turn(reader) if reader.refuses_writes(key))
         {
             self.refused = Some(key.clone());
         }
-        let values = match (self.local_row(key)?, self.fetched.get(key)) {
+        let values = match (self.local_row(key, part)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
             (None, Some(fetched)) => fetched.values.clone(),
             (None, None) => {
@@ -416,18 +428,18 @@ impl<'a> KeyTransaction<'a> {
     }
 
     /// The row of a key, if the source can tell it at once.
-    fn local_row(&mut self, key: &Key) -> Result<Option<KeyRow>, StoreError> {
+    fn local_row(&mut self, key: &Key, part: RecordPart) -> Result<Option<KeyRow>, StoreError> {
         let store = self.store;
         let record = match &mut self.source {
             TransactionSource::Blind => None,
             // A long history takes time to read, and must not delay other clients.
             TransactionSource::Disk { .. } if store.policy(key).is_history() => None,
             TransactionSource::Disk { disk } => match store.0.placement.number_of_key(key.as_bytes()) {
-                Some(number) => store.placed_record(*disk, number, key)?,
-                None => known_record(*disk, key, store.policy(key))?.ok(),
+                Some(number) => store.placed_record(*disk, number, key, part)?,
+                None => known_part(*disk, key, store.policy(key), part)?.ok(),
             },
             TransactionSource::Turn(reader) => {
-                reader.versions(key).map(|versions| match versions.is_empty() {
+                reader.versions(key, part).map(|versions| match versions.is_empty() {
                     true => Record::Absent,
                     false => Record::Row(Row { versions }),
                 })
