@@ -2,6 +2,7 @@
 
 use super::draws::Draws;
 use crate::check::cells::{BITS, COUNTED_ELEMENT};
+use crate::scenario::calls::COMMAND_SCRIPT;
 
 /// Writes and reads of one type. The first write adds an element, and the last removes one.
 ///
@@ -84,6 +85,7 @@ impl CommandDraw {
                 let (first, second, last) = (self.change(), self.change(), self.question());
                 format!("redis {node} MULTI and {first} and {second} and {last} and EXEC")
             }
+            35.. => format!("redis {node} {}", as_script(self.change())),
             _ => format!("redis {node} {}", self.change()),
         };
         self.fill(&step)
@@ -149,5 +151,14 @@ impl CommandDraw {
             }
         };
         step.split(' ').map(word).collect::<Vec<_>>().join(" ")
+    }
+}
+
+/// A script that runs a command, unless that blocks, has two keys, or has a reply that Lua would change.
+fn as_script(command: &str) -> String {
+    let is_plain = !["BL", "LMOVE", "ZINCRBY", "ZPOP", "SET"].iter().any(|name| command.starts_with(name));
+    match command.split_once(" $k").filter(|_| is_plain) {
+        Some((name, rest)) => format!("EVAL {COMMAND_SCRIPT} 1 $k {name}{rest}"),
+        None => command.to_owned(),
     }
 }

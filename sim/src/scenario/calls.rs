@@ -18,6 +18,19 @@ pub(crate) fn uses_item(commands: &[Vec<String>]) -> bool {
     matches!(commands, [_, .., last] if last.iter().any(|word| word == ITEM))
 }
 
+/// A script that runs one command on one key: `EVAL SCRIPT 1 KEY COMMAND ARGUMENT...`.
+pub(crate) const COMMAND_SCRIPT: &str = "return(redis.call(ARGV[1],KEYS[1],unpack(ARGV,2)))";
+
+/// The command that [`COMMAND_SCRIPT`] runs. Any other stays as it is.
+pub(crate) fn without_script(words: &[String]) -> Vec<String> {
+    match words {
+        [_, script, _, key, name, rest @ ..] if script == COMMAND_SCRIPT => {
+            [name, key].into_iter().chain(rest).cloned().collect()
+        }
+        _ => words.to_vec(),
+    }
+}
+
 /// Maximum number of keys that `limit=` can ask for.
 const LIMIT_MAX: usize = 1000;
 

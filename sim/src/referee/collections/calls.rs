@@ -11,7 +11,7 @@ use super::redis::{ANY_ID, ModelRedis, keys_of};
 use crate::check::Finding;
 use crate::check::promises::{COST, MERGE, QUEUE};
 use crate::referee::state::Referee;
-use crate::scenario::calls::uses_item;
+use crate::scenario::calls::{uses_item, without_script};
 
 /// A pop may read this many rows, whatever the length and the age of its queue.
 const POP_ROWS_MAX: usize = 80;
@@ -81,17 +81,13 @@ impl Referee {
             // The reply to its pop is not known.
             return;
         }
+        let commands = Vec::from_iter(commands.iter().map(|words| without_script(words)));
         let names = commands.iter().flat_map(|words| keys_of(words));
         let keys = names.map(|name| Some((name.clone(), Key::new(name.clone().into_bytes()).ok()?)));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
             self.calls.open.insert(
                 id,
-                WatchedCall {
-                    commands: commands.to_vec(),
-                    keys,
-                    moments: Vec::new(),
-                    times_elsewhere: BTreeSet::new(),
-                },
+                WatchedCall { commands, keys, moments: Vec::new(), times_elsewhere: BTreeSet::new() },
             );
         }
     }

@@ -12,7 +12,7 @@ use crate::check::answers::CallAnswer;
 use crate::check::promises::{ALIVE, NO_ROWS};
 use crate::check::{Dump, Finding, Phase, Site};
 use crate::referee::collections::{DiskView, Leftover, keys_of, kind_of, leftover};
-use crate::scenario::calls::CallKind;
+use crate::scenario::calls::{CallKind, without_script};
 use crate::scenario::{Scenario, Step};
 
 /// Interval between two looks at the disks while sweeps go on.
@@ -27,6 +27,7 @@ pub(super) fn reads_of(scenario: &Scenario) -> BTreeSet<Vec<String>> {
     for timed in &scenario.timeline {
         let Step::Call { call, .. } = &timed.step else { continue };
         let CallKind::Redis(commands) = &call.kind else { continue };
+        let commands = Vec::from_iter(commands.iter().map(|words| without_script(words)));
         for (kind, key) in commands.iter().filter_map(|words| kind_of(&words[0]).zip(keys_of(words).first()))
         {
             let mut read: Vec<String> = READS[kind as usize].iter().map(ToString::to_string).collect();
