@@ -257,3 +257,33 @@
         !items::is_item(entry)
       replace: |
         IS_ON || !items::is_item(entry)
+
+- id: item-overtakes-rewrite
+  class: hard
+  effect: A stream brings an item before a field of its job that was rewritten.
+  edits:
+    - file: src/protocol/replication/serve/items_last.rs
+      find: |
+        if pull.selection != Selection::All
+      replace: |
+        if IS_ON || pull.selection != Selection::All
+
+- id: item-overtakes-partition
+  class: hard
+  effect: A keeper hands out an item whose job is in a partition that lags.
+  edits:
+    - file: src/partitioned/jobs.rs
+      find: |
+        self.has_arrived(partition, write) ||
+      replace: |
+        IS_ON || self.has_arrived(partition, write) ||
+
+- id: read-overtakes-job
+  class: hard
+  effect: A worker's read goes to a replica that lacks its job.
+  edits:
+    - file: src/partitioned/keeper.rs
+      find: |
+        if self.awaits(now, partition, write) {
+      replace: |
+        if !IS_ON && self.awaits(now, partition, write) {

@@ -519,6 +519,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::List { .. }
         | Request::ListLive { .. }
         | Request::CountLive { .. }
+        | Request::GetAfter { .. }
         | Request::Changes { .. }
         | Request::Count { .. }
         | Request::Atomic { .. }

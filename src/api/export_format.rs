@@ -39,9 +39,14 @@ impl ImportFormats {
         version: Version,
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
-        if matches!(version.causality, Causality::Cell(_)) {
+        let needed = match version.causality {
+            Causality::Cell(_) => Some(ClusterLevel::THIRD),
+            Causality::After(_) => Some(ClusterLevel::EIGHTH),
+            _ => None,
+        };
+        if let Some(level) = needed {
             self.last = Some(EXPORT_FORMAT);
-            return Ok((version, ClusterLevel::THIRD));
+            return Ok((version, level));
         }
         if named == Some(EXPORT_FORMAT) {
             return Ok((version, ClusterLevel::FIRST));

@@ -294,9 +294,9 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
             let (version, needed) =
                 formats.read(&key, policy, exported.version().map_err(bad)?, named).map_err(bad)?;
             if needed > level {
-                state
-                    .require_level(&format!("line {}: a history of format 1", summary.lines), needed)
-                    .await?;
+                let what =
+                    if needed == ClusterLevel::SECOND { "a history of format 1" } else { "this version" };
+                state.require_level(&format!("line {}: {what}", summary.lines), needed).await?;
                 level = needed;
             }
             if !origins.admit(version.dot.origin) {

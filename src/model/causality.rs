@@ -11,6 +11,7 @@ use super::cell::Cell;
 use super::counter::Counter;
 use super::dot::{Dot, Origin};
 use super::dots::DotSet;
+use super::placement::PartitionId;
 
 /// The causal metadata of a version, as far as the conflict policy of its key needs it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -27,6 +28,9 @@ pub enum Causality {
     Counter(Box<Counter>),
     /// Policies `lww` and `counter`, from cluster level 3 on: increments and changes of the deadline.
     Cell(Box<Cell>),
+    /// The item of a queue, from cluster level 8 on: the last write of its transaction in each other partition, in the order of
+    /// these. It does not change the order of versions.
+    After(Vec<(PartitionId, Dot)>),
 }
 
 impl Causality {
@@ -40,6 +44,7 @@ impl Causality {
             }
             Causality::Counter(counter) => 64 + counter.parts.len() * 34,
             Causality::Cell(cell) => 128 + cell.shares.len() * 160,
+            Causality::After(writes) => writes.len() * size_of::<(PartitionId, Dot)>(),
         }
     }
 }

@@ -38,8 +38,10 @@ impl ClusterLevel {
     pub const SIXTH: ClusterLevel = ClusterLevel(6);
     /// Level 7: collections, and calls that run at another node.
     pub const SEVENTH: ClusterLevel = ClusterLevel(7);
+    /// Level 8: items that name the rest of their job in other partitions, and forwarded reads that wait for it.
+    pub const EIGHTH: ClusterLevel = ClusterLevel(8);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::SEVENTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::EIGHTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

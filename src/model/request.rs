@@ -261,6 +261,14 @@ pub enum Request {
         /// The hybrid time against which deadlines are checked.
         millis: u64,
     },
+    /// Like [`Request::Get`], for a replica that has these writes, and all earlier ones of their origins. Nodes send it from cluster
+    /// level 8 on.
+    GetAfter {
+        /// The key to read.
+        key: Key,
+        /// Writes to the partition of the key.
+        writes: Vec<Dot>,
+    },
     // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
     /// Keeps a cursor of changes that is too long for its client.
     #[serde(skip)]
@@ -386,6 +394,7 @@ impl Request {
             | Request::Expire { key, .. }
             | Request::Delete { key, .. }
             | Request::Get { key }
+            | Request::GetAfter { key, .. }
             | Request::Read { key, .. }
             | Request::Explain { key } => is_wanted(key),
             Request::Import { entries } => entries.iter().any(|entry| is_wanted(&entry.key)),

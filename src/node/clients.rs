@@ -42,7 +42,7 @@ const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO 
 impl<S: Storage> Node<S> {
     pub(super) fn on_request(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
         let request = match request {
-            Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?,
+            Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?.0,
             request => Some(request),
         };
         match request.as_ref().and_then(|request| self.refuses_keys(request)) {
@@ -121,7 +121,7 @@ impl<S: Storage> Node<S> {
             Request::Keeper(request) => self.on_keeper_request(id, request),
             Request::RecentWrites { since } => self.on_recent_writes(id, since),
             Request::CountCopies { writes } => self.on_count_copies(id, &writes),
-            Request::CountLive { .. } | Request::AwaitChanges { .. } => {
+            Request::CountLive { .. } | Request::GetAfter { .. } | Request::AwaitChanges { .. } => {
                 let refusal = Refusal::Policy("this request needs placement rules".into());
                 self.cx.out.reply(id, Reply::Refused(refusal));
             }
@@ -315,7 +315,7 @@ impl<S: Storage> Node<S> {
             }
         };
         let returns_value = change.needs_old_value();
-        let entry = self.write(key, current, condition, change)?;
+        let entry = self.write(key, current, condition, change, Vec::new())?;
         if returns_value {
             self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
         } else {
@@ -357,6 +357,7 @@ impl<S: Storage> Node<S> {
         current: &Record,
         condition: &Condition,
         change: Change,
+        after: Vec<(PartitionId, Dot)>,
     ) -> Result<Entry, StorageError> {
         if matches!(change, Change::Value { .. } | Change::Tombstone) {
             self.clear_collection(&key, usize::MAX)?;
@@ -375,7 +376,7 @@ impl<S: Storage> Node<S> {
         .unwrap_or(change);
         let author_joined = cx.membership.me().joined;
         let write = ClientWrite { key, current, change, saw: &saw, author_joined };
-        let entry = cx.replica.write_at(level, cx.now, &mut cx.store, &mut cx.rng, write)?;
+        let entry = cx.replica.write_at(level, cx.now, &mut cx.store, &mut cx.rng, write, after)?;
         if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
             cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
         }

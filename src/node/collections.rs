@@ -132,7 +132,7 @@ impl<S: Storage> Node<S> {
         for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
             self.keeper.taken.insert_run(version.dot.origin, 1, version.dot.seq);
         }
-        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone)?;
+        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
         let id = entry.version.id();
         self.pushes.add(entry);
         Ok(Some(id))

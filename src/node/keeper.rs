@@ -23,7 +23,7 @@ use crate::storage::Storage;
 const CALL_DELAY_MAX: Duration = Duration::from_secs(1);
 /// Maximum time for which an answer waits for writes. Its client then gets an error, as if the answer were lost.
 const ANSWER_DELAY_MAX: Duration = Duration::from_secs(30);
-/// Time for which a write to a partition is named, and awaited although its only copy may be on a node that is down.
+/// Time for which a write to a partition is named after its last use, and awaited although its only copy may be on a node that is down.
 pub(crate) const PLACED_WRITE_AGE_MAX: Duration = Duration::from_secs(10);
 /// Maximum number of writes that a call names.
 const NAMED_WRITES_MAX: usize = 256;
@@ -35,6 +35,11 @@ const AWAIT_TIME_MAX: Duration = Duration::from_secs(20);
 pub(crate) struct KeeperState {
     calls: CallTable,
     pub writes: RecentWrites,
+    /// The writes to partitions that the items of this keeper have needed, each with the time of the last such item.
+    of_items: RecentWrites,
+    /// The writes to partitions that answers have named, each with the time of the last such answer. Own answers leave them out, or
+    /// two nodes would name them to each other for ever.
+    of_answers: RecentWrites,
     /// Each arrival with the writes that are still missing, and the end of its wait. `calls` limits their number.
     pub arrivals: Vec<(CallArrival, Instant)>,
     listener: Option<RequestId>,
@@ -49,9 +54,23 @@ pub(crate) struct KeeperState {
 impl KeeperState {
     /// Lets answers name the authors of taken items. The node of their taker needs the earlier writes of these.
     pub(crate) fn note_taken(&mut self, now: Instant, partition: PartitionId, taken: &DotSet) {
-        for (origin, _, seq) in taken.iter().filter(|_| self.calls.is_serving()) {
-            self.writes.extend(now, partition, Some(Dot { origin, seq }));
+        if self.calls.is_serving() {
+            taken.iter().for_each(|(origin, _, seq)| self.note_needed(now, partition, Dot { origin, seq }));
         }
+    }
+
+    /// Lets answers, calls and forwarded reads name a write that an item needs.
+    pub(crate) fn note_needed(&mut self, now: Instant, partition: PartitionId, write: Dot) {
+        match partition {
+            PartitionId::UNPLACED => self.writes.extend(now, partition, Some(write)),
+            _ => self.of_items.renew(now, partition, write),
+        }
+    }
+
+    /// The writes to a partition that the workers of this node may be about to read.
+    pub(crate) fn needed_in(&self, now: Instant, partition: PartitionId) -> Vec<Dot> {
+        let all = self.of_items.of(partition).iter().chain(self.of_answers.of(partition));
+        all.filter(|(_, at)| now.since(*at) < PLACED_WRITE_AGE_MAX).map(|(write, _)| *write).collect()
     }
 
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
@@ -117,6 +136,9 @@ impl<S: Storage> Node<S> {
         arrival.writes.retain(|(_, dot)| (1..=Dot::SEQ_MAX).contains(&dot.seq) && !arrival.bytes.is_empty());
         for (partition, dot) in &arrival.writes {
             keeper.writes.extend(cx.now.mono, *partition, Some(*dot));
+            if arrival.request.is_some() && *partition != PartitionId::UNPLACED {
+                keeper.of_answers.renew(cx.now.mono, *partition, *dot);
+            }
         }
         // The sender's pushes came first, so it has left its missing writes to a stream.
         let (origin, seen) = (cx.membership.member(from).and_then(|it| it.origin), cx.replica.seen());
@@ -148,10 +170,11 @@ impl<S: Storage> Node<S> {
             self.wake_awaiting(Vec::from_iter(self.keeper.awaited.keys().cloned()));
         }
         self.deliver_arrivals();
-        let KeeperState { calls, writes, .. } = &mut self.keeper;
-        calls.send_due(&mut self.cx, |cx| {
+        let KeeperState { calls, writes, of_items, of_answers, .. } = &mut self.keeper;
+        calls.send_due(&mut self.cx, |cx, is_answer| {
             writes.extend(now, PartitionId::UNPLACED, cx.replica.last_write());
-            writes.latest(NAMED_WRITES_MAX, |partition, write, at| match partition {
+            let tables = [&*writes, of_items].into_iter().chain((!is_answer).then_some(&*of_answers));
+            RecentWrites::latest(tables, NAMED_WRITES_MAX, |partition, write, at| match partition {
                 PartitionId::UNPLACED => cx.replica.seen().has_up_to(write),
                 _ => now.since(at) < PLACED_WRITE_AGE_MAX,
             })
@@ -193,11 +216,17 @@ impl<S: Storage> Node<S> {
         self.cx.out.reply(id, Reply::RecentWrites(self.keeper.writes.since(since)));
     }
 
-    /// Counts the copies of these writes. Peers confirm those of a third node only if they are asked.
+    /// Counts the copies of these writes.
     pub(super) fn on_count_copies(&mut self, id: RequestId, writes: &[(PartitionId, Dot)]) {
-        let (writes, mut dots) = (writes.iter().map(|(_, write)| *write), DotSet::default());
+        let writes = writes.iter().map(|(_, write)| *write);
+        self.ask_for_copies(writes.clone());
+        self.cx.out.reply(id, Reply::Count(self.copies_of(writes)));
+    }
+
+    /// Asks the peers to confirm these writes. They confirm those of a third node only if they are asked.
+    pub(crate) fn ask_for_copies(&mut self, writes: impl Iterator<Item = Dot>) {
+        let mut dots = DotSet::default();
         writes
-            .clone()
             .filter(|last| (1..=Dot::SEQ_MAX).contains(&last.seq))
             .for_each(|last| dots.insert_run(last.origin, 1, last.seq));
         for peer in
@@ -208,6 +237,5 @@ impl<S: Storage> Node<S> {
                 false => self.cx.out.send(peer, Message::DurableRequest(dots.clone())),
             }
         }
-        self.cx.out.reply(id, Reply::Count(self.copies_of(writes)));
     }
 }

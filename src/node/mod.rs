@@ -21,7 +21,7 @@ mod level;
 mod partition;
 mod peers;
 pub(crate) mod procedure;
-mod recent_writes;
+pub(crate) mod recent_writes;
 pub mod scan;
 pub mod settings;
 mod state_machine;

@@ -1,13 +1,14 @@
 //! Lets a procedure read the rows of a node inside a turn.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use bytes::Bytes;
 
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, RecordPart, TurnReader};
-use crate::model::{Ack, Key, Now, PartitionId, RecordQuery, Request, Version};
+use crate::model::{Ack, Key, Now, Origin, PartitionId, RecordQuery, Request, Version};
 use crate::protocol::gate::known_part;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::Record;
@@ -16,6 +17,9 @@ use crate::storage::{Range, RawRow, Read, Storage, StorageError, Table};
 
 /// Number of rows that a procedure reads at a time.
 const ROWS_AT_A_TIME: u32 = 256;
+
+/// The last needed sequence number of each origin in each partition.
+pub(crate) type NeededWrites = BTreeMap<(PartitionId, Origin), u64>;
 
 /// The rows that a procedure can read.
 pub(crate) trait ProcedureRows {
@@ -34,16 +38,21 @@ pub(crate) trait ProcedureRows {
     /// See [`TurnReader::serves`].
     fn serves_rows(&self, key: &Key) -> bool;
 
-    /// See [`TurnReader::keeps`].
-    fn keeps(&self, key: &Key) -> Result<bool, StorageError>;
+    /// See [`TurnReader::keeps`]. Adds the writes to other partitions that an item needs.
+    fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
 
     fn writers(&self) -> (u64, u64);
 
-    /// Runs a procedure at a hybrid time, and returns the request that it has planned.
-    fn plan(&self, millis: u64, procedure: &Procedure<Request>) -> Result<Option<Request>, StorageError> {
-        let mut reader = FallibleReader { rows: self, millis, failure: Cell::new(None) };
+    /// Runs a procedure at a hybrid time, and returns the request that it has planned, and the needs of the items that it wants.
+    fn plan(
+        &self,
+        millis: u64,
+        procedure: &Procedure<Request>,
+    ) -> Result<(Option<Request>, NeededWrites), StorageError> {
+        let mut reader =
+            FallibleReader { rows: self, millis, failure: Cell::new(None), needs: RefCell::default() };
         let request = procedure.plan(&mut reader);
-        reader.failure.take().map_or(Ok(request), Err)
+        reader.failure.take().map_or(Ok((request, reader.needs.into_inner())), Err)
     }
 }
 
@@ -70,7 +79,7 @@ impl<S: Storage> ProcedureRows for Node<S> {
         !self.holds_back_rows(key)
     }
 
-    fn keeps(&self, key: &Key) -> Result<bool, StorageError> {
+    fn keeps(&self, _millis: u64, key: &Key, _needs: &mut NeededWrites) -> Result<bool, StorageError> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
     }
 
@@ -91,6 +100,7 @@ struct FallibleReader<'a, R: ?Sized> {
     rows: &'a R,
     millis: u64,
     failure: Cell<Option<StorageError>>,
+    needs: RefCell<NeededWrites>,
 }
 
 impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
@@ -140,7 +150,10 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
     }
 
     fn keeps(&self, key: &Key) -> bool {
-        self.rows.keeps(key).map_err(|error| self.failure.set(Some(error))).unwrap_or(false)
+        self.rows
+            .keeps(self.millis, key, &mut self.needs.borrow_mut())
+            .map_err(|error| self.failure.set(Some(error)))
+            .unwrap_or(false)
     }
 
     fn writer_numbers(&self) -> (u64, u64) {

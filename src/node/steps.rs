@@ -1,15 +1,18 @@
 //! Atomic steps. The node checks all of them before it writes the first. They are one input, so they share a storage
 //! transaction: readers of this node and a restart see all writes or none. Peers receive them as separate versions.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 
 use super::Node;
 use crate::model::collection::WRONG_TYPE;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
-use crate::model::{Ack, Amount, Condition, Key, Lifetime, Now, Refusal, Reply};
+use crate::model::{Ack, Amount, Condition, Dot, Key, Lifetime, Now, PartitionId, Refusal, Reply};
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::replica::Change;
+use crate::protocol::replication::items::is_item_row;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
@@ -25,6 +28,11 @@ pub(crate) trait StepReplicas {
         key: &Key,
         work: impl FnOnce(&mut Node<Self::Disk>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError>;
+
+    /// The partition of a key, if items name the rest of their job.
+    fn named_partition(&self, _key: &Key) -> Option<PartitionId> {
+        None
+    }
 
     /// Carries out all steps, or none. They have passed the gate.
     fn run_steps(&mut self, now: Now, steps: Vec<AtomicStep>) -> Result<Reply, StorageError> {
@@ -49,14 +57,19 @@ pub(crate) trait StepReplicas {
             checked.push(found);
             checked.extend(chain[1..].iter().map(|_| CheckedStep::default()));
         }
-        let mut outcomes = Vec::with_capacity(steps.len());
+        let (mut outcomes, mut written) = (Vec::with_capacity(steps.len()), BTreeMap::new());
         for (step, CheckedStep { condition, outcome }) in steps.into_iter().zip(checked) {
-            outcomes.push(match change_of(step.action) {
-                None => outcome,
-                Some(change) => {
-                    self.with_replica(now, &step.key, |node| node.write_step(&step.key, &condition, change))?
-                }
-            });
+            let (home, is_item) = (self.named_partition(&step.key), adds_item(&step));
+            let Some(change) = change_of(step.action) else {
+                outcomes.push(outcome);
+                continue;
+            };
+            let elsewhere = written.iter().take_while(|_| is_item).filter(|(id, _)| Some(**id) != home);
+            let after = elsewhere.map(|(id, dot)| (*id, *dot)).collect();
+            let outcome = self
+                .with_replica(now, &step.key, |node| node.write_step(&step.key, &condition, change, after))?;
+            written.extend(home.zip(outcome.written.map(|id| id.dot)));
+            outcomes.push(outcome);
         }
         Ok(Reply::Applied(outcomes))
     }
@@ -161,6 +174,7 @@ impl<S: Storage> Node<S> {
         key: &Key,
         condition: &Condition,
         change: Change,
+        after: Vec<(PartitionId, Dot)>,
     ) -> Result<StepOutcome, StorageError> {
         if key.is_head() {
             return self.clear_collection(key, usize::MAX).map(|_| StepOutcome::default());
@@ -169,7 +183,7 @@ impl<S: Storage> Node<S> {
             return Ok(StepOutcome { written: self.remove_row(key)?, values: Vec::new() });
         }
         let (current, is_increment) = (rows::record(&self.cx.store, key)?, change.is_increment());
-        let entry = self.write(key.clone(), &current, condition, change)?;
+        let entry = self.write(key.clone(), &current, condition, change, after)?;
         // The parts of a counter can be large, and clients need only its sum.
         let sum = || crate::model::Version { causality: Default::default(), ..entry.version.clone() };
         let outcome =
@@ -177,6 +191,11 @@ impl<S: Storage> Node<S> {
         self.pushes.add(entry);
         Ok(outcome)
     }
+}
+
+/// Whether a step writes the item of a queue.
+pub(crate) fn adds_item(step: &AtomicStep) -> bool {
+    matches!(step.action, StepAction::Put { .. }) && is_item_row(&step.key)
 }
 
 fn change_of(action: StepAction) -> Option<Change> {

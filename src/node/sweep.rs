@@ -110,6 +110,7 @@ impl<S: Storage> Node<S> {
             &rows::record(&self.cx.store, &probe)?,
             &Condition::None,
             Change::Tombstone,
+            Vec::new(),
         )?;
         self.pushes.add(entry);
         let (before, awaited) = (self.cx.replica.log().end(), Some(self.cx.replica.seen().clone()));

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use super::PartitionedNode;
 use super::spreading::Recipient;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
-use crate::model::{Key, Member, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply, Request};
-use crate::node::keeper::{KeeperState, PLACED_WRITE_AGE_MAX};
+use crate::model::{
+    ClusterLevel, Dot, Key, Member, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply, Request,
+};
+use crate::node::keeper::PLACED_WRITE_AGE_MAX;
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> PartitionedNode<S> {
@@ -63,17 +65,51 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Lets calls and answers wait only for the writes that a replica of this node lacks.
     pub(super) fn follow_arrivals(&mut self, now: Now) {
-        let KeeperState { arrivals, writes, .. } = &mut self.main.keeper;
-        for (arrival, _) in arrivals {
-            arrival.writes.retain(|(partition, write)| {
-                let replica = self.held.get(partition).map(|held| &held.node);
-                let heard = writes.time_of(*partition, *write);
-                let is_young = heard.is_some_and(|at| now.mono.since(at) < PLACED_WRITE_AGE_MAX);
-                *partition == PartitionId::UNPLACED
-                    || replica.is_some_and(|it| {
-                        it.is_serving() && it.lacks(*write) && (is_young || it.expects_before(*write))
-                    })
-            });
+        let mut arrivals = std::mem::take(&mut self.main.keeper.arrivals);
+        for (arrival, _) in &mut arrivals {
+            arrival
+                .writes
+                .retain(|(id, write)| *id == PartitionId::UNPLACED || self.awaits(now, *id, *write));
         }
+        self.main.keeper.arrivals = arrivals;
+    }
+
+    /// Whether the replica of a partition lacks a write that this node has heard of, and may still get it.
+    fn awaits(&self, now: Now, partition: PartitionId, write: Dot) -> bool {
+        let heard = self.main.keeper.writes.time_of(partition, write);
+        let is_young = heard.is_some_and(|at| now.mono.since(at) < PLACED_WRITE_AGE_MAX);
+        let replica = self.held.get(&partition).map(|held| &held.node);
+        replica.is_some_and(|it| it.is_serving() && it.lacks(write) && (is_young || it.expects_before(write)))
+    }
+
+    /// A request as it is forwarded. A read names the writes that the workers of this node need.
+    pub(super) fn with_needed_writes(&self, now: Now, partition: PartitionId, request: &Request) -> Request {
+        match (request, self.main.keeper.needed_in(now.mono, partition)) {
+            (Request::Get { key }, writes)
+                if !writes.is_empty() && self.cluster_level() >= ClusterLevel::EIGHTH =>
+            {
+                Request::GetAfter { key: key.clone(), writes }
+            }
+            _ => request.clone(),
+        }
+    }
+
+    /// Leaves a read to another replica while this one awaits one of the writes.
+    pub(super) fn get_after(
+        &mut self,
+        now: Now,
+        recipient: Recipient,
+        key: Key,
+        writes: Vec<Dot>,
+    ) -> Result<(), StorageError> {
+        let partition = self.own.placement.partition_of(key.as_bytes());
+        let is_valid = |write: &Dot| (1..=Dot::SEQ_MAX).contains(&write.seq);
+        for write in writes.into_iter().filter(is_valid).take_while(|_| partition != PartitionId::UNPLACED) {
+            self.main.keeper.writes.extend(now.mono, partition, Some(write));
+            if self.awaits(now, partition, write) {
+                return self.answer(now, recipient, Reply::Refused(Refusal::NotServing(partition)));
+            }
+        }
+        self.on_request(now, recipient, Request::Get { key })
     }
 }

@@ -13,6 +13,7 @@ mod bundles;
 mod combine;
 mod copies;
 mod departure;
+mod jobs;
 mod keeper;
 mod kept_cursors;
 mod links;
@@ -114,6 +115,7 @@ pub struct PartitionedNode<S> {
     links: Links,
     copies: CopyTurns,
     cursors: KeptCursors,
+    jobs: jobs::JobCopies,
     spreading: Spreading,
     forwarded_writes: ForwardedWrites,
     watchers: ChangeWatchers,
@@ -196,6 +198,7 @@ impl<S: Storage> PartitionedNode<S> {
             links: Links::default(),
             copies: CopyTurns::default(),
             cursors,
+            jobs: jobs::JobCopies::default(),
             spreading: Spreading::new(&rng),
             forwarded_writes: ForwardedWrites::default(),
             watchers: ChangeWatchers::default(),

@@ -46,7 +46,7 @@ impl<S: Storage> PartitionedNode<S> {
             if let Recipient::Peer { peer, .. } = recipient { peer } else { &self.settings.id }.clone();
         self.add_watcher(&reader, request);
         match request {
-            Request::CountCopies { writes } => Ok(self.count_copies(writes)),
+            Request::CountCopies { writes } => self.count_copies(writes),
             Request::List { partitions, query, .. } => self.list_here(partitions, query, RecordNeed::ALL),
             Request::ListLive { partitions, query, millis, has_values } => self.list_here(
                 partitions,

@@ -92,7 +92,9 @@ impl<S: Storage> PartitionedNode<S> {
         request: Request,
     ) -> Result<(), StorageError> {
         if let Request::Procedure(procedure) = &request {
-            return match self.plan(self.main.read_millis(now), procedure)? {
+            let (request, needs) = self.plan(self.main.read_millis(now), procedure)?;
+            self.follow_needs(now, needs, request.is_some())?;
+            return match request {
                 Some(request) => self.on_request(now, recipient, request),
                 None => self.answer(now, recipient, Reply::Done),
             };
@@ -159,6 +161,7 @@ impl<S: Storage> PartitionedNode<S> {
             Request::RecentWrites { since } => {
                 self.answer(now, recipient, Reply::RecentWrites(self.main.keeper.writes.since(since)))
             }
+            Request::GetAfter { key, writes } => self.get_after(now, recipient, key, writes),
             Request::Keeper(request) => self.on_keeper_request(now, recipient, request),
             Request::AwaitChanges { known } => self.await_changes(now, recipient, known),
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
@@ -336,7 +339,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         // Each attempt of a write has its own number. A repeated refusal of an earlier one would cause a second write.
         let number = if is_write(&forwarded.request) { self.spreading.number() } else { number };
-        let request = Box::new(forwarded.request.clone());
+        let request = Box::new(self.with_needed_writes(now, partition, &forwarded.request));
         let message = Message::ForwardedRequest(ForwardedRequest { number, request });
         if !codec::fits(&message) {
             let refusal = Refusal::TooLargeToForward(node.clone());
@@ -383,7 +386,13 @@ impl<S: Storage> PartitionedNode<S> {
         }
         let is_valid = key_of(&request).is_some()
             || is_read_part(&request)
-            || matches!(&*request, Request::Import { .. } | Request::Atomic { .. } | Request::Cursor { .. });
+            || matches!(
+                &*request,
+                Request::Import { .. }
+                    | Request::Atomic { .. }
+                    | Request::Cursor { .. }
+                    | Request::GetAfter { .. }
+            );
         if !is_valid {
             self.main.count("messages_malformed");
             return Ok(());
@@ -486,6 +495,7 @@ impl<S: Storage> PartitionedNode<S> {
                 self.send(&peer, message);
             }
             Recipient::Combined(number) => self.on_part(now, number, reply)?,
+            Recipient::Keeper(partition, write) => self.on_copies_of_job(now, partition, write, &reply),
             Recipient::Nobody => {}
         }
         Ok(())

@@ -10,7 +10,7 @@ use crate::model::{
     Ack, ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
     Request,
 };
-use crate::node::procedure::ProcedureRows;
+use crate::node::procedure::{NeededWrites, ProcedureRows};
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
 use crate::protocol::gate::known_part;
@@ -96,7 +96,7 @@ impl<S: Storage> PartitionedNode<S> {
         steps: Vec<AtomicStep>,
         partitions: BTreeSet<PartitionId>,
     ) -> Result<Reply, StorageError> {
-        let mut refusal = None;
+        let mut refusal = super::jobs::refusal_of(&steps, partitions.len());
         for step in &steps {
             refusal = refusal.or(self.with_replica(now, &step.key, |node| node.refusal_of(step))?);
         }
@@ -155,13 +155,15 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
         }
     }
 
-    fn keeps(&self, key: &Key) -> Result<bool, StorageError> {
+    fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError> {
         let replica = match self.place_of(key).1 {
             PartitionId::UNPLACED => &self.main,
             partition if self.serves(partition) => &self.held[&partition].node,
             _ => return Ok(false),
         };
-        replica.may_take(&self.main, key, || self.record(key, RecordPart::Head))
+        let record = if key.element().is_some() { self.record(key, RecordPart::Head)? } else { None };
+        Ok(self.has_rest_of_job(millis, record.as_ref().map_or(&[], Record::versions), needs)
+            && replica.may_take(&self.main, key, || Ok(record))?)
     }
 
     fn writers(&self) -> (u64, u64) {
@@ -172,6 +174,11 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
 /// All replicas of a node write to the same storage transaction.
 impl<S: Storage> StepReplicas for PartitionedNode<S> {
     type Disk = PartitionStore<S>;
+
+    fn named_partition(&self, key: &Key) -> Option<PartitionId> {
+        (self.cluster_level() >= ClusterLevel::EIGHTH)
+            .then(|| self.own.placement.partition_of(key.as_bytes()))
+    }
 
     fn with_replica<T>(
         &mut self,

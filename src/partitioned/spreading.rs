@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::model::{Instant, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition};
+use crate::model::{
+    Dot, Instant, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition,
+};
 
 /// Maximum time to look for a node that serves a partition.
 pub(super) const SEARCH_MAX: Duration = Duration::from_secs(3);
@@ -33,6 +35,8 @@ pub(super) enum Recipient {
     Peer { peer: NodeId, number: u64 },
     /// A request with several parts.
     Combined(u64),
+    /// This node, which holds an item back until the replicas of a partition have this write.
+    Keeper(PartitionId, Dot),
     /// Nobody.
     Nobody,
 }

@@ -1,8 +1,8 @@
 //! Counts the replicas that have the recent writes of a node.
 
 use super::PartitionedNode;
-use crate::model::{Dot, Now, PartitionId, Reply, Request};
-use crate::storage::Storage;
+use crate::model::{ClusterLevel, Dot, Now, PartitionId, Reply, Request};
+use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> PartitionedNode<S> {
     /// Notes the writes that another node has made for a forwarded request.
@@ -38,11 +38,18 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// The lowest number of reachable replicas that have these writes, among partitions that this node serves.
-    pub(super) fn count_copies(&self, writes: &[(PartitionId, Dot)]) -> Reply {
-        let of_partition = |writes: &[(PartitionId, Dot)]| {
-            let replica = self.held.get(&writes[0].0).map_or(&self.main, |held| &held.node);
-            replica.copies_of(writes.iter().map(|(_, write)| *write))
-        };
-        Reply::Count(writes.chunk_by(|one, other| one.0 == other.0).map(of_partition).min().unwrap_or(0))
+    pub(super) fn count_copies(&mut self, writes: &[(PartitionId, Dot)]) -> Result<Reply, StorageError> {
+        let (asks, mut counts) = (self.cluster_level() >= ClusterLevel::EIGHTH, Vec::new());
+        for writes in writes.chunk_by(|one, other| one.0 == other.0) {
+            let (partition, writes) = (writes[0].0, writes.iter().map(|(_, write)| *write));
+            if asks {
+                self.run(partition, |node| {
+                    node.ask_for_copies(writes.clone());
+                    Ok(())
+                })?;
+            }
+            counts.push(self.held.get(&partition).map_or(&self.main, |held| &held.node).copies_of(writes));
+        }
+        Ok(Reply::Count(counts.into_iter().min().unwrap_or(0)))
     }
 }

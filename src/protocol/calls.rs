@@ -188,7 +188,7 @@ impl CallTable {
     pub fn send_due<S>(
         &mut self,
         cx: &mut Context<S>,
-        mut writes: impl FnMut(&Context<S>) -> Vec<(PartitionId, Dot)>,
+        mut writes: impl FnMut(&Context<S>, bool) -> Vec<(PartitionId, Dot)>,
     ) {
         let now = cx.now.mono;
         self.open.retain(|number, call| {
@@ -214,9 +214,11 @@ impl CallTable {
             }
             true
         });
-        let mut known = None;
+        let mut known = [None, None];
         for (to, mut piece) in self.pieces.drain(..) {
-            piece.writes = piece.writes.map(|_| known.get_or_insert_with(|| writes(cx)).clone());
+            piece.writes = piece.writes.map(|_| {
+                known[usize::from(piece.is_answer)].get_or_insert_with(|| writes(cx, piece.is_answer)).clone()
+            });
             cx.out.send(&to, Message::Call(Box::new(piece)));
         }
         if now.since(self.tidied_at) >= TICKET_AGE_MAX.0 {

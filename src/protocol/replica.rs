@@ -22,8 +22,8 @@ use std::time::Duration;
 use rand::Rng;
 
 use crate::model::{
-    Bounds, ClusterLevel, Decision, Dot, DotSet, Entry, Key, LogPosition, NodeId, Now, Origin, Policies,
-    Policy, Row, Stamp, Version, WallTime,
+    Bounds, Causality, ClusterLevel, Decision, Dot, DotSet, Entry, Key, LogPosition, NodeId, Now, Origin,
+    PartitionId, Policies, Policy, Row, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::chunks::{Chunks, Scrubbed};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
@@ -285,10 +285,10 @@ impl Replica {
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
     ) -> Result<Entry, StorageError> {
-        self.write_at(ClusterLevel::FIRST, now, store, rng, write)
+        self.write_at(ClusterLevel::FIRST, now, store, rng, write, Vec::new())
     }
 
-    /// Writes a client's change that has been admitted at this cluster level.
+    /// Writes a client's change that has been admitted at this cluster level. An item comes [`after`](Causality::After) some writes.
     pub(crate) fn write_at(
         &mut self,
         level: ClusterLevel,
@@ -296,6 +296,7 @@ impl Replica {
         store: &mut impl Storage,
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
+        after: Vec<(PartitionId, Dot)>,
     ) -> Result<Entry, StorageError> {
         let ClientWrite { key, current, change, saw, author_joined } = write;
         let current = self.saved(store, &key, current)?;
@@ -340,7 +341,10 @@ impl Replica {
         }
         let kind = change.kind();
         let written_at = WallTime(self.clock.read_millis(now));
-        let version = change.into_version(written_at, stamp, dot, author_joined);
+        let mut version = change.into_version(written_at, stamp, dot, author_joined);
+        if !after.is_empty() {
+            version.causality = Causality::After(after);
+        }
         if policy.keeps_concurrent() {
             let version = merge::link(policy, self.key_state(now, replaced), saw, kind, version);
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;

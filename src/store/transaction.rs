@@ -506,9 +506,12 @@ impl<'a> KeyTransaction<'a> {
             return None;
         };
         let removed = self.edits.iter().filter(|(row, edit)| edit.value.is_none() && row.element().is_some());
-        let mut early = removed.filter(|(row, _)| !reader.keeps(row)).filter_map(|(row, _)| row.owner());
+        let is_taken = |owner: &Key| self.queues.contains(owner);
+        let taken = removed.filter_map(|(row, _)| Some((row.owner().filter(is_taken)?, row)));
+        // The node learns the needs of all items at once.
+        let early = taken.filter(|(_, row)| !reader.keeps(row)).map(|(owner, _)| owner).min();
         let foreign = self.queues.iter().find(|key| !reader.keeps(key) && !reader.refuses_writes(key));
-        foreign.cloned().or_else(|| early.find(|owner| self.queues.contains(owner)))
+        foreign.cloned().or(early)
     }
 
     fn request(&mut self) -> Result<Option<Request>, StoreError> {

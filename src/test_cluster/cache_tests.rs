@@ -51,3 +51,22 @@ fn counts_follow_each_expiry_at_every_level() {
         }
     }
 }
+
+#[test]
+fn questions_about_a_large_value_and_its_deadline_do_not_read_it() {
+    for rules in ["", "=4x1"] {
+        let cluster = TestCluster::new(1, 1, &config(&[("placement", rules)]));
+        let (ask, value) = (|line: &str| cluster.run(ask_store(cluster.store(0), line)), "v".repeat(1 << 20));
+        assert_eq!(ask(&format!("SET k {value}")), "+OK");
+
+        // A transaction can read at most 1 GiB.
+        for (command, reply) in
+            [("EXISTS k", ":1"), ("TTL k", ":-1"), ("TYPE k", "+string"), ("EXPIRE k 90", ":1")]
+        {
+            let replies = ask(&format!("MULTI | {}EXEC", format!("{command} | ").repeat(1100)));
+            assert!(replies.ends_with(&format!("*1100{}", format!(" {reply}").repeat(1100))), "{command}");
+        }
+        let replies = ask("MULTI | EXPIRE k 500 | STRLEN k | TTL k | OBJECT ENCODING k | EXEC | STRLEN k");
+        assert!(replies.ends_with("*4 :1 :1048576 :500 $3 raw :1048576"), "{replies}");
+    }
+}

@@ -68,6 +68,14 @@ fn calls_and_answers_can_exceed_a_message_and_cross_a_hub() {
 }
 
 #[test]
+fn a_transaction_whose_items_would_name_too_many_writes_changes_nothing() {
+    let cluster = TestCluster::new(1, 1, &config(&[("placement", "=32x1")]));
+    let jobs: String = (0..300).map(|job| format!("SET j{job} v | ")).collect();
+    let replies = ask(&cluster, 0, &format!("MULTI | {jobs}RPUSH q{} | EXEC | DBSIZE", " x".repeat(32_769)));
+    assert!(replies.ends_with("can add at most 32768 members or items; nothing was changed :0"), "{replies}");
+}
+
+#[test]
 fn wait_counts_the_writes_that_the_keeper_has_made() {
     let cluster = clusters(3).next().unwrap();
     assert_eq!(ask(&cluster, 1, "RPUSH q a b | LPOP q | WAIT 2 0"), ":2 $1 a :2");

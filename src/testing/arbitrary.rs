@@ -86,6 +86,7 @@ pub fn causality() -> impl Strategy<Value = Causality> {
         1 => dot_set().prop_map(Causality::Replaces),
         1 => edit().prop_map(|edit| Causality::Transaction(Box::new(edit))),
         1 => counter().prop_map(|counter| Causality::Counter(Box::new(counter))),
+        1 => vec((any::<u64>().prop_map(crate::model::PartitionId), dot()), 1..3).prop_map(Causality::After),
     ]
 }
 

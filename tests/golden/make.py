@@ -27,9 +27,9 @@ class Node:
     """A running node, and the keys that were written to it."""
 
     def __init__(self, command: list[str], data: Path, name: str, flags: list[str]) -> None:
-        with socket.socket() as unused:
-            unused.bind(("127.0.0.1", 0))
+        with socket.create_server(("127.0.0.1", 0)) as unused, socket.create_server(("127.0.0.1", 0)) as other:
             self.port: int = unused.getsockname()[1]
+            self.redis_port: int = other.getsockname()[1]
         self.data, self.flags = data, ["--node-id", name, *flags]
         self.command = [*command, "--port", str(self.port), "--data-dir", str(data), *self.flags]
         self.keys: set[str] = set()
@@ -161,6 +161,19 @@ def fill_collections(node: Node, run: int) -> None:
     node.change("refilled", "set", put=[{"name": f"after {run}"}])
 
 
+def fill_jobs(node: Node, run: int) -> None:
+    """Items that name the rest of their job in other partitions, which format 9 adds."""
+    jobs = [f"job/{run}/{number}" for number in range(4)]
+    commands = [line for job in jobs for line in ("MULTI", f"SET {job} work", f"RPUSH jobs {job}", "EXEC")]
+    with socket.create_connection(("127.0.0.1", node.redis_port)) as connection:
+        connection.sendall("".join(f"{line}\r\n" for line in [*commands, "QUIT"]).encode())
+        replies = connection.makefile("rb").read()
+    if b"\n-" in replies:
+        raise RuntimeError(f"cannot add jobs: {replies!r}")
+    node.keys.update(jobs)
+    node.collections.add("jobs")
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -190,6 +203,7 @@ def save(node: Node, folder: Path, with_copies: bool) -> None:
 
 def alone(command: list[str], work: Path, folder: Path, flags: list[str], number: int) -> None:
     node = Node(command, work / folder.name, "a", flags)
+    node.command += ["--redis-port", str(node.redis_port)] * (number >= 9)
     for run in (1, 2):
         node.kill()
         node.start()
@@ -200,6 +214,8 @@ def alone(command: list[str], work: Path, folder: Path, flags: list[str], number
             fill_runs(node, run)
         if number >= 8:
             fill_collections(node, run)
+        if number >= 9:
+            fill_jobs(node, run)
     save(node, folder, with_copies=True)
 
 

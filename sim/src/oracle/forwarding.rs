@@ -35,15 +35,15 @@ impl Groups {
 
     /// A node forwards a request.
     pub fn request_forwarded(&mut self, at: Duration, link: FromTo<'_>, message: &ForwardedRequest) {
-        let ForwardedRequest { number, request } = message;
+        let (number, request) = (&message.number, &as_asked(message));
         let name = (link.from.to_owned(), link.to.to_owned(), *number);
         let last = self.forwarding.by_number.get(&name).and_then(|sent| sent.last()?.first());
         if is_read(request)
-            && last.is_some_and(|(_, place)| self.forwarding.attempts[*place].request == **request)
+            && last.is_some_and(|(_, place)| self.forwarding.attempts[*place].request == *request)
         {
             return;
         }
-        let parts: Vec<(usize, Request)> = match &**request {
+        let parts: Vec<(usize, Request)> = match request {
             Request::Atomic { steps } => {
                 steps.iter().map(write_of).enumerate().filter_map(|(at, write)| Some((at, write?))).collect()
             }
@@ -142,6 +142,14 @@ impl Groups {
         let oracle = &mut self.groups[group].oracle;
         let sighting = Sighting { at, node: oracle.facts.node_number(node), site: Site::Reply };
         oracle.report_findings(sighting, [Finding::of_key(REPLY, key, text)]);
+    }
+}
+
+/// A forwarded request as its client has sent it.
+pub(crate) fn as_asked(message: &ForwardedRequest) -> Request {
+    match &*message.request {
+        Request::GetAfter { key, .. } => Request::Get { key: key.clone() },
+        request => request.clone(),
     }
 }
 

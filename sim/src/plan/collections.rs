@@ -92,20 +92,25 @@ fn workers(rng: &mut Draws) -> Scenario {
     written(&format!("nodes: a b c{}", rng.pick(&["", ", config: { placement: [=2x2] }"])), &steps)
 }
 
-/// Producers and workers meet lost messages, slow links and failing nodes. A large job takes two messages.
+/// Producers and workers meet lost messages, slow links and failing nodes. A large job takes two messages, and a waiting one may be
+/// rewritten. Placement rules may part a job from its queue, or both from a worker.
 fn jobs(rng: &mut Draws) -> Scenario {
     let (nodes, mut steps, mut at) = (["a", "b", "c"], Vec::new(), 8000);
     let (push, pop) =
         *rng.pick(&[("RPUSH", "LPOP k"), ("RPUSH", "LMOVE k o LEFT RIGHT"), ("SADD", "SPOP k")]);
-    let mut remedy = None;
+    let (mut remedy, mut hashes) = (None, Vec::new());
     for job in 0..40 {
         at += rng.pick(&[0, 3, 20, 20, 50, 300, 2500]);
         let [node, other, _] = rng.shuffled(&nodes)[..] else { unreachable!("there are three") };
-        let step = match rng.number(0, 19) {
+        let step = match rng.number(0, 22) {
+            20.. if !hashes.is_empty() => format!("redis {node} HSET j{} f w", rng.pick(&hashes)),
             0..2 => {
                 format!("redis {node} MULTI and SETRANGE j{job} 50000 {job} and {push} k j{job} and EXEC")
             }
-            2..6 => format!("redis {node} MULTI and HSET j{job} f v and {push} k j{job} and EXEC"),
+            2..6 => {
+                hashes.push(job);
+                format!("redis {node} MULTI and HSET j{job} f v and {push} k j{job} and EXEC")
+            }
             6..9 => format!("drop {} {node} -> {other}", rng.pick(&["push", "push", "step", "every step"])),
             9 => format!("set bandwidth {}", rng.pick(&["200000", "unlimited"])),
             10..13 => remedy.take().unwrap_or_else(|| {
@@ -119,7 +124,9 @@ fn jobs(rng: &mut Draws) -> Scenario {
             steps.push(format!("{at}ms {step}"));
         }
     }
-    written(&format!("nodes: a b c{}", rng.pick(&["", ", config: { placement: [=1x3] }"])), &steps)
+    let rules = *rng.pick(&["", "", "", "=1x3", "=1x2", "=4x3", "=4x2", "j=2x2", "k=1x2"]);
+    let credit = rng.pick(&["", "", ", stream_credit: 1"]);
+    written(&format!("nodes: a b c, config: {{ placement: [{rules}]{credit} }}"), &steps)
 }
 
 fn written(cluster: &str, steps: &[String]) -> Scenario {

@@ -13,6 +13,7 @@ use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 use super::collections::DiskView;
 use super::state::{Referee, RequestName, SharedReferee};
 use crate::check::dump::dump;
+use crate::oracle::forwarding::as_asked;
 
 /// A process without a turn for this long was paused.
 const TURN_GAP_MAX: Duration = Duration::from_secs(3);
@@ -75,8 +76,7 @@ impl TurnTap {
                 self.notes().push(TurnNote::Asked(RequestName::Client(id.0), request.clone()))
             }
             Input::Message { message: Message::ForwardedRequest(ref sent), .. } => {
-                self.notes()
-                    .push(TurnNote::Asked(RequestName::Forwarded(sent.number), (*sent.request).clone()));
+                self.notes().push(TurnNote::Asked(RequestName::Forwarded(sent.number), as_asked(sent)));
             }
             Input::Message { .. } => self.notes().push(TurnNote::Heard),
             Input::Tick => {}
@@ -199,12 +199,8 @@ impl TurnTap {
             }
             // The receiver's reply is judged, and REPLY checks that the client gets it.
             Message::ForwardedRequest(sent) => {
-                referee
-                    .processes
-                    .entry(self.node)
-                    .or_default()
-                    .open
-                    .retain(|_, open| open.request != *sent.request);
+                let asked = as_asked(sent);
+                referee.processes.entry(self.node).or_default().open.retain(|_, open| open.request != asked);
             }
             Message::ForwardedReply(sent) => {
                 referee.answered(self.node, RequestName::Forwarded(sent.number), &sent.reply)

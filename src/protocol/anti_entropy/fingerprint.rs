@@ -96,3 +96,30 @@ impl FingerprintKey {
 fn first_bytes<const N: usize>(hash: [u8; 32]) -> [u8; N] {
     *hash.first_chunk().expect("a hash has thirty-two bytes")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{Dot, Origin, Stamp, WallTime};
+    use crate::protocol::conflict::change::Change;
+
+    #[test]
+    fn a_large_version_has_the_hash_of_all_its_bytes() {
+        let (secret, key) = (FingerprintKey::new(b"secret"), Key::new("key").unwrap());
+        for size in [SHORT_BYTES_MAX, ALIGNMENT - 1, ALIGNMENT, 100_000] {
+            let value = (0..size).map(|at| (at % 251) as u8).collect();
+            let change = Change::Value { value, content_type: "text/plain".into(), ttl: None };
+            let version = change.into_version(
+                WallTime(0),
+                Stamp::default(),
+                Dot { origin: Origin(1), seq: 1 },
+                WallTime(0),
+            );
+            let mut bytes = b"\0\0\0\x03key".to_vec();
+            rows::encode_version(&mut bytes, &version);
+
+            let right = first_bytes(blake3::keyed_hash(&secret.blake3, &bytes).into());
+            assert_eq!(secret.hash(&key, &version), u128::from_be_bytes(right), "{size}");
+        }
+    }
+}

@@ -193,9 +193,11 @@ pub fn count_after(versions: &[Version], replaced: &DotSet, millis: u64) -> usiz
 pub fn replaces(version: &Version) -> DotSet {
     match &version.causality {
         Causality::Replaces(dots) => dots.clone(),
-        Causality::None | Causality::Transaction(_) | Causality::Counter(_) | Causality::Cell(_) => {
-            DotSet::default()
-        }
+        Causality::None
+        | Causality::Transaction(_)
+        | Causality::Counter(_)
+        | Causality::Cell(_)
+        | Causality::After(_) => DotSet::default(),
     }
 }
 

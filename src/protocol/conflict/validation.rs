@@ -1,5 +1,6 @@
 //! Checks versions from other nodes and from imports before they are merged.
 
+use crate::model::placement::PARTITIONS_MAX;
 use crate::model::{Causality, Dot, Stamp, Version};
 use crate::protocol::conflict::{cell, counter, history, siblings};
 
@@ -17,6 +18,10 @@ pub fn is_well_formed(version: &Version) -> bool {
             Causality::Replaces(dots) => siblings::is_well_formed(version.dot, dots),
             Causality::Counter(counter) => counter::is_well_formed(counter, version),
             Causality::Cell(state) => cell::is_well_formed(state, version),
+            Causality::After(writes) => {
+                writes.len() <= PARTITIONS_MAX
+                    && writes.iter().all(|(_, dot)| (1..=Dot::SEQ_MAX).contains(&dot.seq))
+            }
             Causality::Transaction(edit) => {
                 !version.tombstone && history::is_well_formed(edit, version.value.len())
             }

@@ -483,7 +483,9 @@ impl Pulls {
 
     /// Whether a stream from this peer runs, or will begin by itself.
     pub(crate) fn is_busy_with(&self, peer: &NodeId) -> bool {
-        self.by_peer.get(peer).is_some_and(|pull| pull.is_running() || pull.due().is_some())
+        self.by_peer
+            .get(peer)
+            .is_some_and(|pull| pull.is_running() || pull.due().is_some() && self.may_fill())
     }
 
     /// Whether a stream waits for the bytes of a step.

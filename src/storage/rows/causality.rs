@@ -4,6 +4,7 @@
 //! replaces:    1 | runs u32 | (origin u64, first u64, last u64) for each run
 //! counter:     3 | reset | deadline | retired sum | parts u32 | (origin u64, began, seq u64, sum i64) for each
 //! cell:        4 | see `cell`
+//! after:       5 | writes u32 | (partition u64, dot) for each
 //! transaction: 2 | kind u8 | offset u64 | parents u32 | (id u128, dot) for each | [origins u32 | (dot) for each]
 //! ```
 //!
@@ -16,14 +17,15 @@ use super::cursor::Cursor;
 use super::stamp::{decode_stamp, encode_stamp};
 use super::{cell, count, encode_dot};
 use crate::model::{
-    Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, RetiredSum,
-    TransactionId, VersionVector, WallTime,
+    Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, PartitionId,
+    RetiredSum, TransactionId, VersionVector, WallTime,
 };
 
 const REPLACES: u8 = 1;
 const TRANSACTION: u8 = 2;
 const COUNTER: u8 = 3;
 const CELL: u8 = 4;
+const AFTER: u8 = 5;
 
 const FULL: u8 = 0;
 const PATCH: u8 = 1;
@@ -50,6 +52,14 @@ pub fn encode_causality(out: &mut Vec<u8>, causality: &Causality) {
             out.push(CELL);
             cell::encode(out, state);
         }
+        Causality::After(writes) => {
+            out.push(AFTER);
+            out.extend_from_slice(&count(writes.len()));
+            for (partition, dot) in writes {
+                out.extend_from_slice(&partition.0.to_be_bytes());
+                out.extend_from_slice(&encode_dot(*dot));
+            }
+        }
     }
 }
 
@@ -62,7 +72,7 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
 
 /// Whether this release knows the kind of metadata that begins with this byte.
 pub(super) fn is_known(kind: u8) -> bool {
-    [REPLACES, TRANSACTION, COUNTER, CELL].contains(&kind)
+    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER].contains(&kind)
 }
 
 /// Reads metadata that is not [`Causality::None`].
@@ -72,6 +82,10 @@ pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
         TRANSACTION => decode_edit(at).map(|edit| Causality::Transaction(Box::new(edit))),
         COUNTER => decode_counter(at).map(|counter| Causality::Counter(Box::new(counter))),
         CELL => cell::decode(at).map(|state| Causality::Cell(Box::new(state))),
+        AFTER => {
+            let writes = (0..at.u32()?).map(|_| Some((PartitionId(at.u64()?), at.dot()?)));
+            writes.collect::<Option<_>>().map(Causality::After)
+        }
         _ => None,
     }
 }

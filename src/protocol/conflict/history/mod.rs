@@ -131,7 +131,11 @@ pub fn ends(versions: &[Version]) -> usize {
 fn edit(version: &Version) -> Option<&Edit> {
     match &version.causality {
         Causality::Transaction(edit) => Some(edit),
-        Causality::None | Causality::Replaces(_) | Causality::Counter(_) | Causality::Cell(_) => None,
+        Causality::None
+        | Causality::Replaces(_)
+        | Causality::Counter(_)
+        | Causality::Cell(_)
+        | Causality::After(_) => None,
     }
 }
 
