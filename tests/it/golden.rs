@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 17] = [
+const NODES: [&str; 19] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -27,6 +27,8 @@ const NODES: [&str; 17] = [
     "format-7/partitioned",
     "format-8/alone",
     "format-8/partitioned",
+    "format-9/alone",
+    "format-9/partitioned",
 ];
 
 fn expected(node: &str) -> Json {
