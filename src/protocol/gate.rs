@@ -44,8 +44,8 @@ pub(crate) fn known_part(
     policy: Policy,
     part: RecordPart,
 ) -> Result<Result<Record, Doubt>, StorageError> {
-    // Under other policies, the tag or the existence of a key can depend on its value.
-    let is_head = part == RecordPart::Head && policy == Policy::Lww;
+    // Among concurrent versions, the tag or the existence of a key can depend on a value.
+    let is_head = part == RecordPart::Head && !policy.keeps_concurrent();
     let record = if is_head { rows::head(store, key)? } else { rows::record(store, key)? };
     Ok(doubt_about(store, key, policy, &record)?.map_or(Ok(record), Err))
 }

@@ -3,7 +3,7 @@
 use super::disk;
 use super::state::Store;
 use crate::model::procedure::RecordPart;
-use crate::model::{Key, Policy, WallTime};
+use crate::model::{Key, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
@@ -24,7 +24,7 @@ impl Store {
         }
         let replica = PartitionReader::new(disk, self.0.placement.partitions()[number]);
         // A readable partition has nothing in quarantine.
-        let record = match part == RecordPart::Head && self.policy(key) == Policy::Lww {
+        let record = match part == RecordPart::Head && !self.policy(key).keeps_concurrent() {
             true => rows::head(&replica, key)?,
             false => rows::stored_record(&replica, key)?.unwrap_or(Record::Absent),
         };
