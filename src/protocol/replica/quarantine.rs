@@ -67,7 +67,10 @@ impl Replica {
             .flat_map(|(origin, first, last)| (first..=last).map(move |seq| Dot { origin, seq }));
         let dots: Vec<Dot> = dots.take(DOUBTED_MAX).collect();
         let is_all_read = held.len().max(dots.len()) < DOUBTED_MAX;
-        if !dots.is_empty() && (!is_all_read || doubted.run_count() > self.bounds.ranges_per_origin) {
+        let ranges = |origin| self.seen.runs(origin).len() + doubted.runs(origin).len();
+        let fits =
+            doubted.origins().all(|origin| ranges(origin) <= self.bounds.ranges_per_origin * PUSHED_RANGES);
+        if !(dots.is_empty() || is_all_read && fits) {
             return Ok(false);
         }
         self.is_trimmed = true;
