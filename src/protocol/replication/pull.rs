@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::{ClusterLevel, DotSet, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::backoff::backoff;
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
@@ -59,6 +59,8 @@ pub struct Pulls {
     next_catchup: Option<Instant>,
     /// Number of received entries.
     moved: u64,
+    /// The same number when far neighbours last heard of them.
+    announced: u64,
     /// Number of completed streams from peers with data.
     closed: u64,
     /// Number of completed passes over a peer's change log that requested only recent versions.
@@ -119,6 +121,7 @@ impl Pulls {
             next_sync,
             next_catchup,
             moved: 0,
+            announced: 0,
             closed: 0,
             recent: 0,
             filling: None,
@@ -375,7 +378,7 @@ impl Pulls {
 
     /// Requests the steps that are due, and ends complete streams.
     fn go_on(&mut self, cx: &mut Context<impl Storage>) {
-        let since = self.filling.map_or(0, |filling| filling.since);
+        let (since, mut has_ended) = (self.filling.map_or(0, |filling| filling.since), false);
         for (peer, pull) in &mut self.by_peer {
             let is_due = pull.ack_at.is_some_and(|at| at <= cx.now.mono);
             if pull.state != StreamState::Acknowledging || !is_due {
@@ -388,9 +391,8 @@ impl Pulls {
                 let question = pull.question.take_if(|question| pull.step_question == Some(*question));
                 self.answered.extend(question.map(|question| (peer.clone(), question)));
                 pull.become_state(StreamState::Waiting);
-                pull.failures = 0;
+                (pull.failures, has_ended) = (0, true);
                 if pull.moved > 0 {
-                    cx.membership.hurry_pings(&cx.out);
                     let text = format!("took {} entries from {peer}", pull.moved);
                     cx.out.event(Level::Info, "caught-up", text);
                 }
@@ -398,6 +400,11 @@ impl Pulls {
                 pull.become_state(StreamState::Connecting);
                 pull.ask(cx, peer, self.credit, since);
             }
+        }
+        // Entries also come with streams that fail, and with steps that a pipe has kept.
+        if self.announced < self.moved && (has_ended || !self.is_running()) {
+            self.announced = self.moved;
+            cx.membership.hurry_pings(&cx.out);
         }
     }
 
@@ -425,6 +432,7 @@ impl Pulls {
     fn wait_for_links(&mut self, cx: &Context<impl Storage>, handshakes: &Handshakes) {
         let (now, links) = (cx.now.mono, &cx.out.links);
         let (mut coming, mut young) = (DotSet::default(), Vec::new());
+        let all_have_pipes = handshakes.level() >= ClusterLevel::FIFTH;
         let news = |peer: &NodeId| {
             handshakes.seen_by(peer).map(|theirs| theirs.minus(cx.replica.seen())).unwrap_or_default()
         };
@@ -449,7 +457,10 @@ impl Pulls {
                 0 => links.is_far(peer) && young.iter().any(|other| links.are_neighbours(other, peer)),
                 count => theirs.minus(&coming).count() * 2 < count,
             };
+            // A step outside the pipe would time out on a thin link, and be sent again.
+            let awaits_pipe = all_have_pipes && links.was_neighbour(peer) && !links.reaches(peer);
             if is_held
+                || awaits_pipe
                 || links.is_cut_off(peer)
                 || !(coming.is_empty() && young.is_empty()) && is_same(news(peer))
             {
