@@ -1,5 +1,6 @@
 about: >
   An item outlives the only disk with its job. Its queue waits while that member may return, and goes on a minute after its removal.
+  An empty replica seemed to expect the lost write for ever, so the pop failed and its item was gone.
 
 cluster:
   nodes: a b c
