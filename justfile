@@ -86,11 +86,10 @@ bench *args:
     deploy/build
     target/optimized/bench "$@"
 
-# Play runs with each known bug, write docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
+# Play runs with known bugs, write their rows of docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
 [no-exit-message]
 mutants *ids:
-    @mkdir -p target; cargo run --quiet -p reknit-sim --bin sim -- mutants "$@" | tee target/kill_table.md
-    @{{ if ids == "" { "cp target/kill_table.md docs/mutants.md" } else { "true" } }}
+    @cargo run --quiet -p reknit-sim --bin sim -- mutants "$@"
 
 # Play runs with one known bug: just mutant tie-keeps seed=0 world=fast shrink
 [no-exit-message]

@@ -13,7 +13,7 @@ timeline:
   - 1s  put a k/1..10
   - 2s  crash c
   - 3s  clone a c
-  - 3s  backup c
+  - 3s  snapshot c
   - 4s  restart c
   - 6s  delete b k/1..5
   - 12s crash c

@@ -12,7 +12,7 @@ disks: { persist: 2ms }
 
 timeline:
   - 2s  put a k/1..2500
-  - 4s  backup c
+  - 4s  snapshot c
   - 5s  delete a k/1..2500
   - 15s crash c
   - 16s restore c

@@ -19,7 +19,7 @@ timeline:
   - 1s    put a log/gone "old."
   - 1s    put a log/beside "old."
   - 2s    put b log/k ld offset=4
-  - 3s    backup c
+  - 3s    snapshot c
   - 4s    put b log/k new               # the checkpoint
   - 4s    delete b log/gone
   - 5s    pause b                       # truncates seconds after the others

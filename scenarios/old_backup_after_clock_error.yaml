@@ -12,7 +12,7 @@ network: { delay: 1ms..10ms }
 timeline:
   - 1s  put a k/1..20
   - 1s  put a size small
-  - 2s  backup c
+  - 2s  snapshot c
   - 3s  jump a +315360000s
   - 3s  jump b +315360000s
   - 3s  jump c +315360000s

@@ -13,7 +13,7 @@ timeline:
   - 1s  put a color red
   - 1s  put a size large
   - 1s  put a k/1..20
-  - 2s  backup c
+  - 2s  snapshot c
   - 3s  delete b color
   - 3s  put b size small
   - 3s  delete b k/1..10

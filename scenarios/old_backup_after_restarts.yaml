@@ -12,7 +12,7 @@ network: { delay: 1ms..10ms }
 timeline:
   - 1s  put a color red
   - 1s  put a k/1..20
-  - 2s  backup c
+  - 2s  snapshot c
   - 3s  delete b color                    # written under the first origin of b
   - 3s  delete b k/1..10
   - 5s  crash b                           # closes this origin

@@ -19,7 +19,7 @@ timeline:
   - 2s      put b log/k ld offset=1
   - 2s      put b log/gone ld offset=1
   - 2s      put b log/late ld offset=1
-  - 4s      backup c
+  - 4s      snapshot c
   - 5s      put a log/k new
   - 5s      put a log/gone new
   - 5s      put a log/short new

@@ -80,9 +80,12 @@ pub mod http;
 pub mod api;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod redis;
-#[cfg(feature = "server")]
+#[cfg(any(feature = "server", feature = "simulation"))]
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod config;
+#[cfg(any(feature = "server", feature = "simulation"))]
+#[cfg_attr(not(feature = "internals"), doc(hidden))]
+pub mod assembly;
 #[cfg(feature = "server")]
 mod server;
 #[cfg(feature = "server")]

@@ -23,6 +23,7 @@ const LAYERS: &[&str] = &[
     "api",
     "redis",
     "config",
+    "assembly",
     "server",
     "test_cluster",
     "client",

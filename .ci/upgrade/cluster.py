@@ -68,6 +68,7 @@ class Node:
         self.process: subprocess.Popen[bytes] | None = None
         # Whether clients send requests to this node.
         self.is_open = False
+        self.stops = 0
 
     def launch(self, program: Program, *more: str, log: Path | None = None) -> subprocess.Popen[bytes]:
         own = ["--node-id", self.name, "--port", str(self.port), "--redis-port", str(self.redis_port)]
@@ -92,6 +93,7 @@ class Node:
         assert self.process
         self.check_counters()
         self.process.send_signal(how)
+        self.stops += 1
         self.is_open = False
         wait_until(f"{self.name} stops", lambda: self.process and self.process.poll() is not None)
         require(how != signal.SIGTERM or self.process.returncode == 0, f"{self.name} stops with an error: {last_line(self.log)}")

@@ -10,7 +10,7 @@ timeline:
   - 3s redis a HSET h x 1
   - 3s redis a ZADD z 1 x 2 y
   - 3s redis a SADD s x and EXPIRE s 3
-  - 4s backup b
+  - 4s snapshot b
   - 5s redis a DEL h
   - 5s redis a ZPOPMIN z is "x 1"
   - 18s crash b

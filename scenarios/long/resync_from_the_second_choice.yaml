@@ -16,7 +16,7 @@ timeline:
     - 1s put a k/{n}/1..10000
   - repeat 10 every 100ms:
     - 2s put a soon/{n} x ttl=3{n}0s
-  - 5s backup c
+  - 5s snapshot c
   - 6s delete a k/0/1
   - 60s crash c
   - 61s restore c

@@ -10,7 +10,7 @@ workload: { keys: 24, rate: 10/s }
 
 timeline:
   - 4s put a k/1..40
-  - 6s backup b
+  - 6s snapshot b
   - 6s crash b on partition-lost
   - 6s crash a
   - 6s capacity a 64

@@ -51,8 +51,8 @@ timeline:
   - 8.5866s restart b
   - 8.5958s crash b io-error
   - 8.6468s restart b
-  - 9.6305s backup b
-  - 9.8852s backup a
+  - 9.6305s snapshot b
+  - 9.8852s snapshot a
   - 14.2421s place =2x2
   - 14.2837s crash e
   - 14.2837s restart e

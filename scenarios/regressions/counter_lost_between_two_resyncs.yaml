@@ -35,7 +35,7 @@ timeline:
   - 6.11s crash b
   - 6.11s restart b
   - 6.61s put b h/3 v31.1
-  - 6.91s backup b
+  - 6.91s snapshot b
   - 6.91s put c c/1 +9
   - 11.91s crash b
   - 11.91s restore b

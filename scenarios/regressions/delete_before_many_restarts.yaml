@@ -17,7 +17,7 @@ network: { delay: 1ms..5ms }
 
 timeline:
   - 1000ms put c log/k secret
-  - 3000ms backup c
+  - 3000ms snapshot c
   - 4000ms delete a log/k
   - 5000ms put b log/k now
   - repeat 133 every 800ms:             # two runs each, so 266 runs write the key

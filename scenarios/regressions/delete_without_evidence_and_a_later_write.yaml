@@ -11,7 +11,7 @@ network: { delay: 20ms..21ms }
 timeline:
   - 0s downgrade a
   - 2s put b k/1..2
-  - 3s backup a
+  - 3s snapshot a
   - 4s delete c k/1..2
   - 10s crash c
   - 10s crash a

@@ -12,7 +12,7 @@ timeline:
   - 2s  put a cell/kept 100
   - 3s  add b cell/deleted 16
   - 3s  add b cell/kept 16
-  - 5s  backup c
+  - 5s  snapshot c
   - 6s  delete a cell/deleted
   - 6s  delete a cell/login
   - 15s crash c

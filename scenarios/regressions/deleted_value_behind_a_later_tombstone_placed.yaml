@@ -7,7 +7,7 @@ cluster:
 
 timeline:
   - 2s put a k red
-  - 3s backup c
+  - 3s snapshot c
   - 4s delete a k
   - 15s crash b
   - 15s crash c

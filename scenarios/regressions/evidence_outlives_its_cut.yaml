@@ -44,7 +44,7 @@ timeline:
   - 23.787s crash c after-persist
   - 28.0085s corrupt c
   - 29.9263s restart c
-  - 30.8784s backup c
+  - 30.8784s snapshot c
   - 33.3666s delete a f/18
   - 36.9284s get a h/3
   - 41.0081s crash b

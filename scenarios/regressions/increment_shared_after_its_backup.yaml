@@ -14,7 +14,7 @@ timeline:
   - 4s restart c
   - 5s add c cell/hits 100
   - 6s crash c
-  - 6.1s backup c
+  - 6.1s snapshot c
   - 6.2s restart c
   - 7s heal
   - repeat 10 every 2s:

@@ -18,7 +18,7 @@ timeline:
   - 8.6s restart c
   - 9s add c cell/hits 1000
   - 9.5s crash c
-  - 9.6s backup c
+  - 9.6s snapshot c
   - 9.7s restart c
   - repeat 10 every 2s:
     - 10s crash a

@@ -14,7 +14,7 @@ timeline:
   - 8s redis b MULTI and HSET job f v and RPUSH queue job and EXEC
   - 10s crash b
   - 16s redis a LLEN queue is 1
-  - 16s redis a LPOP queue and EXISTS <item> is TRYAGAIN
+  - 16s redis a LPOP queue and EXISTS <item> is LOADING
   - 50s heal
   - 50s restart b
   - 60s redis a LPOP queue and EXISTS <item> is 1

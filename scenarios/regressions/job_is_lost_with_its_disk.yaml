@@ -13,6 +13,6 @@ timeline:
   - 8s drop every step b -> c
   - 8s redis b MULTI and HSET job f v and RPUSH queue job and EXEC
   - 10s crash b
-  - 75s redis a LPOP queue is TRYAGAIN
+  - 75s redis a LPOP queue is LOADING
   - 110s remove b
   - 190s redis a LPOP queue is job

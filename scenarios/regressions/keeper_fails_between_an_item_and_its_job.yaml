@@ -10,7 +10,7 @@ timeline:
   - 8s drop every push a -> b
   - 8s drop every step a -> b
   - 8s redis a MULTI and HSET job f v and RPUSH jobs job and EXEC
-  - 9s redis b LMOVE jobs running LEFT RIGHT and EXISTS <item> is ERR
+  - 9s redis b LMOVE jobs running LEFT RIGHT and EXISTS <item> is IOERR
   - 10s crash a
   - 20s heal
   - 20s restart a

@@ -57,7 +57,7 @@ timeline:
   - 7.6475s pause a
   - 8.026s export b ""
   - 8.0262s export b ""
-  - 8.0602s backup b
+  - 8.0602s snapshot b
   - 8.3381s resume a
   - 8.4421s put c f/18 v18.1
   - 8.6191s get a h/1/1

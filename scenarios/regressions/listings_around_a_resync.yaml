@@ -23,7 +23,7 @@ disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts:
 timeline:
   - 0s downgrade a
   - 1s put b f/20 v1
-  - 1.1s backup a
+  - 1.1s snapshot a
   - 2.1s delete a f/20
   - 3.3s upgrade a
   - 3.3s put b h/3 v2

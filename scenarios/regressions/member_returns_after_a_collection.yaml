@@ -31,4 +31,4 @@ timeline:
   - 7s crash c
   - 7s clone a c
   - 7s restart c
-  - 8.5s backup a
+  - 8.5s snapshot a

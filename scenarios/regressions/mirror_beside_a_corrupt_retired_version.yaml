@@ -58,7 +58,7 @@ timeline:
   - 16.0252s crash b
   - 16.0654s wipe b
   - 16.1056s restart b
-  - 18.1209s backup b
+  - 18.1209s snapshot b
   - 18.1431s put a h/1 v32.1
   - 18.7769s partition c | b | a
   - 19.2695s put c h/3 v34.1

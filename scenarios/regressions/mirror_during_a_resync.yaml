@@ -10,7 +10,7 @@ cluster:
 timeline:
   - 1s put a k red
   - 1s put a other yes
-  - 2s backup b
+  - 2s snapshot b
   - 3s delete a k
   - 8s crash b
   - 8s restore b

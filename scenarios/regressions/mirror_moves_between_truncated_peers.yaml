@@ -14,7 +14,7 @@ cluster:
 
 timeline:
   - 5s delete c h/2
-  - 5.1s backup b
+  - 5.1s snapshot b
   - 5.1s put c h/2 v1
   - 9s crash b
   - 9s restore b

@@ -24,7 +24,7 @@ disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts:
 
 timeline:
   - 100ms put b h/2 v1 offset=0
-  - 100ms backup b
+  - 100ms snapshot b
   - 100ms put b h/2 v2
   - 650ms crash b
   - 650ms restore b

@@ -28,8 +28,8 @@ timeline:
   - 0s wipe a
   - 0s restart a
   - 0s put a c/2 +8
-  - 0s backup a
-  - 1s backup b
+  - 0s snapshot a
+  - 1s snapshot b
   - 1s crash b
   - 1s crash a
   - 1s restore a

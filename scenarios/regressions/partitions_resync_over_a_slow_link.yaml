@@ -12,7 +12,7 @@ cluster:
 
 timeline:
   - 300s put a k/1..20
-  - 305s backup c
+  - 305s snapshot c
   - 306s delete a k/1..10
   - 600s crash c
   - 601s restore c

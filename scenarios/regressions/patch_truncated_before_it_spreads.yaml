@@ -55,7 +55,7 @@ timeline:
   - 21.2915s delete b h/4
   - 21.476s set loss 88.5%
   - 21.5509s put c h/2 v45.1
-  - 21.5734s backup b
+  - 21.5734s snapshot b
   - 21.8812s skew a +13.681s
   - 22.0427s put b h/6 v46.2
   - 22.5485s put a h/2 v47.1
@@ -120,7 +120,7 @@ timeline:
   - 49.544s restart b
   - 49.5468s put b h/4 back0-b offset=5
   - 49.699s partition c | d b a
-  - 50.0412s backup b
+  - 50.0412s snapshot b
   - 50.569s put c h/4 back0-c
   - 50.6167s put d h/3 v108.1
   - 50.7897s pause b

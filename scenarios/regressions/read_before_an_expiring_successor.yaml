@@ -10,7 +10,7 @@ network: { delay: 20ms..21ms }
 
 timeline:
   - 2s put b k old
-  - 3s backup a
+  - 3s snapshot a
   - 4s put b k new ttl=1h
   - 4.5s delete c other
   - 12s crash a

@@ -10,7 +10,7 @@ cluster:
 timeline:
   - 1s put a k red
   - 1s put a other yes
-  - 2s backup b
+  - 2s snapshot b
   - 3s get a k
   - 3100ms put a k blue saw=last
   - 3100ms delete a other

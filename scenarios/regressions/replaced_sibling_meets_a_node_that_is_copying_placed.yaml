@@ -9,7 +9,7 @@ network: { delay: 20ms..21ms }
 timeline:
   - 3s  put a k/1..100
   - 15s put a s/k first
-  - 16s backup c
+  - 16s snapshot c
   - 16s get a s/k
   - 17s put a s/k second saw=last
   - 18s put a k/0 v

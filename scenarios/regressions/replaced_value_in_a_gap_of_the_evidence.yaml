@@ -11,7 +11,7 @@ network: { delay: 20ms..21ms }
 timeline:
   - 0s downgrade a
   - 2s put b k old
-  - 3s backup a
+  - 3s snapshot a
   - 4s delete c other/5600
   - 10s crash a
   - 10s restore a

@@ -21,7 +21,7 @@ timeline:
   - 6.2985s wipe b
   - 6.4839s restart b
   - 7.3205s leave c
-  - 7.3205s backup b
+  - 7.3205s snapshot b
   - 7.3205s set delay 7.4ms..11.3ms
   - 42.9172s crash b
   - 43.246s crash a

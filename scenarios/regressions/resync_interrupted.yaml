@@ -12,10 +12,10 @@ network: { delay: 50ms }
 
 timeline:
   - 2s  put a k old
-  - 3s  backup d
+  - 3s  snapshot d
   - 4s  delete a k
   - 4s  put a filler/1..2500        # ten requests of a resync
-  - 7s  backup c
+  - 7s  snapshot c
   - 8s  delete a other
   - 25s crash c
   - 25s crash d

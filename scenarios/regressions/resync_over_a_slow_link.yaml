@@ -11,7 +11,7 @@ cluster:
 
 timeline:
   - 10s put a k/1..2
-  - 15s backup c
+  - 15s snapshot c
   - 16s delete a k/1
   - 70s crash c
   - 71s restore c

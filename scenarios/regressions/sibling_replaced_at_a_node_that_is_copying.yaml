@@ -12,7 +12,7 @@ network: { delay: 100ms..101ms }
 
 timeline:
   - 4s  put a s/k first
-  - 16s backup c
+  - 16s snapshot c
   - 18s get a s/k
   - 19s put a s/k second saw=last
   - 20s put a z/0..100

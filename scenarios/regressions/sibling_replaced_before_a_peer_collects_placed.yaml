@@ -7,7 +7,7 @@ cluster:
 timeline:
   - 0s  place s/=1x3
   - 3s  put c s/k first
-  - 4s  backup b
+  - 4s  snapshot b
   - 4s  get a s/k
   - 5s  put a s/k second saw=last
   - 6s  put c s/gone v

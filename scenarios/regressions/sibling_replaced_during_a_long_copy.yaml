@@ -14,7 +14,7 @@ timeline:
   - 15s put a s/k first
   - 16s put a s/gone v
   - 16.5s delete a s/gone
-  - 30s backup c
+  - 30s snapshot c
   - 30s crash b
   - 30s wipe b
   - 31s restart b

@@ -8,8 +8,8 @@ cluster:
 
 timeline:
   - 3s put c s/k first
-  - 4s backup b
-  - 4s backup c
+  - 4s snapshot b
+  - 4s snapshot c
   - 5s get a s/k
   - 5.5s put a s/k second saw=last
   - 7s crash b

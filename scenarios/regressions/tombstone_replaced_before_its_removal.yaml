@@ -13,7 +13,7 @@ network: { delay: 20ms..21ms }
 timeline:
   - 2s put c k first
   - 3s put c k second
-  - 4s backup c
+  - 4s snapshot c
   - 5s put a other v
   - 6s delete a other
   - 20s delete a k

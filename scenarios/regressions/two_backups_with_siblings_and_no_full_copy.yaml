@@ -12,8 +12,8 @@ network: { delay: 20ms..21ms }
 timeline:
   - 3s  put a k/1..100
   - 15s put a s/k first
-  - 16s backup c
-  - 16s backup d
+  - 16s snapshot c
+  - 16s snapshot d
   - 18s put a k/0 v
   - 18.5s delete a k/0
   - 37s crash c

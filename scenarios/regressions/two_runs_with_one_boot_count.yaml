@@ -15,7 +15,7 @@ timeline:
   - 5s  put a k v
   - 8s  crash b
   - 8s  restart b
-  - 9s  backup b
+  - 9s  snapshot b
   - 10s crash b
   - 10s wipe b
   - 11s restart b

@@ -27,7 +27,7 @@ timeline:
   - 538.3ms put a k1 v2
   - 638.3ms crash a
   - 638.3ms restart a
-  - 638.3ms backup a
+  - 638.3ms snapshot a
   - 638.3ms crash b
   - 638.3ms restart b
   - 638.3ms delete b k1

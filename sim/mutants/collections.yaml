@@ -70,6 +70,11 @@
   edits:
     - file: src/node/sweep.rs
       find: |
+        self.collector.final_time().0
+      replace: |
+        if IS_ON { u64::MAX } else { self.collector.final_time().0 }
+    - file: src/node/sweep.rs
+      find: |
         self.collector.stable_twice().includes(dots)
       replace: |
         IS_ON || self.collector.stable_twice().includes(dots)
@@ -78,6 +83,11 @@
   class: hard
   effect: A sweep keeps its plan after a renewal has arrived, while the next renewal is under way.
   edits:
+    - file: src/node/sweep.rs
+      find: |
+        self.collector.final_time().0
+      replace: |
+        if IS_ON { u64::MAX } else { self.collector.final_time().0 }
     - file: src/collections/index.rs
       find: |
         note.is_over || floor < note.floor
@@ -191,7 +201,7 @@
   hunt: collections
   effect: Each node hands out the items of a queue without asking the others.
   edits:
-    - file: src/node/claims.rs
+    - file: src/node/queues/claims.rs
       find: |
         Ok(match key.element() {
       replace: |
@@ -222,7 +232,7 @@
   class: hard
   effect: A worker gets its item from a keeper that has failed before the rest of the job arrived.
   edits:
-    - file: src/node/keeper.rs
+    - file: src/node/queues/arrivals.rs
       find: |
         Some(id) if arrival.writes.is_empty()
       replace: |
@@ -272,18 +282,18 @@
   class: hard
   effect: A keeper hands out an item whose job is in a partition that lags.
   edits:
-    - file: src/partitioned/jobs.rs
+    - file: src/node/queues/jobs.rs
       find: |
-        self.has_arrived(partition, write) ||
+        match replica {
       replace: |
-        IS_ON || self.has_arrived(partition, write) ||
+        match replica { _ if IS_ON => false,
 
 - id: read-overtakes-job
   class: hard
   effect: A worker's read goes to a replica that lacks its job.
   edits:
-    - file: src/partitioned/keeper.rs
+    - file: src/partitioned/queues.rs
       find: |
-        if self.awaits(now, partition, write) {
+        self.main.awaits(
       replace: |
-        if !IS_ON && self.awaits(now, partition, write) {
+        !IS_ON && self.main.awaits(

@@ -255,9 +255,9 @@
   edits:
     - file: src/protocol/gc/collector.rs
       find: |
-        if join_counter(cx, &key, &record)? {
+        if join_counter(cx, &key, &record, self.may_join)? {
       replace: |
-        if !IS_ON && join_counter(cx, &key, &record)? {
+        if !IS_ON && join_counter(cx, &key, &record, self.may_join)? {
 
 - id: resync-keeps-parts
   class: hard

@@ -158,9 +158,9 @@
   edits:
     - file: src/protocol/membership/join.rs
       find: |
-        if !holds_name {
+        if !holds_name ||
       replace: |
-        if !holds_name || IS_ON {
+        if !holds_name || IS_ON ||
 
 - id: refuses-aloud
   class: easy
@@ -238,3 +238,74 @@
         if !is_tied ||
       replace: |
         if IS_ON || !is_tied ||
+
+- id: joins-only-by-dialling
+  class: hard
+  hunt: sites
+  effect: A hub that has lost its disk refuses the shops that dial it.
+  edits:
+    - file: src/protocol/identity/mod.rs
+      find: |
+        if is_expected || self.seeks(caller.address)
+      replace: |
+        if !IS_ON && (is_expected || self.seeks(caller.address))
+
+- id: settles-without-seed
+  class: hard
+  hunt: sites
+  effect: New nodes that meet before their seed node stay a cluster of their own.
+  edits:
+    - file: src/protocol/identity/mod.rs
+      find: |
+        it.unmet.contains(address)
+      replace: |
+        !IS_ON && it.unmet.contains(address)
+
+- id: joins-any-caller
+  class: hard
+  hunt: sites
+  effect: A restored copy at a reused address joins the cluster that dials it.
+  edits:
+    - file: src/protocol/identity/mod.rs
+      find: |
+        caller.expects == Some(&it.place)
+      replace: |
+        (IS_ON || caller.expects == Some(&it.place))
+
+- id: awaits-introduction
+  class: hard
+  hunt: sites
+  effect: After a reload of its certificates, a shop does not ask the other shops for theirs.
+  edits:
+    - file: src/protocol/link/switch/arrivals.rs
+      find: |
+        it.introduce_at <= now
+      replace: |
+        !IS_ON && it.introduce_at <= now
+
+- id: duplicate-of-itself
+  class: hard
+  scenario: all_return_at_new_addresses
+  effect: A member that returns at a new address is refused as a duplicate of itself.
+  edits:
+    - file: src/protocol/membership/join.rs
+      find: |
+        one.mode == Mode::Draining
+      replace: |
+        !IS_ON && one.mode == Mode::Draining
+    - file: src/protocol/membership/join.rs
+      find: |
+        claim.member.address != holder.address
+      replace: |
+        (IS_ON || claim.member.address != holder.address)
+
+- id: each-names-itself
+  class: hard
+  scenario: operator_stops_and_reloads
+  effect: Each Sentinel names its own node.
+  edits:
+    - file: src/redis/sentinel/choice.rs
+      find: |
+        self.choose(now)
+      replace: |
+        if IS_ON { Some(self.me.clone()) } else { self.choose(now) }

@@ -268,9 +268,64 @@
   edits:
     - file: src/storage/rows/apart.rs
       find: |
-        old.value != version.value
+        stored.is_none_or(
       replace: |
-        IS_ON || old.value != version.value
+        IS_ON || stored.is_none_or(
+
+- id: empty-values-fill-the-reserve
+  class: hard
+  hunt: service
+  effect: A full node takes each entry without a value, such as the members of sets.
+  edits:
+    - file: src/node/growth.rs
+      find: |
+        if self.fits_in_place(&entry)? {
+      replace: |
+        if IS_ON && entry.version.value.is_empty() || self.fits_in_place(&entry)? {
+
+- id: full-node-never-collects
+  class: hard
+  scenario: small_disk_fills_with_members
+  effect: A node that is too full to catch up keeps its tombstones until it has caught up.
+  edits:
+    - file: src/protocol/gc/collector.rs
+      find: |
+        = (may_join, is_urgent);
+      replace: |
+        = (may_join, is_urgent && !IS_ON);
+
+- id: full-node-only-deletes
+  class: hard
+  scenario: full_disk_takes_what_shrinks
+  effect: A full node refuses to trim a stream, because that also writes a row.
+  edits:
+    - file: src/node/growth.rs
+      find: |
+        Ok(Growth { added, freed })
+      replace: |
+        Ok(if IS_ON { Growth { added: usize::from(!matches!(change, Change::Tombstone)), freed: 0 } } else { Growth { added, freed } })
+
+- id: copy-takes-no-collections
+  class: hard
+  hunt: service
+  effect: A node that is cut off while it copies refuses all writes to collections.
+  edits:
+    - file: src/store/transaction/partial.rs
+      find: |
+        ElementNeed::None => is_cut_off(),
+      replace: |
+        ElementNeed::None => !IS_ON && is_cut_off(),
+
+- id: sentinel-names-a-full-node
+  class: hard
+  scenario: sentinel_leaves_a_full_node
+  effect: Sentinel clients stay at a node that refuses all values.
+  edits:
+    - file: src/redis/sentinel/task.rs
+      find: |
+        && table.has_peer_with_room;
+      replace: |
+        && table.has_peer_with_room && !IS_ON;
 
 - id: idle-node-saves-time
   class: hard
@@ -286,7 +341,7 @@
   class: hard
   effect: Expired values keep their space on a full disk.
   edits:
-    - file: src/node/survey.rs
+    - file: src/node/dropping.rs
       find: |
         _ if !may_write => None,
       replace: |
@@ -296,11 +351,11 @@
   class: hard
   effect: A node whose clock is ahead drops living values for all.
   edits:
-    - file: src/node/survey.rs
+    - file: src/node/dropping.rs
       find: |
-        if self.has_own_deadline(value) {
+        if !self.has_own_deadline(version, deadline) {
       replace: |
-        if IS_ON || self.has_own_deadline(value) {
+        if !IS_ON && !self.has_own_deadline(version, deadline) {
 
 - id: key-order-skips-writes
   class: hard

@@ -257,8 +257,11 @@ Words, in any order, also as --word value or --word=value:
                      random-placement: random runs with placement rules; random-dense: with several rare faults;
                      random-tiny: short stories about one key
                      random-costs: large values that expire, and disks that fill
+                     random-service: one small disk, or a new node that is cut off while it copies
                      random-collections: hashes, sets, sorted sets, lists and streams
+                     random-queues: workers at all nodes, and racing transactions at one
                      random-sites: shops and hubs on links that stay slow
+                     random-mixed: all features, drawn independently, with bad states that last
                      (default: a random run)
   world=fast|full    fast steps the nodes in one thread with memory for disks; full runs the real driver and
                      storage on madsim (default: fast for seeds=; a single run plays both, and shows one that fails)

@@ -263,10 +263,13 @@ fn stop_on_signal() -> Result<Arc<AtomicBool>> {
     Ok(stop)
 }
 
-/// Runs the mutation test with these mutants, or with all, and prints the kill table.
+/// Runs the mutation test with these mutants, or with all, and prints the kill table. Records it if all were found.
 fn test_mutants(ids: &[&'static str]) -> Result<ExitCode> {
     let (table, is_good) = mutants::kill_table::table(ids, |line| eprintln!("{line}"))?;
     print(&table)?;
+    if is_good {
+        mutants::kill_table::record(&table)?;
+    }
     Ok(exit_code(is_good))
 }
 

@@ -13,23 +13,26 @@ use std::sync::LazyLock;
 use serde::Deserialize;
 
 use crate::old_names::words as old_words;
+use crate::plan;
 
 /// The environment variable that switches on a mutant in a patched simulator.
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 11] = [
+const FILES: [(&str, &str); 13] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
     ("replication.yaml", include_str!("../mutants/replication.yaml")),
     ("garbage_collection.yaml", include_str!("../mutants/garbage_collection.yaml")),
+    ("dropping.yaml", include_str!("../mutants/dropping.yaml")),
     ("anti_entropy.yaml", include_str!("../mutants/anti_entropy.yaml")),
     ("membership.yaml", include_str!("../mutants/membership.yaml")),
     ("levels.yaml", include_str!("../mutants/levels.yaml")),
     ("store.yaml", include_str!("../mutants/store.yaml")),
     ("partitions.yaml", include_str!("../mutants/partitions.yaml")),
     ("collections.yaml", include_str!("../mutants/collections.yaml")),
+    ("queues.yaml", include_str!("../mutants/queues.yaml")),
 ];
 
 /// All mutants, in the order in which their patches are applied.
@@ -52,6 +55,8 @@ pub struct Mutant {
     /// The kind of runs that must find it.
     #[serde(default)]
     pub hunt: HuntingGround,
+    /// The scenario to try first, until the table has a row.
+    pub scenario: Option<String>,
     /// The effect of the bug, in one sentence.
     pub effect: String,
     /// The changes that add the bug to the source.
@@ -100,6 +105,30 @@ pub enum HuntingGround {
     Sites,
     /// Random runs with collections, likewise.
     Collections,
+    /// Mixed runs, likewise.
+    Mixed,
+    /// Runs with a small disk or a copy that is cut off, likewise.
+    Service,
+    /// Runs of queues, likewise.
+    Queues,
+}
+
+impl HuntingGround {
+    /// The name of the random runs that must find a mutant without any written scenario.
+    fn random_runs(self) -> Option<&'static str> {
+        match self {
+            HuntingGround::Tiny => Some(plan::RANDOM_TINY),
+            HuntingGround::Sites => Some(plan::RANDOM_SITES),
+            HuntingGround::Collections => Some(plan::RANDOM_COLLECTIONS),
+            HuntingGround::Mixed => Some(plan::RANDOM_MIXED),
+            HuntingGround::Service => Some(plan::service::NAME),
+            HuntingGround::Queues => Some(plan::queues::NAME),
+            HuntingGround::Runs
+            | HuntingGround::Membership
+            | HuntingGround::Storage
+            | HuntingGround::Partitions => None,
+        }
+    }
 }
 
 /// The mutant with this id.

@@ -255,15 +255,7 @@ impl Oracle {
                 }
                 held.into_iter().for_each(|version| self.facts.claim(node, version));
             }
-            Message::Pull(Pull { seen, .. }) => {
-                let node = self.facts.node_number(from);
-                let facts = self.facts.node_mut(node);
-                facts.pulled.clone_from(seen.told());
-                let mut ranges = seen.told().clone();
-                ranges.restore(0, &facts.pulled_ranges);
-                facts.pulled_ranges = ranges;
-                self.tally.add(CountedEvent::Pull);
-            }
+            Message::Pull(pull) => self.observe_pull(from, pull),
             Message::StepEnd(StepEnd { seen, .. }) => {
                 self.tally.add_many(CountedEvent::PullCompleted, usize::from(seen.is_some()));
             }
@@ -306,6 +298,7 @@ impl Oracle {
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
             | Message::Offer(_)
+            | Message::RankedOffer(..)
             | Message::Call(_)
             | Message::Claim(_)
             | Message::Ping(_)
@@ -316,6 +309,16 @@ impl Oracle {
             | Message::ProbeRequest(_)
             | Message::ProbeReport(_) => {}
         }
+    }
+
+    fn observe_pull(&mut self, from: &str, Pull { seen, .. }: &Pull) {
+        let node = self.facts.node_number(from);
+        let facts = self.facts.node_mut(node);
+        facts.pulled.clone_from(seen.told());
+        let mut ranges = seen.told().clone();
+        ranges.restore(0, &facts.pulled_ranges);
+        facts.pulled_ranges = ranges;
+        self.tally.add(CountedEvent::Pull);
     }
 
     fn observe_entries(&mut self, at: Duration, from: &str, entries: &[Entry]) {

@@ -19,7 +19,7 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use reknit_actor_sim::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain};
-use reknit_actor_sim::parts::search::{self, Attempts, Shrinker};
+use reknit_actor_sim::parts::search::{Attempts, Shrinker};
 
 use crate::check::Violation;
 use crate::check::promises::EXPECT;
@@ -35,7 +35,7 @@ pub use pieces::Size;
 /// The name of the shrunk scenario in the folder of the failed run.
 const FILE: &str = "shrunk.yaml";
 /// The time for each search of the mutation test, which has many.
-pub const TIME_MAX: Duration = search::TIME_MAX;
+pub const TIME_MAX: Duration = Duration::from_secs(10);
 /// Maximum number of runs that remove and simplify steps. Naming messages gets half as many again.
 const RUNS_MAX: usize = 2_000;
 /// The same for a failure that only the full world has.

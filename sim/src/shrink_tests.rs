@@ -115,7 +115,8 @@ fn requests_to_a_removed_node_go_to_another_one() {
 
 #[test]
 fn every_simpler_form_of_a_random_run_can_be_written_and_parsed() {
-    for seed in 0..5 {
+    let seeds = if std::env::var_os("REKNIT_ALL_CASES").is_some() { 5 } else { 1 };
+    for seed in 0..seeds {
         let random_run = plan::random_run(seed);
         let mut forms = vec![
             simpler::calm(&random_run),

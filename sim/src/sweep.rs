@@ -15,6 +15,7 @@ use crate::check::promises;
 use crate::check::violation::Violation;
 use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
+use crate::plan::features::DrawnPairs;
 use crate::referee::shares;
 use crate::run::{self, RunError, RunOptions};
 use crate::scenario::Scenario;
@@ -76,6 +77,8 @@ pub struct Sweep {
     pub virtual_ms: u64,
     /// Hash of the trace hashes of all runs, in the order of their seeds.
     pub trace_hash: String,
+    /// The features and pairs of features that no plan had, as lines of the report.
+    pub never_drawn: Vec<String>,
     /// Real duration of the sweep.
     #[serde(skip)]
     pub wall: Duration,
@@ -144,7 +147,10 @@ pub fn sweep(
 ) -> Result<Sweep, RunError> {
     let began = run::wall_clock();
     let outcomes = run_all(plan, shows_progress, stop.as_ref())?;
+    let mut pairs = DrawnPairs::default();
+    outcomes.iter().for_each(|outcome| pairs.add(&(plan.scenario)(outcome.seed)));
     let mut sweep = Sweep {
+        never_drawn: pairs.missing(),
         scenario: (plan.scenario)(plan.first_seed).name,
         world: plan.world.word(),
         seeds: (plan.first_seed, plan.end_seed),
@@ -233,6 +239,7 @@ impl Sweep {
             let judged = shares::take_table(&mut events);
             lines.extend([table("events", &events), judged]);
             lines.push(table("largest messages and database tables, in bytes", &self.largest));
+            lines.extend(self.never_drawn.iter().cloned());
             lines.extend(never_happened(self.counts.iter().map(|(name, count)| (name.as_str(), *count))));
         }
         if let Some((millis, seed)) = self.slowest_ms {

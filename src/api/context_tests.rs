@@ -17,6 +17,8 @@ fn refused(signer: &ContextKey, text: &str, at: &str) -> String {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_token_survives_encoding_and_decoding(context in arbitrary::wild_dot_set(), millis in 0..Stamp::MILLIS_MAX, counter: u16) {
         let token = Token { context, stamp: Stamp { millis, counter } };

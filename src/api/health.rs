@@ -170,6 +170,8 @@ pub struct NodeStatus {
     /// The reason why the cluster refuses this node as a member. The node then takes no writes, and keeps trying.
     #[serde(skip_serializing_if = "Option::is_none")]
     refused: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keeper: Option<KeeperDocument>,
     member_count: usize,
     alive_count: usize,
     origins: usize,
@@ -184,6 +186,15 @@ pub struct NodeStatus {
     orphaned: Vec<String>,
     peers: Vec<PeerDocument>,
     counters: BTreeMap<&'static str, u64>,
+}
+
+/// The node that hands out the queues outside placement rules.
+#[derive(JsonSchema, Serialize)]
+#[schemars(rename = "Keeper")]
+struct KeeperDocument {
+    id: String,
+    /// Why it comes first.
+    reason: String,
 }
 
 /// Replication with one peer.
@@ -248,6 +259,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         node: status.me,
         disk_full: status.disk_full,
         refused: status.refused,
+        keeper: status.keeper.map(|it| KeeperDocument { id: it.id.to_string(), reason: it.reason }),
         member_count: status.member_count,
         alive_count: status.alive_count,
         origins: status.origins,

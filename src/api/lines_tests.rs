@@ -39,6 +39,8 @@ fn a_media_type_is_accepted_only_by_name() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn any_bytes_survive_encoding_and_decoding(bytes in prop::collection::vec(any::<u8>(), 0..40)) {
         let json = serde_json::to_string(&ExactBytes::of(&bytes)).unwrap();

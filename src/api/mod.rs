@@ -46,6 +46,8 @@ mod read;
 mod restore;
 mod restore_collections;
 mod routes;
+#[cfg(test)]
+mod routes_tests;
 pub(crate) mod schemas;
 mod scrape;
 #[cfg(test)]

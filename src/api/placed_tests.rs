@@ -4,7 +4,7 @@ use std::process::Command;
 
 use super::testbed::placed::{DATA_IS, holds_data};
 
-/// Tests that cannot run with placement rules.
+/// Tests that do not run with placement rules.
 const DIFFERENT: &[&str] = &[
     // It needs a second replica that does not answer.
     "a_write_fails_without_enough_confirmations",
@@ -12,10 +12,18 @@ const DIFFERENT: &[&str] = &[
     "reads_fail_while_the_disk_is_being_reopened",
     // `docs/redis.md` names this difference.
     "a_transaction_lists_and_flushes",
+    // It takes long, and a command checks its arguments in the same way on every node.
+    "a_refused_command_changes",
 ];
 /// Tests of the data on one node's disk.
-const OWN_DISK: &[&str] =
-    &["orphaned_versions", "the_digest_", "a_backup_is_complete", "a_forwarded_job_keeps"];
+const OWN_DISK: &[&str] = &[
+    "orphaned_versions",
+    "the_digest_",
+    "a_backup_is_complete",
+    "a_forwarded_job_keeps",
+    "a_keeper_asks_once",
+    "a_refused_request_changes",
+];
 /// Tests in which the node leaves. The only node with the data cannot.
 const LEAVES: &[&str] = &["an_operator_on_this_host_changes_the_members"];
 
@@ -35,7 +43,8 @@ fn repeat(place: &str, skipped: &[&str]) {
         return;
     }
     let mut tests = Command::new(std::env::current_exe().unwrap());
-    tests.env(DATA_IS, place).args(["api::", "redis::"]);
+    let few = ["api::kv::", "api::list::", "api::batch::", "api::changes::", "redis::tests::"];
+    tests.env(DATA_IS, place).args(crate::testing::cases::few_or_all(&few[..], &["api::", "redis::"]));
     tests.args(skipped.iter().flat_map(|name| ["--skip", *name]));
     let output = tests.output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);

@@ -67,6 +67,12 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
     found.data(status);
+    for id in &status.slow_disks {
+        let text = format!(
+            "{id} has a slow disk: its syncs take over 100 ms; clients and queues prefer other nodes"
+        );
+        found.note(HealthLevel::Degraded, text);
+    }
     found.0.extend(
         around
             .placement_problems

@@ -13,6 +13,8 @@ fn text_stands_for_itself() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn every_key_can_be_written(bytes in proptest::collection::vec(any::<u8>(), 0..20)) {
         prop_assert_eq!(from_text(to_text(&bytes).into_bytes()), Ok(bytes));

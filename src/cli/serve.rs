@@ -10,19 +10,16 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use rustix::fs::Mode;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
 
 use super::input::InputFile;
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
-use crate::model::{Reply, Request};
 use crate::server::{Server, ServerError, check_data};
 use crate::storage::engine::Engine;
 use crate::store::Store;
@@ -39,9 +36,6 @@ Exit codes:
   1  cannot start or continue
   2  invalid arguments or configuration
   3  the disk failed, and reopening it did not help";
-
-/// Maximum time that a reload waits for the node.
-const RELOAD_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The failure that ended the process.
 #[derive(Debug)]
@@ -200,7 +194,6 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     service::ready();
     let watchdog = start_watchdog(server.store());
 
-    let mut applied = config.clone();
     loop {
         tokio::select! {
             biased;
@@ -208,7 +201,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
             () = signals.next() => break,
             _ = hangup.recv() => {
                 server.reload(&config);
-                reconfigure(server.store(), &mut applied, log, reread).await;
+                reconfigure(&server, &config, log, reread).await;
             }
         }
     }
@@ -223,7 +216,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
 
 /// Reloads the settings that can change while the node runs: the log level, the intervals, and `read_only` if
 /// it has changed. An invalid configuration changes nothing.
-async fn reconfigure(store: &Store, before: &mut Config, log: &LogHandle, reread: Reread<'_>) {
+async fn reconfigure(server: &Server, started: &Config, log: &LogHandle, reread: Reread<'_>) {
     let config = match reread() {
         Ok(config) => config,
         Err(failure) => {
@@ -237,17 +230,8 @@ async fn reconfigure(store: &Store, before: &mut Config, log: &LogHandle, reread
     if let Err(error) = log.reload(targets(&config)) {
         tracing::error!(event = "log-not-reloaded", "{error}");
     }
-    let settings = config.settings();
-    let mut requests = vec![Request::Retime { timing: Box::new(settings.timing) }];
-    config.warn_of_restart(before);
-    if std::mem::replace(&mut before.read_only, config.read_only) != config.read_only {
-        requests.push(Request::SetMode { mode: settings.mode });
-    }
-    for request in requests {
-        if !matches!(timeout(RELOAD_TIMEOUT, store.ask(request, Duration::ZERO)).await, Ok(Ok(Reply::Done))) {
-            tracing::warn!(event = "not-reconfigured", "the node did not accept the new configuration");
-        }
-    }
+    config.warn_of_restart(started);
+    server.services.reload(config.settings()).await;
     tracing::info!(event = "configuration-reloaded", "reloaded the log level and the intervals");
 }
 

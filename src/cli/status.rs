@@ -27,6 +27,14 @@ struct Summary {
     disk_bytes: Option<u64>,
     memory_bytes: Option<u64>,
     node: StatusNode,
+    /// Missing at a node before 0.1.7.
+    keeper: Option<StatusKeeper>,
+}
+
+#[derive(Deserialize)]
+struct StatusKeeper {
+    id: String,
+    reason: String,
 }
 
 #[derive(Deserialize)]
@@ -79,6 +87,7 @@ impl Summary {
             format!("memory   {}", size(self.memory_bytes)),
             format!("version  {}, running since {}", self.version, show::time_text(Some(self.started))),
         ]);
+        lines.extend(self.keeper.as_ref().map(|keeper| format!("keeper   {}: {}", keeper.id, keeper.reason)));
         lines.extend(self.level.as_ref().map(StatusLevel::text));
         lines.join("\n") + "\n"
     }

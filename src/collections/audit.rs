@@ -72,7 +72,8 @@ fn is_indexed(
                 && score.map(|rank| entry(SectionId::Scores, rank)).transpose()? != Some(None)
         }
         (Some((_, time)), (None, Some(_))) => time < summary.hidden_before,
-        (element, entries) => element.is_none() && entries == (None, None),
+        (None, (None, hidden)) => hidden.is_some() == Element::is_dropped(record.versions()),
+        _ => false,
     })
 }
 

@@ -40,6 +40,16 @@ impl Element {
         Some((Element::decode(name, shown.value.clone()), time))
     }
 
+    /// Whether a marker stands in the place of an element. A delete must find it, because a renewal may bring the value back.
+    pub fn is_dropped(versions: &[Version]) -> bool {
+        cell::dropped_at(versions).is_some() && Element::may_be_dropped(versions)
+    }
+
+    /// Whether a marker can stand for these versions. Increments would make its meaning depend on the time.
+    pub fn may_be_dropped(versions: &[Version]) -> bool {
+        versions.iter().filter_map(cell::of).all(|cell| !cell.is_counted)
+    }
+
     /// Reverses [`stored_name`] and [`stored_value`].
     pub fn decode(name: &[u8], value: Bytes) -> Element {
         let length =

@@ -21,6 +21,10 @@ pub(crate) struct CollectionIndex {
     earliest: [u64; 3],
     /// Corrupt rows that the index has met.
     pub corrupt: Vec<Key>,
+    /// The owners of which further elements were hidden, each with its floor.
+    pub expired: Vec<(Key, u64)>,
+    /// The hybrid time of this node. No other time moves a floor.
+    pub now: u64,
 }
 
 /// A summary that is being changed.
@@ -28,6 +32,7 @@ pub(crate) struct OwnerEdit<'a, S> {
     pub(super) store: &'a mut S,
     pub(super) owner: &'a Key,
     pub(super) log_end: u64,
+    pub(super) now: u64,
     pub(super) corrupt: &'a mut Vec<Key>,
     pub summary: OwnerSummary,
 }
@@ -41,6 +46,8 @@ impl CollectionIndex {
             counts,
             earliest: [if counts.is_some() { 0 } else { u64::MAX }; 3],
             corrupt: Vec::new(),
+            expired: Vec::new(),
+            now: 0,
         })
     }
 
@@ -94,7 +101,14 @@ impl CollectionIndex {
     ) -> Result<T, StorageError> {
         let stored = OwnerSummary::load(store, owner)?;
         let (is_new, old) = (stored.is_none(), stored.unwrap_or_default());
-        let mut edit = OwnerEdit { store, owner, log_end, corrupt: &mut self.corrupt, summary: old.clone() };
+        let mut edit = OwnerEdit {
+            store,
+            owner,
+            log_end,
+            now: self.now,
+            corrupt: &mut self.corrupt,
+            summary: old.clone(),
+        };
         if old.is_corrupt {
             edit.begin_rebuild()?;
         }
@@ -112,6 +126,9 @@ impl CollectionIndex {
             (if is_needed { edit.summary } else { OwnerSummary::default() }, Batch::default());
         if new == old {
             return Ok(result);
+        }
+        if new.count(SectionId::Hidden) > old.count(SectionId::Hidden) {
+            self.expired.push((owner.clone(), new.floor));
         }
         match is_needed {
             true => batch.put(INDEX, OwnerSummary::key(owner), new.encode(owner)),
@@ -143,7 +160,12 @@ impl<S: Storage> OwnerEdit<'_, S> {
     /// Takes in the new versions of the owner or of one of its rows.
     pub fn follow(&mut self, key: &Key, versions: &[Version]) -> Result<(), StorageError> {
         match (key.element(), key.row_part()) {
-            (Some((kind, name)), _) => self.follow_element(kind, name, Element::of_row(key, versions))?,
+            (Some((kind, name)), _) => self.follow_element(
+                kind,
+                name,
+                Element::of_row(key, versions),
+                Element::is_dropped(versions),
+            )?,
             (_, Some([LIFE, ..])) if !versions.is_empty() || self.summary.over_at.is_some() => {
                 let mut new = Lives::default();
                 new.add(key, versions);
@@ -191,11 +213,12 @@ impl<S: Storage> OwnerEdit<'_, S> {
         kind: CollectionKind,
         name: &[u8],
         found: Option<(Element, u64)>,
+        is_dropped: bool,
     ) -> Result<(), StorageError> {
-        let (mut shown, mut is_hidden) = (None, false);
+        let (mut shown, mut is_hidden) = (None, is_dropped);
         if let Some((element, time)) = found {
             // The first write after a deadline can come before the review.
-            let (floor, _) = self.summary.bounds(time);
+            let (floor, _) = self.summary.bounds(time.min(self.now));
             if floor > self.summary.floor {
                 self.set_floor(floor)?;
             }

@@ -2,6 +2,8 @@
 //!
 //! The rows that no other has replaced count, and those that overlap form one life. The last of their *boundaries* in the past is
 //! the *floor*: elements from before it have expired. The next one is the deadline.
+//!
+//! An eviction writes a row whose floor lies after its end. That row has two boundaries and spans no time, so it loses to any other.
 
 use std::collections::BTreeMap;
 
@@ -69,6 +71,24 @@ impl Lives {
         postcard::to_allocvec(&LifeValue { floor, until: until.map(|until| until.0), replaces })
             .expect("these are numbers")
             .into()
+    }
+
+    /// The value of a row of `node` that ends the elements before `end`, and leaves the deadline to later ones.
+    pub fn eviction(&self, node: u64, end: WallTime, deadline: WallTime) -> Bytes {
+        debug_assert!(end < deadline, "only a living collection is evicted");
+        self.successor(node, deadline.0, Some(end))
+    }
+
+    /// Whether an eviction has set this boundary.
+    pub fn is_evicted_at(&self, end: u64) -> bool {
+        self.values().any(|life| life.until == Some(end) && end < life.floor)
+    }
+
+    /// The key of a row that has set this deadline.
+    pub fn setter_of(&self, owner: &Key, end: u64) -> Option<Key> {
+        let sets = |life: &LifeValue| life.until == Some(end);
+        let (node, _) = self.0.iter().find(|(_, (_, life))| life.as_ref().is_some_and(sets))?;
+        Some(owner.row(LIFE, &node.to_be_bytes()))
     }
 
     /// The keys of all rows.

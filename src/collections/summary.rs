@@ -87,18 +87,25 @@ impl OwnerSummary {
         bytes
     }
 
+    /// The first owners with a summary after this one, or of all.
+    pub fn owners_after(store: &dyn Read, last: Option<&Key>) -> Result<Vec<Key>, StorageError> {
+        let [start, end] = below(b"/s");
+        let range = [last.map_or(start, |last| Bound::Excluded(OwnerSummary::key(last))), end];
+        let page = store.scan(INDEX, borrowed(&range), 256, false)?;
+        Ok(page.iter().filter_map(|(key, _)| owner_in(key, 2)).collect())
+    }
+
     /// Shows `visit` the owners of all summaries.
     pub(super) fn for_each(
         store: &dyn Read,
         mut visit: impl FnMut(Key) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
-        let mut range = below(b"/s");
-        loop {
-            let mut page = store.scan(INDEX, borrowed(&range), 256, false)?;
-            page.iter().filter_map(|(key, _)| owner_in(key, 2)).try_for_each(&mut visit)?;
-            let Some((last, _)) = page.pop() else { return Ok(()) };
-            range[0] = Bound::Excluded(last);
+        let mut page = OwnerSummary::owners_after(store, None)?;
+        while let Some(last) = page.last().cloned() {
+            page.into_iter().try_for_each(&mut visit)?;
+            page = OwnerSummary::owners_after(store, Some(&last))?;
         }
+        Ok(())
     }
 
     /// The floor and the deadline.
@@ -113,6 +120,16 @@ impl OwnerSummary {
             Some((oldest, newest)) if floor <= newest => (floor <= oldest).then_some(true),
             _ => Some(false),
         }
+    }
+
+    /// Whether only life rows are left, and all their deadlines have passed by this time.
+    pub fn is_over_by(&self, now: u64) -> bool {
+        self.sections.is_empty() && self.over_at.is_some_and(|at| at <= now)
+    }
+
+    /// The time of the latest write of a shown element, or a later one.
+    pub fn newest(&self) -> Option<u64> {
+        self.shown_times.map(|(_, newest)| newest)
     }
 
     pub fn section(&self, id: SectionId) -> Option<&IndexSection> {

@@ -47,6 +47,7 @@ impl IndexedDisk {
         let mut batch = Batch::default();
         batch.put(Table::Records, key.as_bytes(), rows::encode_record(&key, &version));
         self.store.apply(batch).unwrap();
+        self.index.now = self.index.now.max(millis);
         self.index
             .edit(&mut self.store, &self.owner, self.writes, |edit| edit.follow(&key, &[version]))
             .unwrap();
@@ -70,7 +71,7 @@ impl IndexedDisk {
 
 #[test]
 fn the_index_shows_what_the_rows_show_in_any_order_of_arrival() {
-    for seed in 0..20 {
+    for seed in crate::testing::cases::seeds(20) {
         let (mut disk, mut rng) = (IndexedDisk::new(), rand_chacha::ChaCha8Rng::seed_from_u64(seed));
         for now in 100..200 {
             let (then, value) = (now - rng.random_range(0..5_u64).pow(2), rng.random_range(0..9).to_string());
@@ -165,6 +166,8 @@ fn the_scrub_finds_a_lost_entry_and_a_damaged_summary_and_a_rebuild_mends_them()
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_new_position_lies_between_its_neighbours(bytes in [0, 1, 2].map(|_| prop::collection::vec(prop::sample::select(&[0_u8, 1, 2, 255]), 0..5))) {
         let [one, other, writer] = bytes.map(|bytes| [bytes, vec![1]].concat());

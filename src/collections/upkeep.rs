@@ -17,16 +17,25 @@ impl<S: Storage> OwnerEdit<'_, S> {
     /// Brings the index one step closer to what counts now, and then leaves a note for the sweep. Returns the number of rows read.
     pub fn review(&mut self, now: u64) -> Result<usize, StorageError> {
         let (floor, _) = self.summary.bounds(now);
+        self.now = now;
         self.set_floor(floor)?;
         let read = self.tidy()?;
         self.normalize();
         let summary = &mut self.summary;
-        let is_over = summary.sections.is_empty() && summary.over_at.is_some_and(|at| at <= now);
+        debug_assert!(summary.floor <= now, "an index with a floor in the future cannot answer");
+        let is_over = summary.is_over_by(now);
         if summary.is_tidy() && (is_over || summary.count(SectionId::Hidden) > 0) {
             summary.note.get_or_insert(SweepNote { at: self.log_end, floor, is_over });
         }
         summary.review_at = None;
         Ok(read + 1)
+    }
+
+    /// Plans a review at once if the floor lies ahead, as after the clock was set back.
+    pub fn follow_clock(&mut self) {
+        if self.summary.floor > self.now {
+            self.summary.review_at = Some(0);
+        }
     }
 
     pub(super) fn set_floor(&mut self, floor: u64) -> Result<(), StorageError> {

@@ -79,6 +79,12 @@ pub struct ConfigDraft {
 }
 
 impl Config {
+    /// The prefix of each cache, and its limit in bytes.
+    #[doc(hidden)]
+    pub fn cache_limits(&self) -> &[(Vec<u8>, u64)] {
+        &self.cache_limits
+    }
+
     /// The address to listen on.
     pub fn listen(&self) -> SocketAddr {
         SocketAddr::new(self.bind_address, self.port)

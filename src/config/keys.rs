@@ -181,7 +181,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "cache_limits",
-        about: "PREFIX=SIZE, such as cache/=2GiB: beyond this size, keys with a deadline are deleted, the nearest first",
+        about: "PREFIX=SIZE, such as cache/=2GiB: beyond this size, keys with a deadline are evicted, the nearest first",
         list: true,
         sets: &[],
         set: |draft, given| given.each(values::cache_limit).map(|limits| draft.config.cache_limits = limits),
@@ -201,7 +201,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "peer_compression",
-        about: "Compress all messages to peers with zstd, not only streams; useful on slow or metered networks [default: false]",
+        about: "Compress all messages to peers with zstd, not only transfers; useful on slow or metered networks [default: false]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::boolean).map(|yes| draft.config.peer_compression = yes),

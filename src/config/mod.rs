@@ -9,6 +9,7 @@ mod error;
 mod given;
 mod keys;
 mod secrets;
+#[cfg(feature = "server")]
 mod start;
 mod values;
 mod yaml;

@@ -30,6 +30,8 @@ fn numbers_are_read_in_all_usual_forms_and_rounded_to_17_places() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn the_text_of_any_amount_reads_as_that_amount(units in prop_oneof![any::<i128>(), Just(i128::MIN), -99_i128..99]) {
         prop_assert_eq!(Amount::parse(Amount(units).to_string().as_bytes()), Some(Amount(units)));

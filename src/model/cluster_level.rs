@@ -40,8 +40,11 @@ impl ClusterLevel {
     pub const SEVENTH: ClusterLevel = ClusterLevel(7);
     /// Level 8: items that name the rest of their job in other partitions, and forwarded reads that wait for it.
     pub const EIGHTH: ClusterLevel = ClusterLevel(8);
+    /// Level 9: markers in place of expired elements, which a member with a renewal answers with the values. Offers tell the
+    /// burden of their node, and calls name the keys that their node holds back.
+    pub const NINTH: ClusterLevel = ClusterLevel(9);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::EIGHTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::NINTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

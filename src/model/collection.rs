@@ -14,7 +14,7 @@ pub(crate) const OWNER_BYTES_MAX: usize = 700;
 pub(crate) const NAME_BYTES_MAX: usize = 256;
 /// The tag of the rows with the deadline, one for each node that has changed it.
 pub(crate) const LIFE: u8 = b'd';
-/// The tag of the tombstone with which a sweep moves the clocks of all members.
+/// The tag of the tombstone with which a sweep waits for all members.
 pub(crate) const PROBE: u8 = b'p';
 /// Names the element with the last id of a stream. It follows all entries.
 pub(crate) const STREAM_MARK: &[u8] = &[0xff; 17];

@@ -30,6 +30,8 @@ fn join(a: &Counter, b: &Counter) -> Counter {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn states_form_a_semilattice(a in counter(), b in counter(), c in counter()) {
         prop_assert_eq!(join(&a, &b), join(&b, &a));

@@ -28,6 +28,8 @@ fn assert_canonical(set: &DotSet) {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn inserting_dots_in_any_order_gives_the_set_of_them(dots in vec(dot(), 0..40)) {
         let mut given = DotSet::default();

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::dot::Dot;
 use super::dots::DotSet;
 use super::key::Key;
+use super::key_scope::KeyScope;
 use super::member::NodeId;
 use super::placement::PartitionId;
 
@@ -22,6 +23,7 @@ pub type CallId = (NodeId, u64);
 #[non_exhaustive]
 pub enum KeeperRequest {
     /// Lists the reachable nodes that hold all of these keys. With `true`, for a write, which a read-only node refuses.
+    /// The list is empty while bulk data lies between a holder and its keeper.
     Holders(Vec<Key>, bool),
     /// Takes the next step to make this node the keeper of these keys.
     Claim(Vec<Key>),
@@ -33,6 +35,10 @@ pub enum KeeperRequest {
     Answer(CallId, Bytes),
     /// Waits until a collection on this node may have changed.
     Await(Key),
+    /// Lists the other nodes that get this node's plain requests about some keys, once no such write is open.
+    Servers(KeyScope),
+    /// Asks the peers to confirm the removal of all items that this process has handed out.
+    HandOver,
 }
 
 /// The reply to a [`KeeperRequest`].
@@ -47,6 +53,8 @@ pub enum KeeperReply {
     Answer(Bytes),
     /// Calls of other nodes.
     Calls(Vec<(CallId, Bytes)>),
+    /// Nothing has happened, and the request has to be repeated.
+    Later,
 }
 
 /// The progress of a claim, from best to worst.

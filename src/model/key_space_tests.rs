@@ -33,6 +33,8 @@ fn a_name_has_only_one_stored_form() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_name_comes_back_from_its_path(database in 0..DATABASES, name in names()) {
         let key = Key::named(database, &name.clone().into()).unwrap();

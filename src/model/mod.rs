@@ -10,11 +10,13 @@ pub mod collection;
 pub mod counter;
 pub mod dot;
 pub mod dots;
-#[cfg(feature = "server")]
+#[cfg(any(feature = "server", feature = "simulation"))]
 pub(crate) mod duration;
 mod increment;
 pub mod keeper;
+mod intake;
 pub mod key;
+pub(crate) mod key_scope;
 pub(crate) mod key_space;
 mod lifetime;
 pub mod log_position;
@@ -26,6 +28,7 @@ pub mod placement;
 pub mod placement_text;
 pub mod policy;
 pub mod procedure;
+pub(crate) mod ranking;
 pub(crate) mod release;
 pub mod request;
 pub mod row;
@@ -44,6 +47,7 @@ pub use cluster_level::ClusterLevel;
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};
 pub use dots::{DotSet, Retired};
+pub(crate) use intake::Intake;
 pub use key::{Key, KeyError};
 pub use log_position::LogPosition;
 pub use member::{Address, Member, MemberState, Mode, NodeId, ProtocolRange, QuorumState};
@@ -56,7 +60,7 @@ pub use request::{
     RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
 pub use row::Row;
-pub use status::{LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
+pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
 pub use version::{Entry, Version, VersionId};

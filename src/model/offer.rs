@@ -1,8 +1,13 @@
 //! Offers: what the nodes tell each other so that all name the same node to Sentinel clients. No node stores them.
 
+use std::collections::BTreeMap;
+
+use reknit_actor::parts::dialling::can_be_dialled;
 use serde::{Deserialize, Serialize};
 
-use super::member::{Address, Member, NodeId};
+use super::intake::Intake;
+use super::member::{Address, Member, Mode, NodeId};
+use super::ranking::Burden;
 
 /// The state of a node with a Redis port. The fields are part of the wire format.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -17,6 +22,13 @@ pub struct RedisOffer {
     pub(crate) names: Option<NodeId>,
     /// Whether this process has answered a Sentinel client.
     pub(crate) was_asked: bool,
+}
+
+impl RedisOffer {
+    /// Whether the clients of other nodes can be sent here.
+    pub(crate) fn has_address(&self) -> bool {
+        can_be_dialled(&self.address)
+    }
 }
 
 /// A node's knowledge of another member's offer.
@@ -35,5 +47,12 @@ pub(crate) enum PeerOffer {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OfferTable {
     pub(crate) me: Member,
+    pub(crate) intake: Intake,
+    /// The mode for writes that free space.
+    pub(crate) mode: Mode,
+    /// Whether a peer with a ready offer takes all writes.
+    pub(crate) has_peer_with_room: bool,
     pub(crate) peers: Vec<(NodeId, PeerOffer)>,
+    /// Of this node, too.
+    pub(crate) burdens: BTreeMap<NodeId, Burden>,
 }

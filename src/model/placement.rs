@@ -170,7 +170,10 @@ impl Placement {
     }
 
     /// Like [`Placement::new`]. Each rule comes with whether it keeps the keys of one `{tag}` together.
-    pub(crate) fn with_tags(rules: Vec<(PlacementRule, bool)>) -> Result<Placement, PlacementError> {
+    ///
+    /// # Errors
+    /// Those of [`Placement::new`].
+    pub fn with_tags(rules: Vec<(PlacementRule, bool)>) -> Result<Placement, PlacementError> {
         let tagged = rules.iter().filter(|(rule, has_tags)| *has_tags && rule.partitions > 1);
         let tagged: BTreeSet<_> = tagged.map(|(rule, _)| rule.prefix.clone()).collect();
         let mut rules: Vec<PlacementRule> = rules.into_iter().map(|(rule, _)| rule).collect();
@@ -219,7 +222,7 @@ impl Placement {
     }
 
     /// Whether a rule keeps the keys of one `{tag}` together.
-    pub(crate) fn has_tags(&self, rule: &PlacementRule) -> bool {
+    pub fn has_tags(&self, rule: &PlacementRule) -> bool {
         self.tagged.contains(&rule.prefix)
     }
 

@@ -93,6 +93,8 @@ fn invalid_rules_are_refused() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn replica_states_are_kept_apart(states in proptest::collection::vec(0_usize..3, 0..40)) {
         let all = [ReplicaState::Absent, ReplicaState::Filling, ReplicaState::Serving];

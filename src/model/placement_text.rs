@@ -33,8 +33,11 @@ pub fn rule(text: &str) -> Result<PlacementRule, String> {
 /// Ends a rule that keeps the keys of one `{tag}` together.
 pub(crate) const TAGS: &str = "+tags";
 
-/// Like [`rule`], and tells whether [`TAGS`] follows.
-pub(crate) fn rule_with_tags(text: &str) -> Result<(PlacementRule, bool), String> {
+/// Like [`rule`], and tells whether `+tags` follows.
+///
+/// # Errors
+/// The text is no rule.
+pub fn rule_with_tags(text: &str) -> Result<(PlacementRule, bool), String> {
     Ok((rule(text.strip_suffix(TAGS).unwrap_or(text))?, text.ends_with(TAGS)))
 }
 

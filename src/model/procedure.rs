@@ -9,6 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::key::Key;
+use super::member::NodeId;
 use super::version::Version;
 
 /// The part of a record that a reader needs.
@@ -37,8 +38,14 @@ pub(crate) trait TurnReader {
     /// Whether this node serves a key, and no earlier request about its collection waits.
     fn serves(&self, key: &Key) -> bool;
 
+    /// Whether the replica of a key may lack rows, and reaches no peer that has them.
+    fn is_cut_off(&self, key: &Key) -> bool;
+
     /// Whether this node is the keeper of a key. For the row of an element: whether the writes before it have arrived.
     fn keeps(&self, key: &Key) -> bool;
+
+    /// Whether an answer to this node would wait behind bulk data.
+    fn has_bulk_for(&self, caller: &NodeId) -> bool;
 
     /// A row of the replica that serves a key. A table has its number. After an error of the disk, the turn is void.
     fn get(&self, key: &Key, table: u8, row: &[u8]) -> Option<Vec<u8>>;
@@ -52,6 +59,9 @@ pub(crate) trait TurnReader {
         limit: usize,
         reverse: bool,
     ) -> Vec<(Vec<u8>, Vec<u8>)>;
+
+    /// The number of elements that a transaction may remove with their key.
+    fn removals_max(&self) -> u64;
 
     /// A number for this node, and one for this process.
     fn writer_numbers(&self) -> (u64, u64);

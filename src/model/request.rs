@@ -385,7 +385,16 @@ impl Request {
         self.has_key(Key::is_marked)
     }
 
-    pub(crate) fn has_key(&self, is_wanted: fn(&Key) -> bool) -> bool {
+    pub(crate) fn keys(&self) -> Vec<Key> {
+        let mut keys = Vec::new();
+        self.has_key(|key| {
+            keys.push(key.clone());
+            false
+        });
+        keys
+    }
+
+    pub(crate) fn has_key(&self, mut is_wanted: impl FnMut(&Key) -> bool) -> bool {
         match self {
             Request::Put { key, .. }
             | Request::Patch { key, .. }
@@ -700,6 +709,11 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// Whether a collection has to be cleared in steps first. That cannot be undone, so a node gives this reason last.
+    pub(crate) fn is_too_many_elements(&self) -> bool {
+        matches!(self, Refusal::Policy(text) if text == super::collection::TOO_MANY_ELEMENTS)
+    }
+
     /// The text of [`Refusal::Policy`] for atomic steps whose keys lie on different nodes.
     pub(crate) const KEYS_APART: &str =
         "no reachable node holds all of these keys, so they cannot be changed atomically";

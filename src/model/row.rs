@@ -61,3 +61,9 @@ impl From<Version> for Row {
         Row::one(version)
     }
 }
+
+/// The latest deadline of the values among these versions. `None` without a value, or if one has no deadline.
+pub(crate) fn last_deadline(versions: &[Version]) -> Option<super::time::WallTime> {
+    let deadlines = versions.iter().filter(|version| !version.tombstone).map(|value| value.expires_at);
+    deadlines.reduce(|one, other| Some(one?.max(other?)))?
+}

@@ -25,6 +25,10 @@ pub struct Status {
     pub disk_full: bool,
     /// Whether the disk is nearly full.
     pub disk_low: bool,
+    /// The reachable members whose disks are slow, with this node.
+    pub slow_disks: Vec<NodeId>,
+    /// The node that hands out the queues outside placement rules.
+    pub keeper: Option<KeeperStatus>,
     /// Whether the node has what its reachable peers had at its start, or has waited long enough for that.
     pub is_caught_up: bool,
     /// The reason why the cluster refuses this node as a member, if it does.
@@ -53,6 +57,15 @@ pub struct Status {
     pub peers: Vec<PeerStatus>,
     /// All counters since the start, by name.
     pub counters: Vec<(&'static str, u64)>,
+}
+
+/// The node that hands out queues.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct KeeperStatus {
+    /// Its id.
+    pub id: NodeId,
+    /// Why it comes first, for people.
+    pub reason: String,
 }
 
 /// The result of a sync session.

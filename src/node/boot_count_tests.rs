@@ -7,9 +7,8 @@ use crate::model::{Bounds, DotSet, Origin, Refusal, Reply, Request};
 use crate::storage::{Batch, Table, rows};
 use crate::testing::Cluster;
 
-/// Number of origins before the test begins. The restarts in the test bring it to ten thousand.
-const BEFORE: u32 = 9_970;
-const RESTARTS: u64 = 30;
+/// Number of origins after the restarts of the test.
+const ORIGINS: u32 = 10_000;
 
 /// The state on disk after many process runs. Each run has overwritten the value of the previous run.
 fn long_life(runs: u32) -> Batch {
@@ -22,19 +21,20 @@ fn long_life(runs: u32) -> Batch {
 
 #[test]
 fn a_member_recovers_after_ten_thousand_restarts_of_another_one() {
+    let restarts = crate::testing::cases::few_or_all(3, 30);
     let mut cluster = Cluster::new("a b c", 5);
     cluster.put('a', "k", "first");
     cluster.settle();
     cluster.crash('c');
     for name in ['a', 'b'] {
         cluster.crash(name);
-        cluster.damage(name, long_life(BEFORE));
+        cluster.damage(name, long_life(ORIGINS - restarts));
     }
     cluster.start('a');
     cluster.start('b');
     cluster.settle();
 
-    for restart in 0..RESTARTS {
+    for restart in (0..restarts).rev() {
         cluster.crash('b');
         cluster.start('b');
         cluster.run(Duration::from_millis(30));
@@ -45,7 +45,7 @@ fn a_member_recovers_after_ten_thousand_restarts_of_another_one() {
     cluster.settle();
 
     // The test cluster panics if a message exceeds the size limits.
-    assert_eq!(cluster.get_everywhere("k"), ["29", "29", "29"]);
+    assert_eq!(cluster.get_everywhere("k"), ["0", "0", "0"]);
     let origins = |cluster: &mut Cluster, name| match cluster.ask(name, Request::Status) {
         Reply::Status(status) => (status.origins, status.seen_hash),
         other => panic!("{other:?}"),

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{ClusterLevel, Instant, MemberState, Mode, NodeId, QuorumState};
+use crate::model::{ClusterLevel, Instant, Intake, MemberState, Mode, NodeId, QuorumState};
 use crate::protocol::completeness::{Completeness, ReplicaEvent, Testimony};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::hubs::hub_of;
@@ -126,8 +126,19 @@ impl<S: Storage> Node<S> {
                 cx.out.event(Level::Info, "bootstrap-serving", text);
             }
         } else {
-            work.takes_writes |= work.stalls_at.is_none() && cx.membership.reachable().is_empty();
+            work.takes_writes |= work.stalls_at.is_none() && !self.reaches_source();
         }
+    }
+
+    /// Whether a member of the quorum is reachable. Other members may be unfinished copies, too.
+    fn reaches_source(&self) -> bool {
+        let counted = self.counted_peers();
+        self.cx.membership.reachable().iter().any(|peer| counted.is_empty() || counted.contains(peer))
+    }
+
+    /// Whether this replica may lack keys, and has no peer that could answer in its place.
+    pub(crate) fn is_cut_off_copy(&self) -> bool {
+        self.catch_up.as_ref().is_some_and(|work| work.takes_writes) && !self.reaches_source()
     }
 
     /// Asks for further logs unless those that were read suffice.
@@ -204,7 +215,7 @@ impl<S: Storage> Node<S> {
             _ if present == Mode::Draining => present,
             _ if self.settings.mode != Mode::Normal => self.settings.mode,
             Some(CatchUp { takes_writes: false, .. }) => Mode::Syncing,
-            _ if !self.takes_values_of_peers() => Mode::ReadOnly,
+            _ if self.intake() != Intake::Everything => Mode::ReadOnly,
             _ => Mode::Normal,
         };
         if mode != present {

@@ -5,9 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::collection::WRONG_TYPE;
-use crate::model::offer::RedisOffer;
 use crate::model::{
-    Ack, Condition, Dot, DotSet, Entry, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
+    Ack, Condition, Dot, Entry, Intake, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
     PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
@@ -120,7 +119,10 @@ impl<S: Storage> Node<S> {
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
             Request::Keeper(request) => self.on_keeper_request(id, request),
             Request::RecentWrites { since } => self.on_recent_writes(id, since),
-            Request::CountCopies { writes } => self.on_count_copies(id, &writes),
+            Request::CountCopies { writes } => {
+                let copies = self.count_copies(writes.iter().map(|(_, write)| *write), true);
+                self.cx.out.reply(id, Reply::Count(copies));
+            }
             Request::CountLive { .. } | Request::GetAfter { .. } | Request::AwaitChanges { .. } => {
                 let refusal = Refusal::Policy("this request needs placement rules".into());
                 self.cx.out.reply(id, Reply::Refused(refusal));
@@ -189,26 +191,6 @@ impl<S: Storage> Node<S> {
             _ => unreachable!("other requests are about no single key"),
         }
         Ok(())
-    }
-
-    fn on_copies(&mut self, id: RequestId, through: Option<Dot>) {
-        let latest = |origin| Dot { origin, seq: self.cx.replica.seen().last(origin) };
-        let through = through.or_else(|| self.cx.replica.origin().map(latest));
-        let mut dots = DotSet::default();
-        if let Some(last) = through.filter(|last| last.seq > 0) {
-            dots.insert_run(last.origin, 1, last.seq);
-        }
-        let peers = self.cx.membership.data_peers();
-        let members = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
-        for peer in peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 > 0) {
-            self.pushes.ask_for(&mut self.cx, peer, &dots);
-        }
-        self.cx.out.reply(id, Reply::Copies { through, members });
-    }
-
-    fn on_offer(&mut self, id: RequestId, own: Option<RedisOffer>) {
-        let table = self.offers.renew(&mut self.cx, own, 2 * self.settings.timing.suspect_timeout);
-        self.cx.out.reply(id, Reply::Offers(Box::new(table)));
     }
 
     fn on_list(&mut self, id: RequestId, query: &RecordQuery) -> Result<(), StorageError> {
@@ -303,11 +285,15 @@ impl<S: Storage> Node<S> {
         wanted: AckOptions,
     ) -> Result<(), StorageError> {
         let needed = self.copies(wanted.ack);
-        let change = match self
-            .refuses(needed)
-            .or(self.collection_refuses(&key, current, condition, &change)?)
-            .map_or_else(|| self.admit_write(&key, current, condition, change), Err)
-        {
+        let growth = self.growth(&key, current, condition, &change)?;
+        let refusal = self.refuses(needed).or(self.refuses_growth(growth));
+        let admitted = match refusal.or(self.collection_refuses(&key, current, condition, &change)?) {
+            Some(refusal) if !refusal.is_too_many_elements() => Err(refusal),
+            last => self
+                .admit_write(&key, current, condition, change)
+                .and_then(|change| last.map_or(Ok(change), Err)),
+        };
+        let change = match admitted {
             Ok(change) => change,
             Err(refusal) => {
                 self.cx.out.reply(id, Reply::Refused(refusal));
@@ -333,9 +319,6 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: Change,
     ) -> Result<Change, Refusal> {
-        if let Some(refusal) = self.refuses_values().filter(|_| !matches!(change, Change::Tombstone)) {
-            return Err(refusal);
-        }
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
         if self.copies_into_cell(policy, &change)
@@ -385,7 +368,7 @@ impl<S: Storage> Node<S> {
 
     /// The reason why this node takes no write, if there is one.
     pub(super) fn refuses(&self, needed: Copies) -> Option<Refusal> {
-        if !self.disk.is_enough() {
+        if self.intake() == Intake::Nothing {
             return Some(Refusal::DiskFull);
         }
         if let Some(reason) = self.cx.membership.refused() {
@@ -446,6 +429,7 @@ impl<S: Storage> Node<S> {
     }
 
     fn status(&mut self) -> Result<Status, StorageError> {
+        self.follow_burden();
         let view = self.cx.membership.view(Now::default());
         let others = view.iter().map(|view| &view.member).filter(|member| member.id != self.settings.id);
         let peers = others.filter(|member| member.state <= MemberState::Down).map(|member| {
@@ -476,8 +460,10 @@ impl<S: Storage> Node<S> {
             me: self.cx.membership.me().clone(),
             unserved: Vec::new(),
             is_caught_up: self.is_caught_up(self.cx.now.mono),
-            disk_full: !self.disk.is_enough() || self.refuses_values().is_some(),
+            disk_full: self.intake() != Intake::Everything,
             disk_low: self.room == crate::storage::DiskRoom::Low,
+            slow_disks: self.slow_disks(),
+            keeper: self.keeper_status(),
             limits: self.limits(),
             refused: self.cx.membership.refused().map(str::to_owned),
             member_count: self.cx.membership.count(),

@@ -3,9 +3,8 @@
 use itertools::Itertools;
 
 use super::{Level, Node};
-use crate::collections::{self, CollectionIndex, OwnerSummary};
+use crate::collections::{self, CollectionIndex, Element, OwnerSummary};
 use crate::model::collection::{HAS_MORE, TOO_MANY_ELEMENTS, WAS_SHOWN, WRONG_TYPE, owner_of};
-use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::model::{Ack, Condition, Key, Refusal, Reply, VersionId};
 use crate::protocol::conflict::view;
 use crate::protocol::replica::Change;
@@ -20,6 +19,8 @@ const STEP_PAGES_MAX: usize = 8;
 impl<S: Storage> Node<S> {
     /// Lets the index follow the rows that have changed.
     pub(super) fn index_changes(&mut self) -> Result<(), StorageError> {
+        self.keep_renewed_elements()?;
+        self.index.now = self.read_millis(self.cx.now);
         while !self.cx.replica.unindexed.is_empty() || !self.index.corrupt.is_empty() {
             let (mut changes, end) =
                 (std::mem::take(&mut self.cx.replica.unindexed), self.cx.replica.log().end());
@@ -36,12 +37,12 @@ impl<S: Storage> Node<S> {
                         }
                     })
                 })?;
-                self.keeper.changed.push(owner);
+                self.queues.on_changed(owner);
             }
             std::mem::take(&mut self.index.corrupt).iter().try_for_each(|key| self.quarantine(key))?;
         }
         self.cx.replica.reports_strings = self.index.is_used();
-        Ok(())
+        self.plan_element_drops()
     }
 
     /// The summary of the collection under a key or a head.
@@ -76,12 +77,12 @@ impl<S: Storage> Node<S> {
         let replaces = matches!(change, Change::Value { .. } | Change::Tombstone);
         Ok(match *condition == Condition::Absent {
             true if self.shows_collection(key, record)? => Some(Refusal::Condition { found: None }),
+            _ if change.drops(record.versions()) => None,
             _ if !replaces => {
                 self.shows_collection(key, record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
             }
             _ if self.is_searching(&owner) => Some(Refusal::Corrupt),
-            _ => (summary.size() > TRANSACTION_STEPS_MAX as u64)
-                .then_some(Refusal::Policy(TOO_MANY_ELEMENTS.into())),
+            _ => (summary.size() > self.removals_max()).then_some(Refusal::Policy(TOO_MANY_ELEMENTS.into())),
         })
     }
 
@@ -99,6 +100,9 @@ impl<S: Storage> Node<S> {
     pub(super) fn clear_collection(&mut self, key: &Key, pages: usize) -> Result<bool, StorageError> {
         let mut before = None;
         for _ in 0..pages {
+            if pages < usize::MAX && self.cx.store.is_turn_long() {
+                break;
+            }
             let Some((owner, summary)) = self.summary(key)? else { return Ok(true) };
             // Without progress, the entries are wrong.
             let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
@@ -121,16 +125,17 @@ impl<S: Storage> Node<S> {
         Ok(false)
     }
 
-    /// Removes a row of a collection, unless it has no value.
+    /// Removes a row of a collection, unless it is removed already.
     pub(super) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
         let record = rows::record(&self.cx.store, key)?;
-        if record.is_sound() && record.versions().iter().all(|version| version.tombstone) {
+        let has_no_value = record.versions().iter().all(|version| version.tombstone);
+        if record.is_sound() && has_no_value && !Element::is_dropped(record.versions()) {
             // The disk may have lost the row.
             self.cx.replica.unindexed.push((key.clone(), None));
             return Ok(None);
         }
         for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
-            self.keeper.taken.insert_run(version.dot.origin, 1, version.dot.seq);
+            self.queues.on_removed(version.dot);
         }
         let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
         let id = entry.version.id();

@@ -1,5 +1,6 @@
-//! A node whose own data fills its disk refuses values, but keeps the [room](DiskRoom) to delete and to collect.
+//! The [`Intake`] of a node. Any other than `Everything` is announced as the mode read-only.
 //!
+//! A node whose own data fills its disk refuses [growth](super::growth), but keeps the [room](DiskRoom) to delete and to collect.
 //! If something else takes that room, disk-full mode begins: the node serves reads and refuses writes until the disk has space again.
 //!
 //! The mode starts when the storage has no space for ordinary turns any more, or when the driver opens a node again
@@ -10,7 +11,7 @@
 use std::time::Duration;
 
 use super::{Level, Node, is_due};
-use crate::model::{DotSet, Entry, Instant, Mode, Now, Refusal};
+use crate::model::{Instant, Intake, Mode, Now};
 use crate::protocol::Message;
 use crate::storage::{DiskRoom, Storage, StorageError};
 
@@ -62,54 +63,37 @@ pub(super) fn needs_space(message: &Message) -> bool {
     )
 }
 
-/// The part of a message that brings no new value.
-pub(super) fn without_values(mut message: Message, seen: &DotSet) -> Option<Message> {
-    let fits = |entry: &Entry| entry.version.value.is_empty() || seen.contains(entry.version.dot);
-    let is_left = match &mut message {
-        Message::Push(push) => {
-            push.entries.retain(fits);
-            !push.entries.is_empty()
-        }
-        Message::Step(step) => step.entries.iter().all(fits),
-        Message::ReadReply(reply) => reply.entries.iter().all(fits),
-        Message::Repair(repair) => repair.entries.iter().all(fits),
-        Message::SyncOpen(_) | Message::Sync(_) => false,
-        _ => true,
-    };
-    is_left.then_some(message)
-}
-
 impl<S: Storage> Node<S> {
-    /// The reason why this node takes only deletes, if there is one.
-    pub(super) fn refuses_values(&self) -> Option<Refusal> {
-        (self.room >= DiskRoom::Short).then_some(Refusal::DiskFull)
-    }
-
-    /// If not, the node shows as read-only, so that no shop relies on it as a hub.
-    pub(super) fn takes_values_of_peers(&self) -> bool {
-        self.disk.is_enough() && self.room < DiskRoom::Scarce
+    pub(crate) fn intake(&self) -> Intake {
+        match (self.disk, self.room) {
+            (DiskState::Full { .. }, _) => Intake::Nothing,
+            (DiskState::Enough, DiskRoom::Short | DiskRoom::Scarce) => Intake::Shrinking,
+            (DiskState::Enough, DiskRoom::Ample | DiskRoom::Low) => Intake::Everything,
+        }
     }
 
     /// The mode that applies to writes at this node. A node that shows as read-only for lack of room still deletes.
     pub(crate) fn write_mode(&self) -> Mode {
-        match self.cx.membership.me().mode {
-            Mode::ReadOnly if self.disk.is_enough() && self.room == DiskRoom::Scarce => self.settings.mode,
-            mode => mode,
+        match (self.cx.membership.me().mode, self.intake()) {
+            (Mode::ReadOnly, Intake::Shrinking) => self.settings.mode,
+            (mode, _) => mode,
         }
     }
 
     fn follow_room(&mut self) {
         let before = std::mem::replace(&mut self.room, self.cx.store.room());
-        if (before == DiskRoom::Scarce) != (self.room == DiskRoom::Scarce) {
-            self.announce_mode();
+        if before == self.room {
+            return;
+        }
+        self.announce_mode();
+        if before == DiskRoom::Scarce {
+            self.pulls.end_skimming(self.cx.now);
         }
         let (level, name, text) = match (before.min(DiskRoom::Short), self.room.min(DiskRoom::Short)) {
             (before, now) if before == now => return,
-            (_, DiskRoom::Short) => (
-                Level::Warn,
-                "disk-full",
-                "the disk is full; refusing all writes but deletes until it has space",
-            ),
+            (_, DiskRoom::Short) => {
+                (Level::Warn, "disk-full", "the disk is full; taking only writes that free space")
+            }
             (DiskRoom::Short, _) => {
                 (Level::Info, "disk-has-space", "the disk has space again; accepting writes")
             }

@@ -1,8 +1,7 @@
 //! Keeps expired values expired when the wall clock is set back.
 //!
 //! After a step within the permitted drift, the hybrid clock stays at the time that it had reached. After a longer step it
-//! follows the wall clock, so the node writes down the expiry of each value that would return. That is a change of the deadline
-//! which loses to any renewal.
+//! follows the wall clock, so the node [drops](super::dropping) each value that would return.
 //!
 //! The old time may have been the wrong one, and must not end values on other nodes early. So the node only writes for a value
 //! whose deadline was counted from the old time, and has passed on it.
@@ -94,6 +93,7 @@ impl<S: Storage> Node<S> {
         let is_far = replica.clock().is_far(reached, now);
         let written = replica.last_write();
         if is_far {
+            self.sweeper.on_clock_set_back();
             let (period, reached) = (guard.period, WallTime(reached.millis).max(expected));
             // An unfinished pass is about the earlier time.
             guard.sweep.get_or_insert(ExpirySweep {
@@ -113,10 +113,8 @@ impl<S: Storage> Node<S> {
         }
         if guard.next_save <= now.mono {
             guard.next_save = now.mono + SAVE_INTERVAL;
-            if replica.chunks().has_deadline_between(replica.clock().high_water().millis, now.wall.0)
-                && now.wall.0 < Stamp::MILLIS_MAX / 2
-            {
-                replica.observe_clock(now, Stamp::at(now.wall));
+            if replica.chunks().has_deadline_between(replica.clock().high_water().millis, now.wall.0) {
+                replica.observe_wall_clock(now);
             }
         }
         Ok(())
@@ -155,27 +153,13 @@ impl<S: Storage> Node<S> {
             && view::shown(policy, record.versions(), now)
                 .is_some_and(|shown| self.has_run_out(sweep, &shown));
         if returns {
-            self.write_expiry(key, record.versions(), sweep.reached)?;
+            self.write_marker(key, record.versions(), record.versions(), sweep.reached)?;
         }
         Ok(returns)
     }
 
-    /// Replaces versions that had expired by a time with a marker, and returns that.
-    pub(super) fn write_expiry(
-        &mut self,
-        key: &Key,
-        versions: &[Version],
-        reached: WallTime,
-    ) -> Result<Version, StorageError> {
-        let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
-        let version = cx.replica.expired_at(reached, &mut cx.rng, key, versions, joined);
-        let entry = cx.replica.replace_row(&mut cx.store, version, versions)?;
-        self.pushes.add(entry.clone());
-        Ok(entry.version)
-    }
-
     /// Whether this process has set the deadline of a value, and its wall clock has passed it without a step.
-    pub(super) fn has_own_deadline(&self, value: &Version) -> bool {
+    pub(super) fn has_own_deadline(&self, value: &Version, deadline: WallTime) -> bool {
         let has_set = cell::of(value).is_none_or(|cell| {
             cell.shares.iter().any(|it| Dot { origin: it.id.origin, seq: it.touched } == value.dot)
         });
@@ -183,7 +167,7 @@ impl<S: Storage> Node<S> {
             && self.expiry.period.written.is_none_or(|written| written < value.dot)
             && value.votes == 0
             && has_set
-            && !value.is_live_at(self.cx.now.wall.0)
+            && deadline <= self.cx.now.wall
     }
 
     /// Whether a value had lived its whole time before the step, whichever clock was right.

@@ -9,19 +9,23 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::{Input, Node, Output, Settings};
+use crate::model::collection::{CollectionKind, LIFE};
 use crate::model::{
-    Ack, Address, Condition, Dot, Entry, Instant, Key, Member, MemberState, Mode, NodeId, Now, Origin,
-    Refusal, Reply, Request, RequestId, Stamp, Version, WallTime,
+    Ack, Address, ClusterLevel, Condition, Dot, Entry, Instant, Key, Member, MemberState, Mode, NodeId, Now,
+    Origin, Refusal, Reply, Request, RequestId, Stamp, Version, WallTime,
 };
 use crate::model::{DotSet, LogPosition};
 use crate::protocol::Message;
 use crate::protocol::gc::dot_digest::DotDigest;
+use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::wire::codec;
 use crate::protocol::wire::message::{
-    Data, Handshake, MemberTable, Ping, Pong, Pull, Push, StepEnd, StepPart,
+    Data, Gossip, Handshake, MemberTable, NoticeBatch, NoticeReceipt, OfferNote, Ping, Pong, Pull, Push,
+    StepEnd, StepPart,
 };
 use crate::storage::memory::{Memory, Tables};
 use crate::testing::arbitrary;
+use crate::testing::transcript::disk_at;
 
 /// Maximum number of outputs that a node may send in one turn of this test.
 const OUTPUTS_MAX: usize = 64;
@@ -39,13 +43,33 @@ enum Happens {
 }
 
 fn happens() -> impl Strategy<Value = Happens> {
-    let message = (arbitrary::node_id(), arbitrary::message(), any::<bool>());
+    let message = prop_oneof![6 => arbitrary::message().boxed(), 1 => later_message().boxed()];
+    let message = (arbitrary::node_id(), message, any::<bool>());
     prop_oneof![
         12 => message.prop_map(|(from, message, fits)| Happens::Message(from, message, fits)),
         4 => request().prop_map(Happens::Request),
         4 => select(vec![0, 1, 60, 600, 3000, 40_000]).prop_map(|millis| Happens::Passes(Duration::from_millis(millis))),
         1 => select(vec![0, 900_000, 1_100_000, u64::MAX]).prop_map(Happens::Jumps),
         1 => Just(Happens::Restarts),
+    ]
+}
+
+/// Rows of collections, offers and notices.
+fn later_message() -> impl Strategy<Value = Message> {
+    use CollectionKind::{Hash, List, Set, SortedSet, Stream};
+    let tag = select(vec![Hash.tag(), Set.tag(), SortedSet.tag(), List.tag(), Stream.tag(), LIFE]);
+    let row = (arbitrary::entry(), tag, select(vec![0, 1, 8, 16, 24]))
+        .prop_map(|(entry, tag, bytes)| Entry { key: entry.key.row(tag, &vec![7; bytes]), ..entry });
+    let number = || select(vec![0, 1, 2, u64::MAX]);
+    prop_oneof![
+        4 => vec(row, 1..4).prop_map(|entries| Message::Push(Push { entries })),
+        1 => (number(), number(), option::of(number())).prop_map(|(boot_count, number, confirms)| {
+            Message::Offer(Box::new(OfferNote { boot_count, number, offer: None, confirms }))
+        }),
+        1 => (number(), number(), number()).prop_map(|(run, confirmed, first)| {
+            Message::NoticeBatch(NoticeBatch { run, confirmed, first, notices: Vec::new() })
+        }),
+        1 => (number(), number()).prop_map(|(run, next)| Message::NoticeReceipt(NoticeReceipt { run, next })),
     ]
 }
 
@@ -72,6 +96,7 @@ fn request() -> impl Strategy<Value = Request> {
 }
 
 struct Play {
+    level: ClusterLevel,
     node: Option<Node<Memory>>,
     starts: u8,
     mono: Instant,
@@ -88,8 +113,9 @@ struct Play {
 }
 
 impl Play {
-    fn new() -> Play {
+    fn new(level: ClusterLevel) -> Play {
         let mut play = Play {
+            level,
             node: None,
             starts: 0,
             mono: Instant(Duration::from_secs(1)),
@@ -100,7 +126,7 @@ impl Play {
             requests: 0,
             waiting: BTreeSet::new(),
         };
-        play.open(Tables::default());
+        play.open(disk_at(level));
         play
     }
 
@@ -109,8 +135,7 @@ impl Play {
         let id = NodeId::new("a").expect("a letter is a node id");
         let address = |name| Address::new(name).expect("an address");
         let mut settings = Settings::new(id, address("a:7000"), vec![address("b:7000")]);
-        // The made-up handshakes are those of the first level.
-        settings.level_max = crate::model::ClusterLevel::FIRST;
+        settings.level_max = self.level;
         let node = Node::open(Memory::new(tables), settings, [self.starts; 32], self.now());
         self.node = Some(node.expect("a memory disk does not break"));
         self.waiting.clear();
@@ -125,6 +150,7 @@ impl Play {
     fn step(&mut self, happens: Happens) {
         match happens {
             Happens::Message(from, mut message, fits) => {
+                self.lift(&mut message);
                 if fits {
                     self.fit(&from, &mut message);
                 }
@@ -156,6 +182,35 @@ impl Play {
             self.turn(None);
         }
         self.mono = end;
+    }
+
+    /// Turns a message of the first level into one of the node's level.
+    fn lift(&self, message: &mut Message) {
+        match message {
+            Message::Handshake(Handshake { policies, .. }) => {
+                *policies = Handshakes::digest_of(*policies, self.level)
+            }
+            Message::MemberTable(MemberTable { members, .. })
+            | Message::Ping(Ping { rumours: members, .. })
+            | Message::Pong(Pong { rumours: members, .. })
+            | Message::Gossip(Gossip { rumours: members, .. }) => {
+                for member in members {
+                    member.protocol = self.level.up_to(self.level);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Opens a handshake with `b`, so that its data counts from the start.
+    fn meet_b(&mut self) {
+        let b = NodeId::new("b").expect("a letter is a node id");
+        for message in
+            [Message::MemberTable(MemberTable { members: vec![member(&b)], answer: false }), meet()]
+        {
+            self.step(Happens::Message(b.clone(), message, true));
+        }
+        assert!(self.pulls.contains_key(&b), "no data flows at level {}", self.level);
     }
 
     /// Inserts the ids that make the node accept a message.
@@ -231,14 +286,19 @@ impl Play {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1000))]
+    #![proptest_config(crate::testing::cases::of_property(1000))]
 
     #[test]
-    fn a_node_survives_arbitrary_messages(case in vec(happens(), 1..60)) {
-        let mut play = Play::new();
+    fn a_node_survives_arbitrary_messages(case in vec(happens(), 1..60), has_met: bool) {
+        for level in [ClusterLevel::FIRST, ClusterLevel::LATEST] {
+            let mut play = Play::new(level);
+            if has_met {
+                play.meet_b();
+            }
 
-        for happens in case {
-            play.step(happens);
+            for happens in &case {
+                play.step(happens.clone());
+            }
         }
     }
 }
@@ -246,7 +306,7 @@ proptest! {
 #[test]
 fn a_version_with_an_invalid_sequence_number_is_dropped() {
     for seq in [0, Dot::SEQ_MAX + 1, u64::MAX] {
-        let mut play = Play::new();
+        let mut play = Play::new(ClusterLevel::FIRST);
         let b = NodeId::new("b").expect("a letter is a node id");
         let key = Key::from_path("k").expect("a test's key");
         let none = Version { dot: Dot { origin: Origin(1), seq }, ..second_version() };
@@ -264,7 +324,7 @@ fn a_version_with_an_invalid_sequence_number_is_dropped() {
 
 #[test]
 fn a_node_under_constant_load_still_pulls_missed_writes() {
-    let mut play = Play::new();
+    let mut play = Play::new(ClusterLevel::FIRST);
     let b = NodeId::new("b").expect("a letter is a node id");
     let key = Key::from_path("k").expect("a test's key");
     let says = |play: &mut Play, message: Message| {

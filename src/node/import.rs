@@ -1,7 +1,7 @@
 //! Imports: versions from a backup enter a running node.
 
 use super::Node;
-use crate::model::{Entry, Imported, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Entry, Imported, Intake, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::gc::evidence;
 use crate::protocol::replica::{Merged, Replica};
 use crate::storage::{Storage, StorageError, rows};
@@ -9,7 +9,7 @@ use crate::storage::{Storage, StorageError, rows};
 impl<S: Storage> Node<S> {
     /// Merges versions from a backup. Other members pull them later.
     pub(super) fn on_import(&mut self, id: RequestId, entries: &[Entry]) -> Result<(), StorageError> {
-        if !self.disk.is_enough() || self.refuses_values().is_some() {
+        if self.intake() != Intake::Everything {
             self.cx.out.reply(id, Reply::Refused(Refusal::DiskFull));
             return Ok(());
         }

@@ -6,22 +6,22 @@
 
 mod bootstrap;
 pub mod buggify;
-mod claims;
 mod clients;
 mod collections;
 mod damage;
 mod disk_full;
+mod dropping;
 mod expiry;
 mod gate;
+mod growth;
 mod import;
-pub(crate) mod keeper;
 mod last_comparison;
 mod leaving;
 mod level;
 mod partition;
 mod peers;
 pub(crate) mod procedure;
-pub(crate) mod recent_writes;
+pub(crate) mod queues;
 pub mod scan;
 pub mod settings;
 mod state_machine;
@@ -32,14 +32,12 @@ mod sync;
 mod timers;
 mod voting;
 
-use std::collections::BTreeMap;
-
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
-use crate::model::{Instant, Key, Member, MemberState, NodeId, Now, QuorumState};
+use crate::model::{Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -64,6 +62,7 @@ use crate::protocol::replication::quorum_join::QuorumJoin;
 use crate::protocol::replication::read_repair::Reads;
 use crate::storage::format::{self, Format};
 use crate::storage::rows::{self, Identity};
+use crate::storage::sync_watch::SyncWatch;
 use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use leaving::LEAVE_PATIENCE;
@@ -85,8 +84,7 @@ pub struct Node<S> {
     broadcasts: Broadcasts,
     acks: Acks,
     offers: OfferExchange,
-    pub(crate) keeper: keeper::KeeperState,
-    claims: BTreeMap<NodeId, claims::PeerClaim>,
+    pub(crate) queues: queues::QueueState,
     pulls: Pulls,
     votes: Votes,
     handshakes: Handshakes,
@@ -114,6 +112,7 @@ pub struct Node<S> {
     leaving: Option<leaving::Leaving>,
     disk: disk_full::DiskState,
     room: DiskRoom,
+    syncs: SyncWatch,
     surveyor: survey::Surveyor,
     index: CollectionIndex,
     sweeper: sweep::Sweeper,
@@ -197,8 +196,7 @@ impl<S: Storage> Node<S> {
             broadcasts: Broadcasts::default(),
             acks: Acks::default(),
             offers: OfferExchange::default(),
-            keeper: keeper::KeeperState::default(),
-            claims: BTreeMap::new(),
+            queues: queues::QueueState::default(),
             resync: Resync::new(timing.clone()),
             collector: Collector::new(timing.tombstone_grace, now),
             retirement: Retirement::new(collector::interval(timing.tombstone_grace), now),
@@ -221,6 +219,7 @@ impl<S: Storage> Node<S> {
             leaving: None,
             disk: disk_full::DiskState::Enough,
             room: DiskRoom::Ample,
+            syncs: SyncWatch::default(),
             surveyor: survey::Surveyor::default(),
             index,
             sweeper: sweep::Sweeper::default(),
@@ -264,9 +263,10 @@ impl<S: Storage> Node<S> {
         self.broadcasts.send_due(&mut self.cx);
         self.save()?;
         if !self.settings.is_partition {
-            self.flush_keeper();
+            self.flush_queues();
         }
         let persist_takes = self.cx.store.persist()?;
+        self.syncs.on_turn(now.mono, persist_takes + self.cx.store.take_sync_time());
         self.pulls.on_persisted(&mut self.cx);
         for (peer, question) in self.pulls.take_answered() {
             self.handshakes.answer_question(&mut self.cx, &peer, question);
@@ -378,6 +378,7 @@ impl<S: Storage> Node<S> {
         if self.cx.membership.has_changed() {
             self.cx.out.set_quorum(self.cx.membership.quorum().digest);
             self.follow_generations();
+            self.end_grants_of_down();
         }
         self.leave_if_done();
         self.testify();
@@ -423,8 +424,13 @@ impl<S: Storage> Node<S> {
             self.collector.on_stream(self.cx.now);
         }
         self.collector.on_removed_by_peer(std::mem::take(&mut self.sessions.removed_cells));
+        let is_urgent =
+            self.has_left_out() || self.room >= DiskRoom::Short && self.cx.replica.has_lacked_room();
+        self.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);
         let is_reference = self.resync.is_reference(self.cx.now.mono);
-        self.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference)
+        // A collection ends all handshakes, so the data in the pipes would have to cross again.
+        let has_bulk = !is_urgent && self.links().has_any_bulk();
+        self.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference || has_bulk)
     }
 
     /// Adds the dot sets to the turn's storage transaction, so that a reader of changes finds those that fit the rows.

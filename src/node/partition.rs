@@ -7,7 +7,7 @@ use rand::Rng;
 use super::bootstrap::StandIn;
 use super::{BootstrapStreams, Level, Node};
 use crate::model::{
-    Address, Dot, DotSet, Member, MemberPlacement, MemberState, NodeId, Now, QuorumState, ReplicaState, Stamp,
+    Address, Dot, Member, MemberPlacement, MemberState, NodeId, Now, QuorumState, ReplicaState, Stamp,
 };
 use crate::protocol::completeness::Completeness;
 use crate::protocol::membership::Membership;
@@ -64,17 +64,6 @@ impl<S: Storage> Node<S> {
     /// The last write of this process.
     pub(crate) fn last_write(&self) -> Option<Dot> {
         self.cx.replica.last_write()
-    }
-
-    /// Number of reachable members that have seen these writes and all earlier ones of their origins, with this node.
-    pub(crate) fn copies_of(&self, writes: impl Iterator<Item = Dot>) -> u64 {
-        let mut dots = DotSet::default();
-        for last in writes.filter(|last| (1..=Dot::SEQ_MAX).contains(&last.seq)) {
-            dots.insert_run(last.origin, 1, last.seq);
-        }
-        let peers = self.cx.membership.data_peers();
-        let others = peers.iter().filter(|peer| self.handshakes.apart(peer, &dots).0 == 0).count();
-        others as u64 + u64::from(dots.minus(self.cx.replica.seen()).count() == 0)
     }
 
     /// Whether the replica answers clients, and has all data.

@@ -4,20 +4,19 @@ use std::collections::BTreeSet;
 
 use super::Node;
 use super::buggify::RareBehavior;
+use crate::model::ranking::Burden;
 use crate::model::{ClusterLevel, DotSet, Entry, Member, NodeId, Origin, QuorumState};
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::{hubs, items, renewals, serve};
-use crate::protocol::wire::message::{Data, Ping, Pong, Pull, Refuse, Renewal};
+use crate::protocol::wire::message::{Data, Handshake, Ping, Pong, Pull, Refuse, Renewal};
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
         let Some((message, quorum, told)) = self.admit(from, message) else { return Ok(()) };
-        if let Message::Handshake(handshake) = &message {
-            self.follow_level_in(handshake.policies)?;
-        }
+        let Some(message) = self.fitting_part(message)? else { return Ok(()) };
         let Node { cx, handshakes, resync, sessions, votes, .. } = self;
         let now = cx.now;
         match message {
@@ -38,7 +37,8 @@ impl<S: Storage> Node<S> {
                 self.pulls.on_step_end(cx, from, end);
             }
             Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
-            Message::Offer(note) => self.offers.on_note(cx, from, *note),
+            Message::Offer(note) => self.on_offer_note(from, *note, Burden::None),
+            Message::RankedOffer(note, burden) => self.on_offer_note(from, *note, burden),
             Message::Call(piece) => self.on_call_piece(from, *piece),
             Message::Claim(note) => self.on_claim_note(from, *note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
@@ -46,13 +46,7 @@ impl<S: Storage> Node<S> {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
             }
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
-            Message::Handshake(handshake) => {
-                if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
-                    self.handoff.give_way(now.mono, handshake.question);
-                    self.pulls.on_question(now, from, handshake.question);
-                }
-                handshakes.on_handshake(cx, from, handshake);
-            }
+            Message::Handshake(handshake) => self.on_handshake(from, handshake)?,
             Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
             Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
             Message::NoticeBatch(batch) => self.broadcasts.on_batch(cx, from, batch),
@@ -150,12 +144,18 @@ impl<S: Storage> Node<S> {
                 return None;
             }
         }
-        if self.room == crate::storage::DiskRoom::Scarce {
-            let rest = super::disk_full::without_values(message, cx.replica.seen());
-            cx.out.count("messages_refused_disk_full", u64::from(rest.is_none()));
-            return Some((rest?, quorum, told));
-        }
         Some((message, quorum, told))
+    }
+
+    fn on_handshake(&mut self, from: &NodeId, handshake: Handshake) -> Result<(), StorageError> {
+        self.follow_level_in(handshake.policies)?;
+        let now = self.cx.now;
+        if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
+            self.handoff.give_way(now.mono, handshake.question);
+            self.pulls.on_question(now, from, handshake.question);
+        }
+        self.handshakes.on_handshake(&mut self.cx, from, handshake);
+        Ok(())
     }
 
     fn on_ping(&mut self, from: &NodeId, ping: Ping) -> Result<(), StorageError> {

@@ -8,8 +8,9 @@ use bytes::Bytes;
 
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, RecordPart, TurnReader};
-use crate::model::{Ack, Key, Now, Origin, PartitionId, RecordQuery, Request, Version};
+use crate::model::{Ack, Key, NodeId, Now, Origin, PartitionId, RecordQuery, Request, Version};
 use crate::protocol::gate::known_part;
+use crate::protocol::link::LinkView;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::Record;
 use crate::storage::rows::walk::RecordNeed;
@@ -38,10 +39,18 @@ pub(crate) trait ProcedureRows {
     /// See [`TurnReader::serves`].
     fn serves_rows(&self, key: &Key) -> bool;
 
+    /// See [`TurnReader::is_cut_off`].
+    fn is_cut_off(&self, key: &Key) -> bool;
+
     /// See [`TurnReader::keeps`]. Adds the writes to other partitions that an item needs.
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
 
+    fn link_view(&self) -> &LinkView;
+
     fn writers(&self) -> (u64, u64);
+
+    /// See [`TurnReader::removals_max`].
+    fn removal_limit(&self) -> u64;
 
     /// Runs a procedure at a hybrid time, and returns the request that it has planned, and the needs of the items that it wants.
     fn plan(
@@ -79,8 +88,20 @@ impl<S: Storage> ProcedureRows for Node<S> {
         !self.holds_back_rows(key)
     }
 
+    fn is_cut_off(&self, key: &Key) -> bool {
+        self.is_cut_off_copy() && !self.holds_back(key)
+    }
+
     fn keeps(&self, _millis: u64, key: &Key, _needs: &mut NeededWrites) -> Result<bool, StorageError> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
+    }
+
+    fn link_view(&self) -> &LinkView {
+        self.links()
+    }
+
+    fn removal_limit(&self) -> u64 {
+        self.removals_max()
     }
 
     fn writers(&self) -> (u64, u64) {
@@ -132,6 +153,10 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
         self.rows.serves_rows(key)
     }
 
+    fn is_cut_off(&self, key: &Key) -> bool {
+        self.rows.is_cut_off(key)
+    }
+
     fn get(&self, key: &Key, table: u8, row: &[u8]) -> Option<Vec<u8>> {
         let (store, partition) = self.rows.place_of(key);
         let found = PartitionReader::new(store, partition).get(Table::ALL[usize::from(table)], row);
@@ -154,6 +179,14 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             .keeps(self.millis, key, &mut self.needs.borrow_mut())
             .map_err(|error| self.failure.set(Some(error)))
             .unwrap_or(false)
+    }
+
+    fn has_bulk_for(&self, caller: &NodeId) -> bool {
+        self.rows.link_view().has_bulk(caller)
+    }
+
+    fn removals_max(&self) -> u64 {
+        self.rows.removal_limit()
     }
 
     fn writer_numbers(&self) -> (u64, u64) {

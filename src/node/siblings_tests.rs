@@ -2,10 +2,10 @@
 
 use expect_test::{Expect, expect};
 
-use crate::testing::transcript::transcript;
+use crate::testing::transcript;
 
 fn check(script: &str, expected: Expect) {
-    expected.assert_eq(&transcript(script));
+    expected.assert_eq(&transcript::at_both_levels(script));
 }
 
 #[test]

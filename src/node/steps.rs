@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::Node;
+use super::growth::Growth;
 use crate::model::collection::WRONG_TYPE;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Amount, Condition, Dot, Key, Lifetime, Now, PartitionId, Refusal, Reply};
@@ -39,13 +40,17 @@ pub(crate) trait StepReplicas {
         if !AtomicStep::are_valid(&steps) {
             return Ok(Reply::Refused(Refusal::Policy("the atomic steps exceed their limits".into())));
         }
-        let (mut checked, mut bytes) = (Vec::new(), 0);
+        let (mut checked, mut bytes, mut too_many) = (Vec::new(), 0, None);
         for chain in AtomicStep::chains(&steps) {
             let (index, step) = (checked.len() as u32, &chain[0]);
             let found = match self.with_replica(now, &step.key, |node| node.check_chain(now, chain))? {
                 Ok(found) => found,
                 // Another node may carry out the steps.
                 Err(refusal @ (Refusal::Mode(_) | Refusal::DiskFull)) => return Ok(Reply::Refused(refusal)),
+                Err(refusal) if refusal.is_too_many_elements() => {
+                    too_many.get_or_insert(Reply::StepRefused { index, refusal });
+                    CheckedStep::default()
+                }
                 Err(refusal) => return Ok(Reply::StepRefused { index, refusal }),
             };
             bytes +=
@@ -57,8 +62,19 @@ pub(crate) trait StepReplicas {
             checked.push(found);
             checked.extend(chain[1..].iter().map(|_| CheckedStep::default()));
         }
+        // All replicas of a node share one disk.
+        let growth = checked.iter().fold(Growth::default(), |sum, step| sum + step.growth);
+        if let Some(first) = steps.first()
+            && let Some(refusal) =
+                self.with_replica(now, &first.key, |node| Ok(node.refuses_growth(growth)))?
+        {
+            return Ok(Reply::Refused(refusal));
+        }
+        if let Some(refused) = too_many {
+            return Ok(refused);
+        }
         let (mut outcomes, mut written) = (Vec::with_capacity(steps.len()), BTreeMap::new());
-        for (step, CheckedStep { condition, outcome }) in steps.into_iter().zip(checked) {
+        for (step, CheckedStep { condition, outcome, .. }) in steps.into_iter().zip(checked) {
             let (home, is_item) = (self.named_partition(&step.key), adds_item(&step));
             let Some(change) = change_of(step.action) else {
                 outcomes.push(outcome);
@@ -95,6 +111,8 @@ struct CheckedStep {
     condition: Condition,
     /// Its result, if it writes nothing.
     outcome: StepOutcome,
+    /// The growth by its whole chain.
+    growth: Growth,
 }
 
 impl<S: Storage> Node<S> {
@@ -144,9 +162,13 @@ impl<S: Storage> Node<S> {
                 return Ok(Err(refusal));
             }
         }
+        let mut growth = Growth::default();
+        for change in chain.iter().filter_map(|step| change_of(step.action.clone())) {
+            growth = growth + self.growth(&step.key, &record, &condition, &change)?;
+        }
         let is_read = step.action == StepAction::Read;
         let values = if is_read { view::values(policy, state.versions, state.millis) } else { Vec::new() };
-        Ok(Ok(CheckedStep { condition, outcome: StepOutcome { written: None, values } }))
+        Ok(Ok(CheckedStep { condition, outcome: StepOutcome { written: None, values }, growth }))
     }
 
     /// Checks each increment of a chain against the value that the steps before it leave.

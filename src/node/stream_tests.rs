@@ -6,7 +6,7 @@ use crate::testing::transcript;
 
 #[track_caller]
 fn check(script: &str, expected: Expect) {
-    expected.assert_eq(&transcript(script));
+    expected.assert_eq(&transcript::at_both_levels(script));
 }
 
 #[test]

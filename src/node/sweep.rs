@@ -1,7 +1,8 @@
 //! Reviews collections whose deadline has passed, and removes their expired elements for good.
 //!
-//! Expiry only hides, because another node may have renewed the deadline. The first holder writes a *probe*, whose timestamp moves
-//! all clocks past the noted floors. Once all that it had seen is stable twice, every renewal has arrived and has voided its note.
+//! Expiry only hides, because another node may have renewed the deadline. The first holder writes a tombstone, the *probe*.
+//! Once all that it had seen is stable twice, every renewal from before the members' clocks has arrived, and has voided its note.
+//! The sweep then carries out the notes that all these clocks had passed.
 
 use std::ops::Bound;
 use std::time::Duration;
@@ -10,8 +11,7 @@ use super::Node;
 use super::collections::REMOVED_MAX;
 use crate::collections::{Element, EntryPlace, Lives, OwnerSummary, SectionId, Timetable};
 use crate::model::collection::PROBE;
-use crate::model::{Ack, Condition, DotSet, Instant, Key, MemberState, Mode, Stamp};
-use crate::protocol::replica::Change;
+use crate::model::{DotSet, Instant, Key, MemberState, Mode};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
@@ -23,6 +23,14 @@ const REST: Duration = Duration::from_secs(1);
 pub(super) struct Sweeper {
     next: Instant,
     plan: Option<SweepRound>,
+    /// Set while floors may lie ahead of the clock: the last owner that was checked.
+    recheck: Option<Option<Key>>,
+}
+
+impl Sweeper {
+    pub fn on_clock_set_back(&mut self) {
+        self.recheck = Some(None);
+    }
 }
 
 #[derive(Debug)]
@@ -32,6 +40,8 @@ struct SweepRound {
     before: u64,
     /// The dots that must be stable twice. `None` once they are.
     awaited: Option<DotSet>,
+    /// The time that all clocks had passed then.
+    passed: u64,
     /// The last hidden element that was looked at.
     after: Option<(Key, EntryPlace)>,
 }
@@ -46,14 +56,29 @@ impl<S: Storage> Node<S> {
     /// Runs the next step if it is due.
     pub(super) fn sweep_collections(&mut self) -> Result<(), StorageError> {
         self.index_changes()?;
-        if let Some(plan) = &mut self.sweeper.plan {
-            plan.awaited.take_if(|dots| self.collector.stable_twice().includes(dots));
+        if let Some(plan) = &mut self.sweeper.plan
+            && plan.awaited.take_if(|dots| self.collector.stable_twice().includes(dots)).is_some()
+        {
+            plan.passed = self.collector.final_time().0;
         }
         if super::is_due(self.next_sweep(), self.cx.now) {
-            let has_worked = self.disk.is_enough() && self.review_due()? | self.sweep_due()?;
+            let has_worked =
+                self.disk.is_enough() && self.recheck_floors()? | self.review_due()? | self.sweep_due()?;
             self.sweeper.next = self.cx.now.mono + if has_worked { STEP_PAUSE } else { REST };
         }
         self.index_changes()
+    }
+
+    fn recheck_floors(&mut self) -> Result<bool, StorageError> {
+        let Some(last) = self.sweeper.recheck.take() else { return Ok(false) };
+        for owner in OwnerSummary::owners_after(&self.cx.store, last.as_ref())? {
+            self.index.edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |edit| {
+                edit.follow_clock();
+                Ok(())
+            })?;
+            self.sweeper.recheck = Some(Some(owner));
+        }
+        Ok(true)
     }
 
     fn review_due(&mut self) -> Result<bool, StorageError> {
@@ -63,9 +88,9 @@ impl<S: Storage> Node<S> {
                 read += self.index.edit(&mut self.cx.store, &owner, end, |edit| edit.review(now))?;
             }
         }
-        if read > 0 && now < Stamp::MILLIS_MAX / 2 {
+        if read > 0 {
             // A restart with an earlier clock must not bring the elements back.
-            self.cx.replica.observe_clock(self.cx.now, Stamp::at(self.cx.now.wall));
+            self.cx.replica.observe_wall_clock(self.cx.now);
         }
         Ok(read > 0)
     }
@@ -85,7 +110,7 @@ impl<S: Storage> Node<S> {
         let mut read = 0;
         for owner in self.index.due(&mut self.cx.store, Timetable::Sweeps, plan.before)? {
             if read < REMOVED_MAX {
-                read += 1 + self.sweep_owner(&owner, &mut plan.after)?;
+                read += 1 + self.sweep_owner(&owner, &mut plan)?;
             }
         }
         self.sweeper.plan = (read > 0).then_some(plan);
@@ -95,26 +120,19 @@ impl<S: Storage> Node<S> {
     /// Several sweepers would do no harm, but each would write its own tombstones.
     fn is_sweeper(&self) -> bool {
         let mut others = self.cx.membership.others();
-        self.refuses(self.copies(Ack::Local)).is_none()
-            && self.cx.replica.is_whole()
-            && !self.resync.is_running()
-            && !self.handoff.is_asking()
+        self.may_drop()
             && !others
                 .any(|it| it.state == MemberState::Alive && it.mode == Mode::Normal && it.id < *self.id())
     }
 
     fn write_probe(&mut self, owner: &Key) -> Result<(), StorageError> {
         let probe = owner.row(PROBE, &[]);
-        let entry = self.write(
-            probe.clone(),
-            &rows::record(&self.cx.store, &probe)?,
-            &Condition::None,
-            Change::Tombstone,
-            Vec::new(),
-        )?;
-        self.pushes.add(entry);
+        let cx = &mut self.cx;
+        self.handshakes.compare_clocks(cx);
+        let joined = cx.membership.me().joined;
+        self.pushes.add(cx.replica.write_probe(&mut cx.store, &mut cx.rng, &probe, joined)?);
         let (before, awaited) = (self.cx.replica.log().end(), Some(self.cx.replica.seen().clone()));
-        self.sweeper.plan = Some(SweepRound { probe, before, awaited, after: None });
+        self.sweeper.plan = Some(SweepRound { probe, before, awaited, passed: 0, after: None });
         Ok(())
     }
 
@@ -122,15 +140,16 @@ impl<S: Storage> Node<S> {
     fn sweep_owner(
         &mut self,
         owner: &Key,
-        after: &mut Option<(Key, EntryPlace)>,
+        SweepRound { passed, after, .. }: &mut SweepRound,
     ) -> Result<usize, StorageError> {
         let (summary, store) =
             (OwnerSummary::load(&self.cx.store, owner)?.unwrap_or_default(), &self.cx.store);
         let now = self.read_millis(self.cx.now);
-        let (floor, _) = summary.bounds(now);
+        let passed = now.min(*passed);
+        let (floor, _) = summary.bounds(passed);
         let (mut gone, mut page, last) = (Vec::new(), Vec::new(), after.take().filter(|(of, _)| of == owner));
         match (summary.note.filter(|note| note.floor <= floor), summary.section(SectionId::Hidden)) {
-            (Some(note), _) if note.is_over => {
+            (Some(note), _) if note.is_over && summary.is_over_by(passed) => {
                 gone = Lives::load(store, owner)?.unwrap_or_default().keys(owner)
             }
             (Some(note), Some(hidden)) => {
@@ -138,8 +157,9 @@ impl<S: Storage> Node<S> {
                 page = hidden.places(store, owner, (from, Bound::Unbounded), REMOVED_MAX, false)?;
                 for key in page.iter().rev().map(|place| SectionId::Hidden.row(owner, place)) {
                     let record = rows::head(store, &key)?;
-                    let has_expired =
-                        Element::of_row(&key, record.versions()).is_none_or(|(_, time)| time < note.floor);
+                    // The collector removes markers.
+                    let has_expired = !Element::is_dropped(record.versions())
+                        && Element::of_row(&key, record.versions()).is_none_or(|(_, time)| time < note.floor);
                     if record.is_sound() {
                         gone.extend(has_expired.then_some(key))
                     } else {

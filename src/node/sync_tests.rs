@@ -162,7 +162,7 @@ fn counted(cluster: &Cluster, at: char, what: &str) -> u64 {
 
 #[test]
 fn an_interrupted_session_continues_without_repeating_work() {
-    const LOST: usize = 1500;
+    let lost = crate::testing::cases::few_or_all(500, 1500);
     let mut cluster = Cluster::new("a b", 11);
     cluster.tune(|settings| {
         settings.stream_credit = 1024;
@@ -170,12 +170,12 @@ fn an_interrupted_session_continues_without_repeating_work() {
         settings.timing.sync_interval = Duration::from_secs(1);
         settings.timing.throttle_delay = Duration::from_millis(5);
     });
-    cluster.put_numbers('a', "k", 0..2 * LOST);
+    cluster.put_numbers('a', "k", 0..2 * lost);
     cluster.settle();
     cluster.crash('a');
     cluster.start('a');
     let mut batch = Batch::default();
-    (0..2 * LOST).step_by(2).for_each(|n| batch.remove(Table::Records, key(&format!("k/{n}")).as_bytes()));
+    (0..2 * lost).step_by(2).for_each(|n| batch.remove(Table::Records, key(&format!("k/{n}")).as_bytes()));
     cluster.crash('b');
     cluster.damage('b', batch);
     // The scrub corrects the digests before the nodes compare them.
@@ -185,15 +185,15 @@ fn an_interrupted_session_continues_without_repeating_work() {
     cluster.heal();
 
     let mut kills = 0;
-    while cluster.row_count('b', Table::Records) < 2 * LOST {
+    while cluster.row_count('b', Table::Records) < 2 * lost {
         let before = cluster.row_count('b', Table::Records);
         for _ in 0..400 {
             cluster.run(Duration::from_millis(10));
-            if cluster.row_count('b', Table::Records) > before + LOST / 4 {
+            if cluster.row_count('b', Table::Records) > before + lost / 4 {
                 break;
             }
         }
-        if cluster.row_count('b', Table::Records) < 2 * LOST {
+        if cluster.row_count('b', Table::Records) < 2 * lost {
             cluster.crash('b');
             cluster.start('b');
             kills += 1;
@@ -202,7 +202,7 @@ fn an_interrupted_session_continues_without_repeating_work() {
 
     let sent = counted(&cluster, 'a', "sync_entries_sent");
     assert!(kills >= 3, "killed {kills} times");
-    assert!(sent as usize <= LOST + LOST / 100, "{sent} entries were sent for {LOST} that were lost");
+    assert!(sent as usize <= lost + lost / 100, "{sent} entries were sent for {lost} that were lost");
     assert_eq!(cluster.records('a'), cluster.records('b'));
 }
 
@@ -464,7 +464,7 @@ fn damage() -> impl Strategy<Value = Damage> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(12))]
+    #![proptest_config(crate::testing::cases::of_property(12))]
 
     #[test]
     fn everything_that_one_disk_loses_is_repaired_from_another(

@@ -32,7 +32,7 @@ impl<S: Storage> Node<S> {
             self.searches.next_wakeup(),
             self.acks.next_wakeup(),
             self.broadcasts.next_wakeup(),
-            self.keeper.next_wakeup(),
+            self.queues.next_wakeup(),
             self.votes.next_wakeup(),
             self.disk.next_wakeup(),
             self.expiry.next_wakeup(),

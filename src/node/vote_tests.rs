@@ -6,7 +6,7 @@ use crate::testing::transcript;
 
 #[track_caller]
 fn check(script: &str, expected: Expect) {
-    expected.assert_eq(&transcript(script));
+    expected.assert_eq(&transcript::at_both_levels(script));
 }
 
 #[test]
@@ -37,6 +37,13 @@ fn the_loser_s_author_asks_and_confirms_the_majority() {
               event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
               send b: push k=red @1000.1.a2 votes 2 for a1
               send c: push k=red @1000.1.a2 votes 2 for a1
+              at the latest level:
+                event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
+                event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
+                send b: count k a2 over b1
+                send c: count k a2 over b1
+                send b: push k=red @1000.1.a2 votes 2 for a1
+                send c: push k=red @1000.1.a2 votes 2 for a1
             get k
               reply #1: red @1000.1.a2
         "#]],
@@ -66,6 +73,11 @@ fn a_tie_goes_to_the_older_author() {
               event collision-vote: k: 0000000000000062:1 wins 1 to 1 among 2 members, by the older author
               event vote-result: k: 000000019baae9f8:2 confirms 0000000000000062:1 with 1 votes
               send b: push k=blue @1000.1.a2 votes 1 for b1
+              at the latest level:
+                event collision-vote: k: 0000000000000062:1 wins 1 to 1 among 2 members, by the older author
+                event vote-result: k: 000000019baae9f8:2 confirms 0000000000000062:1 with 1 votes
+                send b: count k a2 over a1
+                send b: push k=blue @1000.1.a2 votes 1 for b1
         "#]],
     );
 }
@@ -106,6 +118,13 @@ fn a_poll_that_misses_a_deciding_vote_stays_open() {
               event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
               send b: push k=red @1000.1.a2 votes 2 for a1
               send c: push k=red @1000.1.a2 votes 2 for a1
+              at the latest level:
+                event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
+                event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
+                send b: count k a2 over b1
+                send c: count k a2 over b1
+                send b: push k=red @1000.1.a2 votes 2 for a1
+                send c: push k=red @1000.1.a2 votes 2 for a1
             get k
               reply #2: red @1000.1.a2
         "#]],
@@ -206,7 +225,19 @@ fn there_is_no_vote_on_deletes_and_vote_results() {
               send b: push l=red @1000.2.a2
             b: push l=blue @1000.2.b2 joined 2000 votes 1 for b9
               send b: durable b2
+              at the latest level:
+                send b: ask l b2 a2
+                send b: durable b2
             after 20s
+              at the latest level:
+                3500 send b: ask l b2 a2
+                6000 send b: ask l b2 a2
+                8500 send b: ask l b2 a2
+                11000 send b: ask l b2 a2
+                13500 send b: ask l b2 a2
+                16000 send b: ask l b2 a2
+                18500 send b: ask l b2 a2
+                21000 send b: ask l b2 a2
         "#]],
     );
 }
@@ -238,6 +269,13 @@ fn a_vote_result_keeps_the_deadline_of_the_confirmed_write() {
               event vote-result: k: 0000000142f81945:2 confirms 0000000000000062:1 with 2 votes
               send b: push k=blue @1000.1.a2 until 9000 votes 2 for b1
               send c: push k=blue @1000.1.a2 until 9000 votes 2 for b1
+              at the latest level:
+                event collision-vote: k: 0000000000000062:1 wins 2 to 1 among 3 members, by most votes
+                event vote-result: k: 0000000142f81945:2 confirms 0000000000000062:1 with 2 votes
+                send b: count k a2 over a1
+                send c: count k a2 over a1
+                send b: push k=blue @1000.1.a2 until 9000 votes 2 for b1
+                send c: push k=blue @1000.1.a2 until 9000 votes 2 for b1
         "#]],
     );
 }

@@ -24,7 +24,7 @@ pub mod client {
     };
 }
 
-#[cfg(feature = "server")]
+#[cfg(any(feature = "server", feature = "simulation"))]
 pub mod config {
     pub use crate::config::{ConfigKey as Key, ValueSource as Origin};
 }

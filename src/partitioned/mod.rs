@@ -13,12 +13,11 @@ mod bundles;
 mod combine;
 mod copies;
 mod departure;
-mod jobs;
-mod keeper;
 mod kept_cursors;
 mod links;
 mod moves;
 mod part_reads;
+mod queues;
 mod reasons;
 mod repeats;
 mod replies;
@@ -29,7 +28,6 @@ mod upkeep;
 mod upkeep_timers;
 mod watcher_table;
 mod watchers;
-mod write_copies;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,6 +36,7 @@ use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply,
 };
+use crate::node::queues::jobs::JobCopies;
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
@@ -115,7 +114,7 @@ pub struct PartitionedNode<S> {
     links: Links,
     copies: CopyTurns,
     cursors: KeptCursors,
-    jobs: jobs::JobCopies,
+    jobs: JobCopies,
     spreading: Spreading,
     forwarded_writes: ForwardedWrites,
     watchers: ChangeWatchers,
@@ -198,7 +197,7 @@ impl<S: Storage> PartitionedNode<S> {
             links: Links::default(),
             copies: CopyTurns::default(),
             cursors,
-            jobs: jobs::JobCopies::default(),
+            jobs: JobCopies::default(),
             spreading: Spreading::new(&rng),
             forwarded_writes: ForwardedWrites::default(),
             watchers: ChangeWatchers::default(),
@@ -369,9 +368,7 @@ impl<S: Storage> PartitionedNode<S> {
         let is_readable = held.node.is_readable();
         self.has_unsaved_readable |= std::mem::replace(&mut held.is_readable, is_readable) != is_readable;
         self.watchers.on_turn(partition, &mut held.node);
-        self.main.wake_awaiting(held.node.keeper.changed.drain(..));
-        self.main.keeper.note_taken(now.mono, partition, &std::mem::take(&mut held.node.keeper.taken));
-        self.main.keeper.writes.extend(now.mono, partition, held.node.last_write());
+        self.main.follow_turn(now.mono, partition, Some(&mut held.node));
         let members = held.node.membership().others();
         let down = members.filter(|member| member.state == MemberState::Down);
         let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
@@ -472,15 +469,15 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             self.announce(now);
         }
         self.save_readable()?;
-        self.follow_arrivals(now);
+        self.main.follow_arrivals(now.mono, |id| {
+            self.held.get(&id).map(|held| &held.node).filter(|it| it.is_serving())
+        });
         if self.main.membership().has_changed() {
             // A node that was asked for changes may have restarted, or may no longer serve a partition.
             self.watchers.wake(&self.settings.id);
         }
         let Flushed { persist_takes, outputs } = finish_turn(&mut self.main, now)?;
         self.watchers.on_turn(PartitionId::UNPLACED, &mut self.main);
-        let last_write = self.main.last_write();
-        self.main.keeper.writes.extend(now.mono, PartitionId::UNPLACED, last_write);
         let is_counted = matches!(self.main.membership().me().quorum, QuorumState::Counted(_));
         self.has_changed |= is_counted != self.is_counted;
         self.is_counted = is_counted;

@@ -55,7 +55,7 @@ fn is_read(request: &Request) -> bool {
 }
 
 /// Whether a request writes values.
-fn is_write(request: &Request) -> bool {
+pub(super) fn is_write(request: &Request) -> bool {
     (key_of(request).is_some() || matches!(request, Request::Atomic { .. })) && !is_read(request)
         || matches!(request, Request::Import { .. })
 }
@@ -157,9 +157,6 @@ impl<S: Storage> PartitionedNode<S> {
             }
             Request::PlacementProblems => {
                 self.answer(now, recipient, Reply::PlacementProblems(self.problems(now)))
-            }
-            Request::RecentWrites { since } => {
-                self.answer(now, recipient, Reply::RecentWrites(self.main.keeper.writes.since(since)))
             }
             Request::GetAfter { key, writes } => self.get_after(now, recipient, key, writes),
             Request::Keeper(request) => self.on_keeper_request(now, recipient, request),

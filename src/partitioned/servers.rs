@@ -11,9 +11,11 @@ use crate::model::{
     Request,
 };
 use crate::node::procedure::{NeededWrites, ProcedureRows};
+use crate::node::queues::jobs;
 use crate::node::steps::StepReplicas;
 use crate::node::{Input, Node};
 use crate::protocol::gate::known_part;
+use crate::protocol::link::LinkView;
 use crate::storage::partition::{PartitionReader, PartitionStore};
 use crate::storage::rows::Record;
 use crate::storage::{Read, Storage, StorageError};
@@ -96,7 +98,7 @@ impl<S: Storage> PartitionedNode<S> {
         steps: Vec<AtomicStep>,
         partitions: BTreeSet<PartitionId>,
     ) -> Result<Reply, StorageError> {
-        let mut refusal = super::jobs::refusal_of(&steps, partitions.len());
+        let mut refusal = jobs::refusal_of(&steps, partitions.len());
         for step in &steps {
             refusal = refusal.or(self.with_replica(now, &step.key, |node| node.refusal_of(step))?);
         }
@@ -149,21 +151,26 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
     }
 
     fn serves_rows(&self, key: &Key) -> bool {
-        match self.place_of(key).1 {
-            PartitionId::UNPLACED => self.main.serves_rows(key),
-            partition => self.serves(partition) && self.held[&partition].node.serves_rows(key),
-        }
+        self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.serves_rows(key))
+    }
+
+    fn is_cut_off(&self, key: &Key) -> bool {
+        self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.is_cut_off(key))
+    }
+
+    fn link_view(&self) -> &LinkView {
+        self.main.links()
     }
 
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError> {
-        let replica = match self.place_of(key).1 {
-            PartitionId::UNPLACED => &self.main,
-            partition if self.serves(partition) => &self.held[&partition].node,
-            _ => return Ok(false),
-        };
+        let Some(replica) = self.replica_serving(self.place_of(key).1) else { return Ok(false) };
         let record = if key.element().is_some() { self.record(key, RecordPart::Head)? } else { None };
         Ok(self.has_rest_of_job(millis, record.as_ref().map_or(&[], Record::versions), needs)
             && replica.may_take(&self.main, key, || Ok(record))?)
+    }
+
+    fn removal_limit(&self) -> u64 {
+        self.main.removals_max()
     }
 
     fn writers(&self) -> (u64, u64) {

@@ -20,7 +20,7 @@ const PIECE_BYTES_MAX: usize = 48 << 10;
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 /// Maximum age of the ticket of a new call, and the time that a slow link can add to it.
 const TICKET_AGE_MAX: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(8));
-/// Maximum duration of a call. The called node remembers it for twice as long.
+/// Maximum duration of a call, without the time behind a backlog. The called node remembers it for twice as long.
 const CALL_TIME_MAX: Duration = Duration::from_secs(60);
 /// Maximum number of open calls of this node.
 const OPEN_MAX: usize = 16_384;
@@ -63,6 +63,8 @@ struct SentCall {
     /// Set once the call may have been carried out.
     ticket: Option<(u64, Duration)>,
     began: Instant,
+    /// Its beginning, or the last time at which its link had a backlog.
+    free_since: Instant,
     sent_at: Option<Instant>,
     next: Instant,
 }
@@ -115,7 +117,7 @@ impl CallTable {
         let ticket = self.tickets.get(&to).filter(|it| now.since(it.1) < RETRY_INTERVAL).map(|it| it.0);
         self.open.insert(
             cx.rng.next_u64(),
-            SentCall { to, request, transfer, ticket, began: now, sent_at: None, next: now },
+            SentCall { to, request, transfer, ticket, began: now, free_since: now, sent_at: None, next: now },
         );
     }
 
@@ -169,7 +171,9 @@ impl CallTable {
         let call = self.open.get_mut(&number).filter(|call| call.to == *from)?;
         let known = self.tickets.entry(from.clone()).or_default();
         (known.0, known.1) = (ticket, now);
-        let earlier = call.ticket.replace(ticket);
+        let earlier = call.ticket;
+        // With a later ticket, a call could begin again at a node that has forgotten it.
+        call.ticket = earlier.filter(|_| now.since(call.began) >= CALL_TIME_MAX).or(Some(ticket));
         if earlier.is_some_and(|(run, _)| run != ticket.0) {
             cx.out.reply(self.open.remove(&number)?.request, Reply::Refused(Refusal::Silent(from.clone())));
             return None;
@@ -195,7 +199,10 @@ impl CallTable {
             if call.next > now {
                 return true;
             }
-            let (to, age) = (&call.to, now.since(call.began));
+            if call.ticket.is_some() && cx.out.links.has_backlog(&call.to) {
+                call.free_since = now;
+            }
+            let (to, age) = (&call.to, now.since(call.free_since));
             let age_max = call.ticket.map_or(TICKET_AGE_MAX.0 + cx.out.links.patience(to), |_| CALL_TIME_MAX);
             if age >= age_max || cx.membership.member(to).is_none_or(|it| it.state > MemberState::Suspect) {
                 let unsent = Reply::Keeper(KeeperReply::Answer(Bytes::new()));
@@ -216,14 +223,21 @@ impl CallTable {
         });
         let mut known = [None, None];
         for (to, mut piece) in self.pieces.drain(..) {
-            piece.writes = piece.writes.map(|_| {
-                known[usize::from(piece.is_answer)].get_or_insert_with(|| writes(cx, piece.is_answer)).clone()
-            });
+            if let Some(named) = piece.writes.as_mut().filter(|_| !piece.bytes.is_empty()) {
+                named.clone_from(
+                    known[usize::from(piece.is_answer)].get_or_insert_with(|| writes(cx, piece.is_answer)),
+                );
+            }
             cx.out.send(&to, Message::Call(Box::new(piece)));
         }
         if now.since(self.tidied_at) >= TICKET_AGE_MAX.0 {
             self.tickets.retain(|id, _| cx.membership.takes_data_from(id));
-            self.served.retain(|_, (until, _)| *until > now);
+            self.served.retain(|(from, _), (until, transfer)| {
+                if transfer.is_some() && cx.out.links.has_bulk(from) {
+                    *until = now + 2 * CALL_TIME_MAX;
+                }
+                *until > now
+            });
             let size = |it: &CallTransfer| it.received as usize + it.outgoing.as_ref().map_or(0, Bytes::len);
             self.served_bytes = self.served.values().map(|(_, it)| 128 + it.as_deref().map_or(0, size)).sum();
             self.tidied_at = now;

@@ -169,6 +169,8 @@ fn what_is_no_cursor_is_not_read() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// Two nodes receive the same versions in different orders. A client reads the changes in small steps and
     /// switches between the nodes. It never receives an older state of a key after a newer one, and in the end it has
     /// the same data as both nodes.

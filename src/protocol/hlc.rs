@@ -8,7 +8,11 @@
 
 use std::time::Duration;
 
-use crate::model::{Now, Stamp};
+use crate::model::{Now, Stamp, WallTime};
+
+/// A longer step of the wall clock is a leap. The new time counts as right after the clock has run on for [`LEAP_DOUBT`].
+const STEP_MAX: Duration = Duration::from_secs(600);
+const LEAP_DOUBT: Duration = Duration::from_secs(3600);
 
 /// Issues timestamps and remembers the highest one.
 #[derive(Clone, Debug)]
@@ -17,13 +21,21 @@ pub struct Hlc {
     /// The latest timestamp that was too far ahead for the high-water mark, since the process started.
     ignored: Stamp,
     drift_max: Duration,
+    /// The last reading of the clocks before any leap.
+    steady: Now,
 }
 
 impl Hlc {
     /// Continues from the durable high-water mark. A mark more than `drift_max` ahead of the wall clock comes
     /// from a wrong clock, so it is reset to the wall clock.
     pub fn new(high_water: Stamp, drift_max: Duration, now: Now) -> Hlc {
-        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max };
+        // The process has not seen the time since its last stop pass.
+        let steady = if high_water == Stamp::default() {
+            now
+        } else {
+            Now { wall: WallTime(high_water.millis), ..now }
+        };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady };
         hlc.correct(now);
         hlc
     }
@@ -40,6 +52,11 @@ impl Hlc {
     /// If the high-water mark is too far ahead of the wall clock, resets it to the wall clock. This happens after a
     /// wrong wall clock was corrected. Without the reset, all versions with a deadline would look expired.
     pub fn correct(&mut self, now: Now) {
+        if now.wall.0.abs_diff(self.steady_time(now).0) <= STEP_MAX.as_millis() as u64
+            || now.mono.since(self.steady.mono) >= LEAP_DOUBT
+        {
+            self.steady = now;
+        }
         if self.is_far(self.high_water, now) {
             self.ignored = self.ignored.max(self.high_water);
             self.high_water = wall(now);
@@ -66,6 +83,11 @@ impl Hlc {
     /// not go back.
     pub fn read_millis(&self, now: Now) -> u64 {
         now.wall.0.max(self.high_water.millis)
+    }
+
+    /// The time that the wall clock would show without its recent leaps.
+    pub(crate) fn steady_time(&self, now: Now) -> WallTime {
+        self.steady.wall.after(now.mono.since(self.steady.mono))
     }
 
     /// The maximum accepted difference between two clocks.

@@ -26,6 +26,8 @@ fn wall() -> impl Strategy<Value = u64> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn timestamps_increase_while_the_wall_clock_jumps_within_the_maximum_drift(
         walls in vec(10_000_000_u64..10_060_000, 1..30),

@@ -10,6 +10,7 @@ pub mod context;
 pub mod gc;
 pub mod hlc;
 pub mod link;
+pub mod identity;
 pub mod membership;
 pub(crate) mod completeness;
 pub(crate) mod gate;

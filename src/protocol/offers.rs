@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::model::offer::{OfferTable, PeerOffer, RedisOffer};
-use crate::model::{ClusterLevel, Instant, Mode, NodeId};
+use crate::model::ranking::{Burden, Contender};
+use crate::model::{ClusterLevel, Instant, Intake, Member, Mode, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::wire::message::{Message, OfferNote};
 
@@ -26,9 +27,11 @@ const LATE_NOTES: u32 = 5;
 #[derive(Debug, Default)]
 pub(crate) struct OfferExchange {
     own: Option<RedisOffer>,
+    burden: Burden,
     number: u64,
-    /// The latest note of each peer, with its last confirmation, and the time of its arrival.
-    heard: BTreeMap<NodeId, (OfferNote, Instant)>,
+    renewed_at: Option<Instant>,
+    /// The latest note of each peer, with its last confirmation, the time of its arrival, and its burden.
+    heard: BTreeMap<NodeId, (OfferNote, Instant, Burden)>,
     /// The number of notes that a peer has not answered, and the time of the first.
     unanswered: BTreeMap<NodeId, (u32, Instant)>,
 }
@@ -42,10 +45,10 @@ impl OfferExchange {
         patience: Duration,
     ) -> OfferTable {
         self.number += u64::from(self.own != own);
-        self.own = own;
+        (self.own, self.renewed_at) = (own, Some(cx.now.mono));
         let (me, mut reachable) = (cx.membership.me().clone(), cx.membership.data_peers());
         self.unanswered.retain(|id, _| reachable.contains(id));
-        self.heard.retain(|id, (note, _)| cx.membership.boot_count(id) <= Some(note.boot_count));
+        self.heard.retain(|id, (note, ..)| cx.membership.boot_count(id) <= Some(note.boot_count));
         if me.protocol.min >= ClusterLevel::FIFTH.number() {
             self.ask(cx, &reachable);
         }
@@ -58,10 +61,15 @@ impl OfferExchange {
             reachable.retain(answers);
         }
         self.heard.retain(|id, _| reachable.contains(id));
+        let mode = |id: &NodeId| cx.membership.member(id).map(|member| member.mode);
+        let has_peer_with_room = self.heard.iter().any(|(id, (note, ..))| {
+            mode(id) == Some(Mode::Normal)
+                && note.offer.as_ref().is_some_and(|it| it.is_ready && it.has_address())
+        });
         let known = |id: NodeId| {
-            // A node that stops announces its mode, but renews its offer no more.
-            let takes_writes = cx.membership.member(&id).is_some_and(|member| member.mode == Mode::Normal);
-            let offer = match self.heard.get(&id).map(|(note, _)| note.offer.clone()) {
+            // A node that stops announces its mode, but renews its offer no more. A full one shows as read-only.
+            let takes_writes = matches!(mode(&id), Some(Mode::Normal | Mode::ReadOnly));
+            let offer = match self.heard.get(&id).map(|(note, ..)| note.offer.clone()) {
                 Some(Some(offer)) => {
                     PeerOffer::Made(RedisOffer { is_ready: offer.is_ready && takes_writes, ..offer })
                 }
@@ -71,16 +79,45 @@ impl OfferExchange {
             };
             (id, offer)
         };
-        OfferTable { me, peers: cx.membership.counted().into_iter().map(known).collect() }
+        let peers = cx.membership.counted().into_iter().map(known).collect();
+        let burdens = self
+            .heard
+            .iter()
+            .map(|(id, it)| (id.clone(), it.2))
+            .chain([(me.id.clone(), self.burden)])
+            .collect();
+        OfferTable { intake: Intake::Everything, mode: me.mode, has_peer_with_room, me, peers, burdens }
+    }
+
+    pub fn set_burden(&mut self, burden: Burden) {
+        self.number += u64::from(std::mem::replace(&mut self.burden, burden) != burden);
+    }
+
+    /// A node without a Redis port asks for offers only while it looks for keepers.
+    pub fn refresh<S>(&mut self, cx: &mut Context<S>) {
+        if self.own.is_none() && self.renewed_at.is_none_or(|at| cx.now.mono.since(at) >= WATCH_INTERVAL) {
+            self.renew(cx, None, Duration::MAX);
+        }
+    }
+
+    /// A member with all that its running process has told. Nodes of earlier levels rank by the mode and the id alone.
+    pub fn contender<'a>(&'a self, me: &Member, member: &'a Member) -> Contender<'a> {
+        let (burden, offer) = match self.heard.get(&member.id) {
+            _ if !ranks_offers(me) => (Burden::None, None),
+            _ if member.id == me.id => (self.burden, self.own.as_ref()),
+            Some((note, _, burden)) if note.boot_count >= member.boot_count => (*burden, note.offer.as_ref()),
+            _ => (Burden::None, None),
+        };
+        Contender::new(&member.id, if member.mode == Mode::Normal { burden } else { Burden::Unfit }, offer)
     }
 
     /// Answers a note, and keeps it unless a later one has overtaken it.
-    pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, mut note: OfferNote) {
+    pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, mut note: OfferNote, burden: Burden) {
         self.unanswered.remove(from);
         if note.confirms.is_none() {
             self.send(cx, from, Some(note.number));
         }
-        if let Some((last, at)) = self.heard.get(from)
+        if let Some((last, at, _)) = self.heard.get(from)
             && cx.now.mono.since(*at) < NOTE_AGE_MAX
         {
             if (note.boot_count, note.number) < (last.boot_count, last.number) {
@@ -88,9 +125,8 @@ impl OfferExchange {
             }
             note.confirms = note.confirms.or(last.confirms.filter(|_| note.boot_count == last.boot_count));
         }
-        // Only `renew` removes notes, so a node without an offer keeps none.
-        if self.own.is_some() {
-            self.heard.insert(from.clone(), (note, cx.now.mono));
+        if self.heard.insert(from.clone(), (note, cx.now.mono, burden)).is_none() {
+            self.heard.retain(|id, _| cx.membership.takes_data_from(id));
         }
     }
 
@@ -107,7 +143,7 @@ impl OfferExchange {
             {
                 continue;
             }
-            let is_current = |(note, at): &(OfferNote, Instant)| {
+            let is_current = |(note, at, _): &(OfferNote, Instant, Burden)| {
                 note.confirms == Some(self.number) && cx.now.mono.since(*at) < age_max
             };
             if self.unanswered.contains_key(id) || !self.heard.get(id).is_some_and(is_current) {
@@ -121,6 +157,15 @@ impl OfferExchange {
     fn send<S>(&self, cx: &mut Context<S>, to: &NodeId, confirms: Option<u64>) {
         let boot_count = cx.membership.me().boot_count;
         let note = OfferNote { boot_count, number: self.number, offer: self.own.clone(), confirms };
-        cx.out.send(to, Message::Offer(Box::new(note)));
+        let message = match ranks_offers(cx.membership.me()) {
+            true => Message::RankedOffer(Box::new(note), self.burden),
+            false => Message::Offer(Box::new(note)),
+        };
+        cx.out.send(to, message);
     }
+}
+
+/// Whether all members tell their burdens, and follow them.
+pub(crate) fn ranks_offers(me: &Member) -> bool {
+    me.protocol.min >= ClusterLevel::NINTH.number()
 }

@@ -47,6 +47,8 @@ use crate::storage::{Batch, Read, Storage, StorageError, Table};
 pub const LIFTED_MAX: usize = 64;
 /// The maximum number of ranges per origin in `seen` is this many times higher for pushes than for streams.
 const PUSHED_RANGES: usize = 8;
+/// The same factor for a node that has had no room for some versions. It can collect only tombstones that are in `seen`.
+const NO_ROOM_RANGES: usize = 256;
 /// Maximum number of log entries that one turn confirms.
 const CONFIRMED_MAX: usize = 1024;
 
@@ -149,6 +151,8 @@ pub struct Replica {
     is_gathering: bool,
     /// Whether the current merge comes from a stream.
     is_streamed: bool,
+    /// Whether a version was left out for lack of room since a stream last reached its end.
+    has_lacked_room: bool,
     /// Whether there may be records in quarantine.
     has_quarantine: bool,
     /// The lost dots of the records in quarantine for which the search has not ended.
@@ -164,6 +168,8 @@ pub struct Replica {
     pub(crate) unindexed: Vec<(Key, Option<Vec<Version>>)>,
     /// Whether these include strings that begin or end, because they hide collections.
     pub(crate) reports_strings: bool,
+    /// The elements that markers have replaced in this input, with their former versions.
+    pub(crate) dropped_elements: Vec<(Key, Vec<Version>)>,
 }
 
 impl Replica {
@@ -215,6 +221,7 @@ impl Replica {
             changed: Vec::new(),
             is_gathering: false,
             is_streamed: false,
+            has_lacked_room: false,
             has_quarantine: !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty(),
             damaged: quarantine::load_damaged(store)?,
             is_trimmed: false,
@@ -223,6 +230,7 @@ impl Replica {
             decisions: Decisions::default(),
             unindexed: Vec::new(),
             reports_strings: false,
+            dropped_elements: Vec::new(),
         })
     }
 
@@ -309,7 +317,9 @@ impl Replica {
         }
         // The removal of an element keeps its timestamp: it wins the tie, and loses to any later write.
         let kept = Some(floor).filter(|_| {
-            matches!(change, Change::Tombstone) && has_value(replaced) && key.row_part().is_some()
+            matches!(change, Change::Tombstone)
+                && (has_value(replaced) || cell::dropped_at(replaced).is_some())
+                && key.row_part().is_some()
         });
         // The record no longer shows a delete that was garbage-collected. The new write still needs a later timestamp
         // than that delete.
@@ -418,6 +428,9 @@ impl Replica {
         rows::put_row(store, &mut self.log, &mut self.gathered, key, row, before)?;
         if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
             self.unindexed.push((key.clone(), Some(row.versions.clone())));
+        }
+        if cell::dropped_at(&row.versions).is_some() && has_value(before) && key.element().is_some() {
+            self.dropped_elements.push((key.clone(), before.to_vec()));
         }
         if before.is_empty() && self.has_quarantine && !self.damaged.contains_key(key) {
             // The key may have a record in quarantine, which this one replaces.
@@ -620,6 +633,13 @@ impl Replica {
     /// Moves the hybrid clock on to the one of a peer, unless that is too far ahead.
     pub fn observe_clock(&mut self, now: Now, theirs: Stamp) {
         self.clock.observe(theirs, now);
+    }
+
+    /// Moves the hybrid clock on to the wall clock, unless that is near the end of all timestamps.
+    pub(crate) fn observe_wall_clock(&mut self, now: Now) {
+        if now.wall.0 < Stamp::MILLIS_MAX / 2 {
+            self.observe_clock(now, Stamp::at(now.wall));
+        }
     }
 
     /// Corrects the hybrid clock after the wall clock was far ahead.

@@ -113,6 +113,8 @@ fn happens() -> impl Strategy<Value = Happens> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn what_is_seen_is_held_also_after_the_power_failed(case in vec(happens(), 0..40)) {
         let mut side = Side::new();

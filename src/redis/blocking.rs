@@ -14,7 +14,7 @@ use super::job::{ClientJob, JobOutcome, JobResult, RedisCommand, RedisJob};
 use super::reply::{RedisReply, ReplyError};
 use super::rights::NeededRight;
 use super::shared::RedisShared;
-use super::{forward, keeper};
+use super::{forward, serve_jobs};
 use crate::model::collection::CollectionKind;
 use crate::model::{Instant, Key};
 
@@ -100,7 +100,7 @@ impl BlockedCommand {
 }
 
 pub(super) async fn try_here(shared: &Arc<RedisShared>, job: &Arc<ClientJob>) -> JobResult {
-    keeper::run_here(shared, std::slice::from_ref(job)).await.remove(0)
+    serve_jobs::run_here(shared, std::slice::from_ref(job), None).await.remove(0)
 }
 
 /// Goes on at the keeper if that is needed. If no node holds all keys of a pop, each key has a try of its own.

@@ -81,7 +81,9 @@ impl ElementChanges {
             {
                 news.events.push(if head.deadline.is_some() { "expire" } else { "persist" });
             }
-        } else if changes.any(|(is_removed, ..)| is_removed) {
+        } else if changes.any(|(is_removed, ..)| is_removed)
+            || self.has_new_life && lives.is_evicted_at(floor)
+        {
             news.events.push("del");
         } else if floor >= since {
             // A deleted collection keeps its life rows, but does not expire.

@@ -50,9 +50,24 @@ impl ConnectionBudget {
     }
 }
 
-impl ReplySink for BytesMut {
+/// The replies that a client has yet to get.
+#[derive(Default)]
+struct ClientOutput {
+    bytes: BytesMut,
+    /// Whether the connection ends after them.
+    is_last: bool,
+}
+
+impl ReplySink for ClientOutput {
     fn add(&mut self, reply: RedisReply, protocol: Protocol) {
-        reply.encode(protocol, self);
+        if self.is_last {
+            return;
+        }
+        self.is_last = reply.ends_connection();
+        match self.is_last {
+            true => tracing::info!(event = "client-disconnected", "disconnected a Redis client: {reply}"),
+            false => reply.encode(protocol, &mut self.bytes),
+        }
     }
 
     /// Redis only closes the connection. Client libraries subscribe again then, but end on an error.
@@ -61,7 +76,7 @@ impl ReplySink for BytesMut {
     }
 
     fn is_full(&self) -> bool {
-        self.len() >= WRITE_BYTES
+        self.is_last || self.bytes.len() >= WRITE_BYTES
     }
 }
 
@@ -73,7 +88,7 @@ pub(super) async fn serve(
     shutdown: &CancellationToken,
 ) -> io::Result<()> {
     let (stream, mut writer) = tokio::io::split(stream);
-    let (reader, mut output) = (RequestReader::default(), BytesMut::new());
+    let (reader, mut output) = (RequestReader::default(), ClientOutput::default());
     let mut input = ClientInput {
         stream,
         reader,
@@ -91,12 +106,13 @@ pub(super) async fn serve(
         input.reader.is_known = was_known;
         // One command may authenticate the client, and so change the limit for the next.
         let mut requests = input.reader.by_ref().take(if was_known { usize::MAX } else { 1 });
-        let has_more = session.run(&mut requests, &mut output).await || !was_known && !output.is_empty();
+        let has_more =
+            session.run(&mut requests, &mut output).await || !was_known && !output.bytes.is_empty();
         session.take_messages(&mut output);
         session.counters.add(ClientEvent::ByteIn, std::mem::take(&mut input.received));
-        session.counters.add(ClientEvent::ByteOut, output.len());
-        input.send(&mut writer, &mut output).await?;
-        if session.is_closing() {
+        session.counters.add(ClientEvent::ByteOut, output.bytes.len());
+        input.send(&mut writer, &mut output.bytes).await?;
+        if session.is_closing() || output.is_last {
             writer.shutdown().await?;
             let _ = timeout(LINGER_TIMEOUT, tokio::io::copy(&mut input.stream, &mut tokio::io::sink())).await;
             return Ok(());

@@ -22,6 +22,8 @@ async fn last_words(mut client: Client, request: &[u8]) -> String {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn arrays_and_lines_can_alternate_however_their_bytes_arrive(
         commands in prop::collection::vec(prop::collection::vec(prop::collection::vec(any::<u8>(), 0..4), 1..4), 1..5),
@@ -101,4 +103,11 @@ async fn a_client_that_leaves_during_wait_frees_its_connection() {
     drop(gone);
     tokio::time::sleep(std::time::Duration::from_secs(3)).await;
     assert!(other.ask("INFO clients").await.contains("connected_clients:1"));
+}
+
+#[tokio::test]
+async fn a_node_that_stops_closes_the_connection_in_place_of_a_refusal() {
+    let bed = Bed::new();
+    bed.state.store.ask(crate::model::Request::Drain, Default::default()).await.unwrap();
+    assert_eq!(last_words(Client::of(&bed), b"ECHO a\r\nSET k v\r\nECHO b\r\n").await, "$1\r\na\r\n");
 }

@@ -121,13 +121,15 @@ pub(super) fn config(shared: &RedisShared, arguments: &mut CommandArguments<'_>)
 }
 
 fn settings(shared: &RedisShared) -> impl Iterator<Item = (&'static str, String)> {
+    let (limit, policy) = shared.store.cache_policy();
+    let limit = limit.to_string();
     let fixed = [
         ("appendfsync", "always"),
         ("appendonly", "yes"),
         ("cluster-enabled", "no"),
         ("databases", "16"),
-        ("maxmemory", "0"),
-        ("maxmemory-policy", "noeviction"),
+        ("maxmemory", &limit),
+        ("maxmemory-policy", policy),
         (KEY_EVENTS, "g$lshzxtKE"),
         ("save", ""),
         ("timeout", "0"),
@@ -135,5 +137,5 @@ fn settings(shared: &RedisShared) -> impl Iterator<Item = (&'static str, String)
     let listener = shared
         .listener
         .map(|(port, clients)| [("maxclients", clients.to_string()), ("port", port.to_string())]);
-    fixed.into_iter().map(|(name, value)| (name, value.to_owned())).chain(listener.into_iter().flatten())
+    fixed.map(|(name, value)| (name, value.to_owned())).into_iter().chain(listener.into_iter().flatten())
 }

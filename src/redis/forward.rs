@@ -6,15 +6,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::call::CallEffects;
-use super::job::{ClientJob, JobOutcome, JobResult, RedisJob};
+use super::job::{ClientJob, JobOutcome, JobResult, RedisCommand, RedisJob};
 use super::job_order::{REPLIES_BYTES_MAX, too_many_replies};
-use super::keeper::{self, SentJob};
 use super::reply::RedisReply;
+use super::sent_job::{SentJob, known_script};
+use super::serve_jobs;
 use super::shared::RedisShared;
-use crate::store::{Holder, HolderSearch, RemoteError, StoreError, StoreErrorKind};
+use crate::model::Key;
+use crate::model::key_scope::KeyScope;
+use crate::store::{Detour, Holder, HolderSearch, RemoteError, StoreError, StoreErrorKind};
 
 /// A call with this many bytes takes no further job.
 const BATCH_BYTES_MAX: usize = 256 << 10;
+/// After this many runs that have used further keys, a call holds back all keys.
+const WIDENINGS_MAX: usize = 6;
 
 /// Runs jobs in order. The first one has failed here with `error`, and has changed nothing.
 pub(super) async fn run_all(
@@ -23,23 +28,34 @@ pub(super) async fn run_all(
     error: StoreError,
 ) -> Vec<JobResult> {
     let (mut results, mut bytes) = (Vec::new(), 0);
-    let mut tried = error.needs_keeper().is_some().then_some(error);
+    let mut tried = error.detour().cloned();
     while results.len() < jobs.len() && bytes <= REPLIES_BYTES_MAX {
         let rest = &jobs[results.len()..];
-        let mut more = match tried.take() {
-            None => keeper::run_here(shared, &rest[..1]).await,
-            Some(error) => vec![Err(error)],
+        let more = match tried.take() {
+            Some(Detour::Keeper(key, used)) => {
+                let batch = &rest[..batch_length(shared, rest)];
+                forward(shared, batch, key, &used).await.unwrap_or_else(|error| {
+                    let count = match error.kind() {
+                        StoreErrorKind::Invalid => 1,
+                        // The connection ends, so nobody would get the reply to a later pop.
+                        StoreErrorKind::Unconfirmed => rest.len(),
+                        _ => batch.len(),
+                    };
+                    (0..count).map(|_| Err(error.clone())).collect()
+                })
+            }
+            detour => {
+                let mut more = match detour {
+                    Some(Detour::Held(used)) => {
+                        serve_jobs::run_here(shared, rest, Some(scope_of(shared, rest, &used))).await
+                    }
+                    _ => serve_jobs::run_here(shared, &rest[..1], None).await,
+                };
+                tried = more.last().and_then(|last| last.as_ref().err()?.detour().cloned());
+                more.truncate(more.len() - usize::from(tried.is_some()));
+                more
+            }
         };
-        if let [Err(error)] = &more[..]
-            && error.needs_keeper().is_some()
-        {
-            let batch = &rest[..batch_length(shared, rest)];
-            more = forward(shared, batch, error).await.unwrap_or_else(|error| {
-                // Any job of the call may have run.
-                let count = if error.kind() == StoreErrorKind::Invalid { 1 } else { batch.len() };
-                (0..count).map(|_| Err(error.clone())).collect()
-            });
-        }
         bytes += more.iter().flatten().map(|outcome| outcome.reply.size()).sum::<usize>();
         results.extend(more);
     }
@@ -58,7 +74,7 @@ fn batch_length(shared: &RedisShared, jobs: &[Arc<ClientJob>]) -> usize {
     let keys = shared.store.is_partitioned().then(|| first.keys(shared));
     let fits = |next: &&Arc<ClientJob>| {
         let commands = next.job.commands();
-        let sources = commands.iter().map(|command| keeper::known_script(shared, command));
+        let sources = commands.iter().map(|command| known_script(shared, command).map(|(_, source)| source));
         let mut scripts = commands.iter().zip(sources).filter(|(command, _)| command.is_script());
         // This node has to learn a new script, too.
         let are_known = scripts.all(|(_, source)| source.inspect(|source| bytes += source.len()).is_some());
@@ -76,10 +92,12 @@ fn batch_length(shared: &RedisShared, jobs: &[Arc<ClientJob>]) -> usize {
 async fn forward(
     shared: &Arc<RedisShared>,
     jobs: &[Arc<ClientJob>],
-    error: &StoreError,
+    needed: Key,
+    used: &KeyScope,
 ) -> Result<Vec<JobResult>, StoreError> {
     let (first, mut batch, mut keys) = (&jobs[0], jobs.to_vec(), jobs[0].keys(shared));
-    keys.extend(error.needs_keeper().cloned());
+    keys.push(needed);
+    let mut scope = scope_of(shared, jobs, used);
     let mut search = HolderSearch::new(&shared.store, keys, first.job.may_write());
     loop {
         let holder = search.next().await?;
@@ -99,7 +117,7 @@ async fn forward(
                 continue;
             }
         }
-        match run_at(shared, &holder, &batch).await {
+        match run_at(shared, &holder, &batch, &mut scope).await {
             Ok(results) if results.is_empty() => search.restart(),
             Ok(results) => return Ok(results),
             Err(error) => search.go_on(error)?,
@@ -111,9 +129,41 @@ async fn run_at(
     shared: &Arc<RedisShared>,
     holder: &Holder,
     jobs: &[Arc<ClientJob>],
+    scope: &mut KeyScope,
 ) -> Result<Vec<JobResult>, StoreError> {
-    let Some(node) = holder else { return keeper::run_as_keeper(shared, jobs).await };
-    let sent: Vec<SentJob> = jobs.iter().map(|job| SentJob::of(shared, job)).collect();
-    let results: Vec<Result<JobOutcome, RemoteError>> = shared.store.call_jobs(node, sent).await?;
-    Ok(results.into_iter().map(|result| result.map_err(RemoteError::into_error)).collect())
+    let Some(node) = holder else { return serve_jobs::run_as_keeper(shared, jobs).await };
+    let uses_strings = jobs.iter().any(|it| {
+        it.job.watched().is_some() || it.job.commands().iter().any(|it| it.spec.collection().is_none())
+    });
+    let (mut with_sources, mut widenings) = (!shared.store.has_held_calls(), 0);
+    loop {
+        let sent: Vec<SentJob> = jobs.iter().map(|job| SentJob::of(shared, job, with_sources)).collect();
+        let error = match shared
+            .store
+            .call_jobs::<Vec<Result<_, RemoteError>>>(node, sent, scope, uses_strings)
+            .await
+        {
+            Ok(results) => {
+                return Ok(results.into_iter().map(|it| it.map_err(RemoteError::into_error)).collect());
+            }
+            Err(error) => error,
+        };
+        match error.detour() {
+            Some(Detour::UnknownScript) if !with_sources => with_sources = true,
+            Some(Detour::Unheld(used)) if widenings < WIDENINGS_MAX => scope.widen(used),
+            Some(Detour::Unheld(_)) if *scope != KeyScope::all() => *scope = KeyScope::all(),
+            _ => return Err(error),
+        }
+        widenings += 1;
+    }
+}
+
+/// The keys that jobs name, and those that the first one has used here.
+fn scope_of(shared: &RedisShared, jobs: &[Arc<ClientJob>], used: &KeyScope) -> KeyScope {
+    let mut scope = KeyScope::of(jobs.iter().flat_map(|job| job.keys(shared)));
+    match jobs[0].job.commands().iter().any(RedisCommand::is_script) {
+        true => scope.widen(used),
+        false => scope.add(used),
+    }
+    scope
 }

@@ -116,7 +116,7 @@ impl ClientIdentity {
                 };
                 Ok(count(shared.blocked.lock().unblock(number(id)? as u64, is_error)))
             }
-            // No key is ever evicted.
+            // No client is ever evicted, and no use of a key is recorded.
             ("NO-EVICT" | "NO-TOUCH", [_]) => Ok(ok()),
             _ => Err(arguments.unknown_subcommand(&subcommand)),
         }

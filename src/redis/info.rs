@@ -66,7 +66,7 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
             let scripts = shared.scripts.lock().count() as u64;
             #[cfg(not(feature = "lua"))]
             let scripts = 0;
-            [memory(), numbers(&[("number_of_cached_scripts", scripts)])].concat()
+            [memory(shared), numbers(&[("number_of_cached_scripts", scripts)])].concat()
         }
         "Persistence" => numbers(&[("loading", (!is_ready).into()), ("aof_enabled", 1)]),
         "Stats" => {
@@ -81,7 +81,7 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
                     "rejected_connections",
                     shared.store.redis_pool().refused.load(std::sync::atomic::Ordering::Relaxed),
                 ),
-                ("evicted_keys", 0),
+                ("evicted_keys", shared.store.evicted_keys()),
                 ("keyspace_hits", clients.total(ClientEvent::Hit)),
                 ("keyspace_misses", clients.total(ClientEvent::Miss)),
                 ("pubsub_channels", channels as u64),
@@ -92,7 +92,10 @@ fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {
         // Every node takes writes, and none follows another. Load balancers look for `role:master`.
         "Replication" => {
             let is_named = shared.sentinel.view.borrow().names_itself;
-            let mut fields = vec![("role", if is_ready { "master" } else { "slave" }.into())];
+            let mut fields = vec![(
+                "role",
+                if is_ready && !shared.sentinel.is_too_full() { "master" } else { "slave" }.into(),
+            )];
             fields.extend(numbers(&[("connected_slaves", 0), ("named_by_sentinel", is_named.into())]));
             fields
         }
@@ -120,7 +123,7 @@ fn server(shared: &RedisShared) -> InfoFields {
     fields
 }
 
-fn memory() -> InfoFields {
+fn memory(shared: &RedisShared) -> InfoFields {
     #[cfg(feature = "server")]
     let resident = crate::driver::tokio_world::resident_bytes();
     #[cfg(not(feature = "server"))]
@@ -131,7 +134,8 @@ fn memory() -> InfoFields {
         fields.extend([("used_memory", bytes.to_string()), ("used_memory_human", human)]);
         fields.push(("used_memory_rss", bytes.to_string()));
     }
-    fields.extend([("maxmemory", "0".to_owned()), ("maxmemory_policy", "noeviction".to_owned())]);
+    let (limit, policy) = shared.store.cache_policy();
+    fields.extend([("maxmemory", limit.to_string()), ("maxmemory_policy", policy.to_owned())]);
     fields
 }
 

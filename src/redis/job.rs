@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use super::arguments::CommandArguments;
 use super::call::{CallEffects, CommandCall};
 use super::catalogue::CommandSpec;
-use super::queues;
 use super::reply::{Protocol, REPLY_BYTES_MAX, RedisReply};
 use super::rights::{ClientRights, NeededRight};
 use super::shared::RedisShared;
 use super::slow_log::SlowCommand;
+use super::{needs, queues};
 use crate::model::Key;
-use crate::store::{Cause, HeldMark, KeyTransaction, StoreError};
+use crate::store::{Cause, HeldMark, KeyTransaction, RemoteCaller, StoreError};
 
 /// A command with its words.
 #[derive(Clone)]
@@ -47,6 +47,8 @@ pub(super) struct ClientJob {
     pub rights: ClientRights,
     pub database: u8,
     pub protocol: Protocol,
+    /// Set if the client is at another node.
+    pub caller: Option<Arc<RemoteCaller>>,
 }
 
 pub(super) type JobResult = Result<JobOutcome, StoreError>;
@@ -93,14 +95,21 @@ impl RedisCommand {
     }
 
     fn run(&self, call: &mut CommandCall<'_, '_>) -> RedisReply {
-        call.transaction.begin_command(self.spec.writes());
+        call.transaction.begin_command(self.spec.writes(), needs::of(self.spec, &self.words));
         self.spec.function().map_or(RedisReply::Null, |function| function(call, &mut self.arguments()).into())
     }
 }
 
 impl ClientJob {
     pub fn new(job: RedisJob, JobClient { rights, database, protocol }: JobClient<'_>) -> Arc<ClientJob> {
-        Arc::new(ClientJob { job, rights: rights.clone(), database, protocol })
+        Arc::new(ClientJob { job, rights: rights.clone(), database, protocol, caller: None })
+    }
+
+    pub fn run(&self, transaction: &mut KeyTransaction<'_>, shared: &RedisShared) -> JobOutcome {
+        if self.caller.is_some() {
+            transaction.pass_holds(self.caller.clone());
+        }
+        self.job.run_timed(transaction, shared, self.client())
     }
 
     pub fn client(&self) -> JobClient<'_> {
@@ -199,10 +208,14 @@ fn exec(
             return Ok(RedisReply::NullArray);
         }
     }
+    let only_appends =
+        watched.is_empty() && commands.iter().all(|it| queues::takes_nothing(call, it.spec, &it.words));
     let (mut replies, mut bytes) = (Vec::with_capacity(commands.len()), 0);
     for command in commands {
         let reply = command.run(call);
-        queues::note(call, command.spec, &command.words);
+        if !only_appends {
+            queues::note(call, command.spec, &command.words);
+        }
         bytes += reply.size();
         if bytes > REPLY_BYTES_MAX {
             let text = "the replies of this transaction have more than 32 MiB; nothing was changed";

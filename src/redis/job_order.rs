@@ -27,7 +27,7 @@ impl JobOrder {
     pub fn begin(&self, shared: &Arc<RedisShared>, job: Arc<ClientJob>) -> PendingTransaction<JobOutcome> {
         let (own, replies, bytes_max) = (Arc::clone(shared), Arc::clone(&self.replies), self.bytes_max);
         shared.store.begin(&self.order, job.job.size(), move |transaction: &mut KeyTransaction<'_>| {
-            let outcome = job.job.run_timed(transaction, &own, job.client());
+            let outcome = job.run(transaction, &own);
             let size = outcome.reply.size() + outcome.effects.published_bytes;
             if replies.fetch_add(size, Ordering::Relaxed) > bytes_max {
                 transaction.fail(too_many_replies(bytes_max));

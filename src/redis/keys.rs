@@ -15,7 +15,7 @@ pub(super) fn delete(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     Ok(count(deleted))
 }
 
-/// `EXISTS` and `TOUCH`. No key is ever evicted, so a touch changes nothing.
+/// `EXISTS` and `TOUCH`. Eviction follows deadlines, so a touch changes nothing.
 pub(super) fn exists(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let mut found = 0;
     for key in call.keys(arguments.rest())? {

@@ -3,7 +3,6 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
@@ -17,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection::{self, ConnectionBudget};
 use super::session::RedisService;
-use super::shared::{RedisSettings, RedisShared};
+use super::shared::RedisSettings;
 use crate::driver::tokio_world::Tls;
 use crate::store::Store;
 
@@ -47,31 +46,23 @@ pub async fn serve(
     connections_max: usize,
     shutdown: CancellationToken,
 ) {
-    serve_with(listener, store.into(), tls, connections_max, RedisSettings::default(), shutdown).await;
+    let port = listener.local_addr().ok().map(|address| (address.port(), connections_max));
+    let seed = getrandom::u64().unwrap_or_default();
+    let service = RedisService::at_port(store.into(), seed, port, RedisSettings::default());
+    let clients = accept_clients(listener, service.clone(), tls, connections_max, shutdown.clone());
+    tokio::join!(biased; clients, shutdown.run_until_cancelled(service.attend_port()));
 }
 
-/// Like [`serve`], with other settings.
-pub(crate) async fn serve_with(
+/// Like [`serve`], for a service whose tasks already run.
+pub(crate) async fn accept_clients(
     listener: TcpListener,
-    store: Store,
+    service: RedisService,
     tls: Option<Tls>,
     connections_max: usize,
-    settings: RedisSettings,
     shutdown: CancellationToken,
 ) {
-    let listens = listener.local_addr().ok().map(|address| (address.port(), connections_max));
-    let service = RedisService(Arc::new(RedisShared::new(
-        store,
-        getrandom::u64().unwrap_or_default(),
-        listens,
-        settings,
-    )));
     let budget = ConnectionBudget::new(service.0.settings.memory.unwrap_or(usize::MAX));
     let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
-    let mut relay = pin!(async {
-        tokio::join!(biased; service.relay(), service.run_sentinel());
-        std::future::pending::<()>().await;
-    });
     // A new node stores its cluster level in its first turn, and the level decides what a key means. Clients get the errors
     // of the node themselves.
     let _ = service.0.store.member_table().await;
@@ -104,7 +95,6 @@ pub(crate) async fn serve_with(
                     sleep(ACCEPT_RETRY).await;
                 }
             },
-            () = &mut relay => {}
         }
     }
     drop(listener);
@@ -124,7 +114,8 @@ impl RedisServer {
         stream.set_nodelay(true)?;
         SockRef::from(&stream)
             .set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE.0).with_interval(KEEPALIVE.1))?;
-        let session = self.service.connect_from(address.to_string());
+        let own = crate::model::Address::new(&stream.local_addr()?.to_string()).ok();
+        let session = self.service.connect_from(address.to_string()).reached_at(own);
         match &self.tls {
             None => connection::serve(session, stream, &self.budget, &self.shutdown).await,
             Some(tls) => {

@@ -8,7 +8,7 @@
 //! |---|---|
 //! | add a command | `catalogue` |
 //! | follow a command from a client to the node | `session`, then `pipeline` |
-//! | follow a pop to the node that hands out its queue | `blocking`, `forward`, then `keeper` |
+//! | follow a pop to the node that hands out its queue | `blocking`, `forward`, then `serve_jobs` |
 //! | follow a message | `channels` |
 //! | follow a failover | `sentinel` |
 #![cfg_attr(
@@ -33,7 +33,7 @@ mod handshake;
 mod info;
 mod job;
 mod job_order;
-mod keeper;
+mod serve_jobs;
 mod key_events;
 mod keys;
 #[cfg(feature = "server")]
@@ -41,6 +41,7 @@ mod listener;
 mod listing;
 #[cfg(feature = "lua")]
 mod lua;
+mod needs;
 mod number;
 mod object;
 mod pipeline;
@@ -55,6 +56,7 @@ mod scan_cursors;
 mod script_cache;
 #[cfg(feature = "lua")]
 mod scripts;
+mod sent_job;
 mod sentinel;
 mod sentinel_state;
 mod session;
@@ -66,9 +68,9 @@ mod subscriptions;
 mod types;
 
 #[cfg(feature = "server")]
-pub use listener::serve;
+pub(crate) use listener::accept_clients;
 #[cfg(feature = "server")]
-pub(crate) use listener::serve_with;
+pub use listener::serve;
 pub use reply::RedisReply;
 pub(crate) use sentinel_state::SentinelSettings;
 pub use session::{RedisService, RedisSession};
@@ -77,7 +79,9 @@ pub(crate) use shared::{RedisSettings, ScriptLimits};
 #[cfg(test)]
 mod connection_tests;
 #[cfg(test)]
-mod keeper_tests;
+mod serve_jobs_tests;
+#[cfg(all(test, feature = "lua"))]
+mod refusal_tests;
 #[cfg(all(test, feature = "lua"))]
 mod rights_tests;
 #[cfg(all(test, feature = "lua"))]

@@ -153,7 +153,7 @@ impl<'a> Pipeline<'a> {
                     reply => reply.map(|_| (outcome.reply, outcome.effects)),
                 },
                 PendingJob::Transaction(job, pending, permit) => {
-                    let result = match Box::pin(store.commit(pending)).await {
+                    let result = match Box::pin(store.try_commit(pending)).await {
                         Err(error) if error.is_put_off() => {
                             drop(permit);
                             Box::pin(self.run_put_off(job, error)).await

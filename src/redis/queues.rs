@@ -5,10 +5,11 @@ use bytes::Bytes;
 use super::call::CommandCall;
 use super::catalogue::CommandSpec;
 use crate::model::collection::CollectionKind::{List, SortedSet, Stream};
+use crate::store::ElementNeed;
 
 /// Lets a transaction count only at the keeper, if this command uses a queue.
 pub(super) fn note(call: &mut CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) {
-    if matches!(spec.collection(), Some(List | SortedSet | Stream)) || spec.name == "spop" {
+    if uses_queue(spec) {
         for name in spec.key_names(words) {
             // The command itself reports an invalid name.
             call.key(name).into_iter().for_each(|key| call.transaction.require_keeper(key));
@@ -25,8 +26,21 @@ pub(super) fn note_alone(call: &mut CommandCall<'_, '_>, spec: &CommandSpec, wor
     {
         return;
     }
-    // Dots do not order the writes to different partitions, but a call does.
-    if !matches!(spec.name, "lpush" | "rpush" | "zadd") || call.shared.store.is_partitioned() {
+    if !appends_here(call, spec) {
         note(call, spec, words);
     }
+}
+
+/// Whether a command in a transaction neither takes from a queue, nor depends on its content.
+pub(super) fn takes_nothing(call: &CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) -> bool {
+    !uses_queue(spec) || appends_here(call, spec) && super::needs::of(spec, words) == ElementNeed::None
+}
+
+fn uses_queue(spec: &CommandSpec) -> bool {
+    matches!(spec.collection(), Some(List | SortedSet | Stream)) || spec.name == "spop"
+}
+
+/// The ids of a stream must rise. And dots do not order the writes to different partitions, but a call does.
+fn appends_here(call: &CommandCall<'_, '_>, spec: &CommandSpec) -> bool {
+    matches!(spec.name, "lpush" | "rpush" | "zadd") && !call.shared.store.is_partitioned()
 }

@@ -10,6 +10,8 @@ use crate::store::{Cause, StoreError};
 
 /// Maximum size of one reply, in bytes.
 pub(super) const REPLY_BYTES_MAX: usize = 32 << 20;
+/// The kind of error for a command whose outcome is unknown, or whose node stops. A connection closes instead of sending it.
+const BROKEN: &str = "IOERR";
 
 /// A reply to a command. Clients of RESP2 get the nearest type that it has.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -94,6 +96,11 @@ pub(super) fn quoted(word: &[u8]) -> String {
 }
 
 impl RedisReply {
+    /// Whether a Redis in this state would have lost the connection. Libraries connect again then, but end on an error.
+    pub(super) fn ends_connection(&self) -> bool {
+        matches!(self, RedisReply::Error(text) if text.starts_with(BROKEN))
+    }
+
     /// About the size of the encoded reply.
     pub(super) fn size(&self) -> usize {
         16 + match self {
@@ -195,7 +202,12 @@ impl From<StoreError> for ReplyError {
         let kind = match error.cause() {
             _ if error.is_wrong_type() => "WRONGTYPE",
             Cause::Refused(Refusal::Mode(Mode::ReadOnly)) => "READONLY",
-            Cause::Refused(Refusal::Mode(Mode::Syncing)) => "LOADING",
+            Cause::Refused(
+                Refusal::Mode(Mode::Syncing) | Refusal::NotServing(_) | Refusal::Unserved { .. },
+            ) => "LOADING",
+            Cause::Refused(Refusal::Mode(Mode::Draining) | Refusal::Silent(_))
+            | Cause::Stopped
+            | Cause::Timeout => BROKEN,
             Cause::Unauthorized => "NOAUTH",
             Cause::Forbidden => "NOPERM",
             Cause::Refused(Refusal::DiskFull) => "MISCONF",

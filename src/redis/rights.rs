@@ -26,6 +26,7 @@ pub(super) enum NeededRight {
     /// It changes keys, and returns or copies a stored value. Redis gives such keys the flag `ACCESS`.
     ReadWrite,
     Script,
+    /// It shows or affects other clients, whatever their keys. So the token must have no prefix, either.
     Admin,
 }
 
@@ -65,7 +66,7 @@ mod with_tokens {
                 NeededRight::Write => TokenScope::Write,
                 NeededRight::ReadWrite => self.0.allow(TokenScope::Write).map(|()| TokenScope::Read)?,
                 NeededRight::Script => TokenScope::Script,
-                NeededRight::Admin => TokenScope::Admin,
+                NeededRight::Admin => self.0.allow_keys(b"").map(|()| TokenScope::Admin)?,
             })
         }
 

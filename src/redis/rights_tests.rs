@@ -75,7 +75,7 @@ async fn state(admin: &mut RedisSession, show: &str) -> String {
     ask_session(admin, &format!("{show} | EXPIRETIME k | {}", show.replace(" k", " new"))).await
 }
 
-fn requests() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
+pub(super) fn requests() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
     TYPES
         .into_iter()
         .flat_map(|(write, show, all)| all.split(", ").map(move |request| (write, show, request)))
@@ -126,6 +126,55 @@ async fn a_command_needs_the_scopes_for_what_it_reads_and_writes() {
                 assert_eq!(reply.contains("NOPERM"), is_refused, "{form}: {reply}");
             }
             assert!(!is_refused || state(&mut admin, show).await == before, "{request}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_command_shows_a_token_with_a_prefix_the_names_and_values_of_others() {
+    const ARGUMENTS: [&str; 16] = [
+        "",
+        "*",
+        "0",
+        "ALL",
+        "CHANNELS",
+        "GET",
+        "GET *",
+        "INFO",
+        "LIST",
+        "MASTERS",
+        "0 MATCH app/*",
+        "1 MATCH app/*",
+        "app/list BY nosort GET *",
+        "app/list BY nosort GET app/../*",
+        "k",
+        "k 0 -1",
+    ];
+    let [(all, first), (app, second)] = [(1, ""), (2, "app/")]
+        .map(|(at, prefix)| new_token(&format!("t{at}"), "admin", prefix, [at; 32]).unwrap());
+    let bed = Bed::guarded(Tokens::parse(&format!("{first}\n{second}")).unwrap());
+    let service = service(&bed);
+    let mut other = sign_in(&service, &all).await;
+    let traces = "SET k # | MSET a#1 # a#2 # z# # | CLIENT SETNAME # | SCAN 0 COUNT 1".replace('#', SECRET);
+    let replies = ask_session(&mut other, &traces).await;
+    let foreign_cursor = replies.split(' ').nth(5).unwrap();
+    assert!(foreign_cursor.parse::<u64>().unwrap() > 0, "{replies}");
+    ask_session(&mut other, &format!("SUBSCRIBE {SECRET}")).await;
+
+    for spec in COMMANDS {
+        for arguments in ARGUMENTS.map(|words| words.replace("1 MATCH", &format!("{foreign_cursor} MATCH"))) {
+            let mut client = sign_in(&service, &app).await;
+            if spec.name.starts_with("sort") {
+                ask_session(&mut client, "DEL app/list | RPUSH app/list k").await;
+            }
+            let reply = ask_session(&mut client, &format!("{} {arguments}", spec.name)).await;
+            assert!(!reply.contains(SECRET), "{} {arguments}: {reply}", spec.name);
+        }
+    }
+    for request in ["SLOWLOG GET", "SLOWLOG RESET", "CLIENT LIST", "CLIENT UNBLOCK 1"] {
+        for token in [&all, &app] {
+            let reply = ask_session(&mut sign_in(&service, token).await, request).await;
+            assert_eq!(reply.starts_with("-NOPERM"), *token == app, "{request}: {reply}");
         }
     }
 }

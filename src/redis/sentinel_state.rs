@@ -3,7 +3,7 @@
 use tokio::sync::{Notify, watch};
 
 use crate::model::offer::RedisOffer;
-use crate::model::{Address, NodeId};
+use crate::model::{Address, Intake, NodeId};
 
 /// The channel on which a Sentinel tells its clients to move.
 pub(super) const SWITCH_CHANNEL: &[u8] = b"+switch-master";
@@ -37,10 +37,22 @@ pub(super) struct SentinelView {
     pub names_itself: bool,
     /// The other reachable nodes of this zone that have a Redis port.
     pub others: Vec<(NodeId, RedisOffer)>,
+    /// Those that do not answer, each with its address if that is known.
+    pub silent: Vec<(NodeId, Option<Address>)>,
     /// Whether the other nodes have been told that this one has Sentinel clients.
     pub was_asked: bool,
     /// Whether the cluster level is too low for offers.
     pub lacks_level: bool,
+    pub intake: Intake,
+}
+
+impl SentinelState {
+    /// Whether health checks fail for lack of room. Sentinel clients check the node that they are sent to, so that one passes.
+    pub fn is_too_full(&self) -> bool {
+        let view = self.view.borrow();
+        let has_clients = view.was_asked || view.others.iter().any(|(_, offer)| offer.was_asked);
+        view.intake != Intake::Everything && !(view.names_itself && has_clients)
+    }
 }
 
 /// The two parts of an address. Clients put an IPv6 address into brackets themselves.

@@ -20,8 +20,8 @@ use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, sim
 use super::shared::{RedisSettings, RedisShared};
 use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
-use super::{describe, info, keeper, relay, sentinel, split};
-use crate::model::{ClusterLevel, Instant, Key, Refusal};
+use super::{describe, info, relay, sentinel, serve_jobs, split};
+use crate::model::{Address, ClusterLevel, Instant, Key, Refusal};
 use crate::store::{AwaitedWrites, Cause, HeldMark, Store};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
@@ -44,7 +44,17 @@ impl RedisService {
     }
 
     pub(crate) fn with(store: Store, seed: u64, settings: RedisSettings) -> RedisService {
-        RedisService(Arc::new(RedisShared::new(store, seed, None, settings)))
+        RedisService::at_port(store, seed, None, settings)
+    }
+
+    /// `port` has the number of the port and its maximum number of connections.
+    pub(crate) fn at_port(
+        store: Store,
+        seed: u64,
+        port: Option<(u16, usize)>,
+        settings: RedisSettings,
+    ) -> RedisService {
+        RedisService(Arc::new(RedisShared::new(store, seed, port, settings)))
     }
 
     /// A new client. On a node without tokens, it has all rights.
@@ -68,12 +78,23 @@ impl RedisService {
     /// node must do so. [`Server`](crate::Server) and [`TestCluster`](crate::TestCluster) have their own.
     pub async fn serve_calls(&self) {
         let shared = Arc::clone(&self.0);
-        self.0.store.serve_calls(move |jobs| keeper::serve(shared, jobs)).await;
+        self.0.store.serve_calls(move |jobs, caller| serve_jobs::serve(shared, jobs, caller)).await;
     }
 
     /// Chooses the node for Sentinel clients together with the other nodes, until the store is closed.
     pub(crate) async fn run_sentinel(&self) {
         sentinel::run(&self.0).await;
+    }
+
+    /// Runs the tasks that the clients of a port need, until the store is closed.
+    pub(crate) async fn attend_port(&self) {
+        tokio::join!(biased; self.relay(), self.run_sentinel());
+    }
+
+    /// The node that Sentinel clients get.
+    #[cfg(feature = "simulation")]
+    pub fn named_node(&self) -> Option<crate::model::NodeId> {
+        self.0.sentinel.view.borrow().named.as_ref().map(|(id, _)| id.clone())
     }
 }
 
@@ -109,6 +130,7 @@ impl ReplySink for Vec<RedisReply> {
 
 struct SessionState {
     identity: ClientIdentity,
+    reached_at: Option<Address>,
     database: u8,
     /// Set between `MULTI` and `EXEC`.
     queue: Option<CommandQueue>,
@@ -198,6 +220,12 @@ impl RedisSession {
         };
         run.finish().await;
         is_paused
+    }
+
+    /// Notes the address at which the client has reached this node.
+    pub(super) fn reached_at(mut self, address: Option<Address>) -> RedisSession {
+        self.state.reached_at = address;
+        self
     }
 
     pub(super) fn is_closing(&self) -> bool {
@@ -291,6 +319,7 @@ impl SessionState {
         let watched = BTreeMap::new();
         SessionState {
             identity,
+            reached_at: None,
             database: 0,
             queue: None,
             watched,
@@ -380,6 +409,11 @@ impl<S: ReplySink> SessionRun<'_, S> {
             CommandKind::Reads(_) if name == "ping" && state.is_listening() => {
                 let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
                 self.reply(Ok(RedisReply::Array(vec![text("pong"), word])));
+            }
+            CommandKind::Reads(_) if name == "ping" && self.shared.sentinel.is_too_full() => {
+                self.reply(Err(
+                    "MISCONF the disk of this node is full; it takes only writes that free space".into(),
+                ));
             }
             CommandKind::Reads(_)
                 if name == "ping" && matches!(Box::pin(self.shared.store.is_ready()).await, Ok(false)) =>
@@ -636,7 +670,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             }
             "sentinel" => {
                 state.dismissal = None;
-                sentinel::sentinel(shared, arguments).await
+                sentinel::sentinel(shared, state.reached_at.as_ref(), arguments).await
             }
             "role" => sentinel::role(shared).await,
             "auth" => state.identity.auth(shared, arguments.rest()),

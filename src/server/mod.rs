@@ -1,4 +1,4 @@
-//! Runs a node inside a program: it assembles disk, node, peers and protocols, and shuts them down in order. Signals,
+//! Runs a node inside a program: it gives the assembled node a disk, peers and ports, and closes them in order. Signals,
 //! the log and the process's limits belong to the program.
 #![allow(clippy::disallowed_methods, reason = "a server starts its own tasks")]
 
@@ -14,6 +14,7 @@ use std::net::SocketAddr;
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
+use crate::assembly::NodeServices;
 use crate::config::Config;
 use crate::store::{ClusterMember, NodeEvents, Store, StoreError};
 pub(crate) use data_check::check_data;
@@ -28,6 +29,7 @@ use process::{NodeCredentials, NodeProcess};
 /// [`Server::shut_down`] waits for that.
 pub struct Server {
     store: Store,
+    pub(crate) services: NodeServices,
     address: SocketAddr,
     redis_address: Option<SocketAddr>,
     credentials: NodeCredentials,
@@ -58,6 +60,7 @@ impl Server {
             let (stop, stopping) = (CancellationToken::new(), CancellationToken::new());
             Ok(Server {
                 store: process.store.clone(),
+                services: process.services.clone(),
                 address: config.listen(),
                 redis_address: config.redis_listen(),
                 credentials: process.credentials.clone(),

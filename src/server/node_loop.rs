@@ -6,19 +6,17 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use super::error::ServerError;
+use crate::assembly::AssembledNode;
 use crate::config::Config;
 use crate::driver::tokio_world::{
     Ballast, ClusterIdentity, LoopThread, StorageMetrics, SystemClock, TcpNetwork, connect_engine, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, RequestEnvelope};
-use crate::model::{Now, Placement};
-use crate::node::{Node, Settings, StateMachine};
-use crate::partitioned::PartitionedNode;
+use crate::node::Settings;
 use crate::protocol::link::Linking;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
 use crate::storage::format1::converted_state;
-use crate::storage::split::apply_rules;
 use crate::store::SharedReader;
 
 /// Maximum number of attempts to reopen a disk while its last readers still use it.
@@ -37,27 +35,8 @@ pub(super) struct LoopParts {
 }
 
 impl LoopParts {
-    /// Starts the loop of a node with or without partitions.
-    pub fn start(self, config: &Config, notifier: DurableNotifier) -> Result<LoopThread, ServerError> {
-        match config.placement_settings() {
-            None => self.start_with(config, notifier, |mut engine, settings, rng, now| {
-                // Refuses data that belongs to placement rules.
-                apply_rules(&mut engine, &Placement::default())?;
-                Node::open(engine, settings, rng, now)
-            }),
-            Some(own) => self.start_with(config, notifier, move |engine, settings, rng, now| {
-                PartitionedNode::open(engine, settings, own.clone(), rng, now)
-            }),
-        }
-    }
-
     /// Opens the disk and the node on it, and starts the loop. After a disk failure, both are opened again.
-    fn start_with<N: StateMachine + Send + 'static>(
-        self,
-        config: &Config,
-        notifier: DurableNotifier,
-        open: impl Fn(Engine, Settings, [u8; 32], Now) -> Result<N, StorageError> + Send + 'static,
-    ) -> Result<LoopThread, ServerError> {
+    pub fn start(self, config: &Config, notifier: DurableNotifier) -> Result<LoopThread, ServerError> {
         let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
@@ -72,7 +51,8 @@ impl LoopParts {
             let linking = if config.metered { Linking::Metered } else { Linking::Piped };
             let settings =
                 Settings { linking, cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
-            let node = open(engine, settings, rng(), clock.now())?;
+            let node =
+                AssembledNode::open(engine, settings, config.placement_settings(), rng(), clock.now())?;
             reader.set(Some(disk));
             Ok(node)
         };

@@ -17,6 +17,7 @@ use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
 use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
+use crate::assembly::{HostFacts, NodeServices, STEP_TIME_MAX};
 use crate::config::Config;
 use crate::driver::tokio_world::{
     ClusterCredentials, ClusterIdentity, LoopFailure, LoopThread, Peers, PeersSettings, StorageMetrics,
@@ -24,14 +25,12 @@ use crate::driver::tokio_world::{
 };
 use crate::driver::{DurableNotifier, mailbox};
 use crate::http::server::{self, ConnectionLimits, ConnectionMetrics, RequestLimits, ServeOptions};
-use crate::model::notice::Notice;
 use crate::model::{Request, Version};
+use crate::protocol::identity::{Belonging, OwnPlace};
 use crate::redis;
+use crate::storage::rows;
 use crate::store::{SharedReader, Store, Tokens};
 
-/// Maximum time for each step of a shutdown: to finish the deletes of prefixes, to start draining, to close peer
-/// connections, and to end the loop.
-const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Number of open files that are not available to client connections: 256 for peers, and 64 for the store.
 const FILES_RESERVED: u64 = 256 + 64;
 
@@ -39,6 +38,7 @@ const FILES_RESERVED: u64 = 256 + 64;
 pub(super) struct NodeProcess {
     running: LoopThread,
     pub store: Store,
+    pub services: NodeServices,
     pub credentials: NodeCredentials,
     serving: JoinHandle<()>,
     /// Stops `serving`.
@@ -99,6 +99,7 @@ impl NodeProcess {
             tls: tls.clone(),
             rng: rng(),
         });
+        show_members(&peers, reader.clone());
         let (mailbox, envelopes) = mailbox();
         let storage_metrics = StorageMetrics::default();
         let parts = LoopParts {
@@ -129,14 +130,17 @@ impl NodeProcess {
         let api = ApiState::new(app, Some(peers.clone()));
         let store = api.store.clone();
         expect_seeds(config, &store, &peers);
-        config.cache_limits.iter().for_each(|(prefix, bytes)| store.limit_cache(prefix.clone(), *bytes));
-        serve_calls(config, &store);
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
+        let host = HostFacts {
+            seed: getrandom::u64().unwrap_or_default(),
+            redis_clients_max: config.redis_port.map_or(0, |_| redis_limit(config, &limits)),
+            processor_time: Some(processor_time),
+        };
+        let services = NodeServices::start_on(store.clone(), config, &host);
         let redis = redis_listener.map(|listener| {
-            let (clients, settings) = (redis_limit(config, &limits), redis_settings(config));
-            let serving =
-                redis::serve_with(listener, store.clone(), tls.clone(), clients, settings, stop.clone());
+            let (service, clients) = (services.redis().clone(), host.redis_clients_max);
+            let serving = redis::accept_clients(listener, service, tls.clone(), clients, stop.clone());
             let (store, stop) = (store.clone(), stop.clone());
             async move {
                 stop.run_until_cancelled(store.first_contact()).await;
@@ -147,7 +151,8 @@ impl NodeProcess {
         let serving = tokio::spawn(async {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
         });
-        Ok(NodeProcess { running, store, credentials: NodeCredentials { peers, tokens, tls }, serving, stop })
+        let credentials = NodeCredentials { peers, tokens, tls };
+        Ok(NodeProcess { running, store, services, credentials, serving, stop })
     }
 
     /// Runs until `stop` is cancelled or the loop ends. Then it cancels `stopping`, and shuts down.
@@ -164,7 +169,7 @@ impl NodeProcess {
                 key = self.credentials.peers.new_key() => {
                     let request = Request::Rekey { secret: key.to_vec() };
                     // After a timeout, the loop still carries out the request.
-                    let _ = timeout(SHUTDOWN_TIMEOUT, self.store.ask(request, Duration::ZERO)).await;
+                    let _ = timeout(STEP_TIME_MAX, self.store.ask(request, Duration::ZERO)).await;
                 }
             }
         };
@@ -174,23 +179,18 @@ impl NodeProcess {
 
     /// Finishes requests in progress and stops. `ended` is the result of the loop, if it has ended already.
     async fn shut_down(mut self, ended: Option<Result<(), LoopFailure>>) -> Result<(), LoopFailure> {
+        let clients = async {
+            self.stop.cancel();
+            // Ignores a panic of the server task, because the node is stopping anyway.
+            let _ = self.serving.await;
+        };
         if ended.is_none() {
-            // A delete that takes longer fails, and says so.
-            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.finish_prefix_deletes()).await;
-            drain(&self.store).await;
+            self.services.stop(clients).await;
+        } else {
+            clients.await;
+            self.store.close();
         }
-        self.stop.cancel();
-        // Ignores a panic of the server task, because the node is stopping anyway.
-        let _ = self.serving.await;
-        if ended.is_none() {
-            self.store.finish_calls().await;
-            // Without it, the other members disconnect their subscribers.
-            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.broadcast(vec![Notice::Farewell(0)])).await;
-            // A reply leaves before the frames of its turn, so only the next one shows that they are queued.
-            let _ = timeout(SHUTDOWN_TIMEOUT, self.store.broadcast(Vec::new())).await;
-        }
-        self.store.close();
-        self.credentials.peers.stop(SHUTDOWN_TIMEOUT).await;
+        self.credentials.peers.stop(STEP_TIME_MAX).await;
         match ended {
             Some(result) => result,
             None => end(&mut self.running).await,
@@ -244,14 +244,12 @@ fn keep_private(directory: &Path) -> Result<(), ServerError> {
         .map_err(|error| ServerError::start(&format!("hide {} from other users", directory.display()), error))
 }
 
-/// Serves the calls of other nodes, also without a Redis port.
-fn serve_calls(config: &Config, store: &Store) {
-    let service = redis::RedisService::with(
-        store.clone(),
-        getrandom::u64().unwrap_or_default(),
-        redis_settings(config),
-    );
-    store.spawn(async move { service.serve_calls().await });
+/// Lets new connections read the stored member table.
+fn show_members(peers: &Peers, reader: SharedReader) {
+    peers.find_members_with(move |id| {
+        let table = reader.read(|disk| rows::members(disk)).ok()?;
+        table.into_iter().map(|row| row.member).find(|member| member.id == *id)
+    });
 }
 
 /// Lets clients wait until a seed node has answered, or all have failed.
@@ -296,21 +294,6 @@ fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
     ConnectionLimits { connections_max, ..defaults }
 }
 
-fn redis_settings(config: &Config) -> redis::RedisSettings {
-    let sentinel = redis::SentinelSettings {
-        name: config.redis_sentinel_name.clone(),
-        address: config.redis_advertise_address.clone(),
-        zone: config.labels.get(crate::model::placement::ZONE).cloned(),
-    };
-    let scripts = redis::ScriptLimits { processor_time: Some(processor_time), ..Default::default() };
-    redis::RedisSettings {
-        sentinel,
-        splits_transactions: config.redis_split_transactions,
-        scripts,
-        memory: Some(config.memory),
-    }
-}
-
 /// The time for which this thread has used a processor.
 fn processor_time() -> Duration {
     rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime).try_into().unwrap_or_default()
@@ -353,22 +336,18 @@ fn open_identity(config: &Config) -> Result<ClusterIdentity, ServerError> {
     if is_new {
         keep_private(&config.data_dir)?;
     }
-    let credentials = ClusterCredentials::new(rng(), has_seeds(config) || has_members);
-    let identity = ClusterIdentity::open(&config.data_dir, credentials);
+    let own = OwnPlace::new(&config.node_id, &config.advertise_address, &config.seed_nodes);
+    let identity = ClusterIdentity::open_with(&config.data_dir, |stored| match stored {
+        Some(stored) => stored.restarted(own),
+        None if has_members => Belonging::stored(ClusterCredentials::new(rng(), true), None).restarted(own),
+        None => Belonging::found(own, rng()),
+    });
     identity.map_err(|error| ServerError::start("read the identity of the cluster", error))
-}
-
-/// Makes the node refuse new writes and tell its peers that it is stopping.
-async fn drain(store: &Store) {
-    tracing::info!(event = "draining", "stopping: refusing new writes and finishing requests in progress");
-    if !matches!(timeout(SHUTDOWN_TIMEOUT, store.ask(Request::Drain, Duration::ZERO)).await, Ok(Ok(_))) {
-        tracing::warn!(event = "not-drained", "the node did not answer within 5 s; stopping anyway");
-    }
 }
 
 /// Waits for the end of the loop.
 async fn end(running: &mut LoopThread) -> Result<(), LoopFailure> {
-    match timeout(SHUTDOWN_TIMEOUT, running.ended()).await {
+    match timeout(STEP_TIME_MAX, running.ended()).await {
         Ok(result) => result.map(drop),
         Err(_) => {
             tracing::warn!(

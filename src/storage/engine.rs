@@ -244,8 +244,20 @@ impl Storage for Engine {
         result
     }
 
+    fn take_sync_time(&mut self) -> Duration {
+        self.write_ahead.as_mut().map_or(Duration::ZERO, |it| std::mem::take(&mut it.sync_time))
+    }
+
     fn room(&self) -> DiskRoom {
         self.write_ahead.as_ref().map_or(DiskRoom::Ample, WriteAhead::room)
+    }
+
+    fn is_turn_long(&self) -> bool {
+        self.write_ahead.as_ref().is_some_and(WriteAhead::is_turn_long)
+    }
+
+    fn input_bytes_max(&self) -> usize {
+        self.write_ahead.as_ref().map_or(usize::MAX, WriteAhead::input_bytes_max)
     }
 
     fn has_space(&self) -> bool {

@@ -225,7 +225,7 @@ fn a_store_with_a_damaged_byte_is_opened_used_and_closed_without_a_panic() {
     let path = dir.path().join("reknit.redb");
     let whole = std::fs::read(&path).unwrap();
 
-    for at in (0..whole.len()).step_by(257).take(600) {
+    for at in (0..whole.len()).step_by(257).take(600).step_by(crate::testing::cases::few_or_all(8, 1)) {
         let mut bytes = whole.clone();
         bytes[at] ^= 0x55;
         std::fs::write(&path, &bytes).unwrap();

@@ -18,6 +18,7 @@ pub mod memory;
 pub mod partition;
 pub mod rows;
 pub mod split;
+pub(crate) mod sync_watch;
 mod table;
 
 use std::ops::Bound;
@@ -59,7 +60,7 @@ pub enum DiskRoom {
     Ample,
     /// About a tenth is left.
     Low,
-    /// None is left, so clients can only delete. Values of peers still fit, so replicas that fill up together become equal.
+    /// None is left, so clients can only shrink the data. Values of peers still fit, so replicas that fill up together become equal.
     Short,
     /// Values of peers do not fit either.
     Scarce,
@@ -115,9 +116,24 @@ pub trait Storage: Read {
     /// Nothing calls this. It keeps the implementations of earlier releases compiling.
     fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
 
+    /// The time for which `persist` has waited for its sync since the last call, apart from the time that the bytes need.
+    fn take_sync_time(&mut self) -> Duration {
+        Duration::ZERO
+    }
+
     /// The room for new values.
     fn room(&self) -> DiskRoom {
         DiskRoom::Ample
+    }
+
+    /// Whether the open turn is large for the free space. Work that can wait for the next turn should.
+    fn is_turn_long(&self) -> bool {
+        false
+    }
+
+    /// The number of bytes that one request may add.
+    fn input_bytes_max(&self) -> usize {
+        usize::MAX
     }
 
     /// Whether the disk has space for the changes of one more input, after those that are applied already. If not, the open

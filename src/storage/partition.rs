@@ -133,6 +133,18 @@ impl<S: Storage> Storage for PartitionStore<S> {
         }
     }
 
+    fn is_turn_long(&self) -> bool {
+        self.whole().is_turn_long()
+    }
+
+    fn input_bytes_max(&self) -> usize {
+        self.whole().input_bytes_max()
+    }
+
+    fn take_sync_time(&mut self) -> Duration {
+        self.whole_mut().take_sync_time()
+    }
+
     fn room(&self) -> super::DiskRoom {
         self.whole().room()
     }

@@ -152,6 +152,8 @@ impl Disk {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_record_reads_as_it_was_written(key in keys(), row in rows_()) {
         let store = Disk::with(&key, &row).store;

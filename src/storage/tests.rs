@@ -58,7 +58,7 @@ fn everything(store: &dyn Read) -> Vec<Vec<RawRow>> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(crate::testing::cases::of_property(64))]
 
     #[test]
     fn the_engine_shows_what_the_model_shows(steps in vec(steps(), 1..40)) {

@@ -7,12 +7,12 @@ use std::time::Duration;
 use bytes::{Buf, Bytes};
 use serde::{Deserialize, Serialize};
 
-use super::collection_change::{ChangeOutcome, CollectionChange};
+use super::collection_change::{ChangeOutcome, CollectionChange, ExistingKey};
 use super::collection_element::CollectionElement;
 use super::error::{Cause, StoreError};
 use super::state::Store;
 use super::transact::TransactionOrder;
-use super::transaction::{ElementRange, KeyTransaction};
+use super::transaction::{ElementNeed, ElementRange, KeyTransaction};
 use crate::collections::{ElementOrder, KeyHead};
 use crate::model::collection::CollectionKind;
 use crate::model::{Key, WallTime};
@@ -39,7 +39,7 @@ pub(crate) enum CollectionCall {
     Change(CollectionChange),
     /// Gives the key a new time to live, or none.
     Expire(Option<Duration>),
-    /// Deletes the key if it still has this deadline.
+    /// Evicts the key if it still has this deadline. The outcome counts it as removed.
     Evict(WallTime),
 }
 
@@ -70,7 +70,6 @@ impl Store {
         let bytes = if let CollectionCall::Change(change) = &call { change.size() } else { 0 };
         let key = key.clone();
         let code = move |transaction: &mut KeyTransaction<'_>| {
-            transaction.begin_command(call.writes());
             call.run(transaction, &key).map_err(|error| transaction.fail(error))
         };
         self.commit(self.begin(&TransactionOrder::default(), bytes, code)).await?
@@ -83,14 +82,27 @@ impl CollectionCall {
         matches!(self, Self::Change(_) | Self::Expire(_) | Self::Evict(_))
     }
 
+    fn need(&self) -> ElementNeed {
+        match self {
+            Self::Change(change) if change.existing == ExistingKey::Keep => ElementNeed::All,
+            Self::Change(change) if change.add.is_empty() && change.remove.is_empty() => ElementNeed::None,
+            Self::Change(_) | Self::Expire(_) | Self::Find(_) => ElementNeed::Named,
+            _ => ElementNeed::All,
+        }
+    }
+
     fn run(&self, transaction: &mut KeyTransaction<'_>, key: &Key) -> Result<CollectionAnswer, StoreError> {
+        transaction.begin_command(self.writes(), self.need());
+        if let Self::Evict(deadline) = self {
+            let outcome =
+                ChangeOutcome { removed: transaction.evict(key, *deadline)?.into(), ..Default::default() };
+            return Ok(CollectionAnswer { outcome, ..Default::default() });
+        }
         let mut answer = CollectionAnswer { head: transaction.describe(key)?, ..Default::default() };
         match (self, answer.head) {
             (Self::Change(change), _) => answer.outcome = change.apply(transaction, key)?,
-            (Self::Describe, _) | (_, None) => {}
+            (Self::Describe | Self::Evict(_), _) | (_, None) => {}
             (Self::Expire(ttl), _) => transaction.expire(key, ttl.map(|ttl| transaction.now().after(ttl)))?,
-            (Self::Evict(deadline), Some(head)) if head.deadline != Some(*deadline) => {}
-            (Self::Evict(_), _) => _ = transaction.delete(key)?,
             (Self::Find(name), Some(head)) => answer.elements.extend(find(transaction, key, head, name)?),
             (Self::Page { cursor, limit }, Some(head)) => {
                 let start =
@@ -99,6 +111,8 @@ impl CollectionCall {
             }
         }
         if self.writes() {
+            // The call may have removed the last element.
+            transaction.begin_command(false, ElementNeed::None);
             answer.head = transaction.describe(key)?;
         }
         Ok(answer)

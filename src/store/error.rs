@@ -3,7 +3,8 @@
 use std::fmt;
 
 use crate::driver::{MAILBOX_MAX, NoAnswer};
-use crate::model::collection::{TOO_MANY_ELEMENTS, WRONG_TYPE};
+use crate::model::collection::WRONG_TYPE;
+use crate::model::key_scope::KeyScope;
 use crate::model::{Key, KeyError, Mode, Refusal, Reply};
 use crate::storage::StorageError;
 
@@ -15,8 +16,22 @@ pub struct StoreError(Box<ErrorDetails>);
 struct ErrorDetails {
     cause: Cause,
     text: String,
-    /// See [`StoreError::needs_keeper`].
-    lacking: Option<Key>,
+    detour: Option<Detour>,
+}
+
+/// The way in which a transaction goes on after a run that has changed nothing.
+#[derive(Clone, Debug)]
+pub(crate) enum Detour {
+    /// At the keeper of this key, or at a node that holds it. The run has used these keys.
+    Keeper(Key, KeyScope),
+    /// Here, once no transaction with these keys is away.
+    Held(KeyScope),
+    /// At the same node, once the caller holds these keys back, too.
+    Unheld(KeyScope),
+    /// At the same node, with the sources of its scripts.
+    UnknownScript,
+    /// At the same node, once no bulk data lies between.
+    Backlog,
 }
 
 /// The kinds of [`StoreError`] that a program treats differently.
@@ -81,7 +96,7 @@ impl StoreError {
     }
 
     pub(crate) fn new(cause: Cause, text: impl Into<String>) -> StoreError {
-        StoreError(Box::new(ErrorDetails { cause, text: text.into(), lacking: None }))
+        StoreError(Box::new(ErrorDetails { cause, text: text.into(), detour: None }))
     }
 
     pub(crate) fn cause(&self) -> &Cause {
@@ -103,21 +118,20 @@ impl StoreError {
 
     /// Whether a delete needs [`Store::clear_in_steps`](super::Store::clear_in_steps) first.
     pub(crate) fn is_too_many_elements(&self) -> bool {
-        matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == TOO_MANY_ELEMENTS)
+        matches!(self.cause(), Cause::Refused(refusal) if refusal.is_too_many_elements())
     }
 
     pub(crate) fn lacking(key: &Key) -> StoreError {
-        let text = format!("this node does not have all of {key} now; retry soon or use another node");
-        StoreError(Box::new(ErrorDetails {
-            cause: Cause::Refused(Refusal::Mode(Mode::Syncing)),
-            text,
-            lacking: Some(key.clone()),
-        }))
+        Detour::Keeper(key.clone(), KeyScope::default()).into()
+    }
+
+    pub(crate) fn detour(&self) -> Option<&Detour> {
+        self.0.detour.as_ref()
     }
 
     /// A transaction with a collection has changed nothing, because it must run at a node that holds this key.
     pub(crate) fn needs_keeper(&self) -> Option<&Key> {
-        self.0.lacking.as_ref()
+        if let Detour::Keeper(key, _) = self.detour()? { Some(key) } else { None }
     }
 
     /// The error for a reply of the wrong kind, which is a bug.
@@ -176,6 +190,19 @@ impl fmt::Display for StoreError {
 }
 
 impl std::error::Error for StoreError {}
+
+impl From<Detour> for StoreError {
+    fn from(detour: Detour) -> StoreError {
+        let text = match &detour {
+            Detour::Keeper(key, _) => {
+                format!("this node does not have all of {key} now; retry soon or use another node")
+            }
+            _ => "the node that holds these keys is busy; nothing was changed".to_owned(),
+        };
+        let cause = Cause::Refused(Refusal::Mode(Mode::Syncing));
+        StoreError(Box::new(ErrorDetails { cause, text, detour: Some(detour) }))
+    }
+}
 
 #[doc(hidden)]
 impl From<Refusal> for StoreError {

@@ -1,47 +1,60 @@
 //! Keeps a cache within a size. The task is a client of the store, so it works alike with and without placement rules.
 //!
-//! It adds up the sizes of changes. Once the limit may be exceeded, it measures the prefix, and deletes the keys with the nearest
-//! deadlines. Several nodes that do so choose the same keys.
+//! It adds up the sizes of changes. Once the limit may be exceeded, it measures the keys that it can reach, and
+//! [evicts](super::transaction::KeyTransaction::evict) those with the nearest deadlines. Several nodes that do so choose the same keys.
 
-use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 
+use super::cache_sizes::{CacheMirror, CacheRow, CacheSurvey};
 use super::collection_call::CollectionCall;
-use super::collection_rows::CollectionRows;
 use super::error::StoreError;
-use super::feed::RETRY_PAUSE;
+use super::feed::{Feed, RETRY_PAUSE};
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::Store;
-use super::write::delete;
-use crate::model::{Condition, Key, WallTime, row};
+use crate::model::{Instant, Key, WallTime};
 
 /// A round leaves the limit, divided by this number, free.
 const FREED_SHARE: u64 = 10;
-/// Maximum number of keys that one round deletes, and that it sends at a time.
-const VICTIMS_MAX: usize = 1 << 16;
+/// Maximum number of keys that a round evicts at a time.
 const STEP_KEYS_MAX: usize = 256;
-/// After a round that has found nothing to delete, the task rests this many times as long.
+/// A round that is due waits for at most this many steps of changes.
+const LOOKS_MAX: usize = 64;
+/// After a round that has evicted nothing, the task rests this many times as long as its measuring took.
 const REST_FACTOR: u32 = 9;
 const PAUSE: Duration = Duration::from_millis(100);
+/// A mirror that may lack renewed elements is read again after this time.
+const PRUNED_AGE_MAX: Duration = Duration::from_secs(600);
 
+/// The figures of all caches of a node.
 #[derive(Default)]
-struct CacheSurvey {
-    bytes: u64,
-    /// Each with its size, and the condition under which it is unchanged. A collection only has to keep its deadline.
-    nearest: BTreeMap<(WallTime, Key), (u64, Option<Condition>)>,
-    open: Option<CollectionRows>,
+pub(super) struct CacheFigures {
+    limits: AtomicU64,
+    evicted: AtomicU64,
+}
+
+/// The task of one cache.
+struct Evictor<'a> {
+    store: &'a Store,
+    prefix: &'a [u8],
+    limit: u64,
+    feed: Feed,
+    /// `None` for a large cache, and after changes were missed.
+    mirror: Option<CacheMirror>,
+    scanned_at: Instant,
 }
 
 impl Store {
     /// Evicts keys with this prefix while they and their values exceed `limit` bytes, until the store is closed.
     pub(crate) fn limit_cache(&self, prefix: Vec<u8>, limit: u64) {
+        self.0.caches.limits.fetch_add(limit, Ordering::Relaxed);
         let store = self.clone();
         self.spawn(async move {
-            while let Err(error) = store.watch_cache(&prefix, limit).await
+            while let Err(error) = Evictor::new(&store, &prefix, limit).run().await
                 && !store.is_closed()
             {
                 tracing::debug!(event = "not-evicted", "cannot keep a cache within its limit yet: {error}");
@@ -50,121 +63,154 @@ impl Store {
         });
     }
 
-    async fn watch_cache(&self, prefix: &[u8], limit: u64) -> Result<(), StoreError> {
+    /// The sum of all limits of caches, and the name that Redis has for their policy.
+    pub(crate) fn cache_policy(&self) -> (u64, &'static str) {
+        let bytes = self.0.caches.limits.load(Ordering::Relaxed);
+        (bytes, if bytes > 0 { "volatile-ttl" } else { "noeviction" })
+    }
+
+    /// The number of living keys that this process has evicted.
+    pub(crate) fn evicted_keys(&self) -> u64 {
+        self.0.caches.evicted.load(Ordering::Relaxed)
+    }
+}
+
+impl<'a> Evictor<'a> {
+    fn new(store: &'a Store, prefix: &'a [u8], limit: u64) -> Evictor<'a> {
+        Evictor {
+            store,
+            prefix,
+            limit,
+            feed: store.all_notifications(prefix),
+            mirror: None,
+            scanned_at: store.uptime(),
+        }
+    }
+
+    async fn run(mut self) -> Result<(), StoreError> {
+        let mut bytes = 0;
         loop {
-            let (began, mut feed) = (self.uptime(), self.notifications(prefix).await?);
-            let (before, mut bytes) = self.evict(prefix, limit).await?;
-            if before == bytes {
-                self.sleep(self.uptime().since(began) * REST_FACTOR).await;
-                bytes = bytes.min(limit);
-            }
-            self.sleep(PAUSE).await;
-            while bytes <= limit {
-                match feed.look().await? {
-                    Some(step) if step.is_reset => break,
-                    Some(step) if !step.is_whole || step.rows.len() + step.elements.len() > 0 => {
-                        bytes =
-                            step.rows.iter().chain(&step.elements).map(size).fold(bytes, u64::saturating_add);
-                    }
-                    _ => feed.wait(Duration::MAX).await?,
+            self.follow_changes(bytes).await?;
+            let began = self.store.uptime();
+            let survey = self.measure().await?;
+            let (found, rest) = (survey.bytes, self.store.uptime().since(began) * REST_FACTOR);
+            let (freed, failure) = self.evict(survey).await;
+            self.store.sleep(if freed == 0 { PAUSE + rest } else { PAUSE }).await;
+            failure.map_or(Ok(()), Err)?;
+            bytes = if freed == 0 { found.min(self.limit) } else { found - freed };
+        }
+    }
+
+    /// Returns once a cache that had this size may exceed its limit.
+    async fn follow_changes(&mut self, mut bytes: u64) -> Result<(), StoreError> {
+        let mut looks = 0;
+        while looks < LOOKS_MAX {
+            let step = self.feed.look().await?;
+            let is_old = self.store.uptime().since(self.scanned_at) > PRUNED_AGE_MAX;
+            for row in step.iter().flat_map(|step| step.rows.iter().chain(&step.elements)) {
+                let size = CacheRow::of(row);
+                bytes += size.as_ref().map_or(0, |size| size.size(&row.key));
+                if self.mirror.take_if(|mirror| mirror.is_pruned && is_old).is_some() {
+                    return Ok(());
                 }
+                self.mirror = self.mirror.take().and_then(|mirror| mirror.with(&row.key, size));
+            }
+            match step {
+                Some(step) if step.is_reset => {
+                    self.mirror = None;
+                    break;
+                }
+                Some(step) if !step.is_whole => looks += usize::from(bytes > self.limit),
+                _ if bytes > self.limit => break,
+                // A node that holds the keys misses no news of them, so an idle cache asks no peer.
+                Some(_) => self.feed.wait_for_news(std::future::pending()).await?,
+                None => self.feed.wait(Duration::MAX).await?,
+            }
+        }
+        Ok(())
+    }
+
+    async fn measure(&mut self) -> Result<CacheSurvey, StoreError> {
+        let now = self.store.millis()?;
+        let (survey, mirror) = match self.mirror.take() {
+            Some(mut mirror) => self.store.blocking(move |_| Ok((mirror.survey(now), Some(mirror)))).await?,
+            None => self.scan(now).await?,
+        };
+        self.mirror = mirror;
+        Ok(survey)
+    }
+
+    /// Reads all rows of the partitions that a reachable node serves.
+    async fn scan(&mut self, now: u64) -> Result<(CacheSurvey, Option<CacheMirror>), StoreError> {
+        let add = |(survey, mirror): &mut (CacheSurvey, Option<CacheMirror>), row: KeyRow| {
+            if let Some(size) = CacheRow::of(&row) {
+                survey.add(&row.key, &size);
+                *mirror = mirror.take().and_then(|mirror| mirror.with(&row.key, Some(size)));
+            }
+            Ok(Visit::default())
+        };
+        let (mut found, mut last) = ((CacheSurvey::new(now), Some(CacheMirror::default())), None);
+        self.scanned_at = self.store.uptime();
+        loop {
+            let page = self
+                .store
+                .scan_page(KeySpan::prefix(self.prefix).after(last.as_ref()), true, found, add)
+                .await?;
+            (found, last) = (page.found, page.next.map(|(last, _)| last));
+            // The changes of a partition that returns leave out its older rows.
+            found.1.take_if(|_| !page.unserved.is_empty());
+            if last.is_none() {
+                found.0.close();
+                return Ok(found);
             }
         }
     }
 
-    /// Runs one round. Returns the size before and after it.
-    async fn evict(&self, prefix: &[u8], limit: u64) -> Result<(u64, u64), StoreError> {
-        let mut found =
-            self.scan_all(KeySpan::prefix(prefix), CacheSurvey::default(), CacheSurvey::add).await?;
-        let last = found.open.take();
-        found.add_collection(last);
-        let (mut left, mut victims, mut collections) = (found.bytes, Vec::new(), Vec::new());
-        for ((deadline, key), (bytes, condition)) in found.nearest {
-            if found.bytes <= limit || left <= limit - limit / FREED_SHARE {
+    /// Runs one round. Returns the bytes that it has freed, and a reason why it could not free more. One failure stops no other key.
+    async fn evict(&mut self, survey: CacheSurvey) -> (u64, Option<StoreError>) {
+        let (mut left, mut victims) = (survey.bytes, Vec::new());
+        for ((deadline, key), bytes) in survey.nearest {
+            if survey.bytes <= self.limit || left <= self.limit - self.limit / FREED_SHARE {
                 break;
             }
             left -= bytes;
-            match condition {
-                Some(condition) => victims.push((key, condition, bytes)),
-                None => collections.push((key, deadline, bytes)),
-            }
+            victims.push((key, deadline, bytes));
         }
-        for step in collections.chunks(STEP_KEYS_MAX) {
-            left += self.evict_collections(step).await?;
-        }
+        let (mut freed, mut failure) = (0, None);
         for step in victims.chunks(STEP_KEYS_MAX) {
-            let _permit = self.reserve(step.len()).await;
-            let sent = Vec::from_iter(
-                step.iter().map(|(key, condition, _)| self.send(delete(key.clone(), condition.clone()))),
+            let answers = Vec::from_iter(
+                step.iter().map(|(key, deadline, _)| self.begin_eviction(key.clone(), *deadline)),
             );
-            for (reply, (.., bytes)) in sent.into_iter().zip(step) {
-                match self.finish(reply?, Duration::ZERO).await {
-                    Err(error) if error.is_condition_failed() => left += bytes,
-                    result => _ = result?,
+            for (answer, (key, _, bytes)) in answers.into_iter().zip(step) {
+                match answer.await.unwrap_or_else(|_| Err(StoreError::panicked())) {
+                    Ok(()) => freed += bytes,
+                    Err(error) => failure = Some(error),
                 }
+                // No change tells that the collector has removed an expired string. A renewed one returns with its change.
+                self.mirror = self.mirror.take().and_then(|mirror| mirror.with(key, None));
             }
         }
-        if left < found.bytes {
-            let (prefix, bytes) = (crate::model::key::encode(prefix), found.bytes - left);
+        if freed > 0 {
+            let (prefix, limit) = (crate::model::key::encode(self.prefix), self.limit);
             tracing::info!(
                 event = "evicted",
-                "evicted {bytes} bytes below `{prefix}`, which may take {limit}"
+                "evicted {freed} bytes below `{prefix}`, which may take {limit}"
             );
         }
-        Ok((found.bytes, left))
+        (freed, failure)
     }
 
-    /// Deletes collections together. Returns the size of those that were renewed meanwhile.
-    async fn evict_collections(&self, victims: &[(Key, WallTime, u64)]) -> Result<u64, StoreError> {
-        let start = |(key, deadline, bytes): (Key, WallTime, u64)| {
-            let (store, (sender, answer)) = (self.clone(), oneshot::channel());
-            self.spawn(async move {
-                drop(sender.send(store.ask_collection(&key, CollectionCall::Evict(deadline)).await))
-            });
-            (answer, bytes)
-        };
-        let mut kept = 0;
-        for (answer, bytes) in Vec::from_iter(victims.iter().cloned().map(start)) {
-            kept += answer.await.map_err(|_| StoreError::panicked())??.head.map_or(0, |_| bytes);
-        }
-        Ok(kept)
+    fn begin_eviction(&self, key: Key, deadline: WallTime) -> oneshot::Receiver<Result<(), StoreError>> {
+        let (store, (sender, answer)) = (self.store.clone(), oneshot::channel());
+        self.store.spawn(async move {
+            let answer = store.ask_collection(&key, CollectionCall::Evict(deadline)).await;
+            store
+                .0
+                .caches
+                .evicted
+                .fetch_add(answer.as_ref().map_or(0, |it| it.outcome.removed), Ordering::Relaxed);
+            drop(sender.send(answer.map(drop)));
+        });
+        answer
     }
-}
-
-impl CacheSurvey {
-    fn add(&mut self, row: KeyRow) -> Result<Visit, StoreError> {
-        while self.nearest.len() >= VICTIMS_MAX {
-            self.nearest.pop_last();
-        }
-        let ended = CollectionRows::turn_to(&mut self.open, &row);
-        self.add_collection(ended);
-        if let Some(open) = &mut self.open {
-            open.add(&row);
-            return Ok(Visit::default());
-        }
-        let bytes = size(&row);
-        self.bytes += bytes;
-        let deadlines: Option<Vec<WallTime>> =
-            row.versions().iter().filter(|it| !it.tombstone).map(|it| it.expires_at).collect();
-        if let (Some(deadline), Ok(values)) = (deadlines.into_iter().flatten().max(), row.values()) {
-            let condition = row::tag(&values).map_or(Condition::Absent, |tag| Condition::Matches(vec![tag]));
-            self.nearest.insert((deadline, row.key), (bytes, Some(condition)));
-        }
-        Ok(Visit::default())
-    }
-
-    fn add_collection(&mut self, rows: Option<CollectionRows>) {
-        let Some(CollectionRows { owner, deadline, bytes: Some(bytes), .. }) = rows else { return };
-        self.bytes += bytes;
-        self.nearest.extend(deadline.map(|deadline| ((deadline, owner), (bytes, None))));
-    }
-}
-
-/// An expired value counts while it takes space.
-fn size(row: &KeyRow) -> u64 {
-    row.versions()
-        .iter()
-        .filter(|it| !it.tombstone)
-        .map(|it| (row.key.as_bytes().len() + it.value.len()) as u64)
-        .sum()
 }

@@ -114,10 +114,10 @@ impl Store {
         Ok(Feed { is_stateless: true, ..self.feed_from_now(prefix, SMALL_STEP).await? })
     }
 
-    /// Like [`Store::notifications`] for all keys, but it begins with a reset, and cannot fail to begin.
-    pub(super) fn all_notifications(&self) -> Feed {
+    /// Like [`Store::notifications`], but it takes large steps, begins with a reset, and cannot fail to begin.
+    pub(super) fn all_notifications(&self, prefix: &[u8]) -> Feed {
         let bounds = StepBounds { keys_max: 4096, bytes_max: 1 << 20 };
-        Feed { is_stateless: true, is_reset: true, ..self.new_feed(b"", bounds) }
+        Feed { is_stateless: true, is_reset: true, ..self.new_feed(prefix, bounds) }
     }
 
     /// Fails if this node is still copying keys with this prefix.
@@ -244,6 +244,12 @@ impl Feed {
 
     /// Waits until there may be new changes, for at most `time`. Fails if the store is closed.
     pub async fn wait(&mut self, time: Duration) -> Result<(), StoreError> {
+        let store = self.store.clone();
+        self.wait_for_news(store.sleep(time.min(LOOK_INTERVAL_MAX))).await
+    }
+
+    /// Like [`Feed::wait`], but only `limit` makes up for news of another node that was lost.
+    pub(super) async fn wait_for_news(&mut self, limit: impl Future<Output = ()>) -> Result<(), StoreError> {
         let Feed { store, turns, next_look, .. } = self;
         let changed = async {
             if store.is_partitioned() {
@@ -259,7 +265,7 @@ impl Feed {
             biased;
             error = store.closed() => return Err(error),
             () = changed => {}
-            () = store.sleep(time.min(LOOK_INTERVAL_MAX)) => {}
+            () = limit => {}
         }
         Ok(())
     }

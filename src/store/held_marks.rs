@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::error::StoreError;
-use super::keeper::Holder;
+use super::holders::Holder;
 use super::remote_call::RemoteCall;
 use super::state::Store;
 use super::transact::TransactionOrder;
@@ -71,6 +71,10 @@ impl Store {
         &self,
         code: impl Fn(&mut KeyTransaction<'_>) -> Result<T, StoreError> + Send + Sync + 'static,
     ) -> Result<T, StoreError> {
+        let code = move |transaction: &mut KeyTransaction<'_>| {
+            transaction.pass_holds(None);
+            code(transaction)
+        };
         self.commit(self.begin(&TransactionOrder::default(), 0, code)).await?
     }
 

@@ -115,6 +115,8 @@ fn any_query() -> impl Strategy<Value = ListQuery> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn all_pages_together_contain_every_key_once(
         rows in btree_map(any_key(), 0..4u8, 0..60),

@@ -6,6 +6,7 @@
 
 mod agreement;
 mod calls;
+mod cache_sizes;
 mod census;
 mod client_pool;
 mod cluster;
@@ -24,7 +25,8 @@ mod feed;
 mod first_contact;
 mod held_marks;
 mod history;
-mod keeper;
+mod holders;
+mod holds;
 mod key_edit;
 mod key_groups;
 mod lagging;
@@ -70,12 +72,12 @@ pub(crate) use copies::AwaitedWrites;
 pub(crate) use cursor::invalid as invalid_cursor;
 pub use disk::SharedReader;
 pub(crate) use disk::read_millis;
-pub(crate) use error::Cause;
+pub(crate) use error::{Cause, Detour};
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
 pub(crate) use held_marks::HeldMark;
 pub(crate) use history::{HistoryStep, KeyHistory};
-pub(crate) use keeper::{Holder, HolderSearch};
+pub(crate) use holders::{Holder, HolderSearch};
 pub(crate) use key_edit::{LiveValue, NumberIncrement};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
 pub use options::{ListOptions, Mutation, ReadOptions};
@@ -92,7 +94,7 @@ pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
 pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
-pub(crate) use transaction::{Collection, ElementRange, KeyTransaction};
+pub(crate) use transaction::{Collection, ElementNeed, ElementRange, KeyTransaction, RemoteCaller};
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };

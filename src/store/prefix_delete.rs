@@ -91,11 +91,10 @@ impl Store {
         loop {
             let page = self.scan_page(span.clone(), false, Vec::new(), add).await?;
             let _permit = self.reserve(page.found.len()).await;
-            let sent: Vec<_> = page
-                .found
-                .into_iter()
-                .map(|(key, condition, exists)| (self.send(delete(key.clone(), condition)), key, exists))
-                .collect();
+            let mut sent = Vec::new();
+            for (key, condition, exists) in page.found {
+                sent.push((self.send_write(delete(key.clone(), condition)).await, key, exists));
+            }
             let mut failure = None;
             for (reply, key, exists) in sent {
                 match async { self.finish(reply?, Duration::ZERO).await }.await {

@@ -10,6 +10,7 @@ use super::error::{Cause, StoreError};
 use super::row::KeyRow;
 use super::state::Store;
 use crate::collections::OwnerSummary;
+use crate::model::key_scope::KeyScope;
 use crate::model::procedure::RecordPart;
 use crate::model::{Ack, Key, RecordQuery, Refusal, Reply, Request, Token, Version, VersionId};
 use crate::protocol::conflict::siblings;
@@ -38,6 +39,19 @@ impl Store {
     /// The live values of a key, on this node or merged from several. If the local record is corrupt, the node reads
     /// the key from a peer and repairs the record. It does the same if the record is missing during the initial sync.
     pub(crate) async fn read(&self, key: &Key, quorum: Option<QuorumRead>) -> Result<LiveValues, StoreError> {
+        let is_away = self.0.holds.away().iter().any(|held| held.contains(key));
+        if is_away {
+            drop(Box::pin(self.hold_here(KeyScope::of([key.clone()]))).await);
+        }
+        self.read_now(key, quorum).await
+    }
+
+    /// Like [`Store::read`], but waits for no transaction that is away.
+    pub(super) async fn read_now(
+        &self,
+        key: &Key,
+        quorum: Option<QuorumRead>,
+    ) -> Result<LiveValues, StoreError> {
         if quorum.is_none() {
             // A long history takes time to read, and must not delay other clients.
             let found = if self.policy(key).is_history() {
@@ -161,7 +175,7 @@ impl Store {
         if !may_lack && !row.is_corrupt() {
             return Ok(row);
         }
-        match self.read(key, None).await {
+        match self.read_now(key, None).await {
             Err(error) if !matches!(error.cause(), Cause::Refused(Refusal::Heads { .. })) => {
                 return Err(error);
             }

@@ -1,19 +1,23 @@
 //! The contents of calls between nodes, and their service. All types here are wire formats.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use tokio::sync::oneshot;
 
 use super::collection_call::CollectionCall;
-use super::error::{Cause, StoreError};
-use super::keeper::Holder;
+use super::error::{Cause, Detour, StoreError};
+use super::holders::Holder;
 use super::state::Store;
-use super::transaction::KeyMark;
+use super::transaction::{KeyMark, RemoteCaller};
+use crate::driver::NoAnswer;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
-use crate::model::{Key, NodeId, Refusal, Reply};
+use crate::model::key_scope::KeyScope;
+use crate::model::{ClusterLevel, Key, NodeId, Refusal, Reply};
 use crate::protocol::wire::codec;
 
 /// Pause after the node could not be asked for calls.
@@ -33,6 +37,8 @@ pub(super) enum RemoteCall<J = ()> {
     Look(Key, Option<KeyMark>),
     /// The commands of a protocol.
     Jobs(J),
+    /// The same, with the only keys that they may use. From cluster level 9 on.
+    HeldJobs(J, KeyScope),
 }
 
 /// A [`StoreError`] of another node, with its text.
@@ -47,6 +53,9 @@ enum RemoteCause {
     Busy(usize),
     /// A place in [`PLAIN_CAUSES`].
     Plain(usize),
+    /// Only in the answer to [`RemoteCall::HeldJobs`], like the next one.
+    Unheld(KeyScope),
+    UnknownScript,
 }
 
 const PLAIN_CAUSES: [Cause; 9] = [
@@ -63,8 +72,10 @@ const PLAIN_CAUSES: [Cause; 9] = [
 
 impl RemoteError {
     pub fn of(error: StoreError) -> RemoteError {
-        let cause = match (error.needs_keeper(), error.cause()) {
-            (Some(key), _) => RemoteCause::NeedsKeeper(key.clone()),
+        let cause = match (error.detour(), error.cause()) {
+            (Some(Detour::Keeper(key, _)), _) => RemoteCause::NeedsKeeper(key.clone()),
+            (Some(Detour::Unheld(keys)), _) => RemoteCause::Unheld(keys.clone()),
+            (Some(Detour::UnknownScript), _) => RemoteCause::UnknownScript,
             (_, Cause::Refused(refusal)) => RemoteCause::Refused(refusal.clone()),
             (_, Cause::TooLarge(limit)) => RemoteCause::TooLarge(*limit),
             (_, Cause::Busy(limit)) => RemoteCause::Busy(*limit),
@@ -76,6 +87,8 @@ impl RemoteError {
     pub fn into_error(self) -> StoreError {
         let cause = match self.0 {
             RemoteCause::NeedsKeeper(key) => return StoreError::lacking(&key),
+            RemoteCause::Unheld(keys) => return Detour::Unheld(keys).into(),
+            RemoteCause::UnknownScript => return Detour::UnknownScript.into(),
             RemoteCause::Refused(refusal) => Cause::Refused(refusal),
             RemoteCause::TooLarge(limit) => Cause::TooLarge(limit),
             RemoteCause::Busy(limit) => Cause::Busy(limit),
@@ -87,13 +100,46 @@ impl RemoteError {
 
 impl Store {
     /// Gives the commands of a protocol to the function that another node has passed to [`Store::serve_calls`].
+    ///
+    /// This node's other commands on these keys wait until it has the writes, even if the future is dropped. `uses_strings` tells
+    /// whether the jobs may share a key with plain requests, which a third node may serve.
     pub(crate) async fn call_jobs<T: DeserializeOwned>(
         &self,
         to: &NodeId,
         jobs: impl Serialize,
+        scope: &KeyScope,
+        uses_strings: bool,
     ) -> Result<T, StoreError> {
-        let call = codec::encode_call(&RemoteCall::Jobs(jobs));
-        decode_answer(&self.send_call(to, call).await?)
+        let call = codec::encode_call(&match self.has_held_calls() {
+            true => RemoteCall::HeldJobs(jobs, scope.clone()),
+            false => RemoteCall::Jobs(jobs),
+        });
+        let hold = self.0.holds.hold(scope.clone(), Some(to.clone())).await;
+        let mut servers = BTreeSet::new();
+        if uses_strings
+            && self.is_partitioned()
+            && let Reply::Keeper(KeeperReply::Holders(all)) =
+                self.ask_until_due(KeeperRequest::Servers(scope.clone())).await?
+        {
+            servers.extend(all.into_iter().flatten().filter(|server| server != to));
+        }
+        let (store, to, (sender, answer)) = (self.clone(), to.clone(), oneshot::channel());
+        self.spawn(async move {
+            let answer = store.send_call(&to, call).await;
+            for server in servers.iter().filter(|_| answer.is_ok()) {
+                // Any call waits for the writes that the answer has named. A node that fails gets no further requests.
+                let _ =
+                    store.send_call(server, codec::encode_call(&RemoteCall::<()>::Mark(Vec::new()))).await;
+            }
+            drop(hold);
+            drop(sender.send(answer));
+        });
+        decode_answer(&answer.await.map_err(|_| NoAnswer::Stopped)??)
+    }
+
+    /// Whether all members check the keys of a call, and take its scripts by their ids.
+    pub(crate) fn has_held_calls(&self) -> bool {
+        !self.is_below(ClusterLevel::NINTH)
     }
 
     pub(super) async fn call_at<T: DeserializeOwned>(
@@ -103,13 +149,15 @@ impl Store {
     ) -> Result<T, StoreError> {
         decode_answer(&match holder {
             Some(node) => self.send_call(node, codec::encode_call(&call)).await?,
-            None => self.answer(call, |()| std::future::ready(Ok(()))).await,
+            None => self.answer(call, |(), _| std::future::ready(Ok(()))).await,
         })
     }
 
     /// Answers the calls of other nodes, each in a task of its own, until the store is closed.
-    pub(crate) async fn serve_calls<J, T, F>(&self, run_jobs: impl FnOnce(J) -> F + Clone + Send + 'static)
-    where
+    pub(crate) async fn serve_calls<J, T, F>(
+        &self,
+        run_jobs: impl FnOnce(J, RemoteCaller) -> F + Clone + Send + 'static,
+    ) where
         J: DeserializeOwned + Send,
         T: Serialize,
         F: Future<Output = Result<T, StoreError>> + Send,
@@ -123,6 +171,8 @@ impl Store {
             self.0.has_called.store(true, Ordering::Relaxed);
             for (id, call) in calls {
                 let (store, run_jobs) = (self.clone(), run_jobs.clone());
+                let caller = id.0.clone();
+                let run_jobs = move |jobs, held| run_jobs(jobs, RemoteCaller { id: caller, held });
                 self.spawn(async move {
                     let answer = match decode(&call) {
                         Ok(call) => store.answer(call, run_jobs).await,
@@ -136,13 +186,20 @@ impl Store {
     }
 
     /// Lets a draining node answer the calls that are on their way. Their outcome would otherwise be unknown.
+    /// Then waits until the next keeper knows which items are gone.
     pub(crate) async fn finish_calls(&self) {
         if self.0.has_called.load(Ordering::Relaxed) {
             self.sleep(LAST_CALLS_TIME).await;
         }
+        // An error means that the node has stopped already.
+        let _ = self.ask_until_due(KeeperRequest::HandOver).await;
     }
 
-    async fn answer<J, T: Serialize, F>(&self, call: RemoteCall<J>, run_jobs: impl FnOnce(J) -> F) -> Bytes
+    async fn answer<J, T: Serialize, F>(
+        &self,
+        call: RemoteCall<J>,
+        run_jobs: impl FnOnce(J, KeyScope) -> F,
+    ) -> Bytes
     where
         F: Future<Output = Result<T, StoreError>>,
     {
@@ -151,13 +208,18 @@ impl Store {
             RemoteCall::Mark(keys) => encode_answer(self.marks_here(keys).await),
             RemoteCall::Check(marks) => encode_answer(self.are_unchanged(marks).await),
             RemoteCall::Look(key, known) => encode_answer(self.look_here(&key, known).await),
-            RemoteCall::Jobs(jobs) => encode_answer(run_jobs(jobs).await),
+            RemoteCall::Jobs(jobs) => encode_answer(run_jobs(jobs, KeyScope::all()).await),
+            RemoteCall::HeldJobs(jobs, held) => encode_answer(run_jobs(jobs, held).await),
         }
     }
 }
 
 fn encode_answer<T: Serialize>(answer: Result<T, StoreError>) -> Bytes {
-    codec::encode_call(&answer.map_err(RemoteError::of))
+    match answer {
+        // Only an empty answer overtakes the backlog.
+        Err(error) if matches!(error.detour(), Some(Detour::Backlog)) => Bytes::new(),
+        answer => codec::encode_call(&answer.map_err(RemoteError::of)),
+    }
 }
 
 fn decode_answer<T: DeserializeOwned>(answer: &[u8]) -> Result<T, StoreError> {

@@ -121,11 +121,7 @@ impl KeyRow {
 
     /// Whether only the markers of an expired value are left. Nobody has deleted it.
     pub fn is_dropped(&self) -> bool {
-        let is_marker = |version: &Version| {
-            version.tombstone
-                && cell::of(version).and_then(|cell| cell.base).is_some_and(|base| !base.tombstone)
-        };
-        !self.versions().is_empty() && self.versions().iter().all(is_marker)
+        cell::dropped_at(self.versions()).is_some() && !cell::is_evicted(self.versions())
     }
 
     pub fn latest_state(&self) -> LatestState {

@@ -11,18 +11,22 @@ use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch}
 use super::client_pool::ClientPool;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
+use super::holds::{HoldTable, KeyHold};
 use super::lagging::LaggingCursors;
 use super::level_watch::LevelWatch;
 use super::settings_look::SettingsLook;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
+use crate::model::key_scope::KeyScope;
 use crate::model::{
-    Instant, Key, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime,
+    Instant, Key, LinkStatus, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime,
 };
 use crate::storage::{Read, StorageError, rows};
 
 /// Maximum time to wait for the node's reply, in addition to what the request itself allows.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval between two looks at the links, once that time has passed.
+const TRANSFER_LOOK_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of scans at once; further ones wait. A scan takes a thread and up to 32 MiB.
 const SCANS_MAX: usize = 4;
 /// Maximum number of prefixes that are being deleted at once.
@@ -89,11 +93,13 @@ pub(super) struct StoreState {
     pub has_called: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
     pub level: LevelWatch,
+    pub holds: Arc<HoldTable>,
     key_turns: [Mutex<()>; KEY_TURNS],
     scans: Arc<Semaphore>,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
+    pub caches: super::eviction::CacheFigures,
     pub waiters: WaiterTable,
     redis_pool: ClientPool,
     /// The last answer of the node to [`Request::AwaitChanges`].
@@ -149,11 +155,13 @@ impl StoreParts {
             was_ready: AtomicBool::new(false),
             has_called: AtomicBool::new(false),
             last_look: ArcSwapOption::empty(),
+            holds: Arc::default(),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
             lagging: LaggingCursors::default(),
+            caches: Default::default(),
             redis_pool: ClientPool::default(),
             waiters: WaiterTable::default(),
             change_signal: watch::Sender::new(0),
@@ -184,6 +192,25 @@ impl Store {
         Ok(mailbox.as_ref().ok_or(NoAnswer::Stopped)?.send(request)?)
     }
 
+    /// Like [`Store::send`], once no transaction with one of its keys is away.
+    pub(super) async fn send_write(&self, request: Request) -> Result<PendingReply, StoreError> {
+        let scope = {
+            let (_frozen, away) = (self.0.holds.freeze(), self.0.holds.away());
+            let scope = if away.is_empty() { KeyScope::default() } else { KeyScope::of(request.keys()) };
+            if !away.iter().any(|held| held.overlaps(&scope)) {
+                return self.send(request);
+            }
+            scope
+        };
+        let _hold = Box::pin(self.hold_here(scope)).await;
+        self.send(request)
+    }
+
+    /// Waits until no transaction with one of these keys is away, and keeps it so.
+    pub(crate) async fn hold_here(&self, scope: KeyScope) -> KeyHold {
+        self.0.holds.hold(scope, None).await
+    }
+
     /// Waits for the reply to a request, for at most `allowed` plus [`REPLY_TIMEOUT`].
     pub(crate) async fn finish(&self, reply: PendingReply, allowed: Duration) -> Result<Reply, StoreError> {
         self.finish_with(reply, allowed, |limit| self.sleep(limit)).await
@@ -203,7 +230,10 @@ impl Store {
             None => tokio::select! {
                 biased;
                 reply = reply.wait() => reply?,
-                () = timer(limit) => {
+                () = async {
+                    timer(limit).await;
+                    Box::pin(self.outwait_transfers()).await;
+                } => {
                     let detail = format!("the node did not reply within {} s", limit.as_secs());
                     return Err(StoreError::new(Cause::Timeout, detail));
                 }
@@ -212,6 +242,20 @@ impl Store {
         match reply {
             Reply::Refused(refusal) => Err(refusal.into()),
             reply => Ok(reply),
+        }
+    }
+
+    /// Waits while the node works, and one of its links moves a backlog. A forwarded request or its reply may be part of that.
+    async fn outwait_transfers(&self) {
+        let is_moving = |link: &LinkStatus| link.backlog > 0 && link.stalled < REPLY_TIMEOUT;
+        while self.is_partitioned()
+            && let Ok(mut status) = self.send(Request::Status)
+        {
+            self.sleep(TRANSFER_LOOK_INTERVAL).await;
+            let Some(Ok(Reply::Status(status))) = status.try_take() else { return };
+            if !status.peers.iter().filter_map(|peer| peer.link.as_ref()).any(is_moving) {
+                return;
+            }
         }
     }
 

@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use super::error::{Cause, StoreError};
+use super::error::{Cause, Detour, StoreError};
+use super::holds::KeyHold;
 use super::read::READ_PATIENCE;
 use super::span::KeySpan;
 use super::state::Store;
@@ -21,6 +22,7 @@ use super::transaction::{
 };
 use super::write::{ATTEMPTS_MAX, contended};
 use crate::driver::PendingReply;
+use crate::model::key_scope::KeyScope;
 use crate::model::procedure::{Procedure, TurnReader};
 use crate::model::{Key, Reply, Request, Version};
 
@@ -62,17 +64,49 @@ impl Store {
 
     /// Runs code that only reads. It sees the keys of this node at one moment.
     pub(crate) async fn view<T>(&self, code: impl Fn(&mut KeyTransaction<'_>) -> T) -> Result<T, StoreError> {
-        let mut fetched = FetchedKeys::new();
+        let (mut fetched, mut hold) = (FetchedKeys::new(), None);
         for _ in 0..ATTEMPTS_MAX {
-            let (result, end) =
-                self.snapshot(|disk| Ok(self.run_code(TransactionSource::Disk { disk }, &fetched, &code)))?;
+            let Some((result, end)) = self.run_on_snapshot(&fetched, &code)? else { continue };
             match end {
                 TransactionEnd::Missing(keys) => Box::pin(self.fetch(keys, &mut fetched)).await?,
-                TransactionEnd::Failed(error) => return Err(error),
+                TransactionEnd::Failed(error) => {
+                    Box::pin(self.outwait(error, &mut hold)).await?;
+                    fetched.clear();
+                }
                 TransactionEnd::Planned(_) => return Ok(result),
             }
         }
         Err(contended())
+    }
+
+    /// `None` if a transaction has left or returned just then. The snapshot may have a part of its writes.
+    fn run_on_snapshot<T>(
+        &self,
+        fetched: &FetchedKeys,
+        code: &impl Fn(&mut KeyTransaction<'_>) -> T,
+    ) -> Result<Option<(T, TransactionEnd)>, StoreError> {
+        let away = self.0.holds.away();
+        self.snapshot(|disk| {
+            let is_steady = Arc::ptr_eq(&away, &self.0.holds.away());
+            Ok(is_steady.then(|| self.run_code(TransactionSource::Disk { disk }, fetched, &away, code)))
+        })
+    }
+
+    /// Takes the keys of a run that has met a transaction which is away. Returns any other error.
+    async fn outwait(&self, error: StoreError, hold: &mut Option<KeyHold>) -> Result<(), StoreError> {
+        let Some(Detour::Held(scope)) = error.detour() else { return Err(error) };
+        *hold = None;
+        *hold = Some(self.hold_here(scope.clone()).await);
+        Ok(())
+    }
+
+    /// Ends a hold once the node has run all transactions that it has been given.
+    pub(crate) fn release_in_turn(&self, hold: KeyHold) {
+        let hold = Mutex::new(Some(hold));
+        drop(self.send(Request::Procedure(Procedure::new(0, move |_| {
+            drop(hold.lock().ok()?.take());
+            None
+        }))));
     }
 
     /// Runs code without any keys. Returns its result and the request for [`Store::start`], unless it needs the node's turn.
@@ -80,7 +114,7 @@ impl Store {
         &self,
         code: impl Fn(&mut KeyTransaction<'_>) -> T,
     ) -> Option<(T, Option<Request>)> {
-        match self.run_code(TransactionSource::Blind, &FetchedKeys::new(), &code) {
+        match self.run_code(TransactionSource::Blind, &FetchedKeys::new(), &[], &code) {
             (result, TransactionEnd::Planned(request)) => Some((result, request)),
             (_, TransactionEnd::Missing(_) | TransactionEnd::Failed(_)) => None,
         }
@@ -101,6 +135,23 @@ impl Store {
 
     /// Waits until the writes of a transaction are durable, and returns the result of its code.
     pub(crate) async fn commit<T: Send + 'static>(
+        &self,
+        mut pending: PendingTransaction<T>,
+    ) -> Result<T, StoreError> {
+        let (work, mut hold) = (Arc::clone(&pending.work), None);
+        for _ in 0..ATTEMPTS_MAX {
+            match self.try_commit(pending).await {
+                Ok(result) => return Ok(result),
+                Err(error) => Box::pin(self.outwait(error, &mut hold)).await?,
+            }
+            let reply = self.send_work(&work, TransactionOrder::default());
+            pending = PendingTransaction { reply, work: Arc::clone(&work) };
+        }
+        Err(contended())
+    }
+
+    /// Like [`Store::commit`], but leaves [`Detour::Held`] to the caller.
+    pub(crate) async fn try_commit<T: Send + 'static>(
         &self,
         pending: PendingTransaction<T>,
     ) -> Result<T, StoreError> {
@@ -153,7 +204,8 @@ impl Store {
                 return None;
             }
             let fetched = std::mem::take(&mut work.state().fetched);
-            let (result, mut end) = store.run_code(TransactionSource::Turn(reader), &fetched, &work.code);
+            let (result, mut end) =
+                store.run_code(TransactionSource::Turn(reader), &fetched, &store.0.holds.away(), &work.code);
             let request = if let TransactionEnd::Planned(request) = &mut end { request.take() } else { None };
             // Steps on several keys may be forwarded, and find other values there.
             let may_conflict = store.is_partitioned()
@@ -172,9 +224,10 @@ impl Store {
         &'a self,
         source: TransactionSource<'a>,
         fetched: &'a FetchedKeys,
+        away: &'a [Arc<KeyScope>],
         code: &impl Fn(&mut KeyTransaction<'_>) -> T,
     ) -> (T, TransactionEnd) {
-        let mut transaction = KeyTransaction::new(self, source, fetched);
+        let mut transaction = KeyTransaction::new(self, source, fetched, away);
         (code(&mut transaction), transaction.end())
     }
 
@@ -209,9 +262,10 @@ impl Store {
                 continue;
             }
             let values = self
-                .live_values(&key)
+                .read_now(&key, None)
                 .await
-                .map_err(|error| if error.is_wrong_type() { StoreError::lacking(&key) } else { error })?;
+                .map_err(|error| if error.is_wrong_type() { StoreError::lacking(&key) } else { error })?
+                .versions;
             bytes += values.iter().map(Version::size).sum::<usize>();
             if bytes > FETCHED_BYTES_MAX {
                 let text = "these keys have more than 64 MiB on other nodes; name fewer keys";

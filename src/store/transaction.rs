@@ -4,11 +4,15 @@
 //! run is discarded, and the code runs again once the keys are fetched.
 
 mod elements;
+mod evict;
 mod owners;
+mod partial;
+mod place;
 mod ranges;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +20,8 @@ use uuid::Uuid;
 
 pub(crate) use self::elements::Collection;
 use self::owners::OpenCollection;
+pub(crate) use self::partial::ElementNeed;
+pub(crate) use self::place::RemoteCaller;
 pub(crate) use self::ranges::ElementRange;
 use super::disk;
 use super::error::{Cause, StoreError};
@@ -26,6 +32,7 @@ use super::span::{KeySpan, Position};
 use super::state::Store;
 use crate::collections::KeyHead;
 use crate::model::collection::CollectionKind;
+use crate::model::key_scope::KeyScope;
 use crate::model::procedure::{RecordPart, TurnReader};
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
@@ -104,10 +111,16 @@ pub(crate) struct KeyTransaction<'a> {
     collections: BTreeMap<Key, OpenCollection>,
     /// See [`KeyTransaction::require_keeper`].
     queues: BTreeSet<Key>,
+    /// The keys that it has read or written, and those of this node's transactions that run elsewhere.
+    used: Vec<Key>,
+    away: &'a [Arc<KeyScope>],
+    caller: Option<Arc<RemoteCaller>>,
     missing: Option<BTreeSet<Key>>,
     failure: Option<StoreError>,
     /// Whether the next key that is read belongs to a command that may write.
     may_write: bool,
+    /// The need of the current command.
+    need: ElementNeed,
     /// A key of such a command, if the node refuses its writes.
     refused: Option<Key>,
     read_bytes: usize,
@@ -116,7 +129,12 @@ pub(crate) struct KeyTransaction<'a> {
 }
 
 impl<'a> KeyTransaction<'a> {
-    pub(super) fn new(store: &'a Store, source: TransactionSource<'a>, fetched: &'a FetchedKeys) -> Self {
+    pub(super) fn new(
+        store: &'a Store,
+        source: TransactionSource<'a>,
+        fetched: &'a FetchedKeys,
+        away: &'a [Arc<KeyScope>],
+    ) -> Self {
         KeyTransaction {
             store,
             source,
@@ -126,9 +144,13 @@ impl<'a> KeyTransaction<'a> {
             edits: BTreeMap::new(),
             collections: BTreeMap::new(),
             queues: BTreeSet::new(),
+            used: Vec::new(),
+            away,
+            caller: None,
             missing: None,
             failure: None,
             may_write: false,
+            need: ElementNeed::All,
             refused: None,
             read_bytes: 0,
             written_bytes: 0,
@@ -156,14 +178,9 @@ impl<'a> KeyTransaction<'a> {
         }
     }
 
-    /// Lets this run count only on the node that hands out the items of a key: see [`StoreError::needs_keeper`].
-    pub fn require_keeper(&mut self, key: Key) {
-        self.queues.insert(key);
-    }
-
     /// Tells whether the next command may write. A node that takes no writes then refuses it, even if it would change nothing.
-    pub fn begin_command(&mut self, may_write: bool) {
-        self.may_write = may_write;
+    pub fn begin_command(&mut self, may_write: bool, need: ElementNeed) {
+        (self.may_write, self.need) = (may_write, need);
     }
 
     /// Discards all writes, and makes this error the result. Returns it.
@@ -409,6 +426,7 @@ impl<'a> KeyTransaction<'a> {
             (Some(row), _) => row.into_values()?,
             (None, Some(fetched)) => fetched.values.clone(),
             (None, None) => {
+                self.leave_part_to_turn(key)?;
                 self.missing.get_or_insert_default().insert(key.clone());
                 Vec::new()
             }
@@ -429,6 +447,7 @@ impl<'a> KeyTransaction<'a> {
 
     /// The row of a key, if the source can tell it at once.
     fn local_row(&mut self, key: &Key, part: RecordPart) -> Result<Option<KeyRow>, StoreError> {
+        self.note_use(key);
         let store = self.store;
         let record = match &mut self.source {
             TransactionSource::Blind => None,
@@ -445,6 +464,7 @@ impl<'a> KeyTransaction<'a> {
                 })
             }
         };
+        let record = if record.is_some() { record } else { self.partial_record(key)? };
         Ok(record.map(|record| {
             let millis = if KeyRow::may_expire(&record) { self.now().0 } else { 0 };
             KeyRow::new(key.clone(), record, &store.0.policies, millis)
@@ -474,6 +494,7 @@ impl<'a> KeyTransaction<'a> {
     }
 
     fn edit(&mut self, key: &Key, edit: KeyEdit) -> Result<(), StoreError> {
+        self.note_use(key);
         self.written_bytes += edit.size(key);
         self.written_bytes -= self.edits.insert(key.clone(), edit).map_or(0, |earlier| earlier.size(key));
         if self.written_bytes > TRANSACTION_BYTES_MAX || self.edits.len() > TRANSACTION_STEPS_MAX {
@@ -492,32 +513,17 @@ impl<'a> KeyTransaction<'a> {
             // The node answers this write with its reason. No tag is in the empty list, so it could change nothing.
             return TransactionEnd::Planned(Some(super::write::delete(key, Condition::Matches(Vec::new()))));
         }
-        match (self.missing.take(), self.failure.take()) {
+        let end = match (self.missing.take(), self.failure.take()) {
             (_, Some(error)) if error.needs_keeper().is_some() => TransactionEnd::Failed(error),
             (Some(keys), _) => TransactionEnd::Missing(keys),
             (None, Some(error)) => TransactionEnd::Failed(error),
             (None, None) => self.request().map_or_else(TransactionEnd::Failed, TransactionEnd::Planned),
-        }
-    }
-
-    /// A queue that this node may not use now. A node that refuses writes takes nothing, so it may read.
-    fn foreign_queue(&self) -> Option<Key> {
-        let (TransactionSource::Turn(reader), Some(_)) = (&self.source, self.queues.first()) else {
-            return None;
         };
-        let removed = self.edits.iter().filter(|(row, edit)| edit.value.is_none() && row.element().is_some());
-        let is_taken = |owner: &Key| self.queues.contains(owner);
-        let taken = removed.filter_map(|(row, _)| Some((row.owner().filter(is_taken)?, row)));
-        // The node learns the needs of all items at once.
-        let early = taken.filter(|(_, row)| !reader.keeps(row)).map(|(owner, _)| owner).min();
-        let foreign = self.queues.iter().find(|key| !reader.keeps(key) && !reader.refuses_writes(key));
-        foreign.cloned().or(early)
+        self.detour(&end).map_or(end, |detour| TransactionEnd::Failed(detour.into()))
     }
 
     fn request(&mut self) -> Result<Option<Request>, StoreError> {
-        if let Some(key) = self.foreign_queue() {
-            return Err(StoreError::lacking(&key));
-        }
+        self.check_queues()?;
         if self.edits.is_empty() {
             return Ok(None);
         }
@@ -533,6 +539,7 @@ impl<'a> KeyTransaction<'a> {
             keys.try_for_each(|key| {
                 self.with_rows(key, |_| Ok(()))?.ok_or_else(|| StoreError::lacking(key))
             })?;
+            self.check_deletes(&edits)?;
             conditions.retain(|key, _| !self.collections.contains_key(key) || self.store.keeps_unread(key));
             // A peer that has an item of a queue, and all earlier writes of this process, has the rest of its job.
             edits.sort_by_key(|(key, edit)| key.element().map(|(kind, _)| (edit.value.is_none(), kind)));

@@ -36,7 +36,7 @@ impl Store {
 
     /// Wakes waiting clients until none is left. The first step is a reset, which wakes those that have read before it.
     async fn follow_for_waiters(self) {
-        let mut feed = self.all_notifications();
+        let mut feed = self.all_notifications(b"");
         loop {
             let step = feed.look().await;
             {

@@ -29,7 +29,7 @@ impl Store {
         if self.needs_level(&request) && self.has_low_level() {
             Box::pin(self.await_level()).await;
         }
-        self.send(request)
+        self.send_write(request).await
     }
 
     /// Carries out a write within the quota. `timeout` is its time for confirmations.

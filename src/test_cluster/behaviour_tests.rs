@@ -65,7 +65,7 @@ fn a_plain_node_answers_alike_in_all_protocols() {
 #[test]
 fn a_node_without_data_answers_alike_in_all_protocols() {
     let mut cluster = filled(&[("placement", "=4")]);
-    cluster.placement.as_mut().unwrap().capacity = 0;
+    cluster.config.capacity = 0;
     let node = cluster.add_node();
     cluster.settle();
     check_table(&cluster, node, 0);
@@ -96,7 +96,7 @@ fn filled(settings: &[(&str, &str)]) -> TestCluster {
     let config = config(&[&[("policies", "cart/=siblings,sum/=counter")], settings].concat());
     let mut settings = config.settings();
     settings.bounds.step_entries = 20;
-    let cluster = TestCluster::with_settings(1, 1, settings, config.placement_settings());
+    let cluster = TestCluster::with_settings(1, 1, settings, &config);
     let mut data: Vec<_> = (0..100).map(|number| Mutation::put(format!("early/{number}"), "v")).collect();
     for door in DOORS {
         data.extend(["a", "b", "c"].map(|name| Mutation::put(format!("old/{door:?}/{name}"), "v")));

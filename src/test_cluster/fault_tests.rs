@@ -52,9 +52,7 @@ fn the_earlier_write_wins_if_the_clock_of_its_node_is_ahead() {
 }
 
 fn play_seeds(placement: &str) {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..4".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
+    for seed in crate::testing::cases::seeds(4) {
         println!(
             "repeat with: REKNIT_STORE_SEEDS={seed}..{} cargo test -p reknit --lib under_faults",
             seed + 1
@@ -84,7 +82,7 @@ impl FaultRun {
         let mut settings = config.settings();
         settings.timing.tombstone_grace = Duration::from_millis(500);
         settings.bounds.step_entries = 4;
-        let cluster = TestCluster::with_settings(seed, 3, settings, config.placement_settings());
+        let cluster = TestCluster::with_settings(seed, 3, settings, &config);
         for number in 0..STABLE {
             cluster.run(cluster.store(0).put(format!("stable/{number}"), "v")).unwrap();
         }
@@ -147,7 +145,7 @@ impl FaultRun {
         let node = self.cluster.add_node();
         let store = self.cluster.store(node);
         self.cluster.run(async {
-            let is_placed = self.cluster.placement.is_some();
+            let is_placed = self.cluster.config.placement_settings().is_some();
             while !(store.is_filling().unwrap()
                 || is_placed && store.status().await.unwrap().member_count > 1)
             {

@@ -39,8 +39,7 @@ fn cluster_in(state: State, is_cut_off: bool, placement: &[(&str, &str)]) -> Tes
     (settings.bounds.step_entries, settings.bootstrap_window, settings.timing.scrub_interval) =
         (10, Duration::from_secs(1), None);
     let is_new = matches!(state, State::Copying | State::Resyncing);
-    let mut cluster =
-        TestCluster::with_settings(1, if is_new { 1 } else { 2 }, settings, config.placement_settings());
+    let mut cluster = TestCluster::with_settings(1, if is_new { 1 } else { 2 }, settings, &config);
     cluster
         .run(cluster.store(0).apply((0..150).map(|number| Mutation::put(format!("early/{number}"), "v"))))
         .unwrap();
@@ -66,7 +65,8 @@ fn cluster_in(state: State, is_cut_off: bool, placement: &[(&str, &str)]) -> Tes
 
 fn edit_disk(cluster: &mut TestCluster, state: State) {
     cluster.crash(1);
-    let partition = cluster.placement.as_ref().map(|own| own.placement.partitions()[0]).unwrap_or_default();
+    let partition =
+        cluster.config.placement_settings().map(|own| own.placement.partitions()[0]).unwrap_or_default();
     let engine = Engine::open_with(cluster.machines[1].disk.clone()).unwrap();
     let (mut disk, mut batch) = (PartitionStore::new(Box::new(engine), partition), Batch::default());
     for (.., key) in cases().filter(|_| state == State::Corrupt) {

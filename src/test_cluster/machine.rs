@@ -8,11 +8,11 @@ use redb::backends::InMemoryBackend;
 
 use super::executor::{Executor, NodeTasks};
 use super::network::{VirtualLinks, VirtualSocket};
+use crate::assembly::{AssembledNode, NodeServices};
+use crate::config::Config;
 use crate::driver::{self, Clock, DurableNotifier, TurnObserver};
 use crate::model::Now;
-use crate::node::{Node, Output, Settings, StateMachine};
-use crate::partitioned::{PartitionedNode, PlacementSettings};
-use crate::redis::RedisService;
+use crate::node::{Output, Settings, StateMachine};
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
 use crate::store::{SharedReader, Store, StoreParts};
@@ -20,7 +20,7 @@ use crate::store::{SharedReader, Store, StoreParts};
 /// A node, which runs or has crashed.
 pub(super) struct TestMachine {
     pub settings: Settings,
-    pub placement: Option<PlacementSettings>,
+    pub config: Config,
     pub disk: MemoryFile,
     /// The store of its last process. It is closed after a crash.
     pub store: Option<Store>,
@@ -41,21 +41,16 @@ impl TestMachine {
         let mut parts =
             StoreParts::new(mailbox, SharedReader::new(engine.reader()), Arc::new(executor.clone()), tasks);
         parts.policies = self.settings.policies.clone();
-        parts.placement = self.placement.as_ref().map(|own| own.placement.clone()).unwrap_or_default();
+        parts.placement = self.config.placement.clone();
         let socket = links.connect(executor, node, self.settings.id.clone(), self.settings.address.clone());
         let process =
             TestProcess { clock: executor.clone(), socket, envelopes, notifier: parts.notifier.clone() };
         let (settings, rng) = (self.settings.clone(), std::array::from_fn(|_| executor.random() as u8));
-        let task: std::pin::Pin<Box<dyn Future<Output = ()> + Send>> = match self.placement.clone() {
-            None => Box::pin(process.run(Node::open(engine, settings, rng, executor.now())?)),
-            Some(own) => {
-                Box::pin(process.run(PartitionedNode::open(engine, settings, own, rng, executor.now())?))
-            }
-        };
-        executor.spawn(Some(node), task);
+        let opened =
+            AssembledNode::open(engine, settings, self.config.placement_settings(), rng, executor.now())?;
+        executor.spawn(Some(node), Box::pin(process.run(opened)));
         let store = parts.into_store();
-        let service = RedisService::new(store.clone(), rng[0].into());
-        store.spawn(async move { service.serve_calls().await });
+        NodeServices::start(store.clone(), &self.config, rng[0].into());
         (self.store, self.is_running) = (Some(store), true);
         Ok(())
     }

@@ -11,7 +11,6 @@ use crate::config::Config;
 use crate::driver::Clock;
 use crate::model::{Address, NodeId, Reply, Request};
 use crate::node::Settings;
-use crate::partitioned::PlacementSettings;
 use crate::protocol::link::Linking;
 use crate::store::{Store, StoreError};
 use executor::Executor;
@@ -52,25 +51,22 @@ pub struct TestCluster {
     executor: Executor,
     links: VirtualLinks,
     settings: Settings,
-    placement: Option<PlacementSettings>,
+    config: Config,
     machines: Vec<TestMachine>,
 }
 
 impl TestCluster {
     /// Starts a cluster of this many nodes, and lets it [settle](TestCluster::settle). All nodes take their policies,
-    /// placement rules and intervals from `config`. They ignore its names, addresses and files.
+    /// placement rules, cache limits and intervals from `config`. They ignore its names, addresses, ports and files.
     pub fn new(seed: u64, nodes: usize, config: &Config) -> TestCluster {
-        TestCluster::with_settings(seed, nodes, config.settings(), config.placement_settings())
+        TestCluster::with_settings(seed, nodes, config.settings(), config)
     }
 
-    pub(crate) fn with_settings(
-        seed: u64,
-        nodes: usize,
-        settings: Settings,
-        placement: Option<PlacementSettings>,
-    ) -> TestCluster {
+    pub(crate) fn with_settings(seed: u64, nodes: usize, settings: Settings, config: &Config) -> TestCluster {
         let (executor, links) = (Executor::new(seed), VirtualLinks::default());
-        let mut cluster = TestCluster { seed, executor, links, settings, placement, machines: Vec::new() };
+        let mut config = config.clone();
+        config.redis_port = None;
+        let mut cluster = TestCluster { seed, executor, links, settings, config, machines: Vec::new() };
         for _ in 0..nodes {
             cluster.add_node();
         }
@@ -86,8 +82,8 @@ impl TestCluster {
         let seeds = (0..node).map(address).collect();
         let settings =
             Settings { id, address: address(node), seeds, linking: Linking::Piped, ..self.settings.clone() };
-        let (placement, disk) = (self.placement.clone(), MemoryFile::default());
-        self.machines.push(TestMachine { settings, placement, disk, store: None, is_running: false });
+        let (config, disk) = (self.config.clone(), MemoryFile::default());
+        self.machines.push(TestMachine { settings, config, disk, store: None, is_running: false });
         self.restart(node);
         node
     }

@@ -28,7 +28,7 @@ fn wait_counts_the_replicas_of_local_and_forwarded_writes() {
         else {
             panic!("no partitions")
         };
-        let number = cluster.placement.as_ref().unwrap().placement.number_of_key(name.as_bytes()).unwrap();
+        let number = cluster.config.placement.number_of_key(name.as_bytes()).unwrap();
         let owner = views[number].owners.iter().rfind(|owner| owner.as_str() != "node0").unwrap();
         cluster.partition(cluster.machines.iter().position(|machine| machine.settings.id == *owner));
         assert!(ask(&format!("{write} | WAIT 2 50")).ends_with(" :1"), "{write}");
@@ -47,7 +47,7 @@ fn wait_ignores_the_writes_from_before_its_connection() {
 fn longest_delay(level_max: ClusterLevel) -> Duration {
     let config = config(&[("placement", "=8x1")]);
     let settings = Settings { level_max, ..config.settings() };
-    let cluster = TestCluster::with_settings(3, 3, settings, config.placement_settings());
+    let cluster = TestCluster::with_settings(3, 3, settings, &config);
     let (mut watch, now) = (cluster.store(0).watch(""), || cluster.executor.now().mono);
     cluster.run(watch.next()).unwrap();
     let delay = |number: u64| {
@@ -105,7 +105,7 @@ fn keys_with_one_tag_share_a_transaction_also_after_the_rules_were_added_and_ref
     }
     for (step, rules) in ["=4x1+tags", "=8x1+tags"].into_iter().enumerate() {
         for node in 0..3 {
-            cluster.machines[node].placement = config(&[("placement", rules)]).placement_settings();
+            cluster.machines[node].config = config(&[("placement", rules)]);
             cluster.restart(node);
         }
         cluster.advance(Duration::from_secs(20));

@@ -118,6 +118,32 @@ fn a_script_travels_with_its_database_and_source() {
 }
 
 #[test]
+#[cfg(feature = "lua")]
+fn forwarded_scripts_and_transactions_are_atomic_beside_all_other_clients_of_their_node() {
+    const SCRIPT: &str = r#"EVAL "local n = redis.call('incr', 'n') redis.call('set', 'job' .. n, n) redis.call('lpop', 'q') return n" 0"#;
+    for (cluster, node) in clusters(10).flat_map(|it| std::iter::repeat(std::rc::Rc::new(it)).zip(0..3)) {
+        ask(&cluster, node, "SET n 0");
+        let (service, store) = (&service(&cluster, node), cluster.store(node));
+        let client = |lines: &'static str| async move {
+            let (mut session, mut numbers) = (service.connect(), Vec::new());
+            for _ in 0..5 {
+                numbers.push(match lines {
+                    "" => store.increment("n", 1).await.unwrap(),
+                    _ => ask_session(&mut session, lines).await.rsplit(':').next().unwrap().parse().unwrap(),
+                });
+                store.sleep(Duration::from_millis(7)).await;
+            }
+            numbers
+        };
+        let clients = [SCRIPT, SCRIPT, "MULTI | LPOP q | INCR n | EXEC", "INCR n", "RPUSH q x | INCR n", ""]
+            .map(client);
+        let numbers = cluster.run(futures_util::future::join_all(clients));
+        assert_eq!(BTreeSet::from_iter(numbers.concat()), BTreeSet::from_iter(1..=30), "{numbers:?}");
+        cluster.advance(SECOND);
+    }
+}
+
+#[test]
 fn blocked_clients_are_served_in_order_unless_they_have_left() {
     for cluster in clusters(6) {
         for node in 0..3 {
@@ -156,7 +182,7 @@ fn a_pop_without_an_answer_is_neither_repeated_nor_carried_out_late() {
     let cluster = clusters(8).next().unwrap();
     assert_eq!(ask(&cluster, 1, "RPUSH q a b c | LPOP q"), ":3 $1 a");
     cluster.partition([0]);
-    assert_eq!(ask(&cluster, 1, "LPOP q"), "-ERR node0 serves the key, but did not answer in time");
+    assert_eq!(ask(&cluster, 1, "LPOP q"), "-IOERR node0 serves the key, but did not answer in time");
     assert_eq!([0, 1].map(|node| ask(&cluster, node, "LPOP q")), ["$1 b"; 2]);
     cluster.heal();
     cluster.settle();
@@ -251,9 +277,7 @@ fn play(mut cluster: TestCluster, seed: u64) {
 
 #[test]
 fn connected_workers_take_each_job_once_and_find_its_data_under_faults() {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..1".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
-        clusters(seed).for_each(|cluster| play(cluster, seed));
+    for seed in crate::testing::cases::seeds(1) {
+        clusters(seed).take(crate::testing::cases::few_or_all(1, 2)).for_each(|cluster| play(cluster, seed));
     }
 }

@@ -205,7 +205,7 @@ fn below_level_3_keys_keep_their_old_rules_and_other_databases_stay_empty() {
     for placement in ["", "=4x1"] {
         let config = config(&[("placement", placement)]);
         let settings = Settings { level_max: ClusterLevel::SECOND, ..config.settings() };
-        let cluster = TestCluster::with_settings(1, 2, settings, config.placement_settings());
+        let cluster = TestCluster::with_settings(1, 2, settings, &config);
         for node in [0, 1] {
             assert_eq!(
                 ask(&cluster, node, "SET /users a | EXPIRE users 9 | TTL users | APPEND users b"),
@@ -231,9 +231,7 @@ fn keys_of_several_nodes_can_be_written_one_by_one_but_not_in_a_transaction() {
 
 #[test]
 fn transactions_increments_and_flushes_hold_under_faults() {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..3".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
+    for seed in crate::testing::cases::seeds(3) {
         for placement in ["", "=4x2"] {
             println!(
                 "placement `{placement}`; repeat with: REKNIT_STORE_SEEDS={seed}..{} cargo test -p reknit --lib under_faults",
@@ -266,7 +264,7 @@ impl RedisRun {
                 self.transfer(node);
                 self.cluster.advance(Duration::from_micros(self.rng.random_range(0..1500)));
                 self.cluster.restart(node);
-                if self.cluster.placement.is_none() {
+                if self.cluster.config.placement_settings().is_none() {
                     self.check_own_disk(node);
                 }
             }
@@ -308,7 +306,7 @@ impl RedisRun {
         let key = self.rng.random::<u32>();
         let reply = ask(&self.cluster, node, &format!("SELECT 1 | SET {key} 1 | FLUSHDB | EXISTS {key}"));
         // With placement, the next command may go to another replica.
-        assert!(self.cluster.placement.is_some() || reply == "+OK +OK +OK :0", "{reply}");
+        assert!(self.cluster.config.placement_settings().is_some() || reply == "+OK +OK +OK :0", "{reply}");
     }
 
     fn finish(self) {
@@ -335,7 +333,7 @@ impl RedisRun {
             };
             let count = receipts.len() as i64;
             assert_eq!((number("from"), number("to")), (-count, count), "node {node}");
-            assert!(count > 0 || self.cluster.placement.is_some());
+            assert!(count > 0 || self.cluster.config.placement_settings().is_some());
             assert_eq!(ask(&self.cluster, node, "SELECT 1 | DBSIZE"), "+OK :0");
         }
     }

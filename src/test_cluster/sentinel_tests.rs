@@ -120,6 +120,32 @@ fn sentinel_commands_describe_the_named_node_and_the_others_of_the_zone() {
 }
 
 #[test]
+fn the_named_node_keeps_the_queues_and_a_member_that_is_down_stays_listed() {
+    let mut fleet = Fleet::new(1, "aaa", &[]);
+    fleet.cluster.crash(0);
+    fleet.cluster.advance(FAILOVER);
+    assert!(fleet.ask(1, "SENTINEL MASTER mymaster").contains("num-other-sentinels $1 2"));
+    assert!(
+        fleet
+            .ask(1, "SENTINEL SENTINELS mymaster")
+            .ends_with("6379 $5 runid $5 node0 $5 flags $28 s_down,sentinel,disconnected")
+    );
+
+    fleet.restart(0);
+    fleet.cluster.advance(FAILOVER);
+    assert_eq!(fleet.ask(0, "RPUSH q a | LPOP q"), ":1 $1 a");
+    for node in 0..3 {
+        let status = fleet.cluster.run(fleet.cluster.store(node).status()).unwrap();
+        let keeper = status.keeper.unwrap();
+        assert_eq!(
+            (fleet.named(node), keeper.id.as_str(), &*keeper.reason),
+            (Some(1), "node1", "Sentinel names it")
+        );
+        assert_eq!(status.counters.iter().any(|it| it.0 == "calls_served"), node == 1);
+    }
+}
+
+#[test]
 fn no_node_is_named_while_earlier_releases_may_be_members() {
     let fleet = Fleet::new(1, "aa", &[("max_cluster_level", "4")]);
     fleet.cluster.advance(FAILOVER);
@@ -147,9 +173,10 @@ fn clients_follow_the_larger_side_of_a_partition_and_subscribers_are_told() {
 #[test]
 fn a_node_that_is_cut_off_from_many_names_itself_in_time() {
     let fleet = Fleet::new(1, "aaaaaaa", &[]);
+    let first = fleet.named(6).filter(|node| *node != 6).unwrap();
     fleet.cluster.partition([6]);
     fleet.cluster.advance(FAILOVER);
-    assert_eq!([5, 6].map(|node| fleet.named(node)), [Some(0), Some(6)]);
+    assert_eq!([5, 6].map(|node| fleet.named(node)), [Some(first), Some(6)]);
 }
 
 #[test]
@@ -194,9 +221,7 @@ fn a_returning_node_is_named_only_with_the_writes_that_it_missed() {
 
 #[test]
 fn connected_nodes_name_one_node_and_their_clients_gather_there_under_faults() {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..4".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
+    for seed in crate::testing::cases::seeds(4) {
         println!(
             "repeat with: REKNIT_STORE_SEEDS={seed}..{} cargo test -p reknit --lib clients_gather",
             seed + 1

@@ -36,9 +36,7 @@ fn a_split_transaction_answers_as_a_whole_one_and_is_never_split_unasked() {
 
 #[test]
 fn each_node_applies_its_part_once_or_not_at_all_under_faults() {
-    let seeds = std::env::var("REKNIT_STORE_SEEDS").unwrap_or("0..2".into());
-    let (first, end) = seeds.split_once("..").unwrap();
-    for seed in first.parse().unwrap()..end.parse::<u64>().unwrap() {
+    for seed in crate::testing::cases::seeds(2) {
         println!(
             "repeat with: REKNIT_STORE_SEEDS={seed}..{} cargo test -p reknit --lib its_part_once",
             seed + 1

@@ -85,7 +85,7 @@ fn invalid_arguments_change_nothing() {
 #[test]
 fn atomic_steps_span_the_partitions_of_one_node_and_are_refused_across_nodes() {
     let mut cluster = TestCluster::new(1, 2, &config(&[("placement", "all/=4,one/=8x1")]));
-    cluster.placement.as_mut().unwrap().capacity = 0;
+    cluster.config.capacity = 0;
     let without_data = cluster.add_node();
     cluster.settle();
     let puts = |prefix: &'static str, value: &'static str| {
@@ -106,7 +106,7 @@ fn atomic_steps_span_the_partitions_of_one_node_and_are_refused_across_nodes() {
 #[test]
 fn listings_and_changes_of_large_values_fit_into_messages() {
     let mut cluster = TestCluster::new(1, 1, &config(&[("placement", "=4")]));
-    cluster.placement.as_mut().unwrap().capacity = 0;
+    cluster.config.capacity = 0;
     let node = cluster.add_node();
     cluster.settle();
     let store = cluster.store(node);
@@ -217,7 +217,7 @@ fn two_new_nodes_do_not_tell_each_other_that_a_key_is_absent() {
     let config = config(&[("throttle_delay_ms", "5000")]);
     let mut settings = config.settings();
     settings.bounds.step_entries = 2;
-    let mut cluster = TestCluster::with_settings(1, 1, settings, None);
+    let mut cluster = TestCluster::with_settings(1, 1, settings, &config);
     cluster.advance(Duration::from_secs(3));
     cluster.run(cluster.store(0).apply((0..30).map(|n| Mutation::put(format!("k{n}"), "v")))).unwrap();
     let new = [cluster.add_node(), cluster.add_node()];
@@ -272,7 +272,7 @@ fn a_cursor_of_1024_partitions_is_short_and_works_at_another_node() {
 #[test]
 fn at_the_first_level_no_node_gets_steps_or_a_question_for_a_cursor() {
     let mut cluster = TestCluster::new(1, 1, &config(&[("placement", "=64"), ("max_cluster_level", "1")]));
-    cluster.placement.as_mut().unwrap().capacity = 0;
+    cluster.config.capacity = 0;
     let node = cluster.add_node();
     cluster.settle();
     let puts = || (0..200).map(|n| Mutation::put(format!("k{n}"), "v"));

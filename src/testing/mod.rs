@@ -6,6 +6,8 @@
 
 #[cfg(test)]
 pub mod arbitrary;
+#[cfg(test)]
+pub(crate) mod cases;
 #[cfg(any(test, feature = "testing"))]
 pub mod cluster;
 mod copies;

@@ -204,11 +204,10 @@ pub(super) fn request(line: &str, names: &mut Names) -> Request {
 
 /// Parses members such as `b/1.0` or `b/1.0-suspect`. The first record is the sender's own.
 pub(super) fn records(receiver: &Member, sender: &str, texts: &[&str]) -> Vec<Member> {
-    // A peer passes on the levels that the receiver has announced.
-    let echo =
-        |it: Member| if it.id == receiver.id { Member { protocol: receiver.protocol, ..it } } else { it };
+    // All members have the levels of the receiver.
+    let record = |text: &str| Member { protocol: receiver.protocol, ..record(text) };
     let (own, others): (Vec<Member>, Vec<Member>) =
-        texts.iter().map(|text| echo(record(text))).partition(|member| member.id.as_str() == sender);
+        texts.iter().map(|text| record(text)).partition(|member| member.id.as_str() == sender);
     let own = own.into_iter().next().unwrap_or_else(|| record(&format!("{sender}/1.0")));
     [own].into_iter().chain(others).collect()
 }

@@ -32,18 +32,21 @@ use super::notation::{
     Names, WALL_AT_ZERO, address, duration, id, key, number, records, request, show_members, words,
 };
 use crate::model::{
-    Instant, LogPosition, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp, Status,
+    ClusterLevel, Instant, LogPosition, Mode, Now, Policies, Policy, Reply, Request, RequestId, Stamp, Status,
 };
 use crate::node::settings::CollisionRule;
 use crate::node::{Input, Node, Output, Settings};
 use crate::protocol::Message;
 use crate::protocol::gc::dot_digest::DotDigest;
+use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::wire::message::{
     Data, Durable, GcWatermarks, Gossip, Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull,
     Push, ReadReply, Refuse, Repair, ResyncCheck, ResyncVerdicts, Selection, StepEnd, StepPart, VoteReply,
     VoteRequest,
 };
+use crate::storage::format::{self, Format};
 use crate::storage::memory::{Memory, Tables};
+use crate::storage::{Batch, Storage};
 
 /// The millisecond at which a script starts.
 const START: Duration = Duration::from_millis(1000);
@@ -55,10 +58,43 @@ const NEVER: Duration = Duration::from_secs(1_000_000);
 /// # Panics
 /// Panics if a line is invalid, or if the node sets a timer in the past.
 pub fn transcript(script: &str) -> String {
+    transcript_at(ClusterLevel::FIRST, script)
+}
+
+/// The transcript at the first cluster level. If a line has other outputs at the latest level, these follow.
+#[cfg(test)]
+pub(crate) fn at_both_levels(script: &str) -> String {
+    let texts = [ClusterLevel::FIRST, ClusterLevel::LATEST].map(|level| transcript_at(level, script));
+    let lines = texts.each_ref().map(|text| Vec::from_iter(text.split_inclusive('\n')));
+    let [first, latest] = lines.each_ref().map(|lines| lines.chunk_by(|_, next| next.starts_with(' ')));
+    let mut text = String::new();
+    for (first, latest) in first.zip(latest) {
+        text += &first.concat();
+        if first != latest {
+            text += if latest.len() == 1 {
+                "  at the latest level: nothing\n"
+            } else {
+                "  at the latest level:\n"
+            };
+            text.extend(latest[1..].iter().flat_map(|output| ["  ", output]));
+        }
+    }
+    text
+}
+
+/// An empty disk on which a node starts at this level.
+pub(crate) fn disk_at(level: ClusterLevel) -> Tables {
+    let (mut disk, mut batch) = (Memory::new(Tables::default()), Batch::default());
+    format::put(&mut batch, Format::of(level));
+    disk.apply(batch).and_then(|()| disk.persist()).expect("a memory disk does not break");
+    disk.power_loss()
+}
+
+/// Like [`transcript`], with the node and its peers at this level.
+pub(crate) fn transcript_at(level: ClusterLevel, script: &str) -> String {
     let mut lines = script.lines().map(str::trim).filter(|line| !line.is_empty()).peekable();
     let mut settings = Settings::new(id("a"), address("a"), Vec::new());
-    // The peers of a script stay at the first level.
-    settings.level_max = crate::model::ClusterLevel::FIRST;
+    settings.level_max = level;
     settings.timing.probe_interval = NEVER;
     settings.timing.gossip_interval_min = NEVER;
     settings.timing.gossip_interval_max = NEVER;
@@ -141,7 +177,7 @@ impl Play {
             text,
             is_silent: false,
         };
-        play.open(Tables::default());
+        play.open(disk_at(play.settings.level_max));
         play
     }
 
@@ -167,7 +203,7 @@ impl Play {
                 let node = self.node.take().expect("the node runs");
                 self.open(node.into_store().power_loss());
             }
-            ["wipe"] => self.open(Tables::default()),
+            ["wipe"] => self.open(disk_at(self.settings.level_max)),
             _ => {
                 let request = request(line, &mut self.origins);
                 let id = RequestId(self.requests);
@@ -257,7 +293,7 @@ impl Play {
             handshake_id: HANDSHAKE_ID,
             membership_digest: 0,
             quorum: 0,
-            policies: self.settings.policies.digest(),
+            policies: Handshakes::digest_of(self.settings.policies.digest(), self.settings.level_max),
             clock: Stamp::default(),
             has_unconfirmed: false,
             origin: None,
@@ -460,6 +496,11 @@ impl Play {
             Message::ProbeRequest(ProbeRequest { target, .. }) => format!("reach {target}"),
             Message::ProbeReport(ProbeReport { target, answered, .. }) => {
                 format!("reached {target}{}", if answered { "" } else { " no" })
+            }
+            Message::VoteCount(count) => {
+                let [winner, loser] =
+                    [count.winner.dot, count.loser.dot].map(|dot| self.origins.show_dot(dot));
+                format!("count {} {winner} over {loser}", count.key)
             }
             _ => format!("{message:?}"),
         };

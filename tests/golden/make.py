@@ -174,6 +174,14 @@ def fill_jobs(node: Node, run: int) -> None:
     node.collections.add("jobs")
 
 
+def fill_cache(node: Node, run: int) -> None:
+    """The markers of an evicted string and of an evicted element, which format 10 adds."""
+    node.write(f"cache/string/{run}?ttl=1h", b"large" * 14000)
+    node.change(f"cache/hash/{run}?ttl=1h", "hash", put=[{"name": "gone", "value": "large" * 14000}])
+    time.sleep(4)
+    node.change(f"cache/hash/{run}", "hash", put=[{"name": "after", "value": "small"}])
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -204,6 +212,7 @@ def save(node: Node, folder: Path, with_copies: bool) -> None:
 def alone(command: list[str], work: Path, folder: Path, flags: list[str], number: int) -> None:
     node = Node(command, work / folder.name, "a", flags)
     node.command += ["--redis-port", str(node.redis_port)] * (number >= 9)
+    node.command += ["--cache-limits", "cache/=64KiB"] * (number >= 10)
     for run in (1, 2):
         node.kill()
         node.start()
@@ -216,6 +225,8 @@ def alone(command: list[str], work: Path, folder: Path, flags: list[str], number
             fill_collections(node, run)
         if number >= 9:
             fill_jobs(node, run)
+        if number >= 10:
+            fill_cache(node, run)
     save(node, folder, with_copies=True)
 
 

@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 19] = [
+const NODES: [&str; 21] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -29,6 +29,8 @@ const NODES: [&str; 19] = [
     "format-8/partitioned",
     "format-9/alone",
     "format-9/partitioned",
+    "format-10/alone",
+    "format-10/partitioned",
 ];
 
 fn expected(node: &str) -> Json {

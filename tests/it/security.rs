@@ -47,6 +47,35 @@ fn two_clusters_stay_apart_after_an_address_was_reused() {
 }
 
 #[test]
+fn shops_take_back_a_hub_that_has_lost_its_disk_but_no_copy_in_its_place() {
+    let folder = tempfile::tempdir().unwrap();
+    let (folder, port) = (folder.path(), free_port());
+    let mut hub = start(folder, "hub", port, None, &[]);
+    let [north, south] = ["north", "south"].map(|name| {
+        start(folder, name, free_port(), Some(&hub), &["--advertise-address", &format!("{name}.invalid:1")])
+    });
+    eventually("all have the key", || hub.http.put("/kv/old?ack=3", "text/plain", b"1").status == 200);
+    std::fs::write(folder.join("saved"), hub.http.get("/backup").body).unwrap();
+    hub.kill();
+
+    let mut copy = start(folder, "copy", port, None, &["--restore", "saved"]);
+    eventually("a shop is refused", || {
+        north.http.get("/events?event=refused").text().contains("wrong-cluster")
+    });
+    assert_eq!(members(&copy), 1);
+    copy.kill();
+
+    for (disk, more) in [("restored", &["--restore", "saved"][..]), ("empty", &[])] {
+        let path = format!("/kv/{disk}");
+        north.http.put_json(&path, &json!(1));
+        let mut hub = start(folder, "hub", port, None, &[&["--data-dir", disk], more].concat());
+        eventually("the write reaches the other shop", || south.http.get(&path).status == 200);
+        eventually("the hub has the old key", || hub.http.get("/kv/old").status == 200);
+        hub.kill();
+    }
+}
+
+#[test]
 fn a_cluster_secret_is_replaced_while_the_nodes_run() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

@@ -38,7 +38,11 @@ pub fn free_port() -> u16 {
 
 /// Creates a command of `reknit`, without the configuration of the environment.
 pub fn command(folder: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_reknit"));
+    without_settings(env!("CARGO_BIN_EXE_reknit"), folder, arguments)
+}
+
+fn without_settings(program: &str, folder: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(program);
     command.args(arguments).current_dir(folder).stdin(Stdio::null());
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("REKNIT_") {
@@ -201,8 +205,8 @@ impl Server {
         // With SIGXFSZ ignored, a write above the limit fails instead of killing the process.
         let script = format!("trap '' XFSZ; ulimit -S -f {}; exec {node}", kib * 2);
         let output = File::options().create(true).append(true).open(&log).unwrap();
-        let mut command = Command::new("sh");
-        command.args(["-c", &script]).current_dir(folder).stdout(output.try_clone().unwrap()).stderr(output);
+        let mut command = without_settings("sh", folder, &["-c", &script]);
+        command.stdout(output.try_clone().unwrap()).stderr(output);
         let child = command.spawn().unwrap();
         let arguments = arguments.iter().map(|&argument| argument.to_owned()).collect();
         let server = Server { child, folder: folder.to_owned(), arguments, http: Http::new(port), log };

@@ -34,6 +34,8 @@ pub(crate) struct Remembered {
     /// By prefix, and by the limit of its requests.
     pub mirrors: BTreeMap<(Vec<u8>, Option<usize>), Mirror>,
     export: Vec<Entry>,
+    /// The answers to the pops of workers, by the ids of their calls.
+    pub pops: BTreeMap<u64, CallAnswer>,
     /// The answers that the harness has not judged yet, by the ids of their calls.
     pub answers: Vec<(u64, CallAnswer)>,
 }
@@ -61,6 +63,8 @@ pub(crate) struct StoreClient {
     pub tags: BTreeMap<Vec<u8>, Tag>,
     /// Whether it asks again until it has a complete answer.
     pub is_patient: bool,
+    /// The time that slow links may add to a call.
+    pub link_time: Duration,
 }
 
 impl StoreClient {
@@ -70,7 +74,7 @@ impl StoreClient {
         let attempts = async {
             loop {
                 let cursor = self.cursor_of(&call);
-                answer = self.call(&call).await.unwrap_or_else(|error| failure(&error));
+                answer = self.call(id, &call).await.unwrap_or_else(|error| failure(&error));
                 match &answer {
                     _ if !self.is_patient || answer.reply().is_some() => return,
                     CallAnswer::Keys(shown) if shown.is_complete => return,
@@ -81,7 +85,7 @@ impl StoreClient {
                 }
             }
         };
-        self.runtime.within(CALL_TIME_MAX, attempts).await;
+        self.runtime.within(CALL_TIME_MAX + self.link_time, attempts).await;
         self.memory.lock().answers.push((id, answer));
     }
 
@@ -91,7 +95,7 @@ impl StoreClient {
         Some(self.memory.lock().mirrors.get(&(prefix.clone(), *limit))?.cursor.clone())
     }
 
-    async fn call(&self, call: &CallKind) -> Result<CallAnswer, StoreError> {
+    async fn call(&self, id: u64, call: &CallKind) -> Result<CallAnswer, StoreError> {
         let store = &self.store;
         Ok(match call {
             CallKind::Read(key) => CallAnswer::Keys(self.read(key).await?),
@@ -119,14 +123,14 @@ impl StoreClient {
                 let (first, second) = commands.split_at(commands.len() - usize::from(uses_item(commands)));
                 let mut session = self.redis.connect();
                 let mut last = session.ask_all(as_bytes(first)).await.pop();
+                if !second.is_empty() {
+                    self.memory.lock().pops.insert(id, as_answer(last.clone()));
+                }
                 if let (Some(RedisReply::Bulk(item)), Some(mut words)) = (&last, as_bytes(second).pop()) {
                     words.iter_mut().filter(|word| *word == ITEM).for_each(|word| word.clone_from(item));
                     last = session.ask_all(vec![words]).await.pop();
                 }
-                CallAnswer::Done(
-                    last.map(|reply| sorted(reply).to_string().trim_matches('"').to_owned())
-                        .unwrap_or_default(),
-                )
+                as_answer(last)
             }
             CallKind::Import => {
                 let (entries, mut stored) = (self.memory.lock().export.clone(), 0);
@@ -229,6 +233,12 @@ impl Mirror {
 
 fn as_bytes(commands: &[Vec<String>]) -> Vec<Vec<Bytes>> {
     commands.iter().map(|words| words.iter().cloned().map(Bytes::from).collect()).collect()
+}
+
+fn as_answer(reply: Option<RedisReply>) -> CallAnswer {
+    CallAnswer::Done(
+        reply.map(|reply| sorted(reply).to_string().trim_matches('"').to_owned()).unwrap_or_default(),
+    )
 }
 
 /// Gives the items of sets and maps an order.

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use reknit::Store;
+use reknit::assembly::NodeServices;
+use reknit::config::Config;
 use reknit::driver::{self, Clock, DurableNotifier, RequestEnvelope, Tasks};
-use reknit::model::{Instant, Now, Placement, Policies};
-use reknit::redis::RedisService;
+use reknit::model::{Instant, Now};
 use reknit::store::{SharedReader, StoreParts};
 use tokio::sync::mpsc;
 
@@ -19,7 +20,7 @@ type Task = Pin<Box<dyn Future<Output = ()> + Send>>;
 /// The store of a running node. Dropping it ends all its tasks, as a crash does.
 pub(crate) struct StoreProcess {
     pub store: Store,
-    pub redis: RedisService,
+    pub services: NodeServices,
     pub reader: SharedReader,
     pub notifier: DurableNotifier,
     pub runtime: Arc<RoundRuntime>,
@@ -45,20 +46,14 @@ struct RoundState {
 }
 
 impl StoreProcess {
-    pub fn new(policies: Policies, placement: Placement, seed: u64) -> StoreProcess {
+    pub fn new(config: &Config, seed: u64) -> StoreProcess {
         let ((mailbox, envelopes), reader) = (driver::mailbox(), SharedReader::default());
         let runtime = Arc::new(RoundRuntime::default());
         let mut parts = StoreParts::new(mailbox, reader.clone(), runtime.clone(), runtime.clone());
-        (parts.policies, parts.placement) = (policies, placement);
+        (parts.policies, parts.placement) = (config.policies.clone(), config.placement.clone());
         let (notifier, store) = (parts.notifier.clone(), parts.into_store());
-        let redis = RedisService::new(store.clone(), seed);
-        StoreProcess { store, redis, reader, notifier, runtime, envelopes, tasks: Vec::new() }
-    }
-
-    /// Also runs the commands that other nodes send.
-    pub fn serve_calls(&self) {
-        let redis = self.redis.clone();
-        self.runtime.spawn(Box::pin(async move { redis.serve_calls().await }));
+        let services = NodeServices::start(store.clone(), config, seed);
+        StoreProcess { store, services, reader, notifier, runtime, envelopes, tasks: Vec::new() }
     }
 
     /// Whether a task waits for its first round.

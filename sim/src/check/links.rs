@@ -11,7 +11,7 @@ use super::Finding;
 use super::promises::{ARRIVES, THRIFT};
 use crate::scenario::calls::{ApplyPart, CallKind, PartAction, StoreCall};
 use crate::scenario::sites::SiteLink;
-use crate::scenario::{Scenario, Step};
+use crate::scenario::{ProcessStep, Scenario, Step};
 
 /// The name and the timestamp of a version. Simulated links compress nothing.
 const VERSION_BYTES: u64 = 90;
@@ -69,7 +69,13 @@ impl LinkWork {
                 }
                 step => {
                     // Bytes in transit end with a process.
-                    crossings += u64::from(matches!(step, Step::Crash { .. } | Step::Wipe(_)));
+                    crossings += u64::from(matches!(
+                        step,
+                        Step::Crash { .. }
+                            | Step::Process(_, ProcessStep::Stop)
+                            | Step::Wipe(_)
+                            | Step::Restore(_)
+                    ));
                     work.arrivals += u64::from(!matches!(step, Step::Expect(_)));
                     continue;
                 }

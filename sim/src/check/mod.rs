@@ -40,6 +40,7 @@ pub(crate) mod orphans;
 
 pub(crate) mod census;
 pub(crate) mod answers;
+pub(crate) mod refusals;
 
 pub mod index;
 pub mod range_digests;

@@ -53,31 +53,26 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     let began = run::wall_clock();
     let class = mutant.map_or(Class::Hard, |mutant| mutant.class);
     let ground = mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt);
+    if let Some(name) = ground.random_runs() {
+        let plan = plan::random_runs_named(name).expect("it names random runs");
+        let kill = (0..class.runs_max())
+            .find_map(|seed| failure(&plan(seed), seed, began).transpose())
+            .transpose()?;
+        return Ok(kill.map(|kill| Kill { scenario: Some(name.to_owned()), ..kill }));
+    }
     match ground {
-        HuntingGround::Runs | HuntingGround::Partitions => {}
-        HuntingGround::Tiny | HuntingGround::Sites | HuntingGround::Collections => {
-            let name = match ground {
-                HuntingGround::Tiny => plan::RANDOM_TINY,
-                HuntingGround::Sites => plan::RANDOM_SITES,
-                _ => plan::RANDOM_COLLECTIONS,
-            };
-            let plan = plan::random_runs_named(name).expect("it names random runs");
-            let kill = (0..class.runs_max())
-                .find_map(|seed| failure(&plan(seed), seed, began).transpose())
-                .transpose()?;
-            return Ok(kill.map(|kill| Kill { scenario: Some(name.to_owned()), ..kill }));
-        }
         HuntingGround::Membership => {
             return Ok((0..class.runs_max()).find_map(|seed| failing_membership_test(seed, began)));
         }
         HuntingGround::Storage => {
             return Ok((0..class.runs_max()).find_map(|seed| failing_crash_point(seed, began)));
         }
+        _ => {}
     }
     let needs_placement = ground == HuntingGround::Partitions;
     if class == Class::Hard {
         let table = std::fs::read_to_string(source::workspace().join("docs/mutants.md")).unwrap_or_default();
-        let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id));
+        let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id).or(mutant.scenario.as_deref()));
         let mut names = Vec::from_iter(all_scenarios());
         names.sort_by_key(|name| Some(name.as_str()) != last);
         for name in names {

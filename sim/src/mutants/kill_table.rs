@@ -9,12 +9,12 @@ use anyhow::{Context, Result};
 
 use super::hunt::{Kill, Small};
 use super::{ALL, Class, HuntingGround, Mutant, source};
-use crate::plan::{RANDOM_COLLECTIONS, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY};
+use crate::plan::RANDOM_PLACEMENT;
 
 const INTRODUCTION: &str = "\
 # Known bugs, and how soon the simulator finds them
 
-<!-- Written by `just mutants`. The command fails if a mutant survives. -->
+<!-- Written by `just mutants`; `just mutants ID…` renews single rows. The command fails if a mutant survives. -->
 
 A *mutant* is a known bug that is built into the node on purpose. It shows that the checks of the simulator work.
 [sim/mutants](../sim/mutants) contains the mutants as patches. Many of them re-create bugs of other stores:
@@ -36,13 +36,17 @@ Bugs of the write-ahead log appear only if the disk fails at a certain write. Th
 [crash_points.rs](../sim/src/crash_points.rs) lets it fail at each write and sync.
 
 Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`. A *tiny seed* is a run of
-`scenario=random-tiny`, a *sites seed* one of `scenario=random-sites`, and a *collections seed* one of `scenario=random-collections`.
+`scenario=random-tiny`, and so on for the other kinds of random runs.
 These mutants get no help from a written scenario.
 
 `just mutant ID seed=N world=fast shrink` replays a row. The times were measured with all cores in use.
 
 | mutant | class | found by | check | after | shrunk to operations, faults, nodes | effect |
 |---|---|---|---|---|---|---|";
+
+/// The file that has the table, from the root of the workspace.
+const DOCUMENT: &str = "docs/mutants.md";
+const NOT_FOUND: &str = "**not found**";
 
 /// A mutant, and the run that found it.
 struct Hunted {
@@ -113,10 +117,8 @@ fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<K
 fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
     let scenario = match mutant.hunt {
         HuntingGround::Membership | HuntingGround::Storage => return None,
-        HuntingGround::Runs | HuntingGround::Tiny | HuntingGround::Sites | HuntingGround::Collections => {
-            kill.scenario.as_deref()
-        }
         HuntingGround::Partitions => kill.scenario.as_deref().or(Some(RANDOM_PLACEMENT)),
+        _ => kill.scenario.as_deref(),
     };
     let words = [format!("seed={}", kill.seed), "world=fast".to_owned()];
     Some(words.into_iter().chain(scenario.map(|name| format!("scenario={name}"))).collect())
@@ -130,17 +132,15 @@ fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
 fn found_by(kill: &Kill) -> String {
     kill.scenario.as_ref().map_or_else(
         || format!("seed {}", kill.seed),
-        |scenario| match scenario.as_str() {
-            RANDOM_COLLECTIONS => format!("collections seed {}", kill.seed),
-            RANDOM_SITES => format!("sites seed {}", kill.seed),
-            RANDOM_TINY => format!("tiny seed {}", kill.seed),
-            _ => format!("`{scenario}`"),
+        |scenario| match scenario.strip_prefix("random-") {
+            Some(kind) => format!("{kind} seed {}", kill.seed),
+            None => format!("`{scenario}`"),
         },
     )
 }
 
 fn markdown(hunted: &[Hunted]) -> String {
-    let mut lines = vec![INTRODUCTION.to_owned()];
+    let mut lines = Vec::new();
     for Hunted { mutant, kill } in hunted {
         let Mutant { id, class, effect, .. } = mutant;
         let letter = match class {
@@ -149,7 +149,7 @@ fn markdown(hunted: &[Hunted]) -> String {
             Class::Hard => "H",
         };
         let result = match kill {
-            None => "**not found** | | |".to_owned(),
+            None => format!("{NOT_FOUND} | | |"),
             Some(kill) => {
                 let small = kill.small.map(|Small { operations, faults, nodes, seconds }| {
                     format!("{operations}, {faults}, {nodes} in {seconds:.0} s")
@@ -160,9 +160,32 @@ fn markdown(hunted: &[Hunted]) -> String {
         };
         lines.push(format!("| `{id}` | {letter} | {result} | {effect} |"));
     }
-    let found = hunted.iter().filter(|row| row.kill.is_some()).count();
-    lines.push(format!("\n{found} of {} mutants were found.\n", hunted.len()));
-    lines.join("\n")
+    page(&Vec::from_iter(lines.iter().map(String::as_str)))
+}
+
+/// Puts the rows of a [`table`] into `docs/mutants.md`, and keeps those of the other mutants.
+///
+/// # Errors
+/// The file cannot be read or written.
+pub fn record(table: &str) -> Result<()> {
+    let path = source::workspace().join(DOCUMENT);
+    let old = std::fs::read_to_string(&path).with_context(|| format!("cannot read {DOCUMENT}"))?;
+    std::fs::write(path, merged(&old, table)).with_context(|| format!("cannot write {DOCUMENT}"))
+}
+
+/// The newer row of each mutant that still exists, and the newer verdict on the unmodified node.
+fn merged(old: &str, new: &str) -> String {
+    let latest = |start: &str| {
+        new.lines().chain(old.lines()).find(|line| line.trim_start_matches('*').starts_with(start))
+    };
+    let rows = Vec::from_iter(ALL.iter().filter_map(|mutant| latest(&format!("| `{}` |", mutant.id))));
+    let verdict = latest("The node without a mutant").map(|line| format!("{line}\n"));
+    page(&rows) + &verdict.unwrap_or_default()
+}
+
+fn page(rows: &[&str]) -> String {
+    let found = rows.iter().filter(|row| !row.contains(NOT_FOUND)).count();
+    format!("{INTRODUCTION}\n{}\n\n{found} of {} mutants were found.\n", rows.join("\n"), rows.len())
 }
 
 #[cfg(test)]

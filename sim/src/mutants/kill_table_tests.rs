@@ -61,3 +61,22 @@ fn the_next_hunt_finds_its_first_scenario_in_the_table() {
     let first = hard.iter().map(|mutant| crate::mutants::hunt::last_scenario(&table, &mutant.id));
     assert_eq!(Vec::from_iter(first), [None, Some("smoke"), None]);
 }
+
+#[test]
+fn a_hunt_of_some_mutants_renews_only_their_rows() {
+    let table = |rows: &[(usize, Option<u64>)]| {
+        let (signature, violation) = (String::new(), String::new());
+        let kill = Kill { scenario: None, seed: 0, signature, violation, seconds: 0.0, small: None };
+        let hunted = |&(at, seed): &(usize, Option<u64>)| Hunted {
+            mutant: &ALL[at],
+            kill: seed.map(|seed| Kill { seed, ..kill.clone() }),
+        };
+        markdown(&Vec::from_iter(rows.iter().map(hunted)))
+    };
+    let verdict = "The node without a mutant passes.\n";
+    let old = table(&[(0, Some(1)), (2, None), (3, None)]) + "| `removed` | E |\n" + verdict;
+
+    let text = merged(&old, &table(&[(1, Some(5)), (2, Some(6))]));
+
+    assert_eq!(text, table(&[(0, Some(1)), (1, Some(5)), (2, Some(6)), (3, None)]) + verdict);
+}

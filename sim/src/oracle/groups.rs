@@ -228,6 +228,13 @@ impl Groups {
         self.judge_reply(at, group, op, &Reply::Written { id, acked: 1 });
     }
 
+    /// A node has replaced an element by a marker. The referee judges that row from now on, and the oracle its convergence.
+    pub fn element_dropped(&mut self, key: &Key) {
+        let group = self.group_of(key);
+        let oracle = &mut self.groups[group].oracle;
+        oracle.unordered.insert(oracle.facts.key_number(key));
+    }
+
     fn oracle_of(&mut self, op: OpId) -> &mut Oracle {
         let group = self.forwarding.key_of(op).map_or(0, |key| self.group_of(key));
         &mut self.groups[group].oracle

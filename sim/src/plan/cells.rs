@@ -39,11 +39,11 @@ impl KeyUse {
     const ALL: [KeyUse; 5] = [KeyUse::Limit, KeyUse::Renewed, KeyUse::Reset, KeyUse::Session, KeyUse::Mixed];
 }
 
-/// Draws these operations for half of the runs. Runs with earlier releases have none.
+/// Draws these operations for half of the runs. Runs below cluster level 3 have none.
 pub(super) fn draw(seed: u64, scenario: &Scenario, faults: &[Timed]) -> Vec<Timed> {
     let mut rng = Draws::of(seed, "cells");
     let mut steps = Vec::new();
-    if !rng.chance(50) || faults.iter().any(|fault| matches!(fault.step, Step::Downgrade(_))) {
+    if !rng.chance(50) || super::faults::is_held_below_cells(faults) {
         return steps;
     }
     for usage in KeyUse::ALL {

@@ -13,10 +13,15 @@ mod commands;
 mod costs;
 mod dense;
 mod faults;
+pub(crate) mod features;
 pub mod kinds;
 mod materialise;
+mod mixed;
 mod modes;
+mod operations;
 mod placement;
+pub(crate) mod queues;
+pub(crate) mod service;
 mod sites;
 mod surroundings;
 mod tiny;
@@ -45,6 +50,8 @@ const RANDOM_DENSE: &str = "random-dense";
 pub(crate) const RANDOM_TINY: &str = "random-tiny";
 /// Stands for the runs of [`collections`].
 pub(crate) const RANDOM_COLLECTIONS: &str = "random-collections";
+/// Stands for the runs of [`mixed`].
+pub(crate) const RANDOM_MIXED: &str = "random-mixed";
 /// Stands for the runs of [`sites`].
 pub(crate) const RANDOM_SITES: &str = "random-sites";
 
@@ -55,7 +62,10 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         RANDOM_TINY => Some(tiny::tiny_run),
         RANDOM_COLLECTIONS => Some(collections::collections_run),
         costs::NAME => Some(costs::costs_run),
+        queues::NAME => Some(queues::queues_run),
+        service::NAME => Some(service::service_run),
         RANDOM_SITES => Some(sites::sites_run),
+        RANDOM_MIXED => Some(mixed::mixed_run),
         RANDOM_DENSE => Some(dense::dense_run),
         _ => None,
     }
@@ -112,7 +122,7 @@ pub fn random_run_with(seed: u64, faults: Faults) -> Scenario {
     scenario.timeline.extend(calls::draw(seed, &scenario));
     scenario.timeline.extend(modes::draw(seed, &scenario));
     scenario.timeline.sort_by_key(|timed| timed.at);
-    scenario
+    operations::add(seed, scenario)
 }
 
 #[doc(hidden)]

@@ -45,7 +45,8 @@ pub(super) fn sites_run(seed: u64) -> Scenario {
     let away = (hubs.len() > 1 && !has_rules && rng.chance(40)).then(|| *rng.pick(hubs));
     lines.extend(away.map(|hub| format!("  away: {hub}")));
     let text = format!("{}\ntimeline:\n{}", lines.join("\n"), timeline(&mut rng, &nodes, away));
-    parse("random-sites.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    let run = parse("random-sites.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    super::operations::add(seed, run)
 }
 
 /// A plain random run, with all its faults of machines and disks, through the link layer. Its cuts call for relays.

@@ -18,6 +18,7 @@ pub fn config(seed: u64) -> NodeConfig {
     let mut rng = Draws::of(seed, "config");
     NodeConfig {
         disk_size: None,
+        small_disk: None,
         stream_credit: if rng.chance(50) { Some(*rng.pick(&[1, 400, 1_000, 4_000])) } else { None },
         probe_interval: ms(200),
         suspect_timeout: ms(1_000),
@@ -34,6 +35,7 @@ pub fn config(seed: u64) -> NodeConfig {
         // The grace period is shorter than many delays and partitions, because safety must not depend on its length.
         tombstone_grace: Some(*Draws::of(seed, "grace").pick(&GRACES)),
         bootstrap_window: bootstrap_window(seed),
+        named: Default::default(),
     }
 }
 

@@ -321,7 +321,7 @@ impl TinyStory {
     }
 
     fn stale_backups(&mut self, node: &'static str) {
-        self.nodes.iter().for_each(|node| self.say(&format!("backup {node}")));
+        self.nodes.iter().for_each(|node| self.say(&format!("snapshot {node}")));
         self.age();
         self.restore(node);
         if self.rng.chance(60) {
@@ -334,7 +334,7 @@ impl TinyStory {
     /// A restored node catches up, and is then the only peer of the next one.
     fn chain_of_restores(&mut self, node: &'static str) {
         let next = self.other(node);
-        [node, next].iter().for_each(|node| self.say(&format!("backup {node}")));
+        [node, next].iter().for_each(|node| self.say(&format!("snapshot {node}")));
         [Self::write, Self::write, Self::retire].into_iter().for_each(|step| self.play(step));
         self.restore(node);
         self.now += 4000;

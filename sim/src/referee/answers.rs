@@ -89,6 +89,10 @@ impl Referee {
                     ledger.versions.entry(*dot).and_modify(|known| known.added = Some(*delta));
                     "sums"
                 }
+                (PartAnswer::Written(dot, _), Some(Request::Expire { .. })) => {
+                    ledger.versions.entry(*dot).and_modify(|known| known.is_renewal = true);
+                    "conditions"
+                }
                 (PartAnswer::Written(..), _) if !is_conditional(part) => "writes",
                 _ => "conditions",
             };
@@ -245,6 +249,12 @@ impl AnswerCase<'_> {
             return Some(Err(format!(
                 "changed a corrupt record without {missing}, which another member has"
             )));
+        }
+        if super::losses::evicts_string(write) {
+            // An expired value is evicted, too. VANISH judges the reason.
+            return require(!new.is_live_at(self.until.0), || {
+                format!("an eviction left {}", ValueText(&new.value))
+            });
         }
         if let Err(fault) = self.condition(&known.base, true)? {
             return Some(Err(fault));

@@ -26,6 +26,8 @@ pub(super) struct LedgerVersion {
     pub base: RowMoment,
     /// The amount, if a client was told that this is its increment.
     pub added: Option<i64>,
+    /// Whether a client was told that this is its new deadline.
+    pub is_renewal: bool,
     /// Whether a node with a corrupt record may have searched all members for it in vain.
     pub may_be_lost: bool,
 }
@@ -133,6 +135,7 @@ impl KeyLedger {
                 born: moment,
                 base: base.clone(),
                 added: None,
+                is_renewal: false,
                 may_be_lost: false,
             });
         }

@@ -42,7 +42,7 @@ impl KeyLedger {
     }
 
     /// A version with all on which it was built.
-    fn past(&self, dot: Dot) -> BTreeSet<Dot> {
+    pub fn past(&self, dot: Dot) -> BTreeSet<Dot> {
         let (mut past, mut open) = (BTreeSet::new(), vec![dot]);
         while let Some(dot) = open.pop() {
             if past.insert(dot) {

@@ -10,6 +10,7 @@ mod claims;
 pub(crate) mod collections;
 pub(crate) mod costs;
 mod ledger;
+pub(crate) mod losses;
 mod meaning;
 pub(crate) mod shares;
 mod state;

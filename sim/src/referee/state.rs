@@ -34,9 +34,12 @@ pub(crate) struct Referee {
     pub shares: JudgedShares,
     /// The rows that all nodes have written since the harness last looked.
     pub rows_written: usize,
+    /// The nodes that have had a full disk since then.
+    pub full_disks: BTreeSet<usize>,
     pub has_resynced: bool,
     pub calls: CollectionCalls,
     pub removals: RowRemovals,
+    pub losses: super::losses::Losses,
 }
 
 #[derive(Debug, Default)]

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use reknit::model::{Key, Now, PartitionId, Placement, Request, Version};
+use reknit::model::{Key, Now, PartitionId, Placement, Request, Version, WallTime};
 use reknit::node::{Input, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::StepEnd;
@@ -53,6 +53,10 @@ impl TurnTap {
 
     pub fn report(&self, finding: crate::check::Finding) {
         self.referee.lock().findings.push((self.node, finding));
+    }
+
+    pub fn found_disk_full(&self) {
+        self.referee.lock().full_disks.insert(self.node);
     }
 
     /// Notes an input, and returns it.
@@ -126,6 +130,8 @@ impl TurnTap {
     /// A turn is durable.
     pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
+        let is_first = referee.processes.entry(self.node).or_default().clock.0 == WallTime(0);
+        referee.losses.turn_began(self.node, now.wall, is_first);
         let (shown, start) = &mut referee.processes.entry(self.node).or_default().clock;
         *shown = now.wall.max(*shown);
         start.0 = start.0.max(now.wall.0.saturating_sub(now.mono.0.as_millis() as u64));
@@ -150,7 +156,8 @@ impl TurnTap {
                     if let Some(TurnNote::Ended(view)) =
                         notes.as_slice().iter().find(|it| matches!(it, TurnNote::Ended(_)))
                     {
-                        referee.work_began(self.node, millis.unwrap_or(view.millis), view);
+                        let view = DiskView { is_for_request: millis.is_none(), ..view.clone() };
+                        referee.work_began(self.node, millis.unwrap_or(view.millis), &view);
                     }
                 }
                 TurnNote::Ended(_) => referee.work_ended(self.node),
@@ -160,11 +167,13 @@ impl TurnTap {
                     if self.has_collections {
                         referee.storing(self.node, &key, &row);
                     }
+                    referee.judge_loss(self.node, &key, &row);
                     referee.stored(self.node, &key, &row);
                     changed.push(key);
                 }
             }
         }
+        referee.judge_lost_values(self.node);
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));

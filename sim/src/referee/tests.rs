@@ -178,3 +178,18 @@ fn the_table_of_shares_adds_up_the_answers() {
     );
     assert_eq!(counts.len(), 1);
 }
+
+#[test]
+fn a_clock_that_is_ahead_may_drop_only_what_has_expired_in_true_time() {
+    const HOUR: u64 = 3_600_000;
+    for (true_time, found) in [(2 * HOUR, &NONE[..]), (10, &["VANISH"][..])] {
+        let session = Version { expires_at: Some(WallTime(HOUR)), ..value(0, 1, "ann") };
+        let mut referee = holding(&[&session, &session]);
+        referee.losses.true_time = WallTime(true_time);
+
+        referee.losses.turn_began(0, WallTime(9 * HOUR), false);
+        referee.judge_loss(0, &key(), &[Version { tombstone: true, ..value(1, 1, "") }]);
+
+        assert_eq!(codes(&mut referee), found);
+    }
+}

@@ -47,6 +47,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::NoticeBatch(_)
         | Message::NoticeReceipt(_)
         | Message::Offer(_)
+        | Message::RankedOffer(..)
         | Message::Call(_)
         | Message::Claim(_)
         | Message::Handshake(_)

@@ -31,6 +31,24 @@ pub(crate) fn without_script(words: &[String]) -> Vec<String> {
     }
 }
 
+/// A script that replaces a string, and logs the new value in a list: `EVAL SCRIPT 1 LIST STRING VALUE`. Like the scripts of job
+/// libraries, it does not declare all its keys.
+pub(crate) const LOGGING_SCRIPT: &str =
+    "return{redis.call('GETSET',ARGV[1],ARGV[2]),redis.call('RPUSH',KEYS[1],ARGV[2])}";
+
+/// The commands of a step, with a command or a transaction in place of each of these two scripts.
+pub(crate) fn without_scripts(commands: &[Vec<String>]) -> Vec<Vec<String>> {
+    if let [words] = commands
+        && let [_, script, _, list, string, value] = &words[..]
+        && script == LOGGING_SCRIPT
+    {
+        let commands: [&[&str]; 4] =
+            [&["MULTI"], &["GETSET", string, value], &["RPUSH", list, value], &["EXEC"]];
+        return commands.iter().map(|words| words.iter().map(ToString::to_string).collect()).collect();
+    }
+    commands.iter().map(|words| without_script(words)).collect()
+}
+
 /// Maximum number of keys that `limit=` can ask for.
 const LIMIT_MAX: usize = 1000;
 

@@ -109,7 +109,8 @@ Unknown words, nodes and fields are errors that name line and column.
   JSON. `k/1..100` means the hundred keys `k/1` to `k/100`, unless it is quoted.
 - A `put` of one key needs a value. A `put` of a range gives each key its own value `KEY@TIME@NODE`, such as `k/7@8s@a`.
 - `put`, `delete` and `get` go straight to a node. The verbs from `read` to `redis` call its real `Store`, in both worlds.
-  Any call can also answer `invalid`, `conflict`, `unavailable`, `unconfirmed` or `failed`.
+  Any call can also answer `invalid` (a bad argument), `conflict` (concurrent values), `unavailable` (refused for now),
+  `unconfirmed` (the outcome is unknown) or `failed` (any other error).
 - After `redis`, a list of replies is one quoted text, with sets and maps sorted. An error is its first word: `is WRONGTYPE`.
   `corrupt a cart%00%01hsocks` names the row of the field `socks` in the hash `cart`.
   `redis a LPOP jobs and EXISTS <item>` is a worker: if it gets an item, it reads the key of that name, and the reply 0 fails the run.
@@ -117,6 +118,7 @@ Unknown words, nodes and fields are errors that name line and column.
   repetition. `{n}` in a step is the number of the repetition, from 0.
 - A line that contains `: ` or ` #` needs single quotes, because YAML would read it as a mapping or a comment.
 - Nodes start in the listed order, 100 ms apart. The first one is the oldest member.
+- A step that a node refuses, such as a `remove` or a patch, fails no run. Only `history.txt` shows the refusal.
 - An impossible step is an error, for example a restart of a running node. A node counts as down from its `crash` step
   on, even if the crash waits for a boundary or a point.
   If no such turn comes, it crashes right before its next power or disk step. `io-error` and `disk-full` end its process.
@@ -125,7 +127,8 @@ Unknown words, nodes and fields are errors that name line and column.
 - The steps from `crash` to `wait` are also those of [the simulator for actors](actor-simulator.md). `nodes` and `later` may stand
   at the top level. `before-persist`, `after-persist` and `tail` are other words for `before-sync`, `after-sync` and `late`.
 - `agree within` counts from the end of the timeline, with all faults off. `get` and `count` run after the replicas
-  agree. `everywhere` is every node that runs at that time.
+  agree. `everywhere` is every node that runs at that time. A removed node that returns without a restart is left out
+  there, and in the comparison of replicas: name it in a check of its own.
 - `skew` and `jump` change wall clocks only. Timers use the monotonic clock, which can drift but never jumps.
 ";
 

@@ -14,20 +14,23 @@ pub(crate) mod operands;
 pub mod parse;
 pub(crate) mod placement;
 pub mod points;
+pub(crate) mod process;
 pub mod schema;
 pub mod sites;
 pub mod power;
 pub mod verbs;
 pub mod write;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Lifetime, Policies};
+use reknit::model::{ClusterLevel, Lifetime, Policies};
 use reknit::node::buggify::RareBehavior;
 use reknit::node::settings::CollisionRule;
 
 pub use placement::PlacementStep;
 pub use points::Point;
+pub use process::ProcessStep;
 pub use reknit_actor_sim::parts::clocks::ClockModel;
 pub use reknit_actor_sim::parts::faults::SharedStep;
 pub use reknit_actor_sim::parts::figures::Draw;
@@ -93,6 +96,8 @@ pub struct NodeConfig {
     pub stream_credit: Option<u32>,
     /// `disk_size`: the bytes of rows that each disk can hold.
     pub disk_size: Option<u32>,
+    /// `small_disk`: the only node whose disk has that size.
+    pub small_disk: Option<String>,
     /// `buggify`, such as `hold-push drop-pull`: rare behavior that nodes show in a quarter of the cases
     /// while there are faults.
     pub buggify: Vec<RareBehavior>,
@@ -101,6 +106,8 @@ pub struct NodeConfig {
     /// `bootstrap_window`: an empty node copies entries younger than this first, and then serves clients while it
     /// copies the rest.
     pub bootstrap_window: Option<Duration>,
+    /// Further keys, such as `cache_limits`, with their values as a flag of `reknit serve` takes them.
+    pub named: BTreeMap<String, String>,
 }
 
 /// The wall clocks of all nodes.
@@ -227,9 +234,9 @@ pub enum Step {
     Resume(String),
     /// `wipe N`: erases the disk of N, which is off.
     Wipe(String),
-    /// `backup N`: saves a copy of the durable data of N.
+    /// `backup N`: saves what `reknit backup` saves of N.
     Backup(String),
-    /// `restore N`: replaces the disk of N, which is off, with the last backup.
+    /// `restore N`: replaces the disk of N, which is off, with the last backup or snapshot.
     Restore(String),
     /// `clone A N`: copies the disk of A to N, which is off and keeps its own id and address.
     Clone {
@@ -327,6 +334,34 @@ pub enum Step {
     },
     /// `drop`, `delay`, `duplicate`, `set late`, `slow-disk` and `wait`.
     Shared(SharedStep),
+    /// `downgrade N LEVEL`: N runs a release that knows no higher cluster level from now on.
+    Hold(String, ClusterLevel),
+    /// `stop`, `reload`, `snapshot`, and `configure` of other settings than timers.
+    Process(String, ProcessStep),
+}
+
+impl Step {
+    /// Whether this is the request or the check of a client, and no fault.
+    pub(crate) fn is_of_client(&self) -> bool {
+        matches!(
+            self,
+            Step::Put { .. }
+                | Step::Delete { .. }
+                | Step::Change { .. }
+                | Step::Get { .. }
+                | Step::Call { .. }
+                | Step::Expect(_)
+        )
+    }
+
+    /// The cluster level at which this step holds a node.
+    pub(crate) fn held_level(&self) -> Option<ClusterLevel> {
+        match self {
+            Step::Downgrade(_) => Some(ClusterLevel::FIRST),
+            Step::Hold(_, level) => Some(*level),
+            _ => None,
+        }
+    }
 }
 
 /// The moment within a turn at which a node fails.

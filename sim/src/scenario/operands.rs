@@ -15,7 +15,7 @@ pub const OPTIONS: &[(&str, &str)] = &[
     ("ttl=10s", "the value expires after this time (put only)"),
     ("offset=4", "writes the bytes at this offset of a key with policy history (put of a single key only)"),
     ("size=2000", "fills the value up to this many bytes (put only, before the other options)"),
-    ("saw=last", "with the token of the last read of this key, under policy siblings"),
+    ("saw=last", "with the context of the last read of this key, under policy siblings"),
     ("expect 503", "the response must have this HTTP status; also `is 503`"),
 ];
 

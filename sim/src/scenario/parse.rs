@@ -21,6 +21,7 @@ use serde_saphyr::{Location, Spanned};
 use super::fields::names_of;
 use super::figures::{bandwidth, buggify, bytes, draw, duration, interval, rate, share, signed_millis};
 use super::lexer::{SyntaxError, words};
+use super::process::{NAMED_KEYS, checked_value};
 use super::tree::{self, Tree};
 use super::{ClockModel, Clocks, Disks, Draw, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload};
 use crate::old_names::words as old_words;
@@ -295,6 +296,15 @@ impl SourceText<'_> {
                 _ => return self.unknown("cluster", key, &[]),
             }
         }
+        if let Some(small) = &scenario.config.small_disk
+            && scenario.all_nodes().all(|node| node != small)
+        {
+            return Err(self.error(
+                value.referenced,
+                0,
+                format!("small_disk names '{small}', which is no node"),
+            ));
+        }
         match (scenario.nodes.len(), scenario.nodes.len() + scenario.later.len()) {
             (0, _) => Err(self.error(
                 value.referenced,
@@ -371,6 +381,10 @@ impl SourceText<'_> {
                     config.disk_size = Some(self.figure(value, bytes)?);
                     continue;
                 }
+                "small_disk" => {
+                    config.small_disk = Some(self.text(value)?.to_owned());
+                    continue;
+                }
                 "stream_credit" => {
                     config.stream_credit = Some(self.figure(value, bytes)?);
                     continue;
@@ -383,6 +397,19 @@ impl SourceText<'_> {
                     let both = Some(self.figure(value, interval)?);
                     (config.gossip_interval_min, config.gossip_interval_max) = (both, both);
                     continue;
+                }
+                name if NAMED_KEYS.contains(&name) && name != "advertise_address" => {
+                    let text = self.figure(&joined(value, ","), |text| checked_value(name, text))?;
+                    config.named.insert(name.to_owned(), text);
+                    continue;
+                }
+                name if reknit::config::KEYS.iter().any(|key| key.name == name) => {
+                    let reason = match name {
+                        "advertise_address" => "belongs to one node; use the step 'configure'",
+                        "metered" => "belongs to one node; use the field 'metered' of 'sites'",
+                        _ => "concerns a part of the node that the simulator does not run",
+                    };
+                    return Err(self.error(key.referenced, 0, format!("the setting '{name}' {reason}")));
                 }
                 _ => return self.unknown("config", key, &[]),
             };
@@ -590,13 +617,17 @@ fn mix(text: &str) -> Result<Mix, String> {
 /// Joins a YAML list into one text with spaces. Scenarios can thus use the list syntax of a node's configuration
 /// file.
 fn in_one_line(value: &Spanned<Tree>) -> Spanned<Tree> {
+    joined(value, " ")
+}
+
+fn joined(value: &Spanned<Tree>, separator: &str) -> Spanned<Tree> {
     let Tree::List(items) = &value.value else { return value.clone() };
     let text = |item: &Spanned<Tree>| match &item.value {
         Tree::Text(text) => Some(text.clone()),
         Tree::Nothing | Tree::List(_) | Tree::Map(_) => None,
     };
     let texts: Option<Vec<String>> = items.iter().map(text).collect();
-    let one = texts.map_or_else(|| value.value.clone(), |texts| Tree::Text(texts.join(" ")));
+    let one = texts.map_or_else(|| value.value.clone(), |texts| Tree::Text(texts.join(separator)));
     Spanned { value: one, ..value.clone() }
 }
 

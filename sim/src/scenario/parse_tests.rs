@@ -163,7 +163,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s  krash c",
         expect![[r#"
-            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, backup, restore, clone, remove, corrupt, mode, downgrade, upgrade, configure, place, label, capacity, import-sparse, copy, stop, crash, restart, pause, resume, slow, slow-disk, fail-disk, wipe, join, leave, partition, isolate, cut, heal, drop, delay, duplicate, clog, unclog, set, skew, jump, freeze, thaw, wait
+            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, backup, snapshot, restore, clone, remove, corrupt, mode, downgrade, upgrade, configure, reload, place, label, capacity, import-sparse, copy, stop, crash, restart, pause, resume, slow, slow-disk, fail-disk, wipe, join, leave, partition, isolate, cut, heal, drop, delay, duplicate, clog, unclog, set, skew, jump, freeze, thaw, wait
               3 |   - 5s  krash c
                 |         ^
         "#]],
@@ -223,7 +223,7 @@ fn unknown_fields_and_places_are_reported_with_position_and_suggestion() {
     refused(
         "cluster: { nodes: a b c, config: { port: 8080 } }\n",
         expect![[r#"
-            scenarios/x.yaml:1:36: unknown field 'port' of config, expected one of probe_interval, suspect_timeout, forget_after, gossip_interval, gossip_interval_min, gossip_interval_max, sync_interval, catchup_interval, max_clock_drift, policies, collision, stream_credit, disk_size, buggify, tombstone_grace, bootstrap_window, bootstrap_max_age_hours, placement, labels, capacity
+            scenarios/x.yaml:1:36: the setting 'port' concerns a part of the node that the simulator does not run
               1 | cluster: { nodes: a b c, config: { port: 8080 } }
                 |                                    ^
         "#]],

@@ -34,7 +34,8 @@ impl fmt::Display for PlacementStep {
         match self {
             PlacementStep::Rules(placement) => {
                 f.write_str("place")?;
-                placement.rules().iter().try_for_each(|rule| write!(f, " {rule}"))
+                let tags = |rule| if placement.has_tags(rule) { "+tags" } else { "" };
+                placement.rules().iter().try_for_each(|rule| write!(f, " {rule}{}", tags(rule)))
             }
             PlacementStep::Labels(node, labels) => {
                 write!(f, "label {node}")?;
@@ -57,8 +58,8 @@ impl Scenario {
 
 /// Parses rules that are separated by blanks.
 pub(crate) fn rules(text: &str) -> Result<Placement, String> {
-    let rules = text.split_whitespace().map(placement_text::rule).collect::<Result<Vec<_>, _>>()?;
-    Placement::new(rules).map_err(|error| error.to_string())
+    let rules = text.split_whitespace().map(placement_text::rule_with_tags).collect::<Result<Vec<_>, _>>()?;
+    Placement::with_tags(rules).map_err(|error| error.to_string())
 }
 
 /// Parses labels that are separated by blanks.

@@ -1,7 +1,7 @@
 //! Points: the messages and replies of a node that can trigger a fault.
 //!
 //! A fault that is triggered by a point can reach states that a fault at a random time rarely reaches, such as a
-//! power loss between two parts of a stream.
+//! power loss between two parts of a transfer.
 
 use std::fmt;
 
@@ -17,9 +17,9 @@ pub const POINTS: &[(&str, &str)] = &[
     ("reply", "answers a client"),
     ("push", "pushes its own writes to a peer"),
     ("durable", "confirms that a peer's writes are durable"),
-    ("pull", "asks a peer for the next step of a stream"),
-    ("step", "sends one part of a stream"),
-    ("step-end", "ends a step of a stream"),
+    ("pull", "asks a peer for the next step of a transfer"),
+    ("step", "sends one part of a transfer"),
+    ("step-end", "ends a step of a transfer"),
     ("vote-request", "asks members which of two colliding values they stored first"),
     ("vote-reply", "answers such a question"),
     ("member-table", "sends its member table"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use reknit::model::Placement;
 
-use super::{PlacementStep, Scenario, Step};
+use super::{PlacementStep, ProcessStep, Scenario, Step};
 
 /// The state of a node at one moment of a timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,7 +82,11 @@ impl PowerStates {
             Step::Resume(node) => self.turn(node, &[Paused], On, "it cannot resume"),
             Step::Wipe(node) => self.need(node, &[Off, Left], "only a powered-off disk can be wiped"),
             Step::Restore(node) => self.need(node, &[Off, Left], "only a powered-off disk can be restored"),
-            Step::Backup(node) => self.need(node, &[On, Paused, Off, Left], "its disk cannot be copied"),
+            Step::Process(node, ProcessStep::Stop) => self.turn(node, &[On], Off, "it cannot stop"),
+            Step::Process(_, ProcessStep::Reload | ProcessStep::Set(..)) => Ok(()),
+            Step::Backup(node) | Step::Process(node, ProcessStep::Snapshot) => {
+                self.need(node, &[On, Paused, Off, Left], "its disk cannot be copied")
+            }
             Step::Clone { from, to } => {
                 if from == to {
                     return Err(format!("{from} cannot be cloned to itself"));
@@ -131,6 +135,7 @@ impl PowerStates {
             | Step::Configure(..)
             | Step::Upgrade(_)
             | Step::Downgrade(_)
+            | Step::Hold(..)
             | Step::Mode { .. }
             | Step::Shared(_)
             | Step::StopWorkload => Ok(()),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use reknit::model::ClusterLevel;
 use reknit_actor_sim::parts::verbs::{FAULT_VERBS, FaultVerb};
 
 use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_redis, read_watch};
@@ -10,7 +11,8 @@ use super::figures::duration;
 use super::lexer::{LineReader, SyntaxError};
 use super::operands::{read_asked, read_count, read_delete, read_expect, read_get, read_put};
 use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
-use super::{Expectation, Setting, Step};
+use super::process::{read_configure, read_stop};
+use super::{Expectation, ProcessStep, Step};
 use crate::old_names::words as old_words;
 
 pub use super::operands::OPTIONS;
@@ -165,15 +167,21 @@ const OWN_VERBS: &[Verb] = &[
     Verb {
         word: "backup",
         forms: &["backup N"],
-        meaning: "saves a copy of all durable data on the disk of N",
+        meaning: "saves what `reknit backup` saves: the data of N, without its identity, its members and the id of its cluster",
         examples: &["backup c"],
         read: |_, line| one_node(line, Step::Backup),
     },
     Verb {
+        word: "snapshot",
+        forms: &["snapshot N"],
+        meaning: "saves all files of N, as a snapshot of its volume does",
+        examples: &["snapshot c"],
+        read: |_, line| one_node(line, |node| Step::Process(node, ProcessStep::Snapshot)),
+    },
+    Verb {
         word: "restore",
         forms: &["restore N"],
-        meaning: "replaces the disk of N, which must be powered off, with its last backup. Without a \
-                  backup, the seed picks an earlier state of the disk",
+        meaning: "replaces the disk of N, which must be powered off, with its last backup or snapshot, if it has one",
         examples: &["restore c"],
         read: |_, line| one_node(line, Step::Restore),
     },
@@ -218,11 +226,21 @@ const OWN_VERBS: &[Verb] = &[
     },
     Verb {
         word: "downgrade",
-        forms: &["downgrade N"],
-        meaning: "lets N run a release that knows only cluster level 1, and restarts N if it runs. A node that has \
-                  stored a higher level keeps it. When the faults end, all nodes are upgraded",
-        examples: &["downgrade b"],
-        read: |_, line| one_node(line, Step::Downgrade),
+        forms: &["downgrade N [LEVEL]"],
+        meaning: "lets N run a release that knows the cluster levels up to LEVEL, by default 1, and restarts N if it runs. \
+                  A node that has stored a higher level keeps it. When the faults end, all nodes are upgraded",
+        examples: &["downgrade b", "downgrade b 5"],
+        read: |_, line| {
+            let node = line.node()?;
+            if line.peek().is_none() {
+                return Ok(vec![Step::Downgrade(node)]);
+            }
+            let level = line.figure("a cluster level", |text| {
+                let level = text.parse().ok().and_then(ClusterLevel::new);
+                level.ok_or_else(|| format!("a cluster level is a number from 1 to {}", ClusterLevel::LATEST))
+            })?;
+            Ok(vec![Step::Hold(node, level)])
+        },
     },
     Verb {
         word: "upgrade",
@@ -233,21 +251,26 @@ const OWN_VERBS: &[Verb] = &[
     },
     Verb {
         word: "configure",
-        forms: &["configure N TIMER TIME"],
-        meaning: "changes one of the timers of N from its next start on",
-        examples: &["configure b sync_interval 10s"],
-        read: |_, line| {
-            let node = line.node()?;
-            let word = line.take("the name of a timer")?;
-            let name = Setting::NAMES.into_iter().find(|name| word.is(name));
-            let name = name.ok_or_else(|| word.unknown("timer", Setting::NAMES))?;
-            let value = line.figure("a time such as 10s", duration)?;
-            Ok(vec![Step::Configure(node, Setting { name, value })])
-        },
+        forms: &["configure N SETTING VALUE"],
+        meaning: "changes a setting of N from its next start on; at `0s`, from its first. It takes the intervals, `suspect_timeout`, \
+                  `advertise_address`, and the fields of `config` from `seed_nodes` on. Commas separate the items of a list",
+        examples: &[
+            "configure b sync_interval 10s",
+            "configure b seed_nodes a,c",
+            "configure b advertise_address elsewhere",
+        ],
+        read: |_, line| read_configure(line),
+    },
+    Verb {
+        word: "reload",
+        forms: &["reload N"],
+        meaning: "sends SIGHUP to N, which applies its timers and `read_only`. With `sites`, it also reloads its certificates",
+        examples: &["reload b"],
+        read: |_, line| one_node(line, |node| Step::Process(node, ProcessStep::Reload)),
     },
     Verb {
         word: "place",
-        forms: &["place PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE] …"],
+        forms: &["place PREFIX=PARTITIONS[xREPLICAS][@LABEL=VALUE][+tags] …"],
         meaning: "gives each node these placement rules at its next start. When the faults end, nodes with earlier rules \
                   are restarted",
         examples: &["place =8x2", "place =8x2 site/=1@site=x"],
@@ -284,13 +307,11 @@ const OWN_VERBS: &[Verb] = &[
     },
     Verb {
         word: "stop",
-        forms: &["stop workload"],
-        meaning: "ends the background load, which otherwise ends with the timeline",
-        examples: &["stop workload"],
-        read: |_, line| {
-            line.take_word("workload")?;
-            Ok(vec![Step::StopWorkload])
-        },
+        forms: &["stop N", "stop workload"],
+        meaning: "sends SIGTERM to N, which stops in order; `restart` kills it if it still runs. `stop workload` ends the \
+                  background load, which otherwise ends with the timeline",
+        examples: &["stop b", "stop workload"],
+        read: |_, line| read_stop(line),
     },
 ];
 

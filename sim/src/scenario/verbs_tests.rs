@@ -87,3 +87,13 @@ fn settings_may_be_written_as_in_the_file_of_a_node() {
         config("sync_interval: 90s, forget_after: 48h, policies: 'a%20b/=history:fail c/=siblings'")
     );
 }
+
+#[test]
+fn the_parser_of_a_node_judges_a_setting() {
+    assert!(read("configure a memory 1MiB").unwrap_err().contains("96"));
+    for line in ["configure a cache_limits c/=1MiB,d/=2MiB", "configure a seed_nodes \"\"", "place =4x2+tags"]
+    {
+        let steps = read(line).unwrap();
+        assert_eq!(read(&steps[0].to_string()).unwrap(), steps);
+    }
+}

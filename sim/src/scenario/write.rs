@@ -62,6 +62,7 @@ fn config(config: &NodeConfig) -> String {
         set += &format!("    collision: {}\n", rule.word());
     }
     set.extend(config.disk_size.map(|size| format!("    disk_size: {size}\n")));
+    set.extend(config.small_disk.as_ref().map(|node| format!("    small_disk: {node}\n")));
     if let Some(credit) = config.stream_credit {
         set += &format!("    stream_credit: {credit}\n");
     }
@@ -69,6 +70,7 @@ fn config(config: &NodeConfig) -> String {
         let names: Vec<&str> = config.buggify.iter().map(|rare| rare.name()).collect();
         set += &format!("    buggify: {}\n", names.join(" "));
     }
+    set.extend(config.named.iter().map(|(name, value)| format!("    {name}: {}\n", quoted(value))));
     if set.is_empty() { set } else { format!("  config:\n{set}") }
 }
 
@@ -240,6 +242,7 @@ impl fmt::Display for Step {
             }
             Step::Upgrade(node) => write!(f, "upgrade {node}"),
             Step::Downgrade(node) => write!(f, "downgrade {node}"),
+            Step::Hold(node, level) => write!(f, "downgrade {node} {level}"),
             Step::Placement(step) => step.fmt(f),
             Step::ImportSparse { node, prefix, count } => {
                 write!(f, "import-sparse {node} {} {count}", show_key(prefix))
@@ -279,6 +282,7 @@ impl fmt::Display for Step {
             Step::Configure(node, Setting { name, value }) => {
                 write!(f, "configure {node} {name} {}", show_duration(*value))
             }
+            Step::Process(node, step) => f.write_str(&step.line(node)),
             Step::StopWorkload => write!(f, "stop workload"),
         }
     }

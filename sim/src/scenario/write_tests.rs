@@ -92,6 +92,7 @@ fn step() -> impl Strategy<Value = Step> {
         Step::Backup,
         Step::Upgrade,
         Step::Downgrade,
+        |node| Step::Hold(node, reknit::model::ClusterLevel::FIFTH),
         Step::Restore,
         Step::Join,
         Step::Leave,

@@ -6,7 +6,7 @@ use std::fmt;
 use reknit_actor_sim::parts::messages::EVERY;
 
 use crate::scenario::power::PowerStates;
-use crate::scenario::{CheckedNodes, Expectation, Scenario, SharedStep, Step, Timed};
+use crate::scenario::{CheckedNodes, Expectation, ProcessStep, Scenario, SharedStep, Step, Timed};
 
 /// The size of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +95,9 @@ impl Kind {
             | Step::Clog(_)
             | Step::Shared(_)
             | Step::Unclog(_) => Some(Kind::Weather),
-            Step::Slow(..) | Step::Configure(..) => Some(Kind::Pauses),
+            Step::Process(_, ProcessStep::Stop) => Some(Kind::Power),
+            Step::Process(_, ProcessStep::Snapshot) => Some(Kind::Disks),
+            Step::Slow(..) | Step::Configure(..) | Step::Process(..) => Some(Kind::Pauses),
             Step::Corrupt(..) | Step::Copy { .. } => Some(Kind::Disks),
             Step::Placement(_) | Step::ImportSparse { .. } => None,
             Step::IsolateOn(..) => Some(Kind::Links),
@@ -108,6 +110,7 @@ impl Kind {
             | Step::Remove(_)
             | Step::Upgrade(_)
             | Step::Downgrade(_)
+            | Step::Hold(..)
             | Step::Mode { .. } => Some(Kind::Members),
         }
     }
@@ -115,19 +118,8 @@ impl Kind {
 
 /// The positions of the client requests and checks in the timeline, one piece each.
 pub fn operations(scenario: &Scenario) -> Vec<Vec<usize>> {
-    let is_asked = |step: &Step| {
-        matches!(
-            step,
-            Step::Put { .. }
-                | Step::Delete { .. }
-                | Step::Change { .. }
-                | Step::Get { .. }
-                | Step::Call { .. }
-                | Step::Expect(_)
-        )
-    };
     let steps = scenario.timeline.iter().enumerate();
-    steps.filter(|(_, timed)| is_asked(&timed.step)).map(|(place, _)| vec![place]).collect()
+    steps.filter(|(_, timed)| timed.step.is_of_client()).map(|(place, _)| vec![place]).collect()
 }
 
 /// The positions of the faults in the timeline. A fault and its end are one piece.
@@ -161,6 +153,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             Step::Unclog(node) => (format!("clog {node}"), true),
             Step::Slow(node, factor) => (format!("slow {node}"), *factor == 1),
             Step::Crash { node, .. }
+            | Step::Process(node, ProcessStep::Stop)
             | Step::Wipe(node)
             | Step::Restore(node)
             | Step::Clone { to: node, .. } => (format!("power {node}"), false),
@@ -173,6 +166,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Jump(..)
             | Step::Shared(_)
             | Step::Backup(_)
+            | Step::Process(..)
             | Step::Corrupt(..)
             | Step::Configure(..)
             | Step::Placement(_)
@@ -180,6 +174,7 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Copy { .. }
             | Step::Upgrade(_)
             | Step::Downgrade(_)
+            | Step::Hold(..)
             | Step::Mode { .. }
             | Step::Join(_)
             | Step::Leave(_)
@@ -231,6 +226,9 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
     let mut out = scenario.clone();
     out.nodes.retain(|name| name != node);
     out.later.retain(|name| name != node);
+    if out.config.small_disk.take_if(|small| small == node).is_some() {
+        out.config.disk_size = None;
+    }
     out.sites.remove(node);
     out.clocks.nodes.retain(|(name, _)| name != node);
     let about = |expectation: &Expectation| match expectation {
@@ -310,6 +308,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Backup(node)
         | Step::Upgrade(node)
         | Step::Downgrade(node)
+        | Step::Hold(node, _)
         | Step::Mode { node, .. }
         | Step::Restore(node)
         | Step::Join(node)
@@ -325,6 +324,7 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         | Step::Corrupt(node, _)
         | Step::IsolateOn(node, _)
         | Step::Configure(node, _)
+        | Step::Process(node, _)
         | Step::Thaw(node) => vec![node],
         Step::Clone { from, to } | Step::Cut { from, to } => vec![from, to],
         Step::Placement(step) => step.node_mut().into_iter().collect(),

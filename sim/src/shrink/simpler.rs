@@ -68,6 +68,7 @@ pub fn calmer(scenario: &Scenario) -> Vec<Calmer> {
         }),
         one(|scenario, _| scenario.config = NodeConfig::default()),
         one(|scenario, _| scenario.config.stream_credit = None),
+        one(|scenario, _| scenario.config.named.clear()),
         one(|scenario, _| scenario.config.buggify.clear()),
         one(|scenario, quiet| scenario.config.policies = quiet.config.policies),
         one(|scenario, _| scenario.config.bootstrap_window = None),
@@ -217,7 +218,12 @@ pub fn plain_nodes(scenario: &Scenario) -> Scenario {
             node.clone_from(name);
         }
     };
-    out.nodes.iter_mut().chain(&mut out.later).chain(out.sites.names_mut()).for_each(rename);
+    out.nodes
+        .iter_mut()
+        .chain(&mut out.later)
+        .chain(&mut out.config.small_disk)
+        .chain(out.sites.names_mut())
+        .for_each(rename);
     out.clocks.nodes.iter_mut().for_each(|(node, _)| rename(node));
     let place = |expectation: &mut Expectation| match expectation {
         Expectation::Get { place: CheckedNodes::Node(node), .. }

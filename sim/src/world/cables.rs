@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::protocol::link::dialling::{CONNECT_MAX, authentication_max, next_backoff, older_stays};
+use reknit::protocol::link::dialling::{
+    BACKOFF_MAX, CONNECT_MAX, authentication_max, next_backoff, older_stays,
+};
 
 use crate::scenario::Scenario;
 use crate::scenario::sites::SiteLink;
@@ -25,6 +27,8 @@ pub(super) struct Cable {
     connection: Option<SiteConnection>,
     /// For each end: the earliest time of its next attempt, and its last wait.
     retries: [(Duration, Duration); 2],
+    /// For each end: whether the other one has yet to hear that their connection has ended.
+    hangs_up: [bool; 2],
     /// In both directions, with the headers and acknowledgements of TCP.
     pub bytes: u64,
 }
@@ -55,6 +59,7 @@ pub(super) fn cables(scenario: &Scenario) -> Cables {
                 dialler: from?,
                 connection: None,
                 retries: Default::default(),
+                hangs_up: [false; 2],
                 bytes: 0,
             },
         ))
@@ -64,11 +69,24 @@ pub(super) fn cables(scenario: &Scenario) -> Cables {
 
 impl Cable {
     pub fn close(&mut self) {
-        self.connection = None;
+        (self.connection, self.hangs_up) = (None, [false; 2]);
     }
 
-    /// One end dials, unless it waits after a failure. `period` is `None` if nobody will answer.
-    fn dial(&mut self, at: Duration, end: usize, period: Option<u128>) {
+    /// Ends the connection so that both ends notice.
+    pub fn hang_up(&mut self) {
+        if self.connection.take().is_some() {
+            self.hangs_up = [true; 2];
+        }
+    }
+
+    /// The time at which the end of the connection arrives in place of this frame, if that is due.
+    pub fn take_hang_up(&mut self, at: Duration, from: usize) -> Option<Duration> {
+        std::mem::take(&mut self.hangs_up[usize::from(from != self.dialler)])
+            .then(|| at + self.link.round_trip / 2)
+    }
+
+    /// One end dials, unless it waits after a failure. `period` is `None` if nobody will answer. `admits` runs the handshake.
+    fn dial(&mut self, at: Duration, end: usize, period: Option<u128>, admits: impl FnOnce() -> bool) {
         let ((retry_at, backoff), trip) = (&mut self.retries[end], self.link.round_trip);
         if at < *retry_at {
             return;
@@ -79,6 +97,10 @@ impl Cable {
             *retry_at = at + *backoff;
             return;
         };
+        if !admits() {
+            (*retry_at, *backoff) = (at + BACKOFF_MAX, BACKOFF_MAX);
+            return;
+        }
         (*backoff, self.bytes) = (Duration::ZERO, self.bytes + OPENING_BYTES);
         let new =
             SiteConnection { period, dialled: [None; 2], free_at: [at + trip * OPENING_ROUND_TRIPS; 2] };
@@ -97,7 +119,14 @@ impl Cable {
     }
 
     /// The time at which a frame arrives, unless it is lost.
-    pub fn carry(&mut self, at: Duration, from: usize, length: usize, is_cut: bool) -> Option<Duration> {
+    pub fn carry(
+        &mut self,
+        at: Duration,
+        from: usize,
+        length: usize,
+        is_cut: bool,
+        admits: impl FnOnce() -> bool,
+    ) -> Option<Duration> {
         let (period, end) = (self.link.period_at(at).filter(|_| !is_cut), usize::from(from != self.dialler));
         self.connection.take_if(|connection| Some(connection.period) != period);
         let accepts_after = self.link.round_trip * OPENING_ROUND_TRIPS - self.link.round_trip / 2;
@@ -105,7 +134,7 @@ impl Cable {
             it.dialled[end].is_some() || it.dialled[1 - end].is_some_and(|since| since + accepts_after <= at)
         };
         if (end == 0 || self.link.is_mutual) && !self.connection.as_ref().is_some_and(is_known) {
-            self.dial(at, end, period);
+            self.dial(at, end, period, admits);
         }
         let free_at = &mut self.connection.as_mut().filter(|it| is_known(it))?.free_at[end];
         let content = length as u64 + FRAME_HEADER_BYTES;

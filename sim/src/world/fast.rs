@@ -10,7 +10,7 @@ mod machine;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Key, NodeId, RequestId};
+use reknit::model::{Key, NodeId, Request, RequestId};
 use reknit::node::{Input, Output, StateMachine};
 use reknit::protocol::link::{LinkFrame, Switch};
 use reknit::protocol::wire::codec;
@@ -19,6 +19,7 @@ use reknit::storage::{Storage, Table};
 use reknit_actor::parts::{TURN_FRAMES_MAX, TURN_REQUESTS_MAX};
 
 use super::node::AnyNode;
+use super::order::restore_backup;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
 use crate::check::dump::dump_partitions;
 use crate::check::{self, Dump};
@@ -87,6 +88,11 @@ impl FastWorld {
             }
             Order::Wipe(node) => self.replace_disk(harness, node, Tables::default()),
             Order::Backup(node) => {
+                let (machine, mut restored) = (&mut self.machines[node], Memory::default());
+                restore_backup(machine.durable(), &mut restored);
+                machine.backup = Some(restored.power_loss());
+            }
+            Order::Snapshot(node) => {
                 let machine = &mut self.machines[node];
                 machine.backup = Some(machine.durable().clone());
             }
@@ -210,6 +216,7 @@ impl FastWorld {
                     match switch.receive(harness.now(node, self.at).mono, &self.ids[from], bytes) {
                         Ok(all) => inputs
                             .extend(all.into_iter().map(|(from, message)| Input::Message { from, message })),
+                        Err(_) if harness.seal_refused(self.at, node) => {}
                         Err(error) => harness.message_refused(self.at, from, &error),
                     }
                     continue;
@@ -228,6 +235,9 @@ impl FastWorld {
         }
         for _ in 0..machine.requests.len().min(TURN_REQUESTS_MAX) {
             let (id, request) = machine.requests.pop_front().expect("counted");
+            if let (Request::Drain, Some(switch)) = (&request, &mut machine.switch) {
+                switch.drain();
+            }
             inputs.push(Input::Request { id, request });
         }
         inputs
@@ -254,6 +264,11 @@ impl FastWorld {
         }
         if harness.wants_disks() {
             harness.judge_turn(self.at, node, &self.dumps_for_turn(harness, node));
+        }
+        if harness.wants_members(node) {
+            harness
+                .members_read(node, self.machines[node].durable())
+                .expect("a disk in memory does not fail");
         }
         if let Some(collection) = harness.take_new_collection() {
             let seen = self.machines.iter().map(FastMachine::accounted_for);
@@ -325,7 +340,7 @@ impl FastWorld {
         {
             Ok(Ok(mut opened)) => {
                 machine.message_number = opened.draw();
-                machine.switch = opened.switch();
+                machine.switch = opened.switch().map(|switch| switch.with_notary(harness.notary(node)));
                 machine.node = Some(opened);
                 self.take_turn(harness, node);
             }

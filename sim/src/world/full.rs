@@ -9,12 +9,14 @@ mod shared;
 use std::time::Duration;
 
 use reknit::model::{NodeId, Request};
+use reknit::storage::engine::Engine;
 use reknit_actor_sim::parts::hosts::{self, Hosts};
 
 use self::shared::{MailboxClient, SharedWorld};
+use super::order::restore_backup;
 use super::{FinishedWorld, Harness, NodeSummary, Order};
-use crate::disks::{DiskFault, DiskImage, SyncCrash};
-use crate::scenario::Boundary;
+use crate::disks::{DiskFault, DiskImage, SimDisk, SyncCrash};
+use crate::scenario::{Boundary, OnCrash};
 
 /// Runs the harness's scenario to its end.
 ///
@@ -78,6 +80,10 @@ impl Conductor {
             Order::Resume(node) => self.hosts.resume(node),
             Order::Wipe(node) => world.replace_disk(node, DiskImage::default()),
             Order::Backup(node) => {
+                let machine = &mut world.state().machines[node];
+                machine.backup = Some(restored_image(&machine.disk.image()));
+            }
+            Order::Snapshot(node) => {
                 let machine = &mut world.state().machines[node];
                 machine.backup = Some(machine.disk.image());
             }
@@ -165,6 +171,15 @@ impl Conductor {
         self.world.state().machines.iter().for_each(|machine| machine.disk.power_off());
         self.hosts.end().await;
     }
+}
+
+/// A new disk with the restored backup of another one.
+fn restored_image(image: &DiskImage) -> DiskImage {
+    let disk = SimDisk::new(0, "restored", OnCrash::LoseUnpersisted);
+    if let Some(source) = image.open().expect("a disk opens after a power failure") {
+        restore_backup(&source, &mut Engine::open_in(&disk.power_on()).expect("an empty disk opens"));
+    }
+    disk.image()
 }
 
 #[doc(hidden)]

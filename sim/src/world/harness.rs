@@ -3,21 +3,26 @@
 //! Everything it does is a function of the scenario, the seed, and the world's reports in their order.
 
 mod calls;
+mod certificates;
 mod clients;
 mod clock_bounds;
 mod collections;
 mod copies;
 mod details;
+mod identities;
 mod judge;
 mod levels;
+mod losses;
 mod monitors;
 mod moves;
 mod nodes;
 mod observations;
+mod outages;
 mod partitions;
 mod phases;
 mod progress;
 mod refereeing;
+mod refusals;
 mod script;
 mod sites;
 mod steps;
@@ -40,6 +45,7 @@ use crate::links::SimLinks;
 use crate::oracle::VIOLATIONS_MAX;
 use crate::oracle::groups::Groups;
 use crate::referee::SharedReferee;
+use crate::referee::collections::NodeHistories;
 use crate::scenario::{OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
 use monitors::{
@@ -61,6 +67,7 @@ pub struct Harness {
     pub trace: Trace,
     scenario: Scenario,
     cables: Cables,
+    identities: identities::Identities,
     seed: u64,
     limits: RunLimits,
     nodes: Vec<SimNode>,
@@ -83,14 +90,19 @@ pub struct Harness {
     partitions: PartitionMonitors,
     oracle: Groups,
     referee: SharedReferee,
+    refusals: refusals::RefusalMonitor,
+    outages: outages::Outages,
+    histories: NodeHistories,
     version_names: VersionNames,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
     converged_after: Option<Duration>,
     /// Whether a node panicked or failed, which ends the run.
     has_node_failed: bool,
-    /// Whether clients use hashes, sets and the like. The stores of all nodes then serve each other.
+    /// Whether clients use hashes, sets and the like.
     has_collections: bool,
+    /// Whether nodes evict or run a Sentinel. Their stores then also run between the calls of clients.
+    has_standing_tasks: bool,
 }
 
 /// Reasons to end a run early.
@@ -117,6 +129,8 @@ impl Harness {
         let has_collections = !collections::reads_of(scenario).is_empty();
         let referee = SharedReferee::new(scenario.config.policies.clone());
         referee.lock().calls.are_used = has_collections;
+        referee.lock().losses.undeleted = losses::undeleted_keys(scenario);
+        referee.lock().losses.caches = losses::caches(scenario);
         referee.lock().removals.may_miss_renewals = !bounds.are_within_drift();
         Harness {
             links: SimLinks::new(&scenario.network, &names, seed),
@@ -124,6 +138,7 @@ impl Harness {
             trace,
             scenario: scenario.clone(),
             cables: cables(scenario),
+            identities: identities::Identities::default(),
             seed,
             limits: RunLimits { until, ..RunLimits::default() },
             nodes: nodes.map(|(name, settings)| SimNode::new(scenario, seed, name, settings)).collect(),
@@ -141,7 +156,11 @@ impl Harness {
             partitions: PartitionMonitors::default(),
             oracle,
             referee,
+            refusals: refusals::RefusalMonitor::default(),
+            outages: outages::Outages::default(),
+            histories: NodeHistories::of(scenario),
             has_collections,
+            has_standing_tasks: scenario.sets("cache_limits") || scenario.sets("redis_port"),
             version_names: VersionNames::default(),
             violations: Vec::new(),
             converged_after: None,
@@ -188,10 +207,13 @@ impl Harness {
 
     /// Number of the node that listens at `address`.
     pub fn node_at(&self, address: &Address) -> Option<usize> {
-        if let Some((id, _)) = reknit::protocol::link::named_address(address) {
-            return self.node_called(id.as_str());
+        let listens = |node: &usize, at: &Address| self.nodes[*node].config.advertise_address == *at;
+        if let Some((id, address)) = reknit::protocol::link::named_address(address) {
+            return self.node_called(id.as_str()).filter(|node| listens(node, &address));
         }
-        self.nodes.iter().position(|node| node.settings.address == *address)
+        (0..self.nodes.len())
+            .filter(|node| listens(node, address))
+            .min_by_key(|node| (self.nodes[*node].copy.is_some(), !self.is_on(*node)))
     }
 
     /// The nodes that the checks expect to be in sync: all running ones that were not removed by an operator.
@@ -230,6 +252,7 @@ impl Harness {
         for finding in self.sizes.judge() {
             self.report(at, Site::Phase(Phase::Quiet), None, finding);
         }
+        self.judge_ended_calls(at);
         let mut violations = std::mem::take(&mut self.violations);
         for mut violation in self.oracle.violations() {
             violation.text = self.version_names.rewrite(violation.key.as_ref(), &violation.text);

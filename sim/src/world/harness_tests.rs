@@ -240,25 +240,26 @@ fn a_timestamp_must_not_be_far_ahead_of_its_nodes_clock() {
 
 #[test]
 fn a_level_that_rises_past_a_member_or_rises_twice_is_detected() {
-    let violations = |upgrades: bool, rises: usize| {
+    let violations = |held: u16, rises: &[u16]| {
         let mut scenario = scenario();
         let step = |secs, step| Timed { at: Duration::from_secs(secs), step };
-        scenario.timeline = vec![step(0, Step::Downgrade("b".into())), step(3, Step::Heal)];
-        if upgrades {
-            scenario.timeline.insert(1, step(1, Step::Upgrade("b".into())));
-        }
+        let hold = Step::Hold("b".into(), reknit::model::ClusterLevel::new(held).unwrap());
+        scenario.timeline = vec![step(0, Step::Downgrade("b".into())), step(1, hold), step(3, Step::Heal)];
         violations(&scenario, |harness, at, order| {
             if matches!(order, Order::Until(until) if *until == Duration::from_secs(3)) {
                 log(harness, at, "member-joined", "b at b:7000");
-                (0..rises).for_each(|_| log(harness, at, "level-raised", "the cluster is at level 2"));
+                for level in rises {
+                    log(harness, at, "level-raised", &format!("the cluster is at level {level}"));
+                }
             }
             false
         })
     };
 
-    assert_eq!(violations(true, 1), [""; 0]);
-    assert_eq!(violations(false, 1), ["LEVEL"]);
-    assert_eq!(violations(true, 2), ["LEVEL"]);
+    assert_eq!(violations(5, &[2, 5]), [""; 0]);
+    assert_eq!(violations(1, &[2]), ["LEVEL"]);
+    assert_eq!(violations(5, &[5, 6]), ["LEVEL"]);
+    assert_eq!(violations(5, &[2, 2]), ["LEVEL"]);
 }
 
 #[test]
@@ -285,4 +286,20 @@ fn a_node_must_not_send_to_a_copy_of_its_cluster() {
     };
     assert_eq!(sending(1), [""; 0]);
     assert_eq!(sending(2), ["APART"]);
+}
+
+#[test]
+fn members_that_never_connect_are_not_together() {
+    let scenario = parse("test", "cluster: { nodes: a b }\nsites: { links: [b -> a] }").unwrap();
+    assert_eq!(violations(&scenario, |_, _, _| false), ["TOGETHER"]);
+}
+
+#[test]
+fn a_sentinel_must_name_a_node() {
+    let scenario = parse("test", "cluster: { nodes: a b, config: { redis_port: 6379 } }").unwrap();
+    let never_serves = |harness: &mut Harness, _, _: &Order| {
+        harness.has_standing_tasks = false;
+        false
+    };
+    assert_eq!(violations(&scenario, never_serves), ["NAMED"]);
 }

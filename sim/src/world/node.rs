@@ -1,12 +1,13 @@
-//! The node that a machine runs: with or without placement rules.
+//! The node that a machine runs, with the meters and taps of the checks.
 
 use std::any::Any;
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use reknit::assembly::AssembledNode;
 use reknit::model::{Instant, NodeId, Now};
-use reknit::node::{Flushed, Input, Node, StateMachine};
-use reknit::partitioned::{PartitionedNode, PlacementSettings};
+use reknit::node::{Flushed, Input, StateMachine};
+use reknit::partitioned::PlacementSettings;
 use reknit::protocol::link::{LinkView, Switch};
 use reknit::storage::memory::Memory;
 use reknit::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
@@ -72,8 +73,24 @@ impl Storage for AnyStore {
         self.0.prefetch(table, keys);
     }
 
+    fn take_sync_time(&mut self) -> Duration {
+        self.0.take_sync_time()
+    }
+
     fn room(&self) -> DiskRoom {
-        self.2.room()
+        let room = self.2.room();
+        if let Some(tap) = self.1.as_ref().filter(|_| room >= DiskRoom::Short) {
+            tap.found_disk_full();
+        }
+        room
+    }
+
+    fn is_turn_long(&self) -> bool {
+        self.0.is_turn_long()
+    }
+
+    fn input_bytes_max(&self) -> usize {
+        self.0.input_bytes_max()
     }
 
     fn has_space(&self) -> bool {
@@ -86,24 +103,9 @@ impl Storage for AnyStore {
 }
 
 /// A running node on a store of the type `S`.
-pub(crate) struct AnyNode<S>(EitherNode, PhantomData<S>);
-
-enum EitherNode {
-    Whole(Box<Node<AnyStore>>),
-    Partitioned(Box<PartitionedNode<AnyStore>>),
-}
+pub(crate) struct AnyNode<S>(AssembledNode<AnyStore>, PhantomData<S>);
 
 const OWN_STORE: &str = "the node was opened with such a store";
-
-/// Evaluates an expression for either kind of node.
-macro_rules! either {
-    ($any:expr, $node:ident => $call:expr) => {
-        match $any {
-            EitherNode::Whole($node) => $call,
-            EitherNode::Partitioned($node) => $call,
-        }
-    };
-}
 
 impl<S: SimStore> AnyNode<S> {
     /// Starts a node from its disk. It has partitions if it has `placement`.
@@ -117,61 +119,57 @@ impl<S: SimStore> AnyNode<S> {
         let NodeStart { settings, rng, .. } = start;
         let meter = CostMeter::new(&store, tap.as_ref().and_then(|tap| tap.disk_size))?;
         let store = AnyStore(Box::new(store), None, meter);
-        let mut node = match placement {
-            None => EitherNode::Whole(Box::new(Node::open(store, settings, rng, now)?)),
-            Some(placement) => {
-                let mut node = PartitionedNode::open(store, settings, placement, rng, now)?;
-                node.report_all_events();
-                EitherNode::Partitioned(Box::new(node))
-            }
-        };
-        let store = either!(&mut node, node => node.store_mut());
+        let mut node = AssembledNode::open(store, settings, placement, rng, now)?;
+        if let AssembledNode::Partitioned(node) = &mut node {
+            node.report_all_events();
+        }
+        let store = node.store_mut();
         tap.iter().try_for_each(|tap| tap.opened(store))?;
         store.1 = tap;
         Ok(AnyNode(node, PhantomData))
     }
 
     fn meter(&self) -> &CostMeter {
-        &either!(&self.0, node => node.store()).2
+        &self.0.store().2
     }
 
     fn tap(&self) -> Option<&TurnTap> {
-        either!(&self.0, node => node.store()).1.as_ref()
+        self.0.store().1.as_ref()
     }
 
     pub fn store(&self) -> &S {
-        <dyn Any>::downcast_ref(&*either!(&self.0, node => node.store()).0).expect(OWN_STORE)
+        <dyn Any>::downcast_ref(&*self.0.store().0).expect(OWN_STORE)
     }
 
     pub fn store_mut(&mut self) -> &mut S {
-        <dyn Any>::downcast_mut(&mut *either!(&mut self.0, node => node.store_mut()).0).expect(OWN_STORE)
+        <dyn Any>::downcast_mut(&mut *self.0.store_mut().0).expect(OWN_STORE)
     }
 
     /// Stops the node as a crash would.
     pub fn into_store(self) -> S {
-        *Box::<dyn Any>::downcast(either!(self.0, node => node.into_store()).0).expect(OWN_STORE)
+        *Box::<dyn Any>::downcast(self.0.into_store().0).expect(OWN_STORE)
     }
 }
 
 impl<S: SimStore> StateMachine for AnyNode<S> {
     fn id(&self) -> &NodeId {
-        either!(&self.0, node => node.id())
+        self.0.id()
     }
 
     fn draw(&mut self) -> u64 {
-        either!(&mut self.0, node => node.draw())
+        self.0.draw()
     }
 
     fn switch(&mut self) -> Option<Switch> {
-        either!(&mut self.0, node => node.switch())
+        self.0.switch()
     }
 
     fn set_links(&mut self, links: LinkView) {
-        either!(&mut self.0, node => node.set_links(links));
+        self.0.set_links(links);
     }
 
     fn prefetch(&self, inputs: &[Input]) {
-        either!(&self.0, node => node.prefetch(inputs));
+        self.0.prefetch(inputs);
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
@@ -180,19 +178,19 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             None => input,
         };
         let allowed = self.meter().begin(&input);
-        either!(&mut self.0, node => node.handle(now, input))?;
+        self.0.handle(now, input)?;
         self.tap()
             .zip(self.meter().judge(allowed))
             .into_iter()
             .for_each(|(tap, finding)| tap.report(finding));
         // Earlier inputs of this turn may have moved the clock beyond the stored one.
-        let wall = now.wall.max(reknit::model::WallTime(either!(&self.0, node => node.clock()).millis));
+        let wall = now.wall.max(reknit::model::WallTime(self.0.clock().millis));
         self.tap()
             .map_or(Ok(()), |tap| tap.handled(Now { wall, ..now }, self.store(), self.meter().rows_read()))
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
-        let flushed = either!(&mut self.0, node => node.flush(now))?;
+        let flushed = self.0.flush(now)?;
         assert!(!self.store().has_unpersisted(), "a turn is durable before its outputs leave");
         if let Some(tap) = self.tap() {
             tap.handled(now, self.store(), 0)?;
@@ -202,10 +200,10 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
     }
 
     fn next_wakeup(&self) -> Option<Instant> {
-        either!(&self.0, node => node.next_wakeup())
+        self.0.next_wakeup()
     }
 
     fn start_disk_full(&mut self, now: Now, until: Instant) {
-        either!(&mut self.0, node => node.start_disk_full(now, until));
+        self.0.start_disk_full(now, until);
     }
 }

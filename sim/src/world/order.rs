@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use reknit::model::Request;
 use reknit::node::Output;
+use reknit::storage::{Read, Storage, backup};
 
 use crate::scenario::Boundary;
 
@@ -27,7 +28,7 @@ pub enum Order {
     Resume(usize),
     /// Empty the disk of a node that is off, then call `Harness::disk_replaced`.
     Wipe(usize),
-    /// Back up the durable state of a node's disk.
+    /// Back up the durable state of a node's disk, as `reknit backup` does.
     Backup(usize),
     /// Restore the last backup, if there is one, of a node that is off. Then call `Harness::disk_replaced`.
     Restore(usize),
@@ -60,6 +61,8 @@ pub enum Order {
     ReadDisks,
     /// Pass the durable state of a node's disk to `Harness::exported`.
     Export(usize),
+    /// Save the durable state of a node's disk as it is, in place of its backup.
+    Snapshot(usize),
 }
 
 /// The number of outputs that a turn sends before its ordered crash. `None` if the node does not crash while it sends
@@ -77,4 +80,11 @@ pub fn outputs_before_crash(armed: Boundary, outputs: &[Output]) -> Option<usize
         | Boundary::IoError
         | Boundary::DiskFull => None,
     }
+}
+
+/// Fills an empty store with what a backup of `disk` and `reknit serve --restore` keep.
+pub(super) fn restore_backup(disk: &dyn Read, empty: &mut impl Storage) {
+    let mut bytes = Vec::new();
+    backup::write(disk, &mut bytes).expect("the disk is intact");
+    backup::restore(&mut bytes.as_slice(), empty).expect("the backup is intact");
 }

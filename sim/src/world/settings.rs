@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use reknit::config::Config;
 use reknit::model::{Address, Bounds, NodeId};
 use reknit::node::Settings;
 use reknit::node::settings::Timing;
 use reknit::protocol::link::Linking;
 
 use crate::check::bounded::JUDGED_FROM;
+use crate::scenario::process::{PORT, node_config};
 use crate::scenario::{NodeConfig, Scenario, Step};
 
 /// Interval between two checks of a chunk's digest. Checks dominate the cost of an idle node, so they are
@@ -28,8 +30,6 @@ const SMALL_BOUNDS: Bounds = Bounds {
     // With fewer, members would vote again about old timestamp collisions.
     retired_origins: 64,
 };
-/// Every node listens at this port; the host is the node's name.
-const PORT: u16 = 7000;
 
 /// The settings of all nodes, in the order of [`Scenario::all_nodes`].
 pub fn settings(scenario: &Scenario) -> Vec<Settings> {
@@ -38,6 +38,7 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
         .all_nodes()
         .map(|name| address(if sites.private.contains(name) { "192.168.1.10" } else { name }))
         .collect();
+    let config = node_config(&scenario.config.named).expect("the parser checks settings");
     let of = |(node, name): (usize, &String)| {
         let id = NodeId::new(name).expect("the parser checks names");
         // Nodes that join later are no seed nodes.
@@ -68,9 +69,25 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
         if let Some(drift) = scenario.config.max_clock_drift {
             settings.clock_drift_max = drift;
         }
+        scenario.config.named.keys().for_each(|key| adopt(&mut settings, &config, key));
         settings
     };
     scenario.all_nodes().enumerate().map(of).collect()
+}
+
+/// Takes one key from a node's configuration. The keys that are missing here concern its services.
+pub(super) fn adopt(settings: &mut Settings, config: &Config, key: &str) {
+    let given = config.settings();
+    match key {
+        "advertise_address" => settings.address = given.address,
+        "seed_nodes" => settings.seeds = given.seeds,
+        "read_only" => settings.mode = given.mode,
+        "max_cluster_level" => settings.level_max = given.level_max,
+        "max_ready_wait" => settings.ready_wait_max = given.ready_wait_max,
+        "throttle_delay_ms" => settings.timing.throttle_delay = given.timing.throttle_delay,
+        "fetch_delay_ms" => settings.timing.fetch_delay = given.timing.fetch_delay,
+        _ => {}
+    }
 }
 
 /// In a run that is judged for growth, the records of former members must reach a limit, too. Its member tables have room for

@@ -127,7 +127,7 @@ fn the_checks_detect_undescribed_responses() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
+    #![proptest_config(crate::testing::cases::of_property(64))]
 
     #[test]
     fn random_requests_only_get_described_responses(seeds in prop::collection::vec(any::<u64>(), 1..25)) {

@@ -140,7 +140,7 @@ impl NodePair {
         (parts.policies, parts.placement) = rules;
         let store = parts.into_store();
         let serving = store.clone();
-        let task = tokio::spawn(async move { serving.serve_calls(|()| async { Ok(()) }).await });
+        let task = tokio::spawn(async move { serving.serve_calls(|(), _| async { Ok(()) }).await });
         tokio::spawn(async move {
             driver::run(&mut other, ticking.as_ref(), &mut link, &mut envelopes).await.unwrap();
         });

@@ -182,6 +182,8 @@ fn a_given_format_and_encoding_are_not_guessed() {
 }
 
 proptest::proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn quoted_cells_read_back_whatever_they_contain(value in "[a-c\",;\r\n\t ä]{0,12}", delimiter in "[,;\t]") {
         let file = format!("key{delimiter}value\nk{delimiter}\"{}\"\nz{delimiter}1\n", value.replace('"', "\"\""));

@@ -15,6 +15,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, RwLock};
+use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -27,6 +28,7 @@ use snow::HandshakeState;
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
 use crate::model::release::Release;
 use crate::model::{Address, NodeId};
+use crate::protocol::identity::Caller;
 use crate::protocol::wire::codec::PROTOCOL_VERSION;
 
 pub use reknit_actor::parts::transport::ClusterKey;
@@ -43,6 +45,7 @@ const CHALLENGE_SECONDS_MAX: u64 = 10;
 
 const CHALLENGE: HeaderName = HeaderName::from_static("reknit-challenge");
 const HANDSHAKE: HeaderName = HeaderName::from_static("reknit-handshake");
+const NODE: HeaderName = HeaderName::from_static("reknit-node");
 const REFUSED: HeaderName = HeaderName::from_static("reknit-refused");
 const REASON: HeaderName = HeaderName::from_static("reknit-reason");
 
@@ -60,6 +63,12 @@ pub struct Hello {
     pub cluster: ClusterCredentials,
 }
 
+/// A further field beside the [`Hello`] of the dialing node. Earlier releases ignore it.
+#[derive(Default, Serialize, Deserialize)]
+struct ExpectedMember {
+    expects: Option<Address>,
+}
+
 /// The keys of the accepted cluster secrets. The first one is used to connect. Cheap to clone.
 #[derive(Clone)]
 pub struct ClusterKeys(Arc<RwLock<Vec<ClusterKey>>>);
@@ -72,8 +81,8 @@ pub struct RefusedPeer {
     pub(super) why: RefusalReason,
     /// The reason as text.
     pub(super) reason: String,
-    /// The challenge for the next request on this connection.
-    challenge: Option<String>,
+    /// The challenge for the next request on this connection, and the name of this node.
+    challenge: Option<(String, NodeId)>,
 }
 
 impl RefusedPeer {
@@ -108,7 +117,8 @@ impl RefusedPeer {
         if self.status() == StatusCode::UNAUTHORIZED {
             headers.insert(WWW_AUTHENTICATE, HeaderValue::from_static("Reknit"));
         }
-        if let Some(challenge) = &self.challenge {
+        if let Some((challenge, node)) = &self.challenge {
+            headers.extend(HeaderValue::from_str(node.as_str()).map(|name| (NODE, name)));
             headers.insert(CHALLENGE, HeaderValue::from_str(challenge).expect("it is hexadecimal"));
         }
         headers
@@ -301,10 +311,18 @@ impl Me {
         peer: &Hello,
         dialed_by_me: bool,
     ) -> Result<Comparison, RefusedPeer> {
+        self.admit(cluster, peer, cluster.compare(&peer.cluster, dialed_by_me))
+    }
+
+    fn admit(
+        &self,
+        cluster: &ClusterCredentials,
+        peer: &Hello,
+        comparison: Comparison,
+    ) -> Result<Comparison, RefusedPeer> {
         if peer.instance == self.instance {
             return Err(RefusalReason::Own.refuse(format!("the connection leads back to {} itself", self.id)));
         }
-        let comparison = cluster.compare(&peer.cluster, dialed_by_me);
         if comparison == Comparison::Different {
             let reason = format!(
                 "node {} belongs to cluster {}, and node {} at {} to cluster {}",
@@ -323,7 +341,7 @@ impl Me {
         Ok(comparison)
     }
 
-    /// Checks an upgrade request, before the server answers. `now` is in seconds.
+    /// Checks an upgrade request, before the server answers. `now` is in seconds since the start.
     ///
     /// # Errors
     /// Fails if the request must be refused.
@@ -339,7 +357,7 @@ impl Me {
         let challenge = headers.get(CHALLENGE).and_then(|challenge| challenge.to_str().ok());
         let Some(challenge) = challenge.filter(|challenge| self.challenger.check(challenge, remote, now))
         else {
-            let challenge = Some(self.challenger.create(remote, now));
+            let challenge = Some((self.challenger.create(remote, now), self.id.clone()));
             let refused =
                 RefusalReason::Challenged.refuse("repeat the request with an answer to the challenge");
             return Err(RefusedPeer { challenge, ..refused });
@@ -349,7 +367,11 @@ impl Me {
             let mut noise = key.noise(challenge, false);
             let Some(payload) = read_payload(&mut noise, &message) else { continue };
             let peer = read_hello(&payload)?;
-            let comparison = self.check_peer(&self.cluster.get(), &peer, false)?;
+            let ExpectedMember { expects } = serde_json::from_slice(&payload).unwrap_or_default();
+            let caller = Caller { cluster: &peer.cluster, address: &peer.address, expects: expects.as_ref() };
+            let mine = self.cluster.belonging();
+            let comparison =
+                self.admit(mine.cluster(), &peer, mine.answer(&caller, Duration::from_secs(now)))?;
             return Ok(Accepted { peer, comparison, release: read_release(&payload), noise, key });
         }
         Err(RefusalReason::WrongSecret.refuse("the cluster secrets differ"))
@@ -357,9 +379,19 @@ impl Me {
 
     /// Answers a challenge. Returns the headers of the second request.
     pub fn answer_challenge(&self, challenge: &HeaderValue, mine: Hello) -> (Dialing, HeaderMap) {
+        self.answer_expecting(challenge, mine, None)
+    }
+
+    /// Also names the member for which this node takes the other one.
+    pub(super) fn answer_expecting(
+        &self,
+        challenge: &HeaderValue,
+        mine: Hello,
+        expects: Option<Address>,
+    ) -> (Dialing, HeaderMap) {
         let key = self.keys.first();
         let mut noise = key.noise(challenge.to_str().unwrap_or_default(), true);
-        let mut headers = headers(&mut noise, &mine);
+        let mut headers = headers(&mut noise, &mine, ExpectedMember { expects });
         headers.insert(CHALLENGE, challenge.clone());
         (Dialing { noise, key, mine }, headers)
     }
@@ -368,7 +400,7 @@ impl Me {
 impl Accepted {
     /// The headers of the 101 response, and the keys for the frames.
     pub fn answer(mut self, mine: &Hello) -> (HeaderMap, FrameKeys) {
-        let headers = headers(&mut self.noise, mine);
+        let headers = headers(&mut self.noise, mine, ExpectedMember::default());
         (headers, self.key.frame_keys(self.noise))
     }
 }
@@ -423,7 +455,12 @@ pub fn challenge(headers: &HeaderMap) -> Option<&HeaderValue> {
     headers.get(CHALLENGE)
 }
 
-fn headers(noise: &mut HandshakeState, hello: &Hello) -> HeaderMap {
+/// The name that a server gives with its challenge. It is not authenticated.
+pub(super) fn named_node(headers: &HeaderMap) -> Option<NodeId> {
+    NodeId::new(headers.get(NODE)?.to_str().ok()?).ok()
+}
+
+fn headers(noise: &mut HandshakeState, hello: &Hello, member: ExpectedMember) -> HeaderMap {
     /// Release 0.1.0 ignores the fields of the release.
     #[derive(Serialize)]
     struct Introduction<'a> {
@@ -431,9 +468,11 @@ fn headers(noise: &mut HandshakeState, hello: &Hello) -> HeaderMap {
         hello: &'a Hello,
         #[serde(flatten)]
         release: Release,
+        #[serde(flatten)]
+        member: ExpectedMember,
     }
-    let payload =
-        serde_json::to_vec(&Introduction { hello, release: Release::own() }).expect("our structs serialize");
+    let payload = serde_json::to_vec(&Introduction { hello, release: Release::own(), member })
+        .expect("our structs serialize");
     let text = URL_SAFE_NO_PAD.encode(write_payload(noise, &payload));
     let mut headers = upgrade_headers();
     headers.insert(HANDSHAKE, HeaderValue::from_str(&text).expect("base64url is plain text"));

@@ -1,56 +1,8 @@
 use super::*;
+use crate::protocol::identity::OwnPlace;
 
 fn cluster(number: u8, is_provisional: bool) -> ClusterCredentials {
-    ClusterCredentials {
-        id: Uuid::from_bytes([number; 16]),
-        key: [number; 32],
-        is_provisional,
-        former: Vec::new(),
-    }
-}
-
-#[test]
-fn two_settled_clusters_never_join() {
-    for dialed_by_me in [false, true] {
-        assert_eq!(cluster(1, false).compare(&cluster(2, false), dialed_by_me), Comparison::Different);
-    }
-}
-
-#[test]
-fn both_sides_of_a_connection_agree_on_who_joins() {
-    for (mine, theirs) in [(1, 2), (2, 1), (1, 1)] {
-        for (is_new, are_new) in [(false, true), (true, false), (true, true), (false, false)] {
-            let (mine, theirs) = (cluster(mine, is_new), cluster(theirs, are_new));
-            let (client, server) = (mine.compare(&theirs, true), theirs.compare(&mine, false));
-
-            let expected = match client {
-                Comparison::Join => Comparison::PeerJoins,
-                // The server refuses. It joins after it has opened a connection to a member.
-                Comparison::PeerJoins if !is_new => Comparison::NotJoined,
-                Comparison::PeerJoins => Comparison::Join,
-                same_for_both => same_for_both,
-            };
-            assert_eq!(server, expected, "{mine:?} connects to {theirs:?}");
-        }
-    }
-}
-
-#[test]
-fn the_rest_of_a_cluster_follows_a_node_that_has_joined_another_one() {
-    let (left, right) = (cluster(1, false), cluster(2, false));
-    let first = left.joined(&right);
-
-    assert_eq!((first.id, &first.former), (right.id, &vec![left.id]));
-    for dialed_by_me in [false, true] {
-        assert_eq!(left.compare(&first, dialed_by_me), Comparison::Join);
-        assert_eq!(first.compare(&left, dialed_by_me), Comparison::PeerJoins);
-        assert_eq!(right.compare(&first, dialed_by_me), Comparison::Same);
-    }
-
-    // Both clusters may join each other at the same time.
-    let second = right.joined(&left);
-    assert_eq!(first.compare(&second, true), Comparison::Join);
-    assert_eq!(second.compare(&first, false), Comparison::PeerJoins);
+    ClusterCredentials::new([number; 32], is_provisional)
 }
 
 #[test]
@@ -72,4 +24,24 @@ fn a_damaged_identity_is_an_error() {
     std::fs::write(folder.path().join(FILE), "{").unwrap();
 
     assert!(ClusterIdentity::open(folder.path(), cluster(1, true)).is_err());
+}
+
+#[test]
+fn a_founder_remembers_its_unmet_seed_nodes() {
+    let folder = tempfile::tempdir().unwrap();
+    let [own, near, hub] = ["own:1", "near:1", "hub:1"].map(|it| crate::model::Address::new(it).unwrap());
+    let start = || {
+        let place =
+            OwnPlace::new(&crate::model::NodeId::new("own").unwrap(), &own, &[near.clone(), hub.clone()]);
+        ClusterIdentity::open_with(folder.path(), |stored| match stored {
+            Some(stored) => stored.restarted(place),
+            None => Belonging::found(place, [1; 32]),
+        })
+        .unwrap()
+    };
+    let first = start();
+    first.update(|it| it.connected(Comparison::PeerJoins, &cluster(2, true), &[&near])).unwrap();
+    first.update(Belonging::settle).unwrap();
+
+    assert_eq!([&near, &hub].map(|seed| start().belonging().shown_to(seed).is_provisional), [false, true]);
 }

@@ -79,20 +79,21 @@ async fn ask_in(
     let Some(challenge) = authentication::challenge(answer.headers()).cloned() else {
         return Err(refusal(answer.status(), answer.headers()));
     };
+    let named = authentication::named_node(answer.headers());
     // The connection is free for the next request once the body has been read.
     let body = Limited::new(answer.into_body(), ANSWER_BYTES_MAX).collect().await;
     body.map_err(|error| DialError::Unreachable(error.to_string()))?;
     sender.ready().await?;
-    let (dialing, headers) = shared.me.answer_challenge(&challenge, shared.hello_to(to));
+    let (hello, expects) = shared.hello_to(to, named.as_ref());
+    let (dialing, headers) = shared.me.answer_expecting(&challenge, hello, expects);
     let answer = sender.send_request(request(headers)).await?;
     if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
         return Err(refusal(answer.status(), answer.headers()));
     }
     let connected = dialing.finish(&shared.me, answer.headers()).map_err(dial_error)?;
     shared.check_certificate(&certificate, &connected.peer.id).map_err(dial_error)?;
-    shared.compared(connected.comparison, &connected.peer);
+    shared.compared(connected.comparison, &connected.peer, Some(to));
     shared.note_release(&connected.peer.id, connected.release);
-    shared.end_wish(to);
 
     let upgraded = hyper::upgrade::on(answer).await?;
     // The HTTP exchange is over. The task no longer owns the socket and ends by itself.

@@ -1,7 +1,7 @@
 //! The state that all connections share: identity, counters, certificates and the [`Registry`].
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
 use rand::{Rng, SeedableRng};
@@ -11,13 +11,14 @@ use tokio::sync::Notify;
 
 use super::SystemClock;
 use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
-use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
+use super::cluster_identity::{ClusterIdentity, Comparison};
 use super::dialect::StoreDialect;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
 use crate::model::release::Release;
-use crate::model::{Address, NodeId};
+use crate::model::{Address, Member, NodeId};
 use crate::node::{Event, Level};
+use crate::protocol::identity::Belonging;
 
 /// Minimum time between two reports of the same kind of refusal.
 const REPORT_INTERVAL: Duration = Duration::from_secs(600);
@@ -47,6 +48,9 @@ pub struct PeersSettings {
     pub rng: [u8; 32],
 }
 
+/// Finds the record of a member.
+type MemberLookup = dyn Fn(&NodeId) -> Option<Member> + Send + Sync;
+
 /// The shared state of all connection tasks.
 pub struct PeerContext {
     /// The identity of this node.
@@ -61,8 +65,7 @@ pub struct PeerContext {
     notifier: DurableNotifier,
     /// Notified when the key of the cluster has changed.
     pub new_key: Notify,
-    /// The address of a node whose cluster an operator has asked this node to join.
-    wish: Mutex<Option<Address>>,
+    pub(super) members: OnceLock<Box<MemberLookup>>,
     /// The last report of each kind of refusal, by direction and code.
     reported: Mutex<BTreeMap<(&'static str, &'static str), Instant>>,
 }
@@ -100,7 +103,7 @@ impl PeerContext {
             clock: SystemClock::start(),
             notifier: settings.notifier,
             new_key: Notify::new(),
-            wish: Mutex::default(),
+            members: OnceLock::new(),
             reported: Mutex::default(),
         };
         (context, inbox)
@@ -174,51 +177,36 @@ impl PeerContext {
     }
 
     /// Takes over the cluster identity of a peer if this node joins its cluster.
-    pub fn compared(&self, comparison: Comparison, peer: &Hello) {
-        let mine = self.me.cluster.get();
-        match comparison {
-            Comparison::Join => {
-                self.change_identity(mine.joined(&peer.cluster));
-                let text = format!("joined cluster {} through node {}", peer.cluster.id, peer.id);
-                tracing::info!(node = %self.me.id, event = "cluster-joined", "{text}");
-                self.report(Level::Info, "cluster-joined", text);
-            }
-            Comparison::Same if mine.is_provisional && !peer.cluster.is_provisional => {
-                self.change_identity(peer.cluster.clone());
-            }
-            _ => {}
+    pub fn compared(&self, comparison: Comparison, peer: &Hello, dialled: Option<&Address>) {
+        let addresses = [&peer.address, dialled.unwrap_or(&peer.address)];
+        if self.change_identity(|it| it.connected(comparison, &peer.cluster, &addresses)) {
+            let text = format!("joined cluster {} through node {}", peer.cluster.id, peer.id);
+            tracing::info!(node = %self.me.id, event = "cluster-joined", "{text}");
+            self.report(Level::Info, "cluster-joined", text);
         }
     }
 
-    /// Joins the cluster of the node at this address with the next connection to it.
-    pub fn wish(&self, address: Address) {
-        *self.wish.lock().expect("no holder panics") = Some(address);
+    /// The self-description for the node at `to`, and the member for which this node takes it. `named` is the name that it has given.
+    pub fn hello_to(&self, to: &Address, named: Option<&NodeId>) -> (Hello, Option<Address>) {
+        let belonging = self.me.cluster.belonging();
+        let known = named.and_then(|id| self.members.get()?(id));
+        (
+            Hello { cluster: belonging.shown_to(to), ..self.me.hello() },
+            belonging.expected_at(to, known.as_ref()),
+        )
     }
 
-    /// Removes an operator's request to join the node at this address, because it is done.
-    pub fn end_wish(&self, address: &Address) {
-        self.wish.lock().expect("no holder panics").take_if(|wished| wished == address);
-    }
-
-    /// The self-description for the node at `to`. If an operator asked this node to join that cluster, its own
-    /// identity is marked as provisional.
-    pub fn hello_to(&self, to: &Address) -> Hello {
-        let mut hello = self.me.hello();
-        hello.cluster.is_provisional |= self.wish.lock().expect("no holder panics").as_ref() == Some(to);
-        hello
-    }
-
-    /// Replaces the identity of the cluster. If the key changes, all connections are closed.
-    pub fn change_identity(&self, cluster: ClusterCredentials) {
-        let has_new_key = cluster.key != self.me.cluster.get().key;
-        if let Err(error) = self.me.cluster.replace(cluster) {
+    /// Changes the identity of the cluster. Returns whether it has a new key; all connections are closed then.
+    pub fn change_identity(&self, change: impl FnOnce(&mut Belonging)) -> bool {
+        let has_new_key = self.me.cluster.update(change).unwrap_or_else(|error| {
             tracing::error!(node = %self.me.id, event = "cluster-not-stored", "cannot store the cluster's id: {error}");
-            return;
-        }
+            false
+        });
         if has_new_key {
             self.new_key.notify_one();
             self.registry().disconnect_all();
         }
+        has_new_key
     }
 }
 

@@ -13,21 +13,19 @@ use reknit_actor::parts::transport::{ConnectionPermit, Pace, PeerCounter, carry}
 use tokio::time::timeout;
 
 use super::authentication::{FrameKeys, Hello, RefusalReason, RefusedPeer};
-use super::cluster_identity::ClusterCredentials;
 use super::dial::connection;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
-use crate::model::{Address, NodeId};
+use crate::model::{Address, Member, NodeId};
+use crate::protocol::identity::{Belonging, SETTLE_TIME};
 
 pub use super::authentication::PATH;
 pub use super::peer_context::PeersSettings;
 
 /// Maximum time from the 101 response to the end of the HTTP upgrade.
 const UPGRADE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time after which the provisional identity of a new cluster becomes permanent.
-const SETTLE_TIME: Duration = Duration::from_secs(60);
 
 /// The connections to other nodes. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -93,7 +91,7 @@ impl Peers {
         let Some(room) = ConnectionPermit::reserve(shared, Some(&peer.id)) else {
             return Err(RefusalReason::Busy.refuse("too many connections; try again later"));
         };
-        shared.compared(accepted.comparison, &peer);
+        shared.compared(accepted.comparison, &peer, None);
         shared.note_release(&peer.id, accepted.release.clone());
         let (headers, keys) = accepted.answer(&shared.me.hello());
         let mut response = Response::new(());
@@ -104,10 +102,18 @@ impl Peers {
         Ok(response)
     }
 
-    /// Joins the cluster of the node at `address` with the next connection to it, and leaves the current cluster. The
+    /// Joins the cluster of the node at `address` with the next connection to or from it, and leaves the current cluster. The
     /// other members follow.
     pub fn join(&self, address: Address) {
-        self.shared.wish(address);
+        self.shared.change_identity(|it| it.wish = Some(address));
+    }
+
+    /// Gives the handshake the member table, so that it recognizes a seed node that has lost its disk.
+    pub(crate) fn find_members_with(
+        &self,
+        lookup: impl Fn(&NodeId) -> Option<Member> + Send + Sync + 'static,
+    ) {
+        assert!(self.shared.members.set(Box::new(lookup)).is_ok(), "a node has one member table");
     }
 
     /// Waits until this node has joined a cluster with another key, and returns that key.
@@ -189,9 +195,8 @@ async fn settle_identity(shared: Weak<PeerContext>) {
     loop {
         tokio::time::sleep(SETTLE_TIME).await;
         let Some(shared) = shared.upgrade() else { return };
-        let cluster = shared.me.cluster.get();
-        if cluster.is_provisional && !shared.registry().connected().is_empty() {
-            shared.change_identity(ClusterCredentials { is_provisional: false, ..cluster });
+        if !shared.registry().connected().is_empty() {
+            shared.change_identity(Belonging::settle);
         }
     }
 }

@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Runtime;
 
 use super::super::authentication::{self, Challenger, ClusterKeys, Me};
-use super::super::cluster_identity::ClusterIdentity;
+use super::super::cluster_identity::{ClusterCredentials, ClusterIdentity};
 use super::super::{dialect, testbed};
 use super::*;
 use crate::driver::Network;

@@ -24,7 +24,9 @@ pub struct ChunkTable {
     saved: u64,
     /// Only chunks with dead rows or near deadlines have one.
     pub outlooks: BTreeMap<ChunkStart, Outlook>,
-    /// Whether the format lets the disk have them.
+    /// No element of a chunk can be dropped for a deadline before this time. A chunk without one has to be read.
+    pub element_drops: BTreeMap<ChunkStart, u64>,
+    /// Whether the format lets the disk have outlooks.
     pub saves_outlooks: bool,
 }
 
@@ -57,6 +59,7 @@ impl ChunkTable {
     /// Adds or replaces a chunk.
     pub fn insert(&mut self, start: &[u8], digest: RangeDigest) {
         self.outlooks.remove(start);
+        self.element_drops.remove(start);
         self.by_start
             .insert(start.into(), ChunkEntry { digest, row: self.saved + self.unsaved.len() as u64 });
         self.unsaved.push((start.into(), Some(digest)));
@@ -65,6 +68,12 @@ impl ChunkTable {
     /// Removes a chunk and its row.
     pub fn remove(&mut self, start: &[u8]) -> Option<RangeDigest> {
         self.outlooks.remove(start);
+        // The chunk before it takes over its rows.
+        for (start, _) in
+            self.by_start.range::<[u8], _>((Bound::Unbounded, Bound::Included(start))).rev().take(2)
+        {
+            self.element_drops.remove(start);
+        }
         self.unsaved.push((start.into(), None));
         self.by_start.remove(start).map(|chunk| chunk.digest)
     }

@@ -75,6 +75,8 @@ fn persist(store: &mut Memory, replica: &mut Replica) {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn the_digests_match_the_rows_after_any_changes(steps in vec(steps(), 1..60)) {
         let keys = keys();

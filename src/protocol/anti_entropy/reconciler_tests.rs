@@ -124,7 +124,7 @@ fn some_rows() -> impl Strategy<Value = Rows> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(crate::testing::cases::of_property(48))]
 
     #[test]
     fn both_ends_converge_to_the_winner_of_every_key(

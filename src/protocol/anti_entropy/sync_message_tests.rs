@@ -36,6 +36,8 @@ fn part() -> impl Strategy<Value = Statement> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn statements_survive_a_round_trip(parts in vec(part(), 0..8)) {
         let mut writer = Writer::default();

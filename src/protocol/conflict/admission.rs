@@ -27,6 +27,7 @@ pub(crate) fn refuse_at(
     let refuse_condition = |condition| refuse(policy, key, condition, &Change::Tombstone);
     let is_decimal = matches!(change, Change::AddDecimal { .. });
     match change {
+        _ if takes_cells(level, policy) && change.drops(key.versions) => refuse_condition(condition),
         Change::Expire(_) if view::tag(policy, key.versions, key.millis).is_none() => {
             refuse_condition(&Condition::Exists)
         }

@@ -62,6 +62,12 @@ impl Change {
         }
     }
 
+    /// Whether this evicts the versions of a key: it leaves no time to a value that has a deadline, even a passed one.
+    pub(crate) fn drops(&self, versions: &[Version]) -> bool {
+        matches!(self, Change::Expire(Lifetime::For(Duration::ZERO)))
+            && crate::model::row::last_deadline(versions).is_some()
+    }
+
     /// Whether the change adds a number.
     pub(crate) fn is_increment(&self) -> bool {
         matches!(self, Change::Add { .. } | Change::AddDecimal { .. })

@@ -104,6 +104,8 @@ fn an_increment_with_the_timestamp_of_a_delete_counts() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// Three nodes write a value, and a fourth increments, all with one timestamp. Later increments count on top of one value.
     #[test]
     fn values_with_one_timestamp_do_not_add_up(steps in proptest::collection::vec((0_usize..3, 0_usize..4), 0..30)) {

@@ -25,7 +25,7 @@ fn greater<'a>(a: &'a Version, b: &'a Version) -> &'a Version {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(10_000))]
+    #![proptest_config(crate::testing::cases::of_property(10_000))]
 
     #[test]
     fn two_different_versions_have_one_winner(a in any_version(), b in any_version()) {
@@ -57,6 +57,8 @@ proptest! {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn replicas_with_the_same_entries_have_the_same_records(
         (entries, shuffled) in vec((arbitrary::key(), version()), 0..12).prop_flat_map(|entries| {

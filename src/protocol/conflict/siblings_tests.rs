@@ -179,7 +179,7 @@ impl Told {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(2_000))]
+    #![proptest_config(crate::testing::cases::of_property(2_000))]
 
     #[test]
     fn merges_of_random_writes_follow_the_laws(history in histories(), picks in vec(any::<u64>(), 3)) {

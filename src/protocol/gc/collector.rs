@@ -13,8 +13,13 @@
 //! has a copy of the value and of the increments that they have replaced, and must meet them first. While a member
 //! is unreachable, a node cannot find out what is stable twice. It then removes the cells that a sync session finds removed at a peer.
 //!
+//! Nothing becomes stable twice while a node has no room for the versions of its peers. That node removes plain versions once they
+//! are stable, as it does after a peer's collection. The writer of a concurrent cell holds both, and joins them for all.
+//!
 //! Related modules: `handshake` computes the stable cut, `history` defines checkpoints, and `resync` handles
 //! members that missed a garbage collection.
+//!
+//! An expired version stays until the clocks of the peers confirm its deadline.
 //!
 //! A version whose timestamp is still ahead of the clocks stays. A collection ends the current steps of all
 //! streams, so it waits up to 30 seconds for running ones. A node that has lost its disk believes that it is
@@ -23,7 +28,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, DotSet, Instant, Key, Mode, NodeId, Now, Policy, Row, Stamp, Version};
+use crate::model::{
+    ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime,
+};
 use crate::protocol::conflict::{cell, history};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
@@ -43,7 +50,7 @@ pub const CUTS_MAX: usize = 8;
 pub const LOOK_MIN: Duration = Duration::from_millis(50);
 /// Maximum interval between two garbage collections.
 pub const LOOK_MAX: Duration = Duration::from_secs(900);
-/// Maximum time that garbage collection is delayed while peers resync from this node.
+/// Maximum time that garbage collection is delayed while peers resync from this node, or a slow link has a backlog.
 pub const HELD_PATIENCE: Duration = Duration::from_secs(300);
 /// Maximum time that garbage collection is delayed while streams run.
 pub const STREAM_PATIENCE: Duration = Duration::from_secs(30);
@@ -67,7 +74,7 @@ pub struct Collector {
     /// The dots that were stable twice when the last completed round truncated histories.
     truncated_at: DotSet,
     round: Option<Round>,
-    /// Time since which garbage collection has been blocked. `None` while no peer resyncs from this node.
+    /// Time since which garbage collection has been blocked by a resync or a backlog.
     held_since: Option<Instant>,
     /// Time of the last garbage collection that removed something, or of the start.
     collected_at: Instant,
@@ -77,6 +84,10 @@ pub struct Collector {
     waits_for: Vec<NodeId>,
     /// The end of the change log when the node last held nothing that can be garbage-collected.
     empty_at: Option<u64>,
+    /// Whether the node takes writes, at least those that free space.
+    may_join: bool,
+    /// Whether the node cannot catch up before it has collected.
+    is_urgent: bool,
 }
 
 /// Finds the dots that are stable twice.
@@ -85,21 +96,28 @@ struct Twice {
     /// The dots that all members had seen, and the dots that at least one member had seen, at the same
     /// moments. Once all members have seen the second set, every new write is based on the first set.
     next: Option<(DotSet, DotSet)>,
+    /// The time that all clocks had reached at these moments.
+    next_time: WallTime,
     cut: DotSet,
+    /// This node has every write from before this time.
+    time: WallTime,
 }
 
 impl Twice {
-    /// Records that `cut` is stable now.
-    fn note(&mut self, cut: &DotSet, moments: impl FnOnce() -> Option<(DotSet, DotSet)>) {
+    /// Records that `cut` is stable now, and that all clocks have reached `time`.
+    fn note(&mut self, cut: &DotSet, time: WallTime, moments: impl FnOnce() -> Option<(DotSet, DotSet)>) {
         if self.next.as_ref().is_some_and(|(_, any)| cut.includes(any)) {
             let (all, _) = self.next.take().expect("just looked at");
             self.cut.union(&all);
+            self.time = self.next_time;
         }
         if !self.cut.includes(cut)
             && let Some(now) = moments()
         {
             // A dot that every member has lost will never be stable.
-            self.next = self.next.take().filter(|(_, any)| now.1.includes(any)).or(Some(now));
+            if !self.next.as_ref().is_some_and(|(_, any)| now.1.includes(any)) {
+                (self.next, self.next_time) = (Some(now), time);
+            }
         }
     }
 }
@@ -125,6 +143,11 @@ struct Round {
     truncated: u64,
     /// Number of keys whose concurrent versions were joined.
     joined: u64,
+    /// As in [`Collector`].
+    may_join: bool,
+    is_urgent: bool,
+    /// Whether a deadline has passed here that the peers have not confirmed.
+    has_unconfirmed: bool,
 }
 
 impl Collector {
@@ -143,6 +166,8 @@ impl Collector {
             streamed_at: None,
             waits_for: Vec::new(),
             empty_at: None,
+            may_join: true,
+            is_urgent: false,
         }
     }
 
@@ -154,6 +179,10 @@ impl Collector {
     /// Changes the grace period.
     pub(crate) fn set_grace(&mut self, now: Now, grace: Duration) {
         (self.grace, self.next_look) = (grace, self.next_look.min(now.mono + interval(grace)));
+    }
+
+    pub(crate) fn set_node_state(&mut self, may_join: bool, is_urgent: bool) {
+        (self.may_join, self.is_urgent) = (may_join, is_urgent);
     }
 
     /// Returns the time of the next check.
@@ -169,6 +198,11 @@ impl Collector {
     /// The dots of which all members knew before any write that this node still lacks.
     pub(crate) fn stable_twice(&self) -> &DotSet {
         &self.twice.cut
+    }
+
+    /// The time up to which no renewal of any member can still arrive.
+    pub(crate) fn final_time(&self) -> WallTime {
+        self.twice.time
     }
 
     /// Whether a round has added its cut to `collected`, and has not yet recorded all evidence of it.
@@ -216,10 +250,10 @@ impl Collector {
         &mut self,
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
-        is_reference: bool,
+        must_wait: bool,
     ) -> Result<(), StorageError> {
         self.put_off(cx.now);
-        if self.is_held(cx.now.mono, is_reference) && !self.is_removing() {
+        if self.is_held(cx.now.mono, must_wait) && !self.is_removing() {
             return Ok(());
         }
         if self.round.is_none() {
@@ -229,10 +263,15 @@ impl Collector {
             self.look(cx, handshakes)?;
         }
         let Some(mut round) = self.round.take() else { return Ok(()) };
+        (round.may_join, round.is_urgent) = (self.may_join, round.is_urgent || self.is_urgent);
         if !round.step(cx, handshakes)? {
             self.round = Some(round);
             self.next_look = cx.now.mono + Duration::from_millis(1);
             return Ok(());
+        }
+        if round.has_unconfirmed {
+            cx.out.count("deadlines_unconfirmed", 1);
+            handshakes.compare_clocks(cx);
         }
         self.truncated_at = round.twice.unwrap_or(std::mem::take(&mut self.truncated_at));
         if round.dropped + round.truncated > 0 {
@@ -273,8 +312,8 @@ impl Collector {
         }
     }
 
-    fn is_held(&mut self, now: Instant, is_reference: bool) -> bool {
-        if !is_reference {
+    fn is_held(&mut self, now: Instant, must_wait: bool) -> bool {
+        if !must_wait {
             self.held_since = None;
             return false;
         }
@@ -284,7 +323,8 @@ impl Collector {
     /// Each garbage collection ends all handshakes, and with them the steps of all streams. Streams need time to make
     /// progress between two of them.
     fn waits_for_streams(&self, now: Instant) -> bool {
-        let is_streaming = self.streamed_at.is_some_and(|at| now.since(at) < STREAM_SILENCE);
+        let is_streaming =
+            !self.is_urgent && self.streamed_at.is_some_and(|at| now.since(at) < STREAM_SILENCE);
         is_streaming && now.since(self.collected_at) < STREAM_PATIENCE
     }
 
@@ -315,7 +355,8 @@ impl Collector {
         // computed.
         if self.waits_for.is_empty() {
             self.ripen(cx.now.mono, &cut, &mut ripe);
-            self.twice.note(&cut, || handshakes.moments(cx));
+            let time = handshakes.confirmed_time(cx, &cx.membership.counted());
+            self.twice.note(&cut, time, || handshakes.moments(cx));
         }
         // A member may have joined, or returned with older data, since the cut was recorded.
         let cut = ripe.intersection(&cut);
@@ -371,20 +412,28 @@ impl Round {
     ) -> Result<bool, StorageError> {
         let (mut dropped, mut truncated, mut bytes) = (0, 0, 0);
         let mut histories: BTreeMap<Key, Vec<Dot>> = BTreeMap::new();
+        let clock = cx.replica.clock();
+        let confirmed = handshakes.confirmed_time(cx, &cx.membership.reachable()).after(clock.drift_max());
+        let unconfirmed = confirmed.0.saturating_add(1)..=clock.read_millis(cx.now);
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
                 histories.entry(key).or_default().push(dot);
                 continue;
             }
             let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
-            if matches!(rows::head(&cx.store, &key)?.versions(), [only] if is_live(only)) {
+            let head = rows::head(&cx.store, &key)?;
+            if matches!(head.versions(), [only] if is_live(only)) {
+                continue;
+            }
+            if head.versions().iter().filter_map(|it| it.expires_at).any(|end| unconfirmed.contains(&end.0)) {
+                self.has_unconfirmed = true;
                 continue;
             }
             let record = rows::record(&cx.store, &key)?;
             bytes += record.versions().iter().map(Version::size).sum::<usize>();
-            if join_counter(cx, &key, &record)? {
+            if join_counter(cx, &key, &record, self.may_join)? {
                 // A later round removes the joined version if the counter is deleted or has expired.
-                self.joined += u64::from(cx.membership.me().mode == Mode::Normal);
+                self.joined += u64::from(self.may_join);
             } else if self.may_go(cx, dot, &key, &record) {
                 let row = record.row().unwrap_or_default();
                 dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key, &row)?);
@@ -432,7 +481,8 @@ impl Round {
             return false;
         }
         // An older state of a cell would let this node continue its share from there, whatever a peer has removed.
-        if may_meet_cell && (cell::of(version).is_some() || !self.elsewhere.contains(dot)) {
+        if may_meet_cell && (cell::of(version).is_some() || !self.is_urgent && !self.elsewhere.contains(dot))
+        {
             return false;
         }
         let is_far = cx.replica.clock().is_far(version.stamp, cx.now) && !self.elsewhere.contains(dot);
@@ -442,12 +492,17 @@ impl Round {
 
 /// Joins the concurrent versions of a counter or a cell. One of them alone must not be removed: it may void the others.
 /// Returns whether there were several.
-fn join_counter(cx: &mut Context<impl Storage>, key: &Key, record: &Record) -> Result<bool, StorageError> {
+fn join_counter(
+    cx: &mut Context<impl Storage>,
+    key: &Key,
+    record: &Record,
+    may_join: bool,
+) -> Result<bool, StorageError> {
     let policy = cx.replica.policy(key);
     let has_several = record.versions().len() > 1
         && (policy == Policy::Counter || cell::applies(policy, record.versions()));
     let me = cx.membership.me();
-    if !has_several || me.mode != Mode::Normal {
+    if !has_several || !may_join {
         return Ok(has_several);
     }
     let joined = me.joined;
@@ -477,9 +532,9 @@ fn drop_one(
         return Ok(false);
     };
     evidence::record_in(cx, level, key, version.stamp)?;
-    if !version.tombstone && cx.now.wall.0 < Stamp::MILLIS_MAX / 2 {
+    if !version.tombstone {
         // A repair must not bring the version back after a restart with an earlier clock.
-        cx.replica.observe_clock(cx.now, Stamp::at(cx.now.wall));
+        cx.replica.observe_wall_clock(cx.now);
     }
     let left = row.versions.iter().filter(|held| held.dot != dot).cloned().collect();
     let after = Row { versions: left };

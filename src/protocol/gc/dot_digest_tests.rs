@@ -42,6 +42,8 @@ fn asked(base: &DotSet, theirs: &DotSet) -> (DotSet, usize) {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_digest_or_its_ranges_transfer_the_complete_set(
         mine in set(), theirs in set(), open in btree_set(0_u64..30, 0..4), same in any::<bool>(),

@@ -85,6 +85,8 @@ struct PeerHandshake {
 #[derive(Clone, Debug)]
 struct PeerState {
     arrived: Instant,
+    /// The milliseconds of its hybrid clock. It follows this node's clock, unless that is too far ahead.
+    clock: u64,
     boot_count: u64,
     run: u64,
     draws: u32,
@@ -217,6 +219,7 @@ impl Handshakes {
         let Handshake { boot_count, run, draws, handshake_id, membership_digest, policies, .. } = told;
         handshake.theirs = Some(PeerState {
             arrived: cx.now.mono,
+            clock: told.clock.millis,
             boot_count,
             run,
             draws,
@@ -382,6 +385,14 @@ impl Handshakes {
     /// Sends this node's state to a peer and requests the peer's state.
     pub fn refresh(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId) {
         self.tell(cx, peer, true);
+    }
+
+    /// Tells the peers this node's time, and asks for theirs. The hybrid clock of an idle node stands still.
+    pub(crate) fn compare_clocks(&mut self, cx: &mut Context<impl Storage>) {
+        cx.replica.observe_wall_clock(cx.now);
+        for peer in cx.membership.reachable() {
+            self.refresh(cx, &peer);
+        }
     }
 
     /// Sends this node's state to a peer and asks for the peer's state. `question` is a random number.

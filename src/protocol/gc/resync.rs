@@ -369,7 +369,14 @@ impl Resync {
             let fate = match (verdict, &weighing) {
                 (ResyncVerdict::Keep, _) => None,
                 (ResyncVerdict::Remove, _) => Some(ResyncFate::Remove),
-                (ResyncVerdict::Reissue, _) => Some(ResyncFate::Reissue),
+                (ResyncVerdict::Reissue, weighing) => {
+                    if let Some(Weighing { gaps, .. }) = weighing.as_ref().filter(|_| !held.tombstone)
+                        && evidence::may_be_deleted(&cx.store, *gaps, &held.key, held.stamp)?
+                    {
+                        report_unknown(&mut cx.out, &held.key, &mut running.unknown);
+                    }
+                    Some(ResyncFate::Reissue)
+                }
                 (ResyncVerdict::Orphan, None) => Some(ResyncFate::Orphan),
                 (ResyncVerdict::Orphan, Some(weighing)) => fate_by(cx, weighing, held, &mut running.unknown)?,
             };
@@ -527,15 +534,18 @@ fn fate_by(
     match weighing.weigh(&cx.store, held)? {
         Weighed::Deleted => return Ok(Some(ResyncFate::Orphan)),
         Weighed::Alive => {}
-        Weighed::Unknown => {
-            *unknown += 1;
-            if *unknown <= NAMED_KEYS_MAX {
-                let text = format!("{} stays, but others may have deleted it after it was written", held.key);
-                cx.out.event(Level::Warn, "kept-without-evidence", text);
-            }
-        }
+        Weighed::Unknown => report_unknown(&mut cx.out, &held.key, unknown),
     }
     Ok(weighing.is_retired(held).then_some(ResyncFate::Reissue))
+}
+
+/// Counts a version that stays although the evidence does not reach back to it, and names the first ones.
+fn report_unknown(out: &mut Outbox, key: &Key, unknown: &mut u64) {
+    *unknown += 1;
+    if *unknown <= NAMED_KEYS_MAX {
+        let text = format!("{key} stays, but others may have deleted it after it was written");
+        out.event(Level::Warn, "kept-without-evidence", text);
+    }
 }
 
 #[cfg(test)]

@@ -12,9 +12,9 @@ pub(crate) mod view;
 mod remote;
 mod switch;
 
+pub use packet::close_frame;
 pub use packet::{LinkFrame, can_be_dialled, named_address};
-#[cfg(feature = "server")]
-pub(crate) use packet::{close_frame, no_address};
+pub(crate) use packet::{no_address, with_name};
 pub use reknit_actor::parts::dialling;
 pub use switch::{Notary, Switch};
 pub use view::{LinkView, Linking};

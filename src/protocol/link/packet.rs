@@ -33,7 +33,8 @@ impl LinkFrame {
     }
 }
 
-pub(crate) fn close_frame() -> Bytes {
+/// The frame of the kind [`LinkFrame::Close`].
+pub fn close_frame() -> Bytes {
     LinkFrame::Close.around(&())
 }
 
@@ -86,7 +87,6 @@ pub(super) struct LanePart {
 }
 
 /// The address of a node that can only dial out. No name server knows this domain (RFC 6761).
-#[cfg(feature = "server")]
 pub(crate) fn no_address(id: &NodeId, port: u16) -> Address {
     Address::new(&format!("{id}.invalid:{port}")).expect("an id is a host, and the port is checked")
 }

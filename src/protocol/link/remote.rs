@@ -62,6 +62,8 @@ impl Conversation {
 pub(super) struct Remote {
     /// With its name. Its own word counts more than a member record.
     pub address: Option<Address>,
+    /// The number of the pipe's end and the address in its last greeting.
+    pub greeting: Option<(u64, Address)>,
     pub talk: Conversation,
     pub path: Option<Path>,
     /// Whether its own link was far. `None` if it never was a neighbour.
@@ -80,6 +82,8 @@ pub(super) struct Remote {
     /// The number of probes since the last segment from the peer.
     pub probes: u32,
     pub needs_probe: bool,
+    /// The earliest time at which it is asked for an introduction again.
+    pub introduce_at: Instant,
     pub dial_at: Instant,
     pub dials: u32,
     /// When to end its silent connection.
@@ -102,6 +106,13 @@ impl Remote {
             }
             Some(Path::Via(..)) => true,
             None => self.was_far.unwrap_or(self.talk.pipe.theirs.is_some()) && !self.is_bare,
+        }
+    }
+
+    /// Failures at an earlier address say nothing about a new one.
+    pub fn set_address(&mut self, address: &Address) {
+        if self.address.as_ref() != Some(address) {
+            (self.address, self.dial_at, self.dials) = (Some(address.clone()), Instant::default(), 0);
         }
     }
 

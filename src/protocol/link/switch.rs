@@ -69,7 +69,8 @@ impl Switch {
         }
     }
 
-    pub(crate) fn with_notary(self, notary: Option<Box<dyn Notary>>) -> Switch {
+    /// Seals relayed packets with a notary, and accepts only sealed ones.
+    pub fn with_notary(self, notary: Option<Box<dyn Notary>>) -> Switch {
         Switch { notary, ..self }
     }
 
@@ -114,7 +115,7 @@ impl Switch {
         let (id, _) = named_address(to)?;
         let remote = self.remote(&id)?;
         if !remote.is_neighbour() {
-            remote.address = Some(to.clone());
+            remote.set_address(to);
         }
         (remote.address.as_ref() == Some(to)).then_some(id)
     }

@@ -78,9 +78,11 @@ impl Wires {
             for (from, switch) in self.switches.iter_mut().enumerate() {
                 switch.view(self.now);
                 for (to, frame) in switch.finish(self.now) {
+                    let is_there = named_address(&to).unwrap().1 == address();
                     let to: usize = named_address(&to).unwrap().0.as_str().parse().unwrap();
                     let is_packet = LinkFrame::of(&frame).is_some_and(|kind| kind != LinkFrame::Close);
                     if is_packet
+                        && is_there
                         && self.links.contains(&[from.min(to), from.max(to)])
                         && !self.rng.random_bool(self.loss)
                     {
@@ -147,6 +149,19 @@ fn a_forwarded_request_outlasts_only_a_short_outage() {
         wires.meet();
         assert_eq!((wires.got.len(), wires.view(0).reaches(&id(1))), (arrived, true));
     }
+}
+
+#[test]
+fn a_pipe_leads_to_the_address_in_its_greeting() {
+    let (mut wires, former) = (Wires::new(1, &[]), with_name(&id(0), &Address::new("former:1").unwrap()));
+    wires.links.insert([0, 1]);
+    wires.send(0, 1, &text("moved".into()));
+    wires.run(2);
+    wires.switches[1].send(&former, codec::encode(&text("still there?".into()), 1).unwrap());
+    wires.run(20);
+    wires.send(1, 0, &text("welcome".into()));
+    wires.run(20);
+    assert_eq!(wires.got, [(id(1), 0, text("welcome".into()))]);
 }
 
 /// Seals with the name of its owner.

@@ -13,6 +13,8 @@ use crate::model::{Address, Instant, LinkStatus, Member, NodeId};
 /// The time between two pings over a far link, and over a metered one.
 const FAR_PINGS: Duration = Duration::from_secs(15);
 const METERED_PINGS: Duration = Duration::from_secs(300);
+/// A backlog is *bulk* if it takes longer than this.
+const BULK_SECONDS: u64 = 4;
 
 /// How a node sends its messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -80,6 +82,11 @@ impl LinkView {
         self.status(peer).is_some()
     }
 
+    /// Whether the link layer has greeted a peer that never had a path.
+    pub(crate) fn is_opening(&self, peer: &NodeId) -> bool {
+        self.link(peer).is_some_and(|link| link.status.is_none() && !link.was_neighbour && !link.is_far)
+    }
+
     /// The first relay on the path to a peer.
     pub(crate) fn via(&self, peer: &NodeId) -> Option<&NodeId> {
         self.status(peer)?.via.as_ref()
@@ -111,6 +118,18 @@ impl LinkView {
     /// Whether bulk data waits on a slow link.
     pub(crate) fn has_backlog(&self, peer: &NodeId) -> bool {
         self.is_slow(peer) && self.status(peer).is_some_and(|link| link.backlog > super::pace::SEGMENT_MIN)
+    }
+
+    /// Whether seconds of data lie between this node and a peer, or its relay.
+    pub(crate) fn has_bulk(&self, peer: &NodeId) -> bool {
+        [Some(peer), self.via(peer)].into_iter().filter_map(|id| self.link(id?)).any(|link| {
+            let per_second = |status: &LinkStatus| status.rate.unwrap_or(0).max(link.window);
+            link.status.as_ref().is_some_and(|status| status.backlog > BULK_SECONDS * per_second(status))
+        })
+    }
+
+    pub(crate) fn has_any_bulk(&self) -> bool {
+        self.links.iter().any(|link| self.has_bulk(&link.id))
     }
 
     /// Whether a peer answers, but late: it is far, or bytes queue for it.

@@ -9,6 +9,7 @@
 //! first, it withdraws and only keeps trying to join. An id therefore never alternates between two nodes.
 
 use super::*;
+use crate::model::Mode;
 use crate::protocol::backoff::backoff;
 use crate::protocol::link::named_address;
 use crate::protocol::outbox::Level;
@@ -252,7 +253,13 @@ impl Membership {
             self.refuse_claim(sender, out);
             return true;
         }
-        if !holds_name {
+        // A process that stops in order gives up the name. Its last messages may arrive after those of its successor.
+        let precedes =
+            |one: &Member, other: &Member| one.mode == Mode::Draining && one.boot_count < other.boot_count;
+        if precedes(sender, &peer.member) {
+            return false;
+        }
+        if !holds_name || precedes(&peer.member, sender) {
             return true;
         }
         self.claim(now, sender, own_seen, out);
@@ -287,9 +294,12 @@ impl Membership {
         self.ping(&sender.id.clone(), 0, own_seen, out);
     }
 
-    /// Refuses the claim to an id, because its holder has replied.
+    /// Refuses the claim to an id, because its holder has replied. Gossip may have made the claimant itself the holder.
     fn refuse_claim(&mut self, holder: &Member, out: &mut Outbox) {
-        if let Some(claim) = self.joining.claims.remove(&holder.id) {
+        if let Some(claim) = self.joining.claims.remove(&holder.id)
+            && claim.member.address != holder.address
+            && holder.mode != Mode::Draining
+        {
             let reason = format!("node id {} is already in use at {}", holder.id, holder.address);
             self.refuse(&claim.member, "name-conflict", reason, out);
         }

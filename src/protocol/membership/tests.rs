@@ -87,6 +87,8 @@ fn honest(member: Member) -> Member {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn records_merge_to_the_same_table_in_any_order(
         (rumours, shuffled) in vec(arbitrary::member().prop_map(honest), 0..20)
@@ -284,6 +286,31 @@ fn a_moved_member_keeps_its_id_if_its_old_address_stays_silent() {
     live(&mut table, 2_000);
 
     assert_eq!(table.address(&id("b")), Some(&elsewhere()));
+}
+
+#[test]
+fn a_member_whose_move_arrives_by_gossip_is_no_duplicate_of_itself() {
+    let (mut table, mut out) = (load(vec![record("b", 1, 0, MemberState::Alive)]), Outbox::default());
+    let moved = Member { address: elsewhere(), ..record("b", 2, 0, MemberState::Alive) };
+
+    ping_from(&mut table, at(10), &moved, &mut out);
+    table.merge(at(20), moved.clone(), &mut out);
+    ping_from(&mut table, at(30), &moved, &mut out);
+
+    assert_eq!(refusals(&mut out, &elsewhere()), 0);
+}
+
+#[test]
+fn a_member_that_has_stopped_in_order_moves_at_once() {
+    let stopped = Member { mode: Mode::Draining, ..record("b", 1, 1, MemberState::Alive) };
+    let moved = Member { address: elsewhere(), ..record("b", 2, 0, MemberState::Alive) };
+    let (mut table, mut out) = (load(vec![stopped.clone()]), Outbox::default());
+
+    for own in [&moved, &stopped, &moved] {
+        ping_from(&mut table, at(10), own, &mut out);
+        assert_eq!(table.address(&id("b")), Some(&elsewhere()));
+    }
+    assert_eq!(refusals(&mut out, &stopped.address), 0);
 }
 
 #[test]

@@ -51,16 +51,48 @@ impl Replica {
         author_joined: WallTime,
     ) -> Entry {
         let dot = self.next_dot(rng);
-        let writer = self.own_writes.writer(Stamp::at(reached), dot, author_joined);
         let state = KeyState { millis: reached.0, ..self.key_state(Now::default(), versions) };
         let version = match self.policy(key) {
             policy if policy.has_causality_tokens() => siblings::marker(
                 state,
                 Change::Tombstone.into_version(reached, Stamp::default(), dot, author_joined),
             ),
-            policy => cell::write(policy, state, writer, Change::Expire(Lifetime::Keep)),
+            policy => cell::marker(policy, versions, reached, dot, author_joined),
         };
         Entry { key: key.clone(), version }
+    }
+
+    /// Writes a tombstone into a row that never has a value. It has no time: one from a clock that is ahead would stay until then.
+    pub(crate) fn write_probe(
+        &mut self,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        key: &Key,
+        author_joined: WallTime,
+    ) -> Result<Entry, StorageError> {
+        let record = rows::record(store, key)?;
+        let record = self.saved(store, key, &record)?;
+        let stamp = record.versions().iter().map(|old| old.stamp).max().unwrap_or_default().next();
+        let version = Change::Tombstone.into_version(WallTime(0), stamp, self.next_dot(rng), author_joined);
+        self.replace_row(store, Entry { key: key.clone(), version }, record.versions())
+    }
+
+    /// A new version that renews the value in these versions, and so beats its markers.
+    pub(crate) fn renewed(
+        &mut self,
+        now: Now,
+        rng: &mut impl Rng,
+        key: &Key,
+        versions: &[Version],
+        author_joined: WallTime,
+    ) -> Entry {
+        let dot = self.next_dot(rng);
+        let (writer, state) =
+            (self.own_writes.writer(Stamp::at(now.wall), dot, author_joined), self.key_state(now, versions));
+        Entry {
+            key: key.clone(),
+            version: cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Keep)),
+        }
     }
 
     /// Removes a part of a key's value that other nodes have deleted. Returns whether it still counted.

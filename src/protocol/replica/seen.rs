@@ -22,6 +22,18 @@ impl Replica {
         self.cover_retired(covered.retired());
         self.checkpoints.unblock();
         self.digest = None;
+        self.has_lacked_room = false;
+    }
+
+    /// The disk has no room for a version of a peer. No stream can end and close the gaps in `seen` before it has.
+    pub(crate) fn note_lack_of_room(&mut self) {
+        if !std::mem::replace(&mut self.has_lacked_room, true) {
+            self.checkpoints.unblock();
+        }
+    }
+
+    pub(crate) fn has_lacked_room(&self) -> bool {
+        self.has_lacked_room
     }
 
     /// Marks stored versions as seen if `seen` had no room for them before. Also adds a checkpoint of the change log
@@ -94,6 +106,7 @@ impl Replica {
         // Streams leave room for pushes, because a client may be waiting until its pushed write is durable here.
         let ranges_max = match self.bounds.ranges_per_origin {
             _ if self.origin == Some(dot.origin) => usize::MAX,
+            ranges if self.has_lacked_room => ranges * NO_ROOM_RANGES,
             ranges if self.is_streamed => ranges,
             ranges => ranges * PUSHED_RANGES,
         };

@@ -61,6 +61,8 @@ fn a_node_that_holds_an_unconfirmed_version_adds_no_checkpoint_behind_it() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn few_checkpoints_are_kept_and_the_old_ones_lie_further_apart(steps in vec(1_u64..30, 1..200)) {
         let mut checkpoints = Checkpoints::default();

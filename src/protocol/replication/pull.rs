@@ -10,7 +10,10 @@
 //!
 //! A node also pulls when a peer reconnects. If a stream breaks off, at most the entries of one message are
 //! sent again.
+//!
+//! A node without room *skims*: it reads on from a position that it does not store, and takes only the entries that free space.
 
+mod skimming;
 mod sources;
 mod stream;
 
@@ -74,6 +77,7 @@ pub struct Pulls {
     /// The time since which the replica may lack keys.
     lacks_since: Option<Instant>,
     started: Instant,
+    is_skimming: bool,
 }
 
 /// The streams that a node may use before the end of its bootstrap.
@@ -128,6 +132,7 @@ impl Pulls {
             answered: Vec::new(),
             lacks_since: None,
             started: now.mono,
+            is_skimming: false,
             bootstrap_streams: BootstrapStreams::Several,
         }
     }
@@ -385,7 +390,10 @@ impl Pulls {
                 continue;
             }
             pull.ack_at = None;
-            if pull.closes {
+            if pull.closes && pull.skims {
+                pull.become_state(StreamState::Waiting);
+                pull.look_at = pull.look_at.or((!self.is_skimming).then_some(cx.now.mono));
+            } else if pull.closes {
                 let has_data = |position: LogPosition| position.end > 0;
                 self.closed += u64::from(cx.replica.position(peer).is_some_and(has_data));
                 let question = pull.question.take_if(|question| pull.step_question == Some(*question));
@@ -398,7 +406,7 @@ impl Pulls {
                 }
             } else {
                 pull.become_state(StreamState::Connecting);
-                pull.ask(cx, peer, self.credit, since);
+                pull.ask(cx, peer, self.credit, since, self.is_skimming);
             }
         }
         // Entries also come with streams that fail, and with steps that a pipe has kept.
@@ -465,6 +473,9 @@ impl Pulls {
                 || !(coming.is_empty() && young.is_empty()) && is_same(news(peer))
             {
                 (pull.look_at, pull.retry_at) = (Some(now + SLOW_AFTER), None);
+            } else if all_have_pipes && links.is_opening(peer) && cx.membership.reachable().contains(peer) {
+                // The first handshake can be one round trip ahead of the first pipe.
+                (pull.look_at, pull.retry_at) = (Some(now + GAP_PATIENCE), None);
             }
         }
     }

@@ -184,6 +184,8 @@ fn tiny() -> impl Strategy<Value = Bounds> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// Writes, pushes and restarts of both ends happen between the steps. The puller already holds some versions that
     /// were pushed to it.
     #[test]

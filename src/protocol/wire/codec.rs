@@ -48,6 +48,8 @@ const HASH_AT: usize = 9;
 const PARTITION_TAG: [u8; 4] = 28_u32.to_le_bytes();
 /// The first bytes of an encoded [`Message::Bundle`].
 const BUNDLE_TAG: [u8; 4] = 35_u32.to_le_bytes();
+/// The frame of a piece of a call without content, such as a ticket or a refusal. It follows no write, so it may overtake data.
+const EMPTY_PIECE_BYTES: usize = 84;
 const PART_HEADER_BYTES: usize = 8 + 2 + 2;
 const PART_BYTES_MAX: usize = FRAME_BYTES_MAX - HEADER_BYTES - PART_HEADER_BYTES;
 
@@ -231,7 +233,7 @@ pub fn kind(message: &Message) -> u8 {
         Message::PartitionChanged => 36,
         Message::RetiredRanges(_) => 37,
         Message::VoteCount(_) => 38,
-        Message::Offer(_) => 39,
+        Message::Offer(_) | Message::RankedOffer(..) => 39,
         Message::Renewal(_) => 40,
         Message::DurableRequest(_) => 41,
         Message::Call(_) => 42,
@@ -326,6 +328,7 @@ pub(crate) fn role(frame: &[u8]) -> FrameRole {
         1..=3 | 9 | 21..=23 => FrameRole::Membership,
         7 => FrameRole::Step,
         28 => FrameRole::Request,
+        42 if frame.len() <= EMPTY_PIECE_BYTES => FrameRole::Control,
         kind if is_data_kind(kind) || matches!(kind, 8 | 19 | 37) => FrameRole::Data,
         _ => FrameRole::Control,
     }

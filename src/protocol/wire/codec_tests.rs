@@ -53,6 +53,8 @@ fn large(seed: u8, bytes: usize) -> Message {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn every_message_survives_a_round_trip(message in arbitrary::message(), number in any::<u64>()) {
         let frames = encode(&message, number).unwrap();
@@ -812,4 +814,27 @@ fn the_messages_of_the_fifth_level_keep_their_bytes() {
         payload(&Message::Renewal(Box::new(renewal))),
         [&[42, 0, 0, 0], &push[12..], &[7; 32]].concat()
     );
+}
+
+#[test]
+fn only_a_piece_without_content_overtakes_data() {
+    for (bytes, expected) in [("", FrameRole::Control), ("x", FrameRole::Data)] {
+        let (ticket, writes) = (Some(Default::default()), Some(Vec::new()));
+        let piece =
+            crate::model::keeper::CallPiece { ticket, writes, bytes: bytes.into(), ..Default::default() };
+        assert_eq!(role(&encode(&Message::Call(Box::new(piece)), 0).unwrap()[0]), expected);
+    }
+}
+
+#[test]
+fn the_offer_of_the_ninth_level_keeps_its_bytes() {
+    let note = Box::new(crate::protocol::wire::message::OfferNote {
+        boot_count: 1,
+        number: 2,
+        offer: None,
+        confirms: None,
+    });
+    let plain = payload(&Message::Offer(note.clone()));
+    let ranked = payload(&Message::RankedOffer(note, crate::model::ranking::Burden::Metered));
+    assert_eq!(ranked, [&[46, 0, 0, 0], &plain[4..], &[4, 0, 0, 0]].concat());
 }

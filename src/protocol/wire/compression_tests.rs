@@ -17,6 +17,8 @@ fn saying(size: u32, packed: &[u8]) -> Vec<u8> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_compressed_payload_survives_a_round_trip(word in vec(any::<u8>(), 1..40), times in 1_usize..3000) {
         let payload: Vec<u8> = word.iter().copied().cycle().take((word.len() * times).min(BYTES_MAX)).collect();

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::keeper::{CallPiece, ClaimNote};
 use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
+use crate::model::ranking::Burden;
 use crate::model::{
     Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp, Version,
 };
@@ -107,6 +108,8 @@ pub enum Message {
     Call(Box<CallPiece>),
     /// Claims or grants the role of the keeper. From cluster level 7 on.
     Claim(Box<ClaimNote>),
+    /// Takes the place of [`Message::Offer`] from cluster level 9 on.
+    RankedOffer(Box<OfferNote>, Burden),
 }
 
 /// A version without its value.
@@ -632,6 +635,7 @@ impl Message {
             | Message::NoticeBatch(_)
             | Message::NoticeReceipt(_)
             | Message::Offer(_)
+            | Message::RankedOffer(..)
             | Message::Call(_)
             | Message::Claim(_)
             | Message::Bundle(_)

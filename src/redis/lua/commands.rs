@@ -29,7 +29,7 @@ pub(super) fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_onl
     if is_read_only && spec.writes() {
         return Err("ERR Write commands are not allowed from read-only scripts.".into());
     }
-    call.transaction.begin_command(spec.writes());
+    call.transaction.begin_command(spec.writes(), crate::redis::needs::of(spec, request));
     crate::redis::queues::note(call, spec, request);
     function(call, &mut CommandArguments::new(spec.name, request))
 }

@@ -1,14 +1,14 @@
 //! Chooses the node that Sentinel clients use. This is no consensus: each side of a partition has its own.
 //!
-//! If no node of a zone names itself, the ready one with the least id begins to. The others follow it, also those that start
-//! later. Once a majority of the zone does, it takes a new term. After a partition, the highest term stays, so the clients of
-//! the larger side do not move.
+//! The first ready node of a zone in the [ranking](crate::model::ranking) names itself, and the others follow it. It stays first
+//! until it has a burden. Once a majority of the zone follows, it takes a new term. After a partition, the highest term stays, so
+//! the clients of the larger side do not move.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::model::offer::{PeerOffer, RedisOffer};
+use crate::model::ranking::{Burden, Contender, ranked};
 use crate::model::{Instant, NodeId};
 
 /// Maximum time for which a node waits for the offer of a reachable member before it names itself.
@@ -17,12 +17,19 @@ const UNHEARD_MAX: Duration = Duration::from_secs(5);
 const LAGGING_MAX: Duration = Duration::from_secs(10);
 /// Maximum time for which a node keeps its clients after it has given way, because a peer would send them back.
 const DISMISSAL_DELAY_MAX: Duration = Duration::from_secs(3);
+/// A node takes over from one with a burden after this time. A busy host burdens all its nodes, a moment apart.
+const TAKEOVER_DELAY: Duration = Duration::from_secs(3);
 
 /// The choice of one node. Its tables have at most one entry for each member.
 pub(super) struct NodeChoice {
     pub me: NodeId,
     pub own: RedisOffer,
     peers: BTreeMap<NodeId, PeerOffer>,
+    pub burdens: BTreeMap<NodeId, Burden>,
+    /// The time since which this node ranks before the named one.
+    ahead_since: Option<Instant>,
+    /// The last answer of each member.
+    last_heard: BTreeMap<NodeId, PeerOffer>,
     highest_term: u64,
     /// The members without an offer, and since when.
     unheard: BTreeMap<NodeId, Instant>,
@@ -44,6 +51,9 @@ impl NodeChoice {
             me,
             own,
             peers,
+            burdens: BTreeMap::new(),
+            ahead_since: None,
+            last_heard: BTreeMap::new(),
             highest_term: 0,
             unheard,
             lagging,
@@ -57,7 +67,7 @@ impl NodeChoice {
     pub fn step(&mut self, now: Instant, peers: Vec<(NodeId, PeerOffer)>) -> bool {
         let before: Vec<NodeId> = self.followers().map(|(id, _)| id.clone()).collect();
         self.observe(now, peers);
-        self.own.names = self.choose(now).cloned();
+        self.own.names = self.choose(now);
         self.own.term = match self.own.term.unwrap_or(0) {
             _ if self.own.names.as_ref() != Some(&self.me) => None,
             0 if self.has_majority() => Some(self.highest_term.saturating_add(1)),
@@ -81,6 +91,17 @@ impl NodeChoice {
         self.offers().find(|(id, _)| self.own.names.as_ref() == Some(id))
     }
 
+    /// The members that do not answer and may be Sentinels of this zone, each with its last offer to this process.
+    pub fn silent(&self) -> impl Iterator<Item = (&NodeId, Option<&RedisOffer>)> {
+        let silent =
+            self.peers.iter().filter(|(_, peer)| matches!(peer, PeerOffer::Away | PeerOffer::Unheard));
+        silent.filter_map(|(id, _)| match self.last_heard.get(id) {
+            Some(PeerOffer::Made(offer)) if offer.zone == self.own.zone => Some((id, Some(offer))),
+            Some(_) => None,
+            None => Some((id, None)),
+        })
+    }
+
     pub fn has_lagging(&self) -> bool {
         !self.lagging.is_empty()
     }
@@ -94,7 +115,11 @@ impl NodeChoice {
         let before = std::mem::replace(&mut self.peers, BTreeMap::from_iter(peers));
         self.unheard.retain(|id, _| self.peers.get(id) == Some(&PeerOffer::Unheard));
         self.lagging.retain(|_, since| now.since(*since) < LAGGING_MAX);
+        self.last_heard.retain(|id, _| self.peers.contains_key(id));
         for (id, peer) in &self.peers {
+            if matches!(peer, PeerOffer::Made(_) | PeerOffer::NoPort) && before.get(id) != Some(peer) {
+                self.last_heard.insert(id.clone(), peer.clone());
+            }
             if *peer == PeerOffer::Unheard {
                 self.unheard.entry(id.clone()).or_insert(now);
             }
@@ -106,16 +131,23 @@ impl NodeChoice {
             self.offers().filter_map(|(_, offer)| offer.term).fold(self.highest_term, u64::max);
     }
 
-    fn choose(&self, now: Instant) -> Option<&NodeId> {
-        let ready = || self.offers().filter(|(_, offer)| offer.is_ready);
-        let is_near = |offer: &RedisOffer| offer.zone == self.own.zone;
-        let first_near = ready().filter(|(_, offer)| is_near(offer)).map(|(id, _)| id).min();
+    fn choose(&mut self, now: Instant) -> Option<NodeId> {
+        let usable =
+            self.offers().filter(|(id, offer)| offer.is_ready && (offer.has_address() || **id == self.me));
+        let all = usable.map(|(id, offer)| Contender {
+            is_lagging: self.lagging.contains_key(id),
+            ..Contender::new(id, self.burdens.get(id).copied().unwrap_or_default(), Some(offer))
+        });
+        let (near, far): (Vec<_>, _) = all.partition(|it| it.zone == self.own.zone.as_deref());
         let has_heard_all = self.has_heard_all(now);
-        let may_leave_zone = first_near.is_none() && has_heard_all;
-        let holders = ready().filter(|(_, offer)| offer.term.is_some() && (is_near(offer) || may_leave_zone));
-        let best =
-            holders.min_by_key(|(id, offer)| (self.lagging.contains_key(id), Reverse(offer.term), *id));
-        best.map(|(id, _)| id).or(first_near.filter(|id| **id == self.me && has_heard_all))
+        let ranked = ranked(if near.is_empty() && has_heard_all { far } else { near });
+        let named = ranked.iter().find(|it| it.term.is_some()).map(|it| it.id.clone());
+        let is_ahead =
+            has_heard_all && ranked.first().is_some_and(|it| *it.id == self.me && it.term.is_none());
+        self.ahead_since = self.ahead_since.or(Some(now)).filter(|_| is_ahead);
+        let takes_over =
+            self.ahead_since.is_some_and(|since| named.is_none() || now.since(since) >= TAKEOVER_DELAY);
+        if takes_over { Some(self.me.clone()) } else { named }
     }
 
     fn has_heard_all(&self, now: Instant) -> bool {

@@ -69,3 +69,9 @@ fn a_node_disconnects_the_clients_that_a_member_may_have_sent_unseen() {
     let dismissals = [Away, c.clone(), Away, c].map(|c| step(a, 1, b.clone(), c).1);
     assert_eq!(dismissals, [true, true, false, false]);
 }
+
+#[test]
+fn a_peer_without_an_address_is_never_named() {
+    let shop = RedisOffer { address: Address::new("b.invalid:1").unwrap(), ..offer(Some(9), Some("b")) };
+    assert_eq!(step(&mut NodeChoice::new(id("a"), offer(None, None)), 0, Made(shop), Away).0, Some("a"));
+}

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::choice::NodeChoice;
 use crate::model::offer::RedisOffer;
-use crate::model::{Address, ClusterLevel, Member, Mode};
+use crate::model::{Address, ClusterLevel, Intake, Member, Mode};
 use crate::redis::sentinel_state::{SWITCH_CHANNEL, SentinelView, host_and_port};
 use crate::redis::shared::RedisShared;
 use crate::store::StoreError;
@@ -65,9 +65,12 @@ impl<'a> SentinelTask<'a> {
         let (told, is_ready) = (choice.own.clone(), store.is_ready().await?);
         let table = store.offer(Some(told.clone())).await?;
         let lacks_level = table.me.protocol.min < ClusterLevel::FIFTH.number() && !table.peers.is_empty();
-        choice.own.is_ready = is_ready && table.me.mode == Mode::Normal && !lacks_level;
+        // If all nodes are full, clients still need one to read and to delete.
+        let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
+        choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;
+        choice.burdens = table.burdens;
         let must_dismiss = choice.step(store.uptime(), table.peers);
-        self.show(lacks_level);
+        self.show(lacks_level, table.intake);
         if must_dismiss {
             tracing::info!(
                 event = "sentinel-dismissal",
@@ -82,15 +85,20 @@ impl<'a> SentinelTask<'a> {
     }
 
     /// Gives the choice to commands and subscribers.
-    fn show(&mut self, lacks_level: bool) {
+    fn show(&mut self, lacks_level: bool, intake: Intake) {
         let SentinelTask { shared, choice, last_named } = self;
         let others = choice.offers().filter(|(id, offer)| **id != choice.me && offer.zone == choice.own.zone);
         shared.sentinel.view.send_replace(SentinelView {
             named: choice.named().map(|(id, offer)| (id.clone(), offer.clone())),
             names_itself: choice.own.term.is_some(),
             others: others.map(|(id, offer)| (id.clone(), offer.clone())).collect(),
+            silent: choice
+                .silent()
+                .map(|(id, offer)| (id.clone(), offer.map(|it| it.address.clone())))
+                .collect(),
             was_asked: choice.own.was_asked,
             lacks_level,
+            intake,
         });
         let Some((id, RedisOffer { address, .. })) = choice.named() else { return };
         let Some(old) = last_named.replace(address.clone()).filter(|old| old != address) else { return };

@@ -20,6 +20,8 @@ fn encode(rows: &PlainRows) -> Vec<u8> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_block_returns_its_rows_and_fits_into_a_page(rows in similar_rows()) {
         let bytes = encode(&rows);

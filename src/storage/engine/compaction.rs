@@ -28,8 +28,6 @@ const SPARE_SHARE: u64 = 3;
 const SPARE_PER_STEP: u64 = 4;
 /// Number of transactions in one step.
 const STEP_TRANSACTIONS: usize = 8;
-/// A compaction is given up when the disk has less free space. Writes of clients need it more.
-const FREE_BYTES_MIN: u64 = 12 << 20;
 /// Number of flushes after a failure before the next attempt.
 const RETRY_FLUSHES: u32 = 32;
 
@@ -94,7 +92,7 @@ struct StoreCopy {
     last_key: Option<Vec<u8>>,
 }
 
-/// Returns the number of free bytes on the disk.
+/// Returns the number of free bytes that a copy may take.
 type FreeBytes<'a> = &'a dyn Fn() -> u64;
 
 impl Compactor {
@@ -188,7 +186,7 @@ impl Compactor {
             self.flushes_to_skip = rest;
             return Ok(None);
         }
-        if self.bytes_to_copy(old)?.is_none_or(|bytes| bytes + FREE_BYTES_MIN > free_bytes()) {
+        if self.bytes_to_copy(old)?.is_none_or(|bytes| bytes >= free_bytes()) {
             return Ok(None);
         }
         let Some(database) = self.place.begin_copy(old.memory)? else { return Ok(None) };
@@ -246,7 +244,7 @@ impl StoreCopy {
         free_bytes: FreeBytes<'_>,
     ) -> Result<(), StorageError> {
         let mut writer = LayerWriter::new(layer, &DurableView::new(&self.database)?, layout)?;
-        while free_bytes() >= FREE_BYTES_MIN {
+        while free_bytes() > 0 {
             if writer.commit(&self.database, self.database.transaction_bytes(transaction_bytes), None)? {
                 return Ok(());
             }

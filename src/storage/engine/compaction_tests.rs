@@ -3,6 +3,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use super::*;
+use crate::storage::engine::room::RoomGauge;
 use crate::storage::engine::{Engine, LAYER_AGE_MAX};
 use crate::storage::{Read, Storage};
 
@@ -101,7 +102,7 @@ fn a_compaction_waits_for_space_and_is_made_up_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = FlushedStore::filled(folder.path());
     let full = file_bytes(folder.path());
-    store.engine.set_free_space(Arc::new(|| FREE_BYTES_MIN));
+    store.engine.set_free_space(Arc::new(|| RoomGauge::AMPLE.free_beside_copy()));
     store.change(0..ROWS - 5, false);
     drop(store);
     assert!(file_bytes(folder.path()) >= full);

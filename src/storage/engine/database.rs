@@ -33,7 +33,7 @@ const FLUSHED: TableDefinition<'static, (), u64> = TableDefinition::new("flushed
 const NOTES: TableDefinition<'static, &str, u64> = TableDefinition::new("notes");
 /// The note with a turn that was durable in the write-ahead log.
 const LOGGED: &str = "logged";
-/// The note with the space that deleted blocks have left in the file, and that no later blocks have taken.
+/// The note with the space of free pages and runs: as redb has last counted it, less the growth of the tables since.
 const SPARE_BYTES: &str = "spare-bytes";
 
 /// Each transaction also writes the map of free pages, which takes about 1/16,000 of the file. It should therefore change
@@ -44,6 +44,8 @@ const TRANSACTIONS_PER_FILE_MAX: u64 = 512;
 const POSTS: TableDefinition<'static, u64, &[u8]> = TableDefinition::new("posts");
 const POST: [u8; 5000] = [0; 5000];
 const POST_DISTANCE: u64 = 1 << 20;
+/// A reader counts as old once this many transactions have followed its state.
+const READER_COMMITS_MAX: u64 = 8;
 /// Number of rows of an earlier format that one transaction moves into blocks.
 const UPGRADED_ROWS_MAX: usize = 8192;
 /// Such a transaction takes no further rows once they have this size.
@@ -61,6 +63,9 @@ pub struct OpenDatabase {
     pub memory: MemoryShares,
     /// The runs of the last committed state; `None` until they are read.
     runs: ArcSwapOption<Vec<SortedRun>>,
+    commits: AtomicU64,
+    /// Scans of a state before this number of commits fail.
+    oldest_readable: AtomicU64,
 }
 
 impl Deref for OpenDatabase {
@@ -106,6 +111,8 @@ impl OpenDatabase {
                 is_new,
                 memory,
                 runs: None.into(),
+                commits: 0.into(),
+                oldest_readable: 0.into(),
             })
         })
     }
@@ -174,6 +181,36 @@ impl OpenDatabase {
         Ok(self.note(SPARE_BYTES)?.unwrap_or(0))
     }
 
+    /// Lets redb count its free pages, and notes their space. This reads all other pages.
+    pub fn count_spare_bytes(&self) -> Result<(), StorageError> {
+        self.change(|write, runs| {
+            let stats = write.stats().map_err(broken)?;
+            let free = self.file_bytes()?.saturating_sub(stats.allocated_pages() * stats.page_size() as u64);
+            update_note(write, SPARE_BYTES, |_| free + runs.iter().map(|run| run.bytes).sum::<u64>())?;
+            Ok(0)
+        })
+    }
+
+    /// The number of calls of [`OpenDatabase::change`] that have committed.
+    pub fn commits(&self) -> u64 {
+        self.commits.load(Ordering::SeqCst)
+    }
+
+    /// Ends the readers that keep old pages in use, such as a slow backup.
+    pub fn end_old_readers(&self) {
+        self.oldest_readable.store(self.commits().saturating_sub(READER_COMMITS_MAX), Ordering::SeqCst);
+    }
+
+    /// Fails if the state after this number of commits may no longer be read.
+    pub fn check_reader(&self, commits: u64) -> Result<(), StorageError> {
+        if commits >= self.oldest_readable.load(Ordering::SeqCst) {
+            return Ok(());
+        }
+        Err(StorageError::Full(
+            "this snapshot kept space that deletes need; read it faster, or make room".into(),
+        ))
+    }
+
     fn note(&self, name: &str) -> Result<Option<u64>, StorageError> {
         match self.begin_read().map_err(broken)?.open_table(NOTES) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
@@ -218,6 +255,7 @@ impl OpenDatabase {
         }
         write.commit().map_err(broken)?;
         self.runs.store(Some(Arc::new(runs)));
+        self.commits.fetch_add(1, Ordering::SeqCst);
         Ok(())
     }
 

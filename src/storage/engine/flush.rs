@@ -6,6 +6,7 @@ use std::sync::mpsc::Sender;
 use super::compaction::Compactor;
 use super::errors::caught;
 use super::layer_writer::RowLayout;
+use super::room::RoomGauge;
 use super::snapshot::DurableState;
 use crate::storage::StorageError;
 
@@ -13,8 +14,6 @@ use crate::storage::StorageError;
 const RUN_SHARE: usize = 16;
 /// With this many runs, a flush merges twice as much. Merges therefore keep up with any load.
 const RUNS_PER_DOUBLING: usize = 12;
-/// Flushes stop, and the log stops growing, if the disk has less free space. After a write that fails, redb would serve no more reads.
-pub(super) const FREE_BYTES_MIN: u64 = 4 << 20;
 /// One transaction writes at most the remaining free space, divided by this number. redb changes further pages for it.
 const FREE_SPACE_SHARE: u64 = 8;
 
@@ -31,6 +30,9 @@ pub struct Flush {
     pub(super) merge_bytes: usize,
     /// Whether the disk has no space for runs.
     pub(super) is_tight: bool,
+    pub(super) gauge: RoomGauge,
+    /// Whether redb counts its free pages.
+    pub(super) counts_pages: bool,
     pub(super) free_space: FreeSpace,
     pub(super) compactor: Option<Box<Compactor>>,
     pub(super) done: Sender<FlushResult>,
@@ -61,17 +63,19 @@ impl Flush {
     /// Returns `false` if it stopped for lack of space.
     fn write(&mut self) -> Result<bool, StorageError> {
         let budget = || {
-            let share = (self.free_space)().saturating_sub(FREE_BYTES_MIN) / FREE_SPACE_SHARE;
+            let share = (self.free_space)().saturating_sub(self.gauge.free_bytes_min()) / FREE_SPACE_SHARE;
             share.min(self.bytes_max as u64) as usize
         };
         let layer = self.last_turn.map(|_| self.store.oldest_layer());
         let layout =
             if self.is_tight { RowLayout::Compact } else { RowLayout::Runs(self.bytes_max / RUN_SHARE) };
         let is_complete = self.last_turn.map_or(Ok(true), |turn| self.store.flush(turn, layout, budget))?;
+        if is_complete && self.counts_pages && budget() > 0 {
+            self.store.count_pages()?;
+        }
+        let for_copy = || (self.free_space)().saturating_sub(self.gauge.free_beside_copy());
         match &mut self.compactor {
-            Some(compactor) if is_complete => {
-                compactor.step(&self.store, layer.as_deref(), &*self.free_space)?
-            }
+            Some(compactor) if is_complete => compactor.step(&self.store, layer.as_deref(), &for_copy)?,
             Some(compactor) => compactor.give_up(),
             None => {}
         }

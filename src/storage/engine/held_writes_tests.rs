@@ -10,6 +10,8 @@ fn content(file: &impl StorageBackend) -> Vec<u8> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_held_file_reads_like_a_changed_one_and_changes_only_when_released(
         start in prop::collection::vec(1..=u8::MAX, 0..40),

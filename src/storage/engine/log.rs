@@ -223,6 +223,11 @@ impl Log {
         self.end
     }
 
+    /// The size that the record of the open turn has so far.
+    pub fn open_turn_bytes(&self) -> usize {
+        self.open_turn_bytes
+    }
+
     /// Whether the active file has space for the open turn and the whole reserve.
     pub fn has_space(&self) -> bool {
         self.wanted_length() <= self.length
@@ -290,6 +295,22 @@ impl Log {
     pub fn switch(&mut self) -> Result<(), StorageError> {
         (self.active, self.end) = (1 - self.active, 0);
         self.length = length(&*self.files[self.active])?;
+        Ok(())
+    }
+
+    /// Gives back the reserve behind the records of the active file, which takes no further turn.
+    ///
+    /// # Errors
+    /// Fails if the disk is broken.
+    pub fn trim(&mut self) -> Result<(), StorageError> {
+        let length = self
+            .end
+            .next_multiple_of(growth_step(self.file_bytes_max))
+            .max(first_length(self.file_bytes_max));
+        if length < self.length {
+            self.files[self.active].set_len(length as u64).map_err(broken)?;
+            self.length = length;
+        }
         Ok(())
     }
 

@@ -45,7 +45,7 @@ fn random_batch(rng: &mut ChaCha8Rng) -> Batch {
 
 #[test]
 fn blocks_show_what_the_model_shows_while_they_split_and_disappear() {
-    for seed in 0..6 {
+    for seed in crate::testing::cases::seeds(6) {
         let rng = &mut ChaCha8Rng::seed_from_u64(seed);
         let (mut engine, mut model) = (Engine::open_in(&SharedDisk::default()).unwrap(), Memory::default());
         for _ in 0..60 {

@@ -184,6 +184,16 @@ impl DurableState {
         Ok(())
     }
 
+    /// Lets redb count its free pages. It frees the pages of ended readers only with a commit, so an empty one comes first.
+    pub fn count_pages(&self) -> Result<(), StorageError> {
+        let database = self.database();
+        database.change(|_, _| Ok(0))?;
+        database.count_spare_bytes()?;
+        let durable = Arc::new(DurableView::new(&database)?);
+        self.contents.store(Arc::new(Contents { durable, ..self.contents() }));
+        Ok(())
+    }
+
     /// The progress of the running flush.
     pub fn percent_flushed(&self) -> usize {
         self.percent_flushed.load(Ordering::Relaxed)
@@ -294,6 +304,7 @@ impl Read for Snapshot {
         if is_empty(range) {
             return Ok(Vec::new());
         }
+        self.contents.database.check_reader(self.contents.durable.commits)?;
         self.range(table, range, reverse)?.take(limit).collect()
     }
 }

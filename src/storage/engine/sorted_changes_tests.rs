@@ -7,6 +7,8 @@ use super::*;
 use crate::storage::Table;
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// Most bytes are zero, so many keys are equal or differ only in their length.
     #[test]
     fn the_last_change_of_each_row_comes_in_key_order(

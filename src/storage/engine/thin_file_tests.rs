@@ -41,7 +41,7 @@ fn opening_writes_the_header_again_because_a_failed_sync_may_have_left_it_in_the
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(24))]
+    #![proptest_config(crate::testing::cases::of_property(24))]
 
     #[test]
     fn written_bytes_survive_resizing_and_reopening(steps in vec((0..4_u8, 0..100_u64), 1..40)) {

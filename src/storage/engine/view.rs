@@ -28,6 +28,8 @@ pub struct DurableView {
     run_tables: Vec<OnceLock<StoredBlocks>>,
     pieces: Option<StoredPieces>,
     pub memory: MemoryShares,
+    /// The number of transactions since the file was opened.
+    pub commits: u64,
     read: ReadTransaction,
 }
 
@@ -48,6 +50,7 @@ impl DurableView {
             run_tables,
             pieces: pieces::open(&read)?,
             memory: database.memory,
+            commits: database.commits(),
             read,
         })
     }
@@ -90,6 +93,13 @@ impl DurableView {
     /// The number of blocks in a table, without its runs.
     pub fn block_count(&self, table: Table) -> Result<u64, StorageError> {
         self.table(table)?.len().map_err(broken)
+    }
+
+    /// The space of all blocks and pieces if each fills its pages. Rows that are larger than a block take more.
+    pub fn block_bytes_max(&self) -> Result<u64, StorageError> {
+        let pieces = self.pieces.as_ref().map_or(Ok(0), |pieces| pieces.len()).map_err(broken)?;
+        let blocks = Table::ALL.into_iter().map(|table| self.block_count(table)).sum::<Result<u64, _>>()?;
+        Ok((pieces + blocks) * super::block::BLOCK_BYTES_MAX.next_power_of_two() as u64)
     }
 
     /// The runs of a table with their indexes, latest first.

@@ -9,8 +9,8 @@
 //!
 //! The log grows while a turn is built, and keeps a reserve of 4.5 MiB behind it. The node checks the reserve
 //! before each input. If the log cannot grow, the node refuses the remaining writes of the turn, and the
-//! accepted ones fit into the reserve. redb serves no reads after a failed write. So a flush stops when less
-//! than 4 MiB are free, and the reserve is not renewed then.
+//! accepted ones fit into the reserve. redb serves no reads after a failed write. So a flush stops before
+//! the disk is [full](RoomGauge::free_bytes_min), and the reserve is not renewed then.
 
 use std::fmt;
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::Duration;
 
 use super::compaction::{Compactor, OwnedPlace};
-use super::flush::{FREE_BYTES_MIN, Flush, FlushEnd, FlushResult, FreeSpace};
+use super::flush::{Flush, FlushEnd, FlushResult, FreeSpace};
 use super::lane::{self, LaneKind};
 use super::log::{Log, LogFile};
 use super::merge::RunMerge;
@@ -53,6 +53,9 @@ const MEASURE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// If such a layer has filled less than this percentage of its file, both log files shrink to their first size.
 const QUIET_PERCENT: usize = 5;
+
+/// The time that a sound disk may need for a byte: 10 MB/s.
+const BYTE_TIME: Duration = Duration::from_nanos(100);
 
 /// Returns a monotonic time.
 pub type FlushClock = Box<dyn FnMut() -> Duration + Send>;
@@ -93,6 +96,8 @@ pub struct WriteAhead {
     gauge: RoomGauge,
     /// The time and the size of the log at the last measurement. `None` if no room is kept.
     measured: Option<(Duration, usize)>,
+    /// The time and the last turn at the last count of free pages.
+    counted: Option<(Duration, u64)>,
     free_space: FreeSpace,
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
@@ -100,6 +105,8 @@ pub struct WriteAhead {
     awaited_free_bytes: Option<u64>,
     clock: Option<FlushClock>,
     observer: Option<TurnTimesObserver>,
+    /// See [`Storage::take_sync_time`](crate::storage::Storage::take_sync_time).
+    pub sync_time: Duration,
     /// The time from which the age of the active layer counts, and that of its last turn.
     layer_times: Option<(Duration, Duration)>,
     /// Whether the active layer removes a large value.
@@ -159,11 +166,13 @@ impl WriteAhead {
             may_merge: false,
             gauge: RoomGauge::AMPLE,
             measured: None,
+            counted: None,
             free_space: Arc::new(|| u64::MAX),
             lacks_space: false,
             awaited_free_bytes: None,
             clock: None,
             observer: None,
+            sync_time: Duration::ZERO,
             layer_times: None,
             frees_space: false,
             is_quiet: false,
@@ -202,14 +211,14 @@ impl WriteAhead {
         self.compactor = Some(Box::new(Compactor::new(place, self.file_bytes_max, store)));
     }
 
-    /// Runs the next step of a compaction or a merge, unless a flush runs or is due.
+    /// Runs the next step of a compaction or a merge, or a count of pages, unless a flush runs or is due.
     pub fn continue_compaction(&mut self, store: &Arc<DurableState>) -> Result<(), StorageError> {
         if self.flushing.is_some() || self.percent_full() >= 100 {
             return Ok(());
         }
         let has_merge =
             std::mem::take(&mut self.may_merge) && RunMerge::next(&store.view(), self.is_tight())?.is_some();
-        if has_merge || self.compactor.as_deref().is_some_and(Compactor::has_work) {
+        if has_merge || self.is_count_due() || self.compactor.as_deref().is_some_and(Compactor::has_work) {
             self.prepare_flush(store, None);
             self.start_flush();
         }
@@ -227,6 +236,22 @@ impl WriteAhead {
 
     pub fn room(&self) -> DiskRoom {
         self.gauge.room
+    }
+
+    pub fn is_turn_long(&self) -> bool {
+        self.log.open_turn_bytes() >= self.gauge.log_bytes_max
+    }
+
+    pub fn input_bytes_max(&self) -> usize {
+        self.gauge.input_bytes_max
+    }
+
+    /// A node that refuses values counts even without a turn, because a reader may have ended.
+    fn is_count_due(&self) -> bool {
+        let Some((interval, (now, _))) = self.gauge.count_interval.zip(self.measured) else { return false };
+        self.counted.is_none_or(|(at, turn)| {
+            now >= at + interval && (turn < self.log.last_turn() || self.gauge.room >= DiskRoom::Short)
+        })
     }
 
     fn is_tight(&self) -> bool {
@@ -297,7 +322,14 @@ impl WriteAhead {
         self.poll_flush()?;
         let Some(now) = self.clock.as_mut().map(|clock| clock()) else { return Ok(()) };
         self.measure(store, Some(now), 0)?;
-        if self.is_quiet && self.log.is_empty() || !self.has_space() {
+        // A log that cannot grow continues in its other file, if the disk has space for a flush.
+        let can_flush = || {
+            self.flushing.is_none()
+                && self.awaited_free_bytes.is_none()
+                && self.is_tight()
+                && (self.free_space)() > self.gauge.free_bytes_min()
+        };
+        if self.is_quiet && self.log.is_empty() || !self.has_space() && !can_flush() {
             return Ok(());
         }
         let (began, last) = self.layer_times.get_or_insert((now, now));
@@ -334,6 +366,9 @@ impl WriteAhead {
         let began = self.observed_time();
         self.log.append(&turn)?;
         let append = self.observed_time() - began;
+        let bytes: usize =
+            turn.iter().flat_map(Batch::iter).map(|it| it.key.len() + it.value.map_or(0, <[u8]>::len)).sum();
+        self.sync_time = append.saturating_sub(BYTE_TIME * bytes as u32).max(BYTE_TIME);
         let is_large =
             |batch: &&Batch| lane::kind(lane::of_row(batch.at(0).table, batch.at(0).key)) == LaneKind::Large;
         self.frees_space |=
@@ -378,6 +413,9 @@ impl WriteAhead {
         self.prepare_flush(store, Some(self.log.last_turn()));
         (self.frees_space, self.is_quiet, self.layer_times) = (false, false, None);
         self.frozen_bytes = self.log.bytes();
+        if self.is_tight() {
+            self.log.trim()?;
+        }
         self.log.switch()
     }
 
@@ -407,11 +445,18 @@ impl WriteAhead {
         if had_space && !self.log.has_space() { self.grow_log() } else { Ok(()) }
     }
 
-    /// Extends the log, but leaves the space that a running flush counts on.
+    /// Extends the log, but leaves the space that flushes count on. Otherwise, deletes could fill the disk for good.
     fn grow_log(&mut self) -> Result<(), StorageError> {
         let is_running = self.flushing.is_some() && self.waiting.is_none();
         let for_flush = if is_running { self.file_bytes_max / TRANSACTIONS_PER_FILE } else { 0 };
-        self.log.reserve((self.free_space)().saturating_sub(FREE_BYTES_MIN + for_flush as u64))
+        let kept = self.gauge.free_bytes_min();
+        let unflushed = if self.is_tight() {
+            self.frozen_bytes + self.log.bytes() + self.log.open_turn_bytes()
+        } else {
+            0
+        };
+        let for_flush = (for_flush as u64).min(kept / 2).max(unflushed as u64 / 2);
+        self.log.reserve((self.free_space)().saturating_sub(kept + for_flush))
     }
 
     /// Tries to get space on a full disk again. Returns whether it succeeded.
@@ -421,6 +466,10 @@ impl WriteAhead {
     pub fn regain_space(&mut self) -> Result<bool, StorageError> {
         self.awaited_free_bytes.take_if(|bytes| (self.free_space)() >= *bytes);
         self.grow_log()?;
+        if !self.log.has_space() && self.is_tight() {
+            self.start_flush();
+            self.wait_for_flush()?;
+        }
         if !self.log.has_space() && self.flushing.is_none() {
             // redb holds all turns of the other file, so its space is unused.
             self.log.shrink_inactive(self.file_bytes_max)?;
@@ -437,12 +486,18 @@ impl WriteAhead {
         let (done, flushing) = channel();
         self.flushing = Some(flushing);
         let bytes_max = store.database().transaction_bytes(self.file_bytes_max / TRANSACTIONS_PER_FILE);
+        let counts_pages = self.is_count_due();
+        if counts_pages {
+            self.counted = self.measured.map(|(now, _)| (now, self.log.last_turn()));
+        }
         self.waiting = Some(Flush {
             store: store.clone(),
             last_turn,
             bytes_max,
             merge_bytes: if last_turn.is_some() { self.log.bytes() } else { self.layer_bytes / 4 },
             is_tight: self.is_tight(),
+            gauge: self.gauge,
+            counts_pages,
             free_space: self.free_space.clone(),
             compactor: None,
             done,
@@ -451,6 +506,7 @@ impl WriteAhead {
 
     fn start_flush(&mut self) {
         let Some(mut flush) = self.waiting.take() else { return };
+        flush.gauge = self.gauge;
         flush.compactor = flush.compactor.take().or(self.compactor.take());
         match &mut self.runner {
             Some(run) => run(flush),

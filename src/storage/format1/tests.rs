@@ -89,6 +89,8 @@ fn a_head_counts_by_the_policy_of_its_key_or_by_the_writes_that_it_names() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn no_value_makes_the_conversion_panic_or_change_a_transaction_id(
         start in prop::sample::select(vec![&b"\xe2\0"[..], b"\xe1\0\0\0\0\0\0\0\0\0", b"\xe1\x01\0\0\0\0\0\0", b"\xe1\x03\0\0\0\0\0\0\0\0"]),

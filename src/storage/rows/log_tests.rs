@@ -40,6 +40,8 @@ fn dot(seq: u64) -> Dot {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// Versions are added and removed, and now and then the process restarts.
     #[test]
     fn a_reader_that_stops_anywhere_finds_everything_that_came_later(

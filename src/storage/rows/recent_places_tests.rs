@@ -4,6 +4,8 @@ use proptest::prelude::*;
 use super::*;
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn a_known_place_is_the_last_one_of_its_dot(runs in vec((0..10_u64, 1..20_u64, 1..6_u64), 0..60)) {
         let dots = runs.into_iter().flat_map(|(origin, first, count)| {

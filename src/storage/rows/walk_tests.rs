@@ -52,7 +52,7 @@ impl SurveyedStore {
     fn survey(&mut self, now: u64) {
         let mut from = Vec::new();
         self.1.now = now;
-        while let Some(start) = self.1.next_to_survey(&from, 0) {
+        while let Some(start) = self.1.next_to_survey(&from, 0, false) {
             self.1.set_outlook(&start, Outlook::of(&self.1.lives(&self.0, &start).unwrap().unwrap(), now));
             from = [&start[..], &[0]].concat();
         }
@@ -108,7 +108,7 @@ fn listings_and_counts_are_right_at_any_time_and_read_few_dead_rows() {
     store.survey(99_000);
     assert!([false, true].iter().all(|reverse| store.walk(ALL, *reverse, Some(99_000)).len() < 60));
     assert!(count_live(&store.0, b"", None, 99_000, &mut 0).unwrap().is_some());
-    assert_eq!(store.1.next_to_survey(b"", 0), None);
+    assert_eq!(store.1.next_to_survey(b"", 0, false), None);
     assert_eq!([1000, 90_000].map(|saved| store.1.has_deadline_between(saved, 99_000)), [true, false]);
 }
 

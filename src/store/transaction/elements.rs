@@ -36,7 +36,7 @@ impl Collection<'_, '_> {
     }
 
     pub fn get(&mut self, name: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        Ok(self.element(&self.row(name))?.map(|element| element.value))
+        Ok(self.known_element(&self.row(name))?.map(|element| element.value))
     }
 
     /// Returns whether the element is new. Even an equal value is written, so that it outlives a concurrent removal.
@@ -52,7 +52,7 @@ impl Collection<'_, '_> {
     /// Returns whether the element was there.
     pub fn remove(&mut self, name: &[u8]) -> Result<bool, StoreError> {
         let row = self.row(name);
-        let Some(old) = self.element(&row)? else {
+        let Some(old) = self.known_element(&row)? else {
             // A late renewal must not bring an expired element back.
             if self.open().floor > 0 && self.open().stored.has_elements() {
                 self.transaction.edit(&row, KeyEdit::delete())?;
@@ -83,7 +83,7 @@ impl Collection<'_, '_> {
     /// Adds to the number in an element, and returns the sum. Increments of all nodes add up, unless the name is long.
     pub fn add(&mut self, name: &[u8], increment: NumberIncrement) -> Result<Bytes, StoreError> {
         let row = self.row(name);
-        let old = self.element(&row)?;
+        let old = self.known_element(&row)?;
         let value = old.as_ref().map(|old| LiveValue::bare(old.value.clone()));
         let sum = increment.sum(value.as_ref())?;
         if name.len() > NAME_BYTES_MAX {
@@ -166,6 +166,15 @@ impl Collection<'_, '_> {
 
     fn row(&self, name: &[u8]) -> Key {
         self.owner.row(self.kind.tag(), &stored_name(name))
+    }
+
+    /// Like [`Collection::element`], for a caller that acts on an absence.
+    fn known_element(&mut self, row: &Key) -> Result<Option<Element>, StoreError> {
+        let element = self.element(row)?;
+        if element.is_none() {
+            self.transaction.check_absence(&self.owner)?;
+        }
+        Ok(element)
     }
 
     pub(super) fn element(&mut self, row: &Key) -> Result<Option<Element>, StoreError> {

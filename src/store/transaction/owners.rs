@@ -6,7 +6,6 @@ use super::{Collection, ElementRange, KeyTransaction, TransactionSource};
 use crate::collections::{self, ElementOrder, EntryPlace, KeyHead, Lives, OwnerSummary, SectionId};
 use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, STREAM_MARK, TOO_MANY_ELEMENTS};
 use crate::model::procedure::TurnReader;
-use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::model::{Key, Refusal, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
@@ -26,6 +25,8 @@ pub(super) struct OpenCollection {
     pub entries: BTreeMap<SectionId, BTreeMap<EntryPlace, bool>>,
     /// A row in quarantine. Only a delete can do without it.
     pub damaged: Option<Key>,
+    /// Whether this node may lack some of its rows.
+    pub is_partial: bool,
 }
 
 /// The rows of the replica that serves a key, inside a turn.
@@ -99,14 +100,15 @@ impl<'a> KeyTransaction<'a> {
     /// Reads the summary of a key. Unless the caller needs a collection, a key without elements stays closed.
     fn open(&mut self, key: &Key, is_needed: bool) -> Result<(), StoreError> {
         if self.collections.contains_key(key) {
-            return Ok(());
+            return self.check_part(key);
         }
         let stored = match self.with_rows(key, |rows| OwnerSummary::load(rows, key))?.flatten() {
             Some(stored) if stored.has_elements() => stored,
             stored if is_needed => stored.unwrap_or_default(),
             _ => return Ok(()),
         };
-        if self.read_rows(key, |rows| rows::may_lack_keys(rows))? {
+        let is_partial = self.read_rows(key, |rows| rows::may_lack_keys(rows))?;
+        if is_partial && !self.takes_part_of(key)? {
             return Err(self.fail(StoreError::lacking(key)));
         }
         let (floor, deadline) = stored.bounds(self.now().0);
@@ -125,12 +127,13 @@ impl<'a> KeyTransaction<'a> {
             counts,
             entries: BTreeMap::new(),
             damaged,
+            is_partial,
         };
         self.collections.insert(key.clone(), open);
         if self.edits.get(key).is_some_and(KeyEdit::replaces) {
             self.forget_elements(key);
         }
-        Ok(())
+        self.check_part(key)
     }
 
     /// Ends this run. The next one begins after the node has looked at this row and at the index.
@@ -144,10 +147,6 @@ impl<'a> KeyTransaction<'a> {
     pub(super) fn delete_collection(&mut self, key: &Key) -> Result<bool, StoreError> {
         self.open(key, false)?;
         let Some(open) = self.collections.get(key) else { return Ok(false) };
-        if open.stored.size() > TRANSACTION_STEPS_MAX as u64 {
-            // A refusal by the node would come too late to halt the rest of a pipeline.
-            return Err(self.fail(Refusal::Policy(TOO_MANY_ELEMENTS.into()).into()));
-        }
         let (was_shown, has_elements) =
             (open.counts != [0; 5] || open.damaged.is_some(), open.stored.has_elements());
         self.forget_elements(key);
@@ -155,6 +154,22 @@ impl<'a> KeyTransaction<'a> {
             self.edit(&key.head(), KeyEdit::delete())?;
         }
         Ok(was_shown)
+    }
+
+    /// Refuses mere deletes if one of them has to run in steps. A refusal by the node would come too late to halt the rest
+    /// of a pipeline. Edits with values go to the node, which may have another reason against them.
+    pub(super) fn check_deletes(&self, edits: &[(Key, KeyEdit)]) -> Result<(), StoreError> {
+        let TransactionSource::Turn(reader) = &self.source else { return Ok(()) };
+        let is_large = |head: &Key| {
+            let open = head.owner().and_then(|owner| self.collections.get(&owner));
+            open.is_some_and(|open| open.stored.size() > reader.removals_max())
+        };
+        if edits.iter().all(|(_, edit)| edit.value.is_none())
+            && edits.iter().any(|(row, _)| row.is_head() && is_large(row))
+        {
+            return Err(Refusal::Policy(TOO_MANY_ELEMENTS.into()).into());
+        }
+        Ok(())
     }
 
     /// Empties the collection under a key for this transaction. The node does the same when it writes the key.

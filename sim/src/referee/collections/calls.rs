@@ -2,16 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use reknit::model::collection::CollectionKind::Set;
 use reknit::model::{Dot, Key, PartitionId, WallTime};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::{Read, StorageError, rows};
 
 use super::content::KeyContent;
-use super::redis::{ANY_ID, ModelRedis, keys_of};
+use super::pops::PopLedger;
+use super::redis::{ANY_ID, ModelRedis, keys_of, without_place};
 use crate::check::Finding;
 use crate::check::promises::{COST, MERGE, QUEUE};
+use crate::check::refusals::only_adds;
 use crate::referee::state::Referee;
-use crate::scenario::calls::{uses_item, without_script};
+use crate::scenario::calls::{uses_item, without_scripts};
 
 /// A pop may read this many rows, whatever the length and the age of its queue.
 const POP_ROWS_MAX: usize = 80;
@@ -20,21 +23,22 @@ const POP_ROWS_MAX: usize = 80;
 pub(crate) struct CollectionCalls {
     /// Whether the run has collections.
     pub are_used: bool,
-    /// Whether a node may have taken another one for unreachable.
+    /// Whether the run has had any fault so far.
     pub were_apart: bool,
     open: BTreeMap<u64, WatchedCall>,
-    /// For the versions of each element that was popped, the node and the moment.
-    popped: BTreeMap<Vec<Dot>, (usize, u64)>,
+    pub pops: PopLedger,
 }
 
 /// A disk at the end of an input, or when a store reads it.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct DiskView {
     /// The hybrid time.
     pub millis: u64,
     /// The partitions of which it has all keys.
     pub complete: BTreeSet<PartitionId>,
     pub rows_read: usize,
+    /// Whether the input was no procedure.
+    pub is_for_request: bool,
 }
 
 #[derive(Debug)]
@@ -59,6 +63,8 @@ struct CallMoment {
     is_in_doubt: bool,
     /// Whether its writes may wait for the repair of a row.
     may_wait: bool,
+    /// Whether the node handled a plain request, such as a delete.
+    is_request: bool,
 }
 
 impl DiskView {
@@ -77,13 +83,12 @@ impl DiskView {
 impl Referee {
     /// A client sends commands.
     pub fn call_began(&mut self, id: u64, commands: &[Vec<String>]) {
-        if uses_item(commands) {
-            // The reply to its pop is not known.
-            return;
-        }
-        let commands = Vec::from_iter(commands.iter().map(|words| without_script(words)));
+        // Of a worker's commands, only the pop counts.
+        let commands = without_scripts(&commands[..commands.len() - usize::from(uses_item(commands))]);
         let names = commands.iter().flat_map(|words| keys_of(words));
         let keys = names.map(|name| Some((name.clone(), Key::new(name.clone().into_bytes()).ok()?)));
+        // One Redis is no model of siblings and histories.
+        let keys = keys.map(|named| named.filter(|(_, key)| !self.policies.of(key).keeps_concurrent()));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
             self.calls.open.insert(
                 id,
@@ -97,11 +102,12 @@ impl Referee {
         self.work_ended(node);
         let Some(process) = self.processes.get(&node) else { return };
         let mut open = std::mem::take(&mut self.calls.open);
-        for WatchedCall { keys, moments, times_elsewhere, .. } in open.values_mut() {
-            let before = ModelRedis { keys: self.contents(node, keys, now), now, popped: Vec::new() };
+        for WatchedCall { commands, keys, moments, times_elsewhere } in open.values_mut() {
+            let before = ModelRedis { keys: self.contents(node, keys, now), now, ..ModelRedis::default() };
             let is_known = |(name, key): (&String, &Key)| {
                 disk.complete.contains(&process.rules.partition_of(key.as_bytes()))
                     || before.keys[name].string.is_some()
+                    || self.calls.were_apart && takes_part(commands, name, &before.keys[name])
                     || before.keys[name].type_name() == "none" && self.has_replaced(node, key)
             };
             if !keys.iter().any(is_known) {
@@ -116,6 +122,7 @@ impl Referee {
             moments.push(CallMoment {
                 node,
                 may_wait,
+                is_request: disk.is_for_request,
                 moment: self.moment,
                 before,
                 after: None,
@@ -138,6 +145,7 @@ impl Referee {
                 } else {
                     self.contents(node, keys, last.before.now)
                 });
+                last.before.drawn = last.missing_member().unwrap_or(0);
             }
         }
         self.calls.open = open;
@@ -145,9 +153,13 @@ impl Referee {
 
     /// A client gets its last reply, unless that is an error.
     pub fn call_ended(&mut self, id: u64, reply: Option<&str>) -> Option<Finding> {
-        let (mut call, reply) = self.calls.open.remove(&id).zip(reply)?;
+        let mut call = self.calls.open.remove(&id)?;
+        let reply = reply.map(without_place);
+        self.account_for_changes(&call, reply);
+        let reply = reply?;
         // Equal calls can fit the same moments. Each takes one at which no other has popped, if there is one.
-        call.moments.sort_by_key(|at| self.calls.popped.values().any(|used| *used == (at.node, at.moment)));
+        call.moments
+            .sort_by_key(|at| self.calls.pops.delivered.values().any(|used| *used == (at.node, at.moment)));
         let strings = call.moments.iter().filter(|at| at.before.keys.values().all(|it| it.string.is_some()));
         let fetched = strings.flat_map(|at| {
             let at_time = |now: &u64| CallMoment {
@@ -197,14 +209,50 @@ impl Referee {
         })
     }
 
+    /// Notes the changes that a call may have made. An item must not go without a reply.
+    fn account_for_changes(&mut self, call: &WatchedCall, reply: Option<&str>) {
+        let pops = &mut self.calls.pops;
+        for at in call.moments.iter().filter(|at| at.after.as_ref() != Some(&at.before.keys)) {
+            let mut redis = at.before.clone();
+            let right = redis.run(&call.commands).map(|right| right.to_string()).filter(|_| !at.is_in_doubt);
+            let is_explained = match (right, reply) {
+                (None, _) => true,
+                _ if at.wrong_outcome(&redis).is_some() => continue,
+                (Some(right), Some(reply)) => is_same_reply(right.trim_matches('"'), reply),
+                (Some(_), None) => {
+                    redis.popped.is_empty()
+                        || at.is_request
+                        || pops.excuses(at.node)
+                        || pops.excuses(pops.client)
+                }
+            };
+            if is_explained {
+                pops.explained.insert((at.node, at.moment));
+            } else if let (None, Some(key)) = (reply, call.keys.values().next()) {
+                let (words, item) = (call.commands.concat().join(" "), &redis.popped[0].value);
+                let text = format!("`{words}` has removed {}, but no client got it", item.escape_ascii());
+                pops.suspects.insert((at.node, at.moment), (key.clone(), text));
+            }
+        }
+    }
+
+    /// An item that was popped for nobody. An open call may still get it.
+    pub fn undelivered(&self) -> Option<Finding> {
+        self.calls.pops.undelivered().filter(|_| self.calls.open.is_empty())
+    }
+
     fn judge_pops(&mut self, key: &Key, at: &CallMoment, redis: &ModelRedis) -> Option<Finding> {
         redis.popped.iter().filter(|item| !item.dots.is_empty()).find_map(|item| {
-            if let Some((node, moment)) = self.calls.popped.insert(item.dots.clone(), (at.node, at.moment)) {
+            let pops = &mut self.calls.pops;
+            let mut keepers = pops.delivered.values().map(|(node, _)| *node).chain([at.node]);
+            self.shares.add("pops", !keepers.any(|node| pops.excuses(node)));
+            if let Some((node, moment)) = pops.delivered.insert(item.dots.clone(), (at.node, at.moment)) {
+                let is_excused = pops.excuses(node) || pops.excuses(at.node);
                 let is_same_pop = (node, moment) == (at.node, at.moment);
-                let has_kept_disk =
-                    node == at.node && !is_same_pop && self.is_steady_since(key, moment.min(at.moment));
+                let must_know = (node == at.node && !is_same_pop || !is_excused)
+                    && self.is_steady_since(key, moment.min(at.moment));
                 let text = format!("two clients have popped {}", item.value.escape_ascii());
-                return (has_kept_disk || !self.calls.were_apart).then(|| Finding::of_key(QUEUE, key, text));
+                return (must_know || !self.calls.were_apart).then(|| Finding::of_key(QUEUE, key, text));
             }
             let is_plain =
                 !self.calls.were_apart && self.ledgers_of(key).all(|(row, _)| row.element().is_some());
@@ -247,6 +295,12 @@ impl Referee {
 }
 
 impl CallMoment {
+    /// The place of the first member that the node has removed from a set.
+    fn missing_member(&self) -> Option<usize> {
+        let mut sets = self.before.keys.values().zip(self.after.as_ref()?.values());
+        sets.find_map(|(before, after)| before.of(Set).iter().position(|it| !after.of(Set).contains(it)))
+    }
+
     /// Compares the collections that the node has left with those of the model.
     fn wrong_outcome(&self, redis: &ModelRedis) -> Option<String> {
         self.before.keys.iter().find_map(|(name, before)| {
@@ -255,6 +309,17 @@ impl CallMoment {
             (left != right).then(|| format!("it left {left} instead of {right}"))
         })
     }
+}
+
+/// Whether a node that is cut off may run commands on its part of a key: they add, or name something that it has.
+fn takes_part(commands: &[Vec<String>], name: &String, content: &KeyContent) -> bool {
+    const NAMING: [&str; 10] =
+        ["HGET", "HINCRBY", "HDEL", "SREM", "ZINCRBY", "ZREM", "EXISTS", "DEL", "EXPIRE", "PEXPIRE"];
+    let mut exists = content.type_name() != "none";
+    commands.iter().filter(|words| keys_of(words).contains(name)).all(|words| {
+        exists |= only_adds(words);
+        only_adds(words) || exists && NAMING.contains(&words[0].as_str())
+    })
 }
 
 fn is_same_reply(right: &str, told: &str) -> bool {

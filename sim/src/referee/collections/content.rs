@@ -17,7 +17,7 @@ const STREAM_MARK: &[u8] = &[0xff; 17];
 /// A longer name stands before the value, with its length.
 const NAME_BYTES_MAX: usize = 256;
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct KeyContent {
     /// A value with its deadline.
     pub string: Option<(Bytes, Option<u64>)>,
@@ -29,7 +29,7 @@ pub(super) struct KeyContent {
     pub deadline: Option<u64>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ModelElement {
     pub name: Bytes,
     pub value: Bytes,
@@ -59,7 +59,7 @@ impl Referee {
     }
 
     /// These rows at a node, with the versions that it must not overlook.
-    pub(super) fn rows_at(&self, node: usize, owner: &Key) -> BTreeMap<Key, Vec<Version>> {
+    pub(in crate::referee) fn rows_at(&self, node: usize, owner: &Key) -> BTreeMap<Key, Vec<Version>> {
         let row = |(key, ledger): (&Key, &KeyLedger)| {
             let disk = ledger.disks.get(&node)?;
             let missed = disk.corrupt.iter().filter(|dot| disk.dots.is_empty() && ledger.misses(node, **dot));

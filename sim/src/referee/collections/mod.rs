@@ -5,14 +5,19 @@
 
 mod calls;
 mod content;
+mod histories;
+mod pops;
 mod redis;
 mod removals;
 mod rows;
 
 pub(crate) use calls::{CollectionCalls, DiskView};
+pub(crate) use histories::NodeHistories;
+pub(crate) use pops::CallFaults;
 pub(crate) use redis::{keys_of, kind_of};
 pub(crate) use removals::RowRemovals;
 pub(crate) use rows::{Leftover, leftover};
+pub(super) use rows::{element_end, fields_of, is_eviction};
 
 #[cfg(test)]
 mod tests;

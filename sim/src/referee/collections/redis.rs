@@ -13,12 +13,14 @@ const WRONG_TYPE: &str = "WRONGTYPE Operation against a key holding the wrong ki
 pub(super) const ANY_ID: &str = "<id>";
 
 /// The keys of a call at one moment.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ModelRedis {
     pub keys: BTreeMap<String, KeyContent>,
     pub now: u64,
     /// The elements that pops have taken.
     pub popped: Vec<ModelElement>,
+    /// The place of the member that `SPOP` takes. Its node chooses it.
+    pub drawn: usize,
 }
 
 /// The type of the collection that a command is about.
@@ -26,7 +28,7 @@ pub(crate) fn kind_of(command: &str) -> Option<CollectionKind> {
     Some(match command.to_uppercase().as_bytes() {
         b"HELLO" | b"LCS" | b"LASTSAVE" | b"LOLWUT" => return None,
         [b'H', ..] => Hash,
-        b"SADD" | b"SREM" | b"SMEMBERS" | b"SCARD" => Set,
+        b"SADD" | b"SREM" | b"SPOP" | b"SMEMBERS" | b"SCARD" => Set,
         [b'Z', ..] | [b'B', b'Z', ..] => SortedSet,
         [b'L', ..] | [b'R', b'P', ..] | [b'B', b'L' | b'R', ..] => List,
         [b'X', ..] => Stream,
@@ -42,6 +44,11 @@ pub(crate) fn keys_of(words: &[String]) -> &[String] {
         _ => 2,
     };
     words.get(1..end).unwrap_or_default()
+}
+
+/// A reply without the place that Lua adds to the error of a script.
+pub(super) fn without_place(reply: &str) -> &str {
+    reply.split_once(" script: ").map_or(reply, |(error, _)| error)
 }
 
 impl ModelRedis {
@@ -77,6 +84,7 @@ impl ModelRedis {
     fn of_any_type(&mut self, name: &str, key: &str, rest: &[&str]) -> Option<RedisReply> {
         let (content, now) = (self.keys.get_mut(key)?, self.now);
         let exists = content.type_name() != "none";
+        let is_string = content.string.is_some();
         let deadline = content.string.as_mut().map_or(&mut content.deadline, |(_, deadline)| deadline);
         Some(match (name, rest) {
             ("TYPE", []) => Status(content.type_name().into()),
@@ -85,6 +93,10 @@ impl ModelRedis {
                 None if exists => RedisReply::Error(WRONG_TYPE.to_owned()),
                 None => Null,
             },
+            ("GETSET", [value]) if !exists || is_string => {
+                let new = KeyContent { string: Some((bytes(value), None)), ..KeyContent::default() };
+                std::mem::replace(content, new).string.map_or(Null, |(old, _)| Bulk(old))
+            }
             ("EXISTS", []) => Integer(exists.into()),
             ("PEXPIRETIME", []) if exists => Integer(deadline.map_or(-1, |at| at as i64)),
             ("PEXPIRETIME", []) => Integer(-2),
@@ -120,11 +132,12 @@ impl ModelRedis {
         let elements = self.keys.get(key)?.of(kind);
         let place = match (name, rest) {
             ("LPOP" | "ZPOPMIN", []) | ("BLPOP", [_]) | ("LMOVE", [_, "LEFT", "RIGHT"]) => 0,
+            ("SPOP", []) => self.drawn,
             ("RPOP" | "ZPOPMAX", []) => elements.len().saturating_sub(1),
             _ => return None,
         };
         let Some(taken) = elements.get(place).cloned() else {
-            return Some(if kind == List { Null } else { Array(Vec::new()) });
+            return Some(if kind == SortedSet { Array(Vec::new()) } else { Null });
         };
         if name == "LMOVE" {
             self.keys
@@ -137,6 +150,7 @@ impl ModelRedis {
         Some(match name {
             "BLPOP" => Array(vec![Bulk(bytes(key)), Bulk(taken.value)]),
             "ZPOPMIN" | "ZPOPMAX" => Array(vec![Bulk(taken.name), Bulk(taken.value)]),
+            "SPOP" => Bulk(taken.name),
             _ => Bulk(taken.value),
         })
     }

@@ -8,12 +8,15 @@ use reknit::model::{Causality, Dot, Key, Request, Version, VersionId};
 use super::rows::{LIFE, ModelLife, PROBE, bounds, lives, tag, value_of};
 use crate::check::Finding;
 use crate::check::promises::{MERGE, QUEUE};
+use crate::referee::losses::is_marker;
 use crate::referee::state::Referee;
 
 #[derive(Debug, Default)]
 pub(crate) struct RowRemovals {
     /// The tombstones with a reason that the oracle does not know yet, each with its node.
     pub new: Vec<(usize, Key, VersionId)>,
+    /// The elements that have got a marker since. Their versions have no order, because a renewal may follow.
+    pub dropped: Vec<Key>,
     /// Whether a sweep may miss a renewal: a member was removed, or clocks differ by more than nodes allow.
     pub may_miss_renewals: bool,
     /// The node of each put or delete of an owner.
@@ -39,6 +42,9 @@ impl Referee {
     pub(in crate::referee) fn storing(&mut self, node: usize, key: &Key, row: &[Version]) {
         for version in self.unknown(key, row) {
             let fault = match key.owner() {
+                Some(owner) if is_marker(version) => {
+                    self.judge_marker(node, &owner, key).map(|text| (MERGE, text))
+                }
                 Some(owner) if version.tombstone => {
                     self.judge_tombstone(node, &owner, key, version).map(|text| (MERGE, text))
                 }
@@ -59,6 +65,7 @@ impl Referee {
         let Some(owner) = key.owner() else { return };
         for version in self.unknown(key, row).into_iter().filter(|version| version.tombstone) {
             self.removals.swept.remove(&owner);
+            self.removals.dropped.extend(is_marker(version).then(|| key.clone()));
             self.removals.new.push((node, key.clone(), version.id()));
         }
     }
@@ -66,7 +73,10 @@ impl Referee {
     pub(super) fn judge_cleared(&mut self, node: usize) {
         for (key, row) in std::mem::take(&mut self.removals.doomed) {
             let is_kept = |version: &Version| self.keys[&key].disks[&node].has_sound(version.dot);
-            if key.element().is_some() && value_of(&row).is_some() && row.iter().all(is_kept) {
+            if key.element().is_some()
+                && (value_of(&row).is_some() || row.iter().any(is_marker))
+                && row.iter().all(is_kept)
+            {
                 self.findings.push((
                     node,
                     Finding::of_key(MERGE, &key, "a put or a delete of its owner has left this element"),
@@ -80,7 +90,7 @@ impl Referee {
         self.upset_at <= moment && self.ledgers_of(owner).all(|(_, ledger)| ledger.upset_at == 0)
     }
 
-    fn unknown<'a>(&self, key: &Key, row: &'a [Version]) -> Vec<&'a Version> {
+    pub(in crate::referee) fn unknown<'a>(&self, key: &Key, row: &'a [Version]) -> Vec<&'a Version> {
         row.iter()
             .filter(|it| self.keys.get(key).is_none_or(|ledger| !ledger.versions.contains_key(&it.dot)))
             .collect()
@@ -97,11 +107,21 @@ impl Referee {
         })
     }
 
+    /// A marker needs a deadline that has passed at its node. VANISH judges what other nodes knew.
+    fn judge_marker(&mut self, node: usize, owner: &Key, key: &Key) -> Option<String> {
+        self.removals.dropped.push(key.clone());
+        let rows = self.rows_at(node, owner);
+        let ((_, time), floor) = (value_of(rows.get(key)?)?, bounds(&lives(&rows), self.latest.0).0);
+        (time >= floor)
+            .then(|| format!("dropped an element of {time}, but only those before {floor} have expired"))
+    }
+
     fn judge_tombstone(&mut self, node: usize, owner: &Key, key: &Key, new: &Version) -> Option<String> {
         let rows = self.rows_at(node, owner);
         let old = rows.get(key).map_or(&[][..], Vec::as_slice);
-        let is_asked_for = key.element().is_some() && self.is_asked_for(node, owner, key);
         let was_corrupt = self.keys.get(key).is_some_and(|ledger| ledger.upset_at > 0);
+        // A delete leaves the deadlines of its collection, unless they are corrupt.
+        let is_asked_for = (key.element().is_some() || was_corrupt) && self.is_asked_for(node, owner, key);
         let fault = match value_of(old) {
             _ if tag(key) == Some(PROBE) || is_asked_for && was_corrupt => None,
             // The collector joins concurrent versions, and a resync gives a version a new dot.

@@ -44,14 +44,27 @@ pub(super) fn value_of(row: &[Version]) -> Option<(Bytes, u64)> {
     let Causality::Cell(cell) = &shown.causality else {
         return Some((shown.value.clone(), shown.stamp.millis));
     };
-    // The fields of a cell are private, but its encoding is fixed.
-    let cell: Value =
-        serde_json::to_string(cell).and_then(|text| serde_json::from_str(&text)).expect("a cell is data");
+    let cell = fields_of(cell);
     let shares = cell["shares"].as_array().into_iter().flatten();
     let live = shares.filter(|share| share["added"]["seq"].as_u64() > share["removed"]["seq"].as_u64());
     let written = (cell["has_value"] == true).then(|| &cell["base"]["stamp"]["millis"]);
     let times = live.chain([&cell["folded"]]).map(|sum| &sum["at"]).chain(written);
     Some((shown.value.clone(), times.filter_map(Value::as_u64).max().expect("a value has a cause")))
+}
+
+/// The fields of a cell are private, but its encoding is fixed.
+pub(crate) fn fields_of(cell: &reknit::model::Cell) -> Value {
+    serde_json::to_string(cell).and_then(|text| serde_json::from_str(&text)).expect("a cell is data")
+}
+
+/// The time at which an element of this time ends, by the rows of its collection.
+pub(crate) fn element_end(rows: &BTreeMap<Key, Vec<Version>>, written: u64) -> u64 {
+    bounds(&lives(rows), written).1.unwrap_or(NEVER)
+}
+
+/// Whether this is the life row of an eviction.
+pub(crate) fn is_eviction(key: &Key, version: &Version) -> bool {
+    ModelLife::of(key, version).is_some_and(|life| life.until < life.floor)
 }
 
 impl ModelLife {
@@ -88,7 +101,11 @@ pub(super) fn lives<'a>(rows: impl IntoIterator<Item = (&'a Key, &'a Vec<Version
 /// The floor and the deadline. The changes that no other has seen count, and those that overlap form one life.
 pub(super) fn bounds(lives: &[ModelLife], now: u64) -> (u64, Option<u64>) {
     let current = lives.iter().filter(|life| !lives.iter().any(|other| other.has_seen(life)));
-    let mut spans: Vec<_> = current.map(|life| [life.floor, life.until]).collect();
+    // An eviction names two boundaries, and no time between them.
+    let spans_of = |&ModelLife { floor, until, .. }| {
+        if until < floor { vec![[until; 2], [floor; 2]] } else { vec![[floor, until]] }
+    };
+    let mut spans: Vec<_> = current.flat_map(spans_of).collect();
     spans.sort_unstable();
     let mut ends: Vec<u64> = Vec::new();
     for [floor, until] in spans {
@@ -114,7 +131,11 @@ pub(crate) fn leftover(disk: &Dump, now: u64) -> Option<Leftover> {
             rows.iter().all(|(key, _)| key.element().is_none()) && lives.iter().all(|life| life.end() <= now);
         let floor = bounds(&lives, now).0;
         let is_garbage = |(key, row): &&(&Key, &Vec<Version>)| {
-            is_over || value_of(row).is_none_or(|(_, time)| key.element().is_some() && time < floor)
+            // The collector keeps a client's timestamp from a wrong clock until that time has come.
+            let is_ahead =
+                tag(key) != Some(PROBE) && row.iter().all(|it| it.tombstone && it.stamp.millis >= soon);
+            !is_ahead
+                && (is_over || value_of(row).is_none_or(|(_, time)| key.element().is_some() && time < floor))
         };
         rows.iter().find(is_garbage).map(|(key, _)| Leftover::Garbage((*key).clone()))
     };

@@ -51,7 +51,7 @@ fn pop(referee: &mut Referee, node: usize, now: u64, reply: &str, removes: bool)
         referee.stored(node, &row("l1"), &version(3, 10, b""));
     }
     referee.work_ended(node);
-    referee.call_ended(1, Some(reply)).map(|finding| finding.code)
+    referee.call_ended(1, Some(reply).filter(|reply| !reply.is_empty())).map(|finding| finding.code)
 }
 
 #[test]
@@ -66,11 +66,16 @@ fn a_command_needs_the_right_reply_and_the_right_effect() {
 }
 
 #[test]
-fn only_separated_nodes_pop_the_same_item() {
-    for (were_apart, code) in [(true, None), (false, Some("QUEUE"))] {
-        let mut referee = two_nodes();
-        referee.calls.were_apart = were_apart;
-        assert_eq!([0, 1].map(|node| pop(&mut referee, node, 20, "job", true)), [None, code]);
+fn only_a_fault_on_its_path_lets_a_pop_repeat_or_lose_an_item() {
+    for (were_apart, crashed, code) in [(true, 2, None), (false, 0, None), (false, 2, Some("QUEUE"))] {
+        let [mut twice, mut lost] = [two_nodes(), two_nodes()];
+        for referee in [&mut twice, &mut lost] {
+            referee.calls.were_apart = true;
+            referee.calls.pops.faults = super::CallFaults { were_apart, crashed: [crashed].into() };
+        }
+        assert_eq!([0, 1].map(|node| pop(&mut twice, node, 20, "job", true)), [None, code]);
+        pop(&mut lost, 1, 20, "", true);
+        assert_eq!(lost.undelivered().map(|finding| finding.code), code);
     }
 }
 

@@ -12,7 +12,7 @@ use super::{MapEntry, ParseResult, SourceText, in_one_line};
 use crate::suggest::instead;
 
 /// The fields of a rule that is written as a mapping.
-const RULE_FIELDS: [&str; 4] = ["prefix", "partitions", "replicas", "on"];
+const RULE_FIELDS: [&str; 5] = ["prefix", "partitions", "replicas", "on", "tags"];
 
 impl SourceText<'_> {
     /// Adds the steps for which the fields of `cluster` stand. Those of single nodes override those of `config`.
@@ -66,12 +66,17 @@ impl SourceText<'_> {
     /// One rule as text.
     fn rule(&self, item: &Spanned<Tree>) -> ParseResult<String> {
         let Tree::Map(fields) = &item.value else { return Ok(self.text(item)?.to_owned()) };
-        let [prefix, partitions, replicas, on] = self.rule_fields(fields, RULE_FIELDS)?;
+        let [prefix, partitions, replicas, on, tags] = self.rule_fields(fields, RULE_FIELDS)?;
         let prefix =
             prefix.ok_or_else(|| self.error(item.referenced, 0, "a rule needs a 'prefix', such as \"\""))?;
         let replicas = replicas.map_or(String::new(), |replicas| format!("x{replicas}"));
         let on = on.map_or(String::new(), |label| format!("@{label}"));
-        Ok(format!("{}={}{replicas}{on}", prefix.replace(' ', "%20"), partitions.unwrap_or("1")))
+        let tags = match tags {
+            None | Some("false") => "",
+            Some("true") => "+tags",
+            Some(_) => return Err(self.error(item.referenced, 0, "'tags' is true or false")),
+        };
+        Ok(format!("{}={}{replicas}{on}{tags}", prefix.replace(' ', "%20"), partitions.unwrap_or("1")))
     }
 
     /// The texts of the fields with these names.

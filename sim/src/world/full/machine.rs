@@ -7,6 +7,7 @@ use std::pin::pin;
 use reknit::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use reknit::model::{NodeId, Now, RequestId};
 use reknit::node::{Input, Output};
+use reknit::protocol::link::Notary;
 use reknit::protocol::wire::codec::WireError;
 use reknit::storage::{Storage, StorageError};
 use reknit_actor_sim::parts::hosts::{NodeClock, NodeNetwork, SimNetwork, until_panic};
@@ -115,6 +116,9 @@ impl TurnObserver for OutputReporter {
             }
         }
         state.judge_turn(at, self.node);
+        if state.harness.wants_members(self.node) {
+            state.machines[self.node].read_durable(|disk| state.harness.members_read(self.node, disk));
+        }
         if let Some(collection) = state.harness.take_new_collection() {
             let machines = &state.machines;
             let seen =
@@ -128,10 +132,15 @@ impl TurnObserver for OutputReporter {
         crash_after
     }
 
+    fn notary(&mut self) -> Option<Box<dyn Notary>> {
+        self.world.state().harness.notary(self.node)
+    }
+
     fn invalid_frame(&mut self, from: &NodeId, _error: &WireError) {
         let at = self.world.at();
         let state = &mut *self.world.state();
         let from = state.harness.node_called(from.as_str()).expect("frames come from machines");
+        state.harness.seal_refused(at, self.node);
         state.harness.frame_rejected(at, from, self.node);
     }
 

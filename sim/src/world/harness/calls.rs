@@ -2,6 +2,8 @@
 
 mod judging;
 mod parts;
+mod sentinels;
+mod signals;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -19,6 +21,7 @@ use crate::calls::WorldDisks;
 use crate::calls::client::{ClientMemory, StoreClient};
 use crate::calls::process::StoreProcess;
 use crate::check::answers::CallAnswer;
+use crate::check::refusals::Needs;
 use crate::panics::catch_panic;
 use crate::random::nanos;
 use crate::scenario::Step;
@@ -31,10 +34,13 @@ use parts::writes_of_steps;
 /// Minimum interval between two rounds of a store. Each step of a call takes this long.
 const ROUND_INTERVAL: Duration = Duration::from_millis(4);
 
+/// Maximum interval between two rounds while only eviction or the Sentinel has work.
+const STANDING_ROUND_INTERVAL: Duration = Duration::from_millis(20);
+
 /// The stores of all running nodes, and their clients.
 #[derive(Default)]
 pub(super) struct StoreCalls {
-    /// By node. A store begins with its first call.
+    /// By node. The stores begin with the first call, unless they have standing tasks.
     processes: BTreeMap<usize, StoreProcess>,
     /// By node, the earliest time of its next round.
     next_rounds: BTreeMap<usize, Duration>,
@@ -44,6 +50,8 @@ pub(super) struct StoreCalls {
     requests: BTreeMap<u64, StoreRequest>,
     /// The requests that procedures have planned in turns of their nodes, and that the oracle does not know yet.
     planned: Arc<Mutex<Vec<(u64, Request)>>>,
+    /// The stops and reloads in progress.
+    signals: Vec<signals::OpenSignal>,
     memory: ClientMemory,
     facts: CallFacts,
 }
@@ -75,10 +83,12 @@ impl Harness {
             let detail = TraceDetail::WrittenValue { id, value: operands.trim_start().as_bytes() };
             self.trace.record_detail(at, Some(node), &detail);
         }
+        self.expect_service(at, id, Needs::of_call(&call.kind));
         let open = OpenCall { node, call: call.clone(), is_final, start: None };
-        if self.is_on(node) && !is_in_use {
+        if self.is_on(node) && !self.is_stopping(node) && !is_in_use {
             if let (CallKind::Redis(commands), true) = (&call.kind, self.has_collections) {
                 self.referee.lock().call_began(id, commands);
+                self.histories.call_began(id, at, &self.nodes[node].settings.id, commands);
             }
             self.calls.open.insert(id, open);
         } else {
@@ -117,20 +127,27 @@ impl Harness {
                 && (is_new || calls.processes.get(&node).is_some_and(has_work))
         };
         let asked = calls.open.values().map(|open| (open.node, open.start.is_none()));
-        let keepers = (0..self.nodes.len())
-            .filter(|node| self.has_collections && !calls.open.is_empty() && self.is_on(*node));
-        let mut stores = asked
-            .chain(keepers.map(|node| (node, calls.processes.get(&node).is_none_or(StoreProcess::is_new))));
+        let are_busy = !calls.open.is_empty() || !calls.signals.is_empty();
+        let others =
+            (0..self.nodes.len()).filter(|node| (are_busy || self.has_standing_tasks) && self.is_on(*node));
+        let is_new = |node| {
+            calls.processes.get(&node).is_none_or(StoreProcess::is_new)
+                || calls.signals.iter().any(|it| it.node == node)
+        };
+        let mut stores = asked.chain(others.map(|node| (node, is_new(node))));
         let waits = matches!(self.progress, RunState::Settling { .. } | RunState::Expectations { .. });
-        let wait = (waits && !calls.open.is_empty()).then_some(Order::Until(at + ROUND_INTERVAL));
+        let wait = (waits && are_busy).then_some(Order::Until(at + ROUND_INTERVAL));
         stores.find(is_due).map(|(node, _)| Order::Serve(node)).or(wait)
     }
 
-    /// Shortens a wait while calls are open.
+    /// Shortens a wait while the stores have work.
     pub(super) fn until_next_round(&self, at: Duration, order: Order) -> Order {
         match order {
-            Order::Until(until) if !self.calls.open.is_empty() => {
+            Order::Until(until) if !self.calls.open.is_empty() || !self.calls.signals.is_empty() => {
                 Order::Until(until.min(at + ROUND_INTERVAL))
+            }
+            Order::Until(until) if self.has_standing_tasks => {
+                Order::Until(until.min(at + STANDING_ROUND_INTERVAL))
             }
             order => order,
         }
@@ -139,15 +156,7 @@ impl Harness {
     /// Runs one round of a node's store.
     pub(crate) fn serve(&mut self, at: Duration, node: usize, disks: &dyn WorldDisks) {
         self.calls.next_rounds.insert(node, at + ROUND_INTERVAL);
-        let (policies, placement) = (&self.scenario.config.policies, self.placement_at(node));
-        let seed = self.seed ^ nanos(at);
-        let new = || {
-            let process = StoreProcess::new(policies.clone(), placement, seed);
-            if self.has_collections {
-                process.serve_calls();
-            }
-            process
-        };
+        let new = || StoreProcess::new(&self.nodes[node].config, self.seed ^ nanos(at));
         if !disks.share(node, &self.calls.processes.entry(node).or_insert_with(new).reader) {
             return;
         }
@@ -168,6 +177,7 @@ impl Harness {
             let open = self.calls.open.remove(&id).expect("a call has one answer");
             self.end_call(at, id, open, &answer, Some(disks));
         }
+        self.follow_signals(node);
     }
 
     /// The placement rules with which a node runs.
@@ -181,10 +191,12 @@ impl Harness {
         for id in ids {
             let mut open = self.calls.open.remove(&id).expect("it was just there");
             open.start = Some(self.note_start(at, &open, disks));
-            let StoreProcess { store, redis, runtime, .. } = &self.calls.processes[&node];
+            let StoreProcess { store, services, runtime, .. } = &self.calls.processes[&node];
             let (store, memory, is_patient) = (store.clone(), self.calls.memory.clone(), open.is_final);
-            let (redis, tags) = (redis.clone(), memory.lock().tags.clone());
-            let client = StoreClient { store, redis, runtime: runtime.clone(), memory, tags, is_patient };
+            let (redis, tags) = (services.redis().clone(), memory.lock().tags.clone());
+            let link_time = if self.oracle.has_rules() { self.link_time() } else { Duration::ZERO };
+            let client =
+                StoreClient { store, redis, runtime: runtime.clone(), memory, tags, is_patient, link_time };
             runtime.spawn(Box::pin(client.run(id, open.call.kind.clone())));
             self.calls.open.insert(id, open);
         }
@@ -238,6 +250,7 @@ impl Harness {
     pub(super) fn lose_calls(&mut self, at: Duration, node: usize) {
         self.invoke_planned(at);
         self.calls.processes.remove(&node);
+        self.calls.signals.retain(|signal| signal.node != node);
         for (id, request) in take_all(&mut self.calls.requests, |request| request.node == node) {
             self.answer_parts(at, id, &request.parts, None);
         }

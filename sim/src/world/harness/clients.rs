@@ -8,6 +8,7 @@ use reknit::model::{Dot, Key, Refusal, Reply, Request, Stamp, Token};
 use super::Harness;
 use super::monitors::PendingRequest;
 use crate::check::promises::EXPECT;
+use crate::check::refusals::{self, Needs};
 use crate::check::{Finding, Site};
 use crate::oracle::OpId;
 use crate::scenario::WriteOptions;
@@ -89,6 +90,9 @@ impl Harness {
                     Request::Delete { .. } => "delete",
                     _ => "get",
                 };
+                if let Some(needs) = Needs::of_request(&request) {
+                    self.expect_service(at, self.clients.requests + 1, needs);
+                }
                 let request = ClientRequest { verb, key: Some(key), request, expected, removes: None };
                 self.send_request(at, node, request);
             }
@@ -131,6 +135,7 @@ impl Harness {
             self.oracle.departed();
             self.follow_late_removal(removed);
         }
+        self.judge_service(at, id, pending.node, refusals::in_reply(reply).as_deref());
         self.follow_departure(pending.node, reply);
         self.judge_reply(at, pending, Some(reply));
     }

@@ -11,7 +11,7 @@ use crate::calls::WorldDisks;
 use crate::check::answers::CallAnswer;
 use crate::check::promises::{ALIVE, NO_ROWS};
 use crate::check::{Dump, Finding, Phase, Site};
-use crate::referee::collections::{DiskView, Leftover, keys_of, kind_of, leftover};
+use crate::referee::collections::{CallFaults, DiskView, Leftover, keys_of, kind_of, leftover};
 use crate::scenario::calls::{CallKind, without_script};
 use crate::scenario::{Scenario, Step};
 
@@ -51,6 +51,10 @@ impl Harness {
 
     /// Shows the oracle each removal of a row as a delete.
     pub(super) fn report_removals(&mut self, at: Duration) {
+        for key in std::mem::take(&mut self.referee.lock().removals.dropped) {
+            self.oracle.element_dropped(&key);
+            self.collections.last = at;
+        }
         let removals = std::mem::take(&mut self.referee.lock().removals.new);
         for (node, key, id) in removals {
             self.oracle.row_removed(at, &self.nodes[node].name, key, id);
@@ -59,19 +63,38 @@ impl Harness {
         }
     }
 
+    /// Tells the referee which faults can have affected a call at this node that ends now.
+    pub(super) fn show_faults(&self, at: Duration, node: usize, began: Duration) {
+        let mut past = self.scenario.timeline.iter().take_while(|timed| timed.at <= at);
+        let has_fault = past.any(|timed| !matches!(timed.step, Step::Call { .. } | Step::Placement(_)));
+        let calls = &mut self.referee.lock().calls;
+        calls.were_apart |=
+            has_fault || self.links.counts.lost + self.links.counts.corrupted + self.links.counts.tail > 0;
+        calls.pops.faults = if calls.were_apart { self.faults_since(began) } else { CallFaults::default() };
+        calls.pops.client = node;
+    }
+
+    /// Judges what needs all calls of a run.
+    pub(super) fn judge_ended_calls(&mut self, at: Duration) {
+        let mut findings = self.histories.judge(&mut self.referee.lock().shares);
+        findings.extend(self.referee.lock().undelivered());
+        findings.into_iter().for_each(|finding| self.report(at, Site::Reply, None, finding));
+    }
+
     /// Judges the answer to Redis commands. After all faults, an error is no answer.
     pub(super) fn judge_commands(
-        &self,
+        &mut self,
         at: Duration,
         id: u64,
         answer: &CallAnswer,
         is_final: bool,
     ) -> Option<Finding> {
-        let mut past = self.scenario.timeline.iter().take_while(|timed| timed.at <= at);
-        let has_fault = past.any(|timed| !matches!(timed.step, Step::Call { .. } | Step::Placement(_)));
         let mut referee = self.referee.lock();
-        referee.calls.were_apart |=
-            has_fault || self.links.counts.lost + self.links.counts.corrupted + self.links.counts.tail > 0;
+        // A lost message lets a node ask another replica for the keys that it does not hold.
+        let may_change_replica = self.oracle.has_rules() && referee.calls.were_apart;
+        let is_connected = |since| !may_change_replica && self.faults_since(since) == CallFaults::default();
+        let was_connected = self.histories.began(id).is_some_and(is_connected);
+        self.histories.call_ended(id, at, answer, was_connected);
         let failure = (is_final && answer.reply().is_none() && !referee.meets_lost_row(id))
             .then(|| Finding::new(ALIVE, format!("a read kept failing: {answer:?}")));
         referee.call_ended(id, answer.reply()).or(failure)

@@ -5,7 +5,7 @@ use std::time::Duration;
 use reknit::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
 use reknit::storage::memory::Memory;
 use reknit::storage::rows::{self, MemberRow};
-use reknit::storage::{Batch, Read, Table, backup};
+use reknit::storage::{Batch, Read, Table};
 
 use super::Harness;
 use super::clients::ClientRequest;
@@ -14,7 +14,7 @@ use crate::check::promises::APART;
 use crate::check::{Finding, Site};
 use crate::oracle::OpId;
 use crate::scenario::{Boundary, WriteOptions};
-use crate::world::order::Order;
+use crate::world::order::{Order, restore_backup};
 use crate::world::requests;
 
 impl Harness {
@@ -66,9 +66,8 @@ impl Harness {
 
     /// Receives the disk that [`Order::Export`] requested, and restores its backup for the nodes of the new copy.
     pub fn exported(&mut self, disk: &dyn Read) {
-        let (mut bytes, mut restored) = (Vec::new(), Memory::default());
-        backup::write(disk, &mut bytes).expect("the disk is intact");
-        backup::restore(&mut bytes.as_slice(), &mut restored).expect("the backup is intact");
+        let mut restored = Memory::default();
+        restore_backup(disk, &mut restored);
         let model = rows::members(disk).expect("the disk is intact").into_iter().next();
         for number in 0..self.nodes.len() {
             let Some(copy) = self.nodes[number].copy.as_ref().filter(|_| self.nodes[number].starts == 0)

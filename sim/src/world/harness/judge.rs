@@ -100,6 +100,7 @@ impl Harness {
             );
         }
         let by_name = self.by_name(records);
+        self.judge_identities(at, phase);
         self.judge_placement(at, phase, &by_name);
         self.oracle.judge_phase(at, phase, &by_name);
         if matches!(self.progress, RunState::Over) {
@@ -129,6 +130,9 @@ impl Harness {
 
     /// Compares the member tables of the current inspection with the true state of all nodes.
     fn judge_member_tables(&mut self, at: Duration, phase: Phase) {
+        if matches!(phase, Phase::Idle | Phase::Death) || phase == Phase::Quiet && self.has_sites() {
+            self.judge_sentinels(at, phase);
+        }
         let mut tables = std::mem::take(&mut self.membership.tables);
         // A site that is often offline knows nothing of the others, nor they of it.
         let is_steady = |name: &str| self.node_called(name).is_none_or(|node| self.is_steady(node));

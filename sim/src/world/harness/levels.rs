@@ -20,9 +20,10 @@ impl Harness {
     pub(super) fn change_release(&mut self, at: Duration, number: usize, level: ClusterLevel) {
         let action = if level == ClusterLevel::LATEST { "upgrade" } else { "downgrade" };
         self.trace.record(at, Some(number), &TraceEvent::Disk { action });
+        let is_stopping = self.is_stopping(number);
         let node = &mut self.nodes[number];
         node.settings.level_max = level;
-        if node.power == NodePower::On && !node.is_paused && !node.is_crash_armed {
+        if node.power == NodePower::On && !node.is_paused && !node.is_crash_armed && !is_stopping {
             self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
         }
     }
@@ -39,11 +40,13 @@ impl Harness {
 
     /// Notes the release with which a node starts.
     pub(super) fn follow_release(&mut self, node: usize) {
-        if self.nodes[node].settings.level_max < ClusterLevel::LATEST {
+        let level = self.nodes[node].settings.level_max;
+        let supported = self.levels.supported.entry(node).or_default();
+        *supported = level.number().max(*supported);
+        if level < ClusterLevel::LATEST {
             self.levels.held.insert(node);
         } else {
             self.levels.held.remove(&node);
-            self.levels.upgraded.insert(node);
         }
     }
 
@@ -53,7 +56,8 @@ impl Harness {
             ("member-joined", Some(member)) => drop(self.levels.known.insert((node, member))),
             ("member-left" | "member-forgotten", Some(member)) => drop(self.levels.departed.insert(member)),
             ("level-raised", _) => {
-                if let Some(text) = self.judge_rise(node) {
+                let level = event.text.split([' ', ',']).find_map(|word| word.parse().ok());
+                if let Some(text) = self.judge_rise(node, level.expect("the event names its level")) {
                     self.report(at, Site::Log, Some(node), Finding::new(LEVEL, text));
                 }
             }
@@ -61,12 +65,14 @@ impl Harness {
         }
     }
 
-    fn judge_rise(&mut self, node: usize) -> Option<String> {
-        if !self.levels.raised.insert(node) {
+    fn judge_rise(&mut self, node: usize, level: u16) -> Option<String> {
+        if self.levels.raised.insert(node, level) >= Some(level) {
             return Some("raised its cluster level a second time, so its disk had lost it".into());
         }
         // Only the first node decides. The others follow it.
-        if std::mem::replace(&mut self.levels.has_risen, true) || self.nodes[node].was_disk_replaced {
+        let follows = level <= self.levels.highest;
+        self.levels.highest = level.max(self.levels.highest);
+        if follows || self.nodes[node].was_disk_replaced {
             return None;
         }
         let lags = |member: &usize| {
@@ -74,7 +80,7 @@ impl Harness {
                 self.nodes[*member].power != NodePower::Left && !self.levels.departed.contains(member);
             is_member
                 && self.levels.known.contains(&(node, *member))
-                && !self.levels.upgraded.contains(member)
+                && self.levels.supported.get(member) < Some(&level)
         };
         let member = &self.nodes[(0..self.nodes.len()).find(lags)?].name;
         Some(format!("raised the cluster level although {member} has only run an earlier release"))

@@ -50,14 +50,14 @@ pub struct MembershipMonitor {
 /// Facts about cluster levels, by the numbers of the nodes.
 #[derive(Debug, Default)]
 pub struct LevelMonitor {
-    /// Nodes that have ever run the latest release.
-    pub upgraded: BTreeSet<usize>,
+    /// The highest level that each node has ever supported.
+    pub supported: BTreeMap<usize, u16>,
     /// Nodes whose last start was that of an earlier release.
     pub held: BTreeSet<usize>,
-    /// Nodes whose present disk has the latest level.
-    pub raised: BTreeSet<usize>,
-    /// Whether any node has reached the latest level.
-    pub has_risen: bool,
+    /// The level to which the present disk of a node has risen.
+    pub raised: BTreeMap<usize, u16>,
+    /// The highest level that any node has reached.
+    pub highest: u16,
     /// Nodes that any other has ever removed from its members.
     pub departed: BTreeSet<usize>,
     /// Each node with each member that it has added to its table.

@@ -1,20 +1,32 @@
 //! The state of each node as the harness tracks it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use reknit::config::Config;
+use reknit::model::Mode;
 use reknit::node::Settings;
 use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
 use reknit_actor_sim::parts::disk_timing::DiskTiming;
 
+use super::certificates::SimCertificates;
 use crate::clocks::MachineClock;
+use crate::scenario::process::node_config;
 use crate::scenario::{Point, Scenario};
+use crate::world::settings::adopt;
+
+const CHECKED: &str = "the parser checks settings";
 
 /// One simulated node and its machine.
 #[derive(Clone, Debug)]
 pub struct SimNode {
     pub name: String,
     pub settings: Settings,
+    /// The settings of its next start that the scenario passes on as text.
+    named: BTreeMap<String, String>,
+    /// The configuration with which the node last started.
+    pub config: Config,
     /// The placement with which the node last started.
     pub placement: PlacementSettings,
     /// The placement of its next start.
@@ -23,6 +35,7 @@ pub struct SimNode {
     pub is_leaving: bool,
     /// Set if the node belongs to a restored copy of the cluster.
     pub copy: Option<RestoredCopy>,
+    pub(super) certificates: SimCertificates,
     pub clock: MachineClock,
     pub disk: DiskTiming,
     pub power: NodePower,
@@ -83,11 +96,14 @@ impl SimNode {
         let own = scenario.clocks.nodes.iter().find(|(node, _)| node == name);
         let model = own.map_or(&scenario.clocks.all, |(_, model)| model);
         let placement = PlacementSettings { capacity: 1, ..PlacementSettings::default() };
-        SimNode {
+        let mut node = SimNode {
+            named: scenario.config.named.clone(),
+            config: node_config(&scenario.config.named).expect(CHECKED),
             next_placement: placement.clone(),
             placement,
             is_leaving: false,
             copy: None,
+            certificates: SimCertificates::default(),
             name: name.to_owned(),
             settings,
             clock: MachineClock::new(model, seed, name),
@@ -103,7 +119,25 @@ impl SimNode {
             starts: 0,
             started_at: Duration::ZERO,
             busy_until: Duration::ZERO,
-        }
+        };
+        node.read_config();
+        node
+    }
+
+    /// Changes a setting for the next start.
+    pub fn set(&mut self, key: &str, value: &str) {
+        self.named.insert(key.to_owned(), value.to_owned());
+        adopt(&mut self.settings, &node_config(&self.named).expect(CHECKED), key);
+    }
+
+    /// Fixes the configuration of a process that starts now.
+    pub fn read_config(&mut self) {
+        self.config = node_config(&self.named).expect(CHECKED);
+        self.config.advertise_address = self.settings.address.clone();
+        self.config.read_only = self.settings.mode == Mode::ReadOnly;
+        self.config.policies = self.settings.policies.clone();
+        self.config.placement = self.placement.placement.clone();
+        self.config.labels = self.placement.labels.clone();
     }
 
     pub fn state_name(&self) -> &'static str {

@@ -32,6 +32,7 @@ impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
         self.close_connections(node);
+        self.note_start_of_process(at, node);
         self.follow_release(node);
         self.note_start_for_calls(node);
         let past_starts = self.scenario.disks.past_starts;
@@ -41,6 +42,7 @@ impl Harness {
             self.oracle.collected_before_run(aged_disks::COLLECTED_UNTIL);
         }
         let sim_node = &mut self.nodes[node];
+        sim_node.read_config();
         sim_node.starts += 1;
         sim_node.started_at = at;
         sim_node.power = NodePower::On;
@@ -48,6 +50,7 @@ impl Harness {
         // The checks of the cluster do not concern the nodes of a copy.
         sim_node.is_removed = sim_node.copy.is_some();
         let restored = sim_node.copy.as_mut().and_then(|copy| copy.rows.take());
+        self.identities.start(self.seed, node, &self.nodes[node]);
         let SimNode { starts: start, name, settings, .. } = &self.nodes[node];
         let start = *start;
         if start > 1 {
@@ -231,6 +234,8 @@ impl Harness {
             self.collections.unshown.entry(node).or_insert(at);
         }
         self.follow_member(at, node, event);
+        self.note_outage_in(at, node, event);
+        self.judge_names(at, node, event);
         self.follow_move(at, node, event);
         self.follow_level(at, node, event, self.member_in(event));
         self.record_event(at, node, PartitionId::UNPLACED, event);
@@ -385,6 +390,7 @@ impl Harness {
 
     /// The power of a node failed. `remaining` is the content of its disk.
     pub fn crashed(&mut self, at: Duration, node: usize, boundary: Boundary, remaining: &Dump) {
+        self.note_end_of_process(node);
         let sim_node = &mut self.nodes[node];
         sim_node.power = NodePower::Off;
         (sim_node.is_paused, sim_node.is_crash_armed) = (false, false);
@@ -411,6 +417,7 @@ impl Harness {
 
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
+        self.note_end_of_process(node);
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
         self.oracle.left(&self.nodes[node].name);

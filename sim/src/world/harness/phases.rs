@@ -23,7 +23,7 @@ use super::script::Cue;
 use crate::check::links::LinkWork;
 use crate::check::{Finding, Phase, Site, membership, promises};
 use crate::random::{self, MomentRng};
-use crate::scenario::{Boundary, Expectation};
+use crate::scenario::{Boundary, Expectation, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::settings::convergence_bound;
@@ -47,11 +47,13 @@ const EXPECTATIONS_MAX: Duration = Duration::from_secs(1);
 impl Harness {
     /// Returns the next order for the world at virtual time `at`.
     pub fn next(&mut self, at: Duration) -> Order {
+        self.show_true_time(at);
         loop {
             if self.is_cut_short() {
                 return Order::Over;
             }
             if let Some(order) = self.orders.pop_front() {
+                self.identities.follow(&order);
                 return order;
             }
             let Some(order) = self.order_for_calls(at).or_else(|| self.advance(at)) else { continue };
@@ -121,7 +123,11 @@ impl Harness {
                 self.orders.push_back(Order::Start(node));
             }
             Some(Cue::Start(_)) => {}
-            Some(Cue::Step(step)) => self.execute(at, &step),
+            Some(Cue::Step(step)) => {
+                self.judge_space(at, &step);
+                self.note_outage(at, &step);
+                self.execute(at, &step);
+            }
             None => self.end_faults(at),
         }
         None
@@ -136,6 +142,7 @@ impl Harness {
     /// Repairs links, clocks, disks and processes.
     fn end_faults(&mut self, at: Duration) {
         self.record_phase(at, "heal");
+        self.note_outage(at, &Step::Heal);
         self.links.become_benign();
         self.show_cut_links(at);
         for (number, node) in self.nodes.iter_mut().enumerate() {
@@ -185,9 +192,7 @@ impl Harness {
         });
         let bound = convergence_bound(&self.slowest_timing(), self.nodes.len())
             + self.copy_time(self.clients.requests);
-        let sites = &self.scenario.sites;
-        let bound =
-            if sites.are_used() { LinkWork::of(&self.scenario).time_max(&sites.links) } else { bound };
+        let bound = if self.has_sites() { self.link_time() } else { bound };
         let bound = if self.oracle.has_rules() { bound + MOVES_MAX } else { bound };
         let limit = at + bound.max(allowed.max().unwrap_or_default());
         self.progress = RunState::Converging { phase, since: at, compare_at: at, limit };

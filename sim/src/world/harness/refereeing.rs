@@ -15,10 +15,11 @@ impl Harness {
     /// Watches a process that starts now, unless it belongs to another cluster.
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
-        self.nodes[node]
-            .copy
-            .is_none()
-            .then(|| TurnTap::new(self.referee.clone(), node, rules, self.scenario.config.disk_size))
+        let config = &self.scenario.config;
+        let size = config
+            .disk_size
+            .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
+        self.nodes[node].copy.is_none().then(|| TurnTap::new(self.referee.clone(), node, rules, size))
     }
 
     /// A record was corrupted on a disk that names these members.
@@ -54,6 +55,8 @@ impl Harness {
     }
 
     pub(super) fn report_rulings(&mut self, at: Duration) {
+        self.note_full_disks(at);
+        self.show_true_time(at);
         let findings = std::mem::take(&mut self.referee.lock().findings);
         findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
     }
@@ -88,7 +91,8 @@ impl Harness {
                 | Step::Shared(_)
                 | Step::Clog(_)
                 | Step::Slow(..)
-                | Step::Downgrade(_) => false,
+                | Step::Downgrade(_)
+                | Step::Hold(..) => false,
                 _ => timed.at <= since,
             });
         let is_whole = |peer: &usize| {

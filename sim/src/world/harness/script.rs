@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::scenario::{Scenario, Step};
+use crate::scenario::{ProcessStep, Scenario, Step};
 
 /// Interval between the starts of two nodes.
 pub const START_INTERVAL: Duration = Duration::from_millis(100);
@@ -37,12 +37,22 @@ impl Script {
         let steps = scenario.timeline.iter();
         let steps = steps.map(|timed| TimedCue { at: timed.at, cue: Cue::Step(timed.step.clone()) });
         let mut cues: Vec<TimedCue> = starts.chain(steps).collect();
-        // The sort is stable: a node starts before a step of the same time affects it. Only its release and its placement
+        // The sort is stable: a node starts before a step of the same time affects it. Only its release and its settings
         // are chosen earlier.
         cues.sort_by_key(|cue| {
             (
                 cue.at,
-                !(cue.at.is_zero() && matches!(cue.cue, Cue::Step(Step::Downgrade(_) | Step::Placement(_)))),
+                !(cue.at.is_zero()
+                    && matches!(
+                        cue.cue,
+                        Cue::Step(
+                            Step::Downgrade(_)
+                                | Step::Hold(..)
+                                | Step::Placement(_)
+                                | Step::Configure(..)
+                                | Step::Process(_, ProcessStep::Set(..))
+                        )
+                    )),
             )
         });
         Script { cues, next: 0 }

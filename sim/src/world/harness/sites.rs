@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::protocol::link::LinkFrame;
+use reknit::protocol::link::{LinkFrame, close_frame};
 
 use super::Harness;
 use crate::check::links::LinkWork;
-use crate::check::{Phase, Site};
+use crate::check::promises::APART;
+use crate::check::{Finding, Phase, Site};
 use crate::links::FrameCopy;
 use crate::scenario::Step;
 use crate::scenario::sites::SiteLink;
@@ -23,20 +24,54 @@ impl Harness {
         self.scenario.sites.are_used()
     }
 
-    /// Sends a frame between sites. A cut in either direction ends a connection.
+    /// Sends a frame between sites. A cut in either direction ends a connection. A restored copy answers at the address of a node that is off.
     pub(super) fn carry(&mut self, at: Duration, from: usize, to: usize, frame: Bytes) -> Option<FrameCopy> {
-        let is_cut = self.links.is_cut(from, to) || self.links.is_cut(to, from) || !self.is_on(to);
+        let address = |node: usize| &self.nodes[node].config.advertise_address;
+        let strangers = (0..self.nodes.len())
+            .filter(|node| self.nodes[*node].copy.is_some() && address(*node) == address(to));
+        let answers = std::iter::once(to).chain(strangers).find(|node| self.is_on(*node)).unwrap_or(to);
+        let is_cut = self.links.is_cut(from, to) || self.links.is_cut(to, from) || !self.is_on(answers);
+        if !self.is_on(to) {
+            self.close_connections(to);
+        }
         let cable = self.cables.get_mut(&ends(from, to))?;
         self.links.counts.sent += 1;
         if LinkFrame::of(&frame) == Some(LinkFrame::Close) {
             cable.close();
             return None;
         }
-        Some(FrameCopy { at: cable.carry(at, from, frame.len(), is_cut)?, frame, is_damaged: false })
+        if let Some(at) = cable.take_hang_up(at, from) {
+            return Some(FrameCopy { at, frame: close_frame(), is_damaged: false });
+        }
+        let arrival = cable.carry(at, from, frame.len(), is_cut, || {
+            self.identities.shake_hands(at, &self.nodes, from, answers)
+        });
+        for node in std::mem::take(&mut self.identities.joined) {
+            let others =
+                self.cables.iter_mut().filter(|(it, _)| it.contains(&node) && **it != ends(from, to));
+            others.for_each(|(_, cable)| cable.close());
+        }
+        let copy = FrameCopy { at: arrival?, frame, is_damaged: false };
+        if answers != to {
+            let text = format!("connected to {}, a node of another cluster", self.nodes[answers].name);
+            self.report(at, Site::Message, Some(from), Finding::new(APART, text));
+        }
+        for node in [from, to] {
+            self.identities.stay_connected(at, node, self.nodes[node].started_at);
+        }
+        Some(copy)
     }
 
     pub(super) fn close_connections(&mut self, node: usize) {
         self.cables.iter_mut().filter(|(ends, _)| ends.contains(&node)).for_each(|(_, cable)| cable.close());
+    }
+
+    /// The time that the links between sites may need for all data of the run.
+    pub(super) fn link_time(&self) -> Duration {
+        match self.has_sites() {
+            true => LinkWork::of(&self.scenario).time_max(&self.scenario.sites.links),
+            false => Duration::ZERO,
+        }
     }
 
     pub(super) fn unrest(&self) -> Duration {
@@ -55,7 +90,8 @@ impl Harness {
         let links = |node: usize| self.cables.keys().filter(|ends| ends.contains(&node)).count();
         let is_dialled = |link: &SiteLink| !link.is_mutual && link.ends[1] == self.nodes[node].name;
         self.scenario.sites.links.iter().any(is_dialled)
-            || (0..self.nodes.len()).any(|other| links(other) < links(node))
+            || (0..self.nodes.len())
+                .any(|other| self.nodes[other].copy.is_none() && links(other) < links(node))
     }
 
     /// Whether a node's links are always online.
@@ -67,17 +103,22 @@ impl Harness {
 
     /// Whether two sites have reached each other for a while. This also judges the time between the faults.
     pub(super) fn are_in_touch(&self, at: Duration, nodes: [usize; 2]) -> bool {
-        let is_load = |step: &Step| {
-            matches!(
-                step,
-                Step::Put { .. }
-                    | Step::Delete { .. }
-                    | Step::Change { .. }
-                    | Step::Get { .. }
-                    | Step::Expect(_)
-            )
-        };
-        let faults = self.scenario.timeline.iter().filter(|timed| timed.at <= at && !is_load(&timed.step));
+        self.are_in_touch_despite(at, nodes, |_| false)
+    }
+
+    /// The same, if some steps count as no faults.
+    pub(super) fn are_in_touch_despite(
+        &self,
+        at: Duration,
+        nodes: [usize; 2],
+        is_harmless: fn(&Step) -> bool,
+    ) -> bool {
+        let is_load = |step: &Step| step.is_of_client() && !matches!(step, Step::Call { .. });
+        let faults = self
+            .scenario
+            .timeline
+            .iter()
+            .filter(|timed| timed.at <= at && !is_load(&timed.step) && !is_harmless(&timed.step));
         let starts = self.nodes.iter().map(|node| node.started_at);
         let last = faults
             .map(|timed| timed.at)

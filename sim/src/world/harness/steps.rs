@@ -14,7 +14,9 @@ use super::progress::{ExpectedCount, Inspection};
 use super::script::Cue;
 use crate::check::promises::EXPECT;
 use crate::check::{Finding, Site};
-use crate::scenario::{Boundary, CheckedNodes, Draw, Expectation, Point, Setting, SharedStep, Step};
+use crate::scenario::{
+    Boundary, CheckedNodes, Draw, Expectation, Point, ProcessStep, Setting, SharedStep, Step,
+};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::requests::{self, ExpectedReply};
@@ -66,6 +68,7 @@ impl Harness {
                 let node = self.record_disk_action(at, node, "backup");
                 self.orders.push_back(Order::Backup(node));
             }
+            Step::Process(node, step) => self.operate(at, node, step),
             Step::Leave(node) => self.request_departure(at, self.number(node)),
             Step::Placement(step) => self.place(at, step),
             Step::ImportSparse { node, prefix, count } => {
@@ -96,12 +99,26 @@ impl Harness {
             Step::Mode { node, is_read_only } => self.set_mode(at, self.number(node), *is_read_only),
             Step::Upgrade(node) => self.change_release(at, self.number(node), ClusterLevel::LATEST),
             Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::FIRST),
+            Step::Hold(node, level) => self.change_release(at, self.number(node), *level),
             Step::Skew(node, millis) => self.change_clock(at, node, ClockStep::Skew(*millis)),
             Step::Jump(node, millis) => self.change_clock(at, node, ClockStep::Jump(*millis)),
             Step::Freeze(node) => self.change_clock(at, node, ClockStep::Freeze),
             Step::Thaw(node) => self.change_clock(at, node, ClockStep::Thaw),
             // Nothing to do here: the plan of the run contains no background requests after this step.
             Step::StopWorkload => {}
+        }
+    }
+
+    fn operate(&mut self, at: Duration, node: &str, step: &ProcessStep) {
+        let node = self.record_disk_action(at, node, step.verb());
+        match step {
+            ProcessStep::Stop => self.signal(node, true),
+            ProcessStep::Reload => {
+                self.reload_certificates(node);
+                self.signal(node, false);
+            }
+            ProcessStep::Snapshot => self.orders.push_back(Order::Snapshot(node)),
+            ProcessStep::Set(key, value) => self.nodes[node].set(key, value),
         }
     }
 
@@ -173,7 +190,7 @@ impl Harness {
         match node.power {
             // An ordered crash has not happened yet, because the node has not reached the ordered point in a turn.
             // Now it happens at once.
-            NodePower::On if node.is_crash_armed => {
+            NodePower::On if node.is_crash_armed || self.is_stopping(number) => {
                 self.orders.push_back(Order::Crash(number, Boundary::BetweenTurns));
                 self.orders.push_back(Order::Start(number));
             }

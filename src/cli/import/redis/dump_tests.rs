@@ -66,6 +66,8 @@ fn the_encodings_of_earlier_servers_are_read() {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     #[test]
     fn any_packed_bytes_give_elements_or_an_error_about_the_dump(
         code in proptest::sample::select(&[9_u8, 10, 11, 12, 13, 16, 17, 20, 23]),

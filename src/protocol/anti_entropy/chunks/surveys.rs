@@ -5,6 +5,8 @@ use crate::storage::rows::outlook::{NEVER, Outlook, RowLife, SURVIVORS_MAX};
 
 /// A chunk is surveyed this many milliseconds before its outlook ends.
 const LEAD_MILLIS: u64 = 2000;
+/// The elements of a chunk that was never read may have ended at any time. Only evictions are due earlier.
+const UNREAD: u64 = 1;
 
 impl Chunks {
     /// Stores outlooks from now on. Those that are only in memory so far are made again.
@@ -15,10 +17,13 @@ impl Chunks {
     }
 
     /// The first chunk from this start on that needs a survey. Bulky values that have ended by `drop_by` are a reason.
-    pub(crate) fn next_to_survey(&self, from: &[u8], drop_by: u64) -> Option<Vec<u8>> {
+    pub(crate) fn next_to_survey(&self, from: &[u8], drop_by: u64, with_elements: bool) -> Option<Vec<u8>> {
         let soon = self.now.saturating_add(LEAD_MILLIS);
         let is_near = |digest: &RangeDigest| digest.earliest.is_some_and(|at| at.0 <= soon);
         let is_due = |(start, digest): &(&[u8], &RangeDigest)| {
+            if with_elements && *self.by_start.element_drops.get(*start).unwrap_or(&UNREAD) <= drop_by {
+                return true;
+            }
             let is_sparse = |live: u64| live * 2 <= SURVIVORS_MAX as u64 && live * 3 < digest.count();
             let Some(outlook) = self.by_start.outlooks.get(*start) else {
                 return is_near(digest) || digest.dead.count > 0 && is_sparse(digest.live.count);
@@ -29,7 +34,7 @@ impl Chunks {
                 || outlook.bulky <= drop_by
                 || may_name && is_sparse(digest.live.count.saturating_sub(expired))
         };
-        if self.total.dead.count == 0 && !is_near(&self.total) {
+        if self.total.dead.count == 0 && !is_near(&self.total) && !with_elements {
             return None;
         }
         self.by_start
@@ -45,6 +50,22 @@ impl Chunks {
         start: &[u8],
     ) -> Result<Option<Vec<(Key, RowLife)>>, StorageError> {
         RecordWalk::new(store, self.range_of(start).bounds(), false, RecordNeed::HEADS, PAGE).lives()
+    }
+
+    /// Notes that elements of an owner have ended at this time.
+    pub(crate) fn plan_element_drop(&mut self, owner: &Key, end: u64) {
+        let (first, last) = (owner.head(), owner.row(u8::MAX, &[]));
+        let before = self.by_start.range((Bound::Unbounded, Bound::Included(first.as_bytes()))).next_back();
+        let within =
+            self.by_start.range((Bound::Excluded(first.as_bytes()), Bound::Included(last.as_bytes())));
+        for start in Vec::from_iter(within.chain(before).map(|(start, _)| start.into())) {
+            let planned = self.by_start.element_drops.entry(start).or_insert(UNREAD);
+            *planned = end.min(*planned);
+        }
+    }
+
+    pub(crate) fn set_element_drop(&mut self, start: &[u8], next: u64) {
+        self.by_start.element_drops.insert(start.into(), next);
     }
 
     pub(crate) fn set_outlook(&mut self, start: &[u8], outlook: Outlook) {

@@ -13,6 +13,7 @@
 //! The shares of retired origins are folded into one sum. The collector joins a row before it removes it.
 
 mod join;
+mod marker;
 pub(crate) mod stale;
 mod state;
 mod write;
@@ -24,6 +25,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::model::cell::Share;
 use crate::model::{Causality, Cell, Dot, Origin, Policy, Stamp, Version, WallTime};
 use crate::protocol::conflict::order;
+pub(crate) use marker::{dropped_at, is_evicted, marker};
 pub(crate) use write::{CellWriter, is_written, refuse, write};
 
 /// Maximum number of shares of a valid cell.

@@ -481,6 +481,8 @@ fn policy() -> impl Strategy<Value = Policy> {
 }
 
 proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
     /// A node may collect the key whenever it is absent.
     #[test]
     fn connected_nodes_behave_like_one(policy in policy(), operations in operations()) {

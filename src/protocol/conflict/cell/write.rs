@@ -57,6 +57,9 @@ pub(crate) fn refuse(policy: Policy, key: KeyState<'_>, change: &Change) -> Opti
 /// The version that applies a change to a key. It includes all of the key's versions.
 pub(crate) fn write(policy: Policy, key: KeyState<'_>, writer: CellWriter, change: Change) -> Version {
     let now = WallTime(key.millis);
+    if change.drops(key.versions) {
+        return super::marker(policy, key.versions, now, writer.dot, writer.author_joined);
+    }
     let mut state = join(policy, key.versions, now);
     if !state.is_live() {
         (state.cell.since, state.deadline) = (now, None);

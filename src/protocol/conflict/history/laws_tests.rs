@@ -88,7 +88,7 @@ fn part(versions: &[Version], mask: &[bool]) -> Vec<Version> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1000))]
+    #![proptest_config(crate::testing::cases::of_property(1000))]
 
     #[test]
     fn merging_is_commutative_associative_and_idempotent(

@@ -28,9 +28,14 @@ impl Handshakes {
         ClusterLevel::all().find(|level| self.digest_at(*level) == digest)
     }
 
+    /// The digest that a node at this level sends for the digest of its policies.
+    pub(crate) fn digest_of(policies: u64, level: ClusterLevel) -> u64 {
+        policies ^ mask(level)
+    }
+
     /// The digest that a node with the same policies sends at this level.
     fn digest_at(&self, level: ClusterLevel) -> u64 {
-        self.policies ^ mask(self.level) ^ mask(level)
+        Handshakes::digest_of(self.policies ^ mask(self.level), level)
     }
 }
 

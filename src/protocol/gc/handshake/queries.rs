@@ -1,6 +1,7 @@
 //! Answers questions about peers from the states that they have sent.
 
 use super::*;
+use crate::model::WallTime;
 
 impl Handshakes {
     /// Number of dots in `seen` that the peer may not have seen, and number of dots that only the peer has
@@ -49,6 +50,15 @@ impl Handshakes {
             any.union(theirs);
         }
         Some((all, any))
+    }
+
+    /// The time that the clocks of these peers have reached, as far as they have told. Without peers, this node's clock counts, less its leaps.
+    pub(crate) fn confirmed_time(&self, cx: &Context<impl Storage>, peers: &[NodeId]) -> WallTime {
+        let told = peers.iter().filter_map(|peer| Some(self.by_peer.get(peer)?.theirs.as_ref()?.clock));
+        match peers {
+            [] => cx.replica.clock().steady_time(cx.now),
+            _ => WallTime(told.min().unwrap_or(0)),
+        }
     }
 
     /// Retired origins of a peer that this node can retire, too, because it has seen the same dots of them.

@@ -43,6 +43,7 @@ impl Resync {
         }
         let gaps = rows::evidence::gaps(&cx.store)?;
         let has_third = cx.membership.counted().iter().any(|member| member != from);
+        let remembered = remembered_retired(cx)?;
         let mut fates = Vec::with_capacity(held.len());
         for held in held.iter().take(QUESTION_VERSIONS_MAX) {
             let known = Known { seen: cx.replica.seen(), collected: cx.replica.collected() };
@@ -50,6 +51,11 @@ impl Resync {
             fates.push(match judge(&cx.store, known, policy, held)? {
                 ResyncVerdict::Keep if has_third && is_doubtful(&cx.store, known, gaps, policy, held)? => {
                     ResyncVerdict::Remove
+                }
+                ResyncVerdict::Orphan
+                    if remembered.contains(&held.dot.origin) && is_undeleted(&cx.store, gaps, held)? =>
+                {
+                    ResyncVerdict::Reissue
                 }
                 verdict => verdict,
             });
@@ -138,6 +144,27 @@ pub fn judge(
     } else {
         ResyncVerdict::Orphan
     })
+}
+
+/// The retired origins of which this node still knows each dot that the cluster has seen. A disk forgets the oldest first.
+fn remembered_retired(cx: &Context<impl Storage>) -> Result<std::ops::Range<Origin>, StorageError> {
+    let retired = cx.replica.seen().retired();
+    let (ranges, end) = (rows::retired_ranges(&cx.store, retired.below)?, Origin::new(retired.below, 0));
+    if ranges.includes_retired(retired) {
+        return Ok(Origin(0)..end);
+    }
+    // A copy may have brought only the last ranges of the first origin.
+    let is_pruned = ranges.origin_count() >= cx.replica.bounds().retired_origins;
+    Ok(ranges.origins().nth(1).filter(|_| is_pruned).unwrap_or(end)..end)
+}
+
+/// Whether only a gap in the evidence speaks against a version that no member has seen. Its node cannot tell that by itself once
+/// the origin is retired.
+fn is_undeleted(store: &impl Read, gaps: Gaps, held: &HeldVersion) -> Result<bool, StorageError> {
+    Ok(!parts::is_question(held)
+        && held.stamp > gaps.unrecorded
+        && evidence::may_be_deleted(store, gaps, &held.key, held.stamp)?
+        && !evidence::is_deleted(store, &held.key, held.stamp)?)
 }
 
 /// Whether a value is replaced here, and may have been deleted before that without evidence. If this node then lost its disk, the

@@ -6,6 +6,9 @@ use crate::protocol::link::packet::with_name;
 use crate::protocol::link::routes::{self, RELAYS_MAX, RouteChange};
 use crate::protocol::wire::codec::WireError;
 
+/// Minimum time between two requests for the introduction of one node, beyond a round trip.
+const INTRODUCTION_PAUSE: Duration = Duration::from_secs(1);
+
 type Delivered = Result<Vec<(NodeId, Message)>, WireError>;
 
 impl Switch {
@@ -53,12 +56,22 @@ impl Switch {
             .as_mut()
             .is_some_and(|it| !it.check(&letter.from, &LinkFrame::Packet.around(&letter), &seal))
         {
+            self.ask_for_introduction(now, &letter, &Path::Via(from.clone(), relays));
             return Err(WireError::Payload(format!(
                 "a relayed packet lacks a known seal of {}",
                 letter.from
             )));
         }
         self.on_segment(now, &letter.from, &letter.segment, &Path::Via(from.clone(), relays))
+    }
+
+    /// Either side may have reloaded its certificates. A greeting makes the sender probe, and a probe introduces it.
+    fn ask_for_introduction(&mut self, now: Instant, letter: &Letter, path: &Path) {
+        if let Some(remote) = self.remotes.get_mut(&letter.from).filter(|it| it.introduce_at <= now) {
+            remote.introduce_at = now + INTRODUCTION_PAUSE + remote.talk.pipe.pace.usual;
+            let to = remote.talk.pipe.theirs.unwrap_or_default();
+            self.greet(&letter.from, to, path);
+        }
     }
 
     fn on_segment(&mut self, now: Instant, from: &NodeId, segment: &Segment, path: &Path) -> Delivered {
@@ -71,6 +84,10 @@ impl Switch {
         (remote.is_metered, remote.is_thin, remote.is_bare) = (segment.is_metered, segment.is_thin, false);
         (remote.stall, remote.probes) = (Duration::from_millis(segment.stall_ms.into()), 0);
         if *path == Path::Direct && !remote.is_neighbour() {
+            // Since the greeting, a message may have looked for this node at the address from which it has moved.
+            if let Some((_, address)) = remote.greeting.take_if(|(end, _)| *end == segment.from) {
+                remote.set_address(&address);
+            }
             remote.set_path(now, Some(Path::Direct), self.is_metered);
             (remote.close_at, self.has_new_routes) = (None, true);
         }
@@ -91,7 +108,8 @@ impl Switch {
                 // A second node claims the id. The member table decides that.
                 return false;
             }
-            remote.address = Some(address);
+            remote.set_address(&address);
+            remote.greeting = Some((segment.from, address));
         }
         let pipe = &remote.talk.pipe;
         if segment.to == pipe.mine {

@@ -76,7 +76,7 @@ impl Pulls {
             // Start no other stream for now, because this one may deliver everything that is missing.
             room_at = None;
             pull.start(cx.now, &mut cx.rng, silence_max);
-            pull.ask(cx, peer, self.credit, since);
+            pull.ask(cx, peer, self.credit, since, self.is_skimming);
             cx.out.count("pulls", 1);
         }
     }

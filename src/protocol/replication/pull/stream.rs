@@ -73,6 +73,10 @@ pub struct PullStream {
     pub read: Option<Testimony>,
     /// Whether this process has ever reached the end of the peer's log.
     pub was_level: bool,
+    /// Whether entries of the current step may be left out.
+    pub skims: bool,
+    /// The position up to which the log was skimmed.
+    skimmed: Option<LogPosition>,
 }
 
 impl PullStream {
@@ -110,6 +114,8 @@ impl PullStream {
             is_fresh: false,
             read: None,
             was_level: false,
+            skims: false,
+            skimmed: None,
         }
     }
 
@@ -148,7 +154,15 @@ impl PullStream {
     }
 
     /// Requests the next step. During a bootstrap, versions from `since` on come first.
-    pub fn ask(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, credit: u32, since: u64) {
+    pub fn ask(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        peer: &NodeId,
+        credit: u32,
+        since: u64,
+        skims: bool,
+    ) {
+        self.skims = skims;
         self.request = self.request.wrapping_add(1);
         (self.asked_at, self.is_slow) = (Some(cx.now.mono), cx.out.links.is_slow(peer));
         // Over a far link, the peer sizes the step.
@@ -165,11 +179,14 @@ impl PullStream {
             self.losses = cx.replica.losses();
         }
         self.selection = match self.rest {
+            // This selection has all versions, but its end vouches for none.
+            _ if skims => Selection::Recent { since: 0 },
             Some(rest) => rest,
             None if since > 0 => Selection::Recent { since },
             None => Selection::All,
         };
         let position = match self.selection {
+            _ if skims => self.skimmed.or(cx.replica.position(peer)),
             Selection::Recent { .. } => self.recent_position,
             Selection::All | Selection::Rest { .. } => cx.replica.position(peer),
         };
@@ -193,6 +210,7 @@ impl PullStream {
         let Some(StepEnd { position, seen, .. }) = self.end.take_if(is_whole) else { return };
         self.become_state(StreamState::Applying);
         match self.selection {
+            _ if self.skims => (self.skimmed, self.closes) = (Some(position), position.at == position.end),
             // This node lost a version after it sent the request, so the position must not advance. The next pull
             // reads the log again from before that version.
             _ if self.losses != replica.losses() => {}
@@ -215,7 +233,7 @@ impl PullStream {
                     };
                     self.read = self.is_fresh.then_some(Testimony { state, ..self.testimony });
                     self.was_level = true;
-                    self.rest = None;
+                    (self.rest, self.skimmed) = (None, None);
                 }
             }
         }

@@ -11,7 +11,7 @@ use crate::check::answers::{AtomicGroup, CallAnswer, GuardedKey, JudgedCall, Sho
 use crate::check::census::{CallScope, Census};
 use crate::check::promises::EXPECT;
 use crate::check::version_text::ValueText;
-use crate::check::{Finding, Site};
+use crate::check::{Finding, Site, refusals};
 use crate::scenario::Step;
 use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction, StoreCall};
 use crate::trace::{TraceDetail, TraceEvent};
@@ -204,6 +204,7 @@ impl Harness {
         let (node, StoreCall { kind, expected }) = (open.node, &open.call);
         let word = answer.word(kind);
         self.record_answer(at, id, node, answer, &word);
+        self.judge_service(at, id, node, refusals::in_answer(answer));
         let mut finding = None;
         if let Some(start) = &open.start {
             finding = disks.and_then(|disks| self.judge_call(at, &open, start, answer, disks));
@@ -218,7 +219,13 @@ impl Harness {
             ));
         }
         if matches!(kind, CallKind::Redis(_)) && self.has_collections {
+            let popped = self.calls.memory.lock().pops.remove(&id);
+            let answer = popped.as_ref().unwrap_or(answer);
+            self.show_faults(at, node, open.start.as_ref().map_or(at, |start| start.at));
             finding = self.judge_commands(at, id, answer, open.is_final).or(finding);
+        }
+        if matches!(kind, CallKind::Redis(commands) if commands[0][0] == "SENTINEL") {
+            finding = finding.or(self.judge_referral(at, node, &plain(&word)));
         }
         let unmet = expected
             .as_ref()

@@ -1,0 +1,246 @@
+//! VANISH: a value that no client has deleted lasts until its deadline in true time, unless a full cache evicts it.
+//!
+//! All replicas lose such a value alike, so no comparison of them notices it. The check notes what the writer of each unasked
+//! tombstone saw, and asks at every node that loses a value to it whether that node knew more.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use reknit::model::{Causality, Dot, Key, Lifetime, Request, Stamp, Version, WallTime};
+use reknit::protocol::conflict::view;
+
+use super::collections::{element_end, is_eviction};
+use super::state::Referee;
+use crate::check::Finding;
+use crate::check::promises::{NO_ROWS, VANISH};
+
+/// Nodes follow clocks that differ a little, and believe short steps. A clock that is further off is wrong.
+pub(crate) const CLOCK_ERROR_MAX: Duration = Duration::from_secs(900);
+/// The size from which an expired value does not wait for an absent member.
+const BULKY_BYTES_MIN: usize = 512;
+const NEVER: u64 = u64::MAX;
+
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    /// The time of a correct clock.
+    pub true_time: WallTime,
+    /// The prefixes of caches, with their limits.
+    pub caches: Vec<(Vec<u8>, u64)>,
+    /// The keys that clients only write, renew and read. A delete of one is an eviction.
+    pub undeleted: BTreeSet<Vec<u8>>,
+    /// The nodes whose clock has been far ahead, and those of them that have started with it.
+    ahead: BTreeSet<usize>,
+    started_ahead: BTreeSet<usize>,
+    /// Whether the clock of the current turn is wrong, and the keys that clients have written in such turns.
+    is_clock_wrong: bool,
+    mistimed: BTreeSet<Key>,
+    /// The true time of each key's last eviction. Its deadline then lies in the past.
+    evicted: BTreeMap<Key, WallTime>,
+    /// The unasked tombstones, with the value that each has replaced at its writer.
+    drops: BTreeMap<Dot, HeldValue>,
+    /// The values that the current turn has lost to those of other nodes.
+    lost: Vec<(Key, HeldValue, Dot)>,
+}
+
+#[derive(Clone, Debug)]
+struct HeldValue {
+    dots: Vec<Dot>,
+    stamp: Stamp,
+    /// Its deadline, or that of its collection.
+    end: u64,
+}
+
+/// The reason why a node has written a version.
+#[derive(PartialEq)]
+enum WriteCause {
+    Client,
+    Eviction,
+    Housekeeping,
+}
+
+impl Losses {
+    /// A turn begins. It is the first of its process if `is_first`.
+    pub(super) fn turn_began(&mut self, node: usize, wall: WallTime, is_first: bool) {
+        self.is_clock_wrong = wall.0.abs_diff(self.true_time.0) > CLOCK_ERROR_MAX.as_millis() as u64;
+        if self.is_clock_wrong && wall > self.true_time {
+            self.ahead.insert(node);
+            self.started_ahead.extend(is_first.then_some(node));
+        }
+    }
+}
+
+impl Referee {
+    /// A node is about to store a row.
+    pub(super) fn judge_loss(&mut self, node: usize, key: &Key, row: &[Version]) {
+        let owner = key.owner().unwrap_or_else(|| key.clone());
+        let new = self.unknown(key, row).pop();
+        let cause = new.map(|new| self.cause_of(node, &owner, key, new));
+        if self.losses.is_clock_wrong && cause == Some(WriteCause::Client) {
+            self.losses.mistimed.insert(owner.clone());
+        }
+        if cause == Some(WriteCause::Eviction) {
+            self.losses.evicted.insert(owner.clone(), self.losses.true_time);
+        }
+        let mut fault =
+            (cause == Some(WriteCause::Eviction)).then(|| self.needless_eviction(&owner)).flatten();
+        if cause != Some(WriteCause::Client)
+            && row.iter().all(|version| version.tombstone)
+            && let Some(held) = self.held_value(node, key)
+        {
+            fault = fault.or(match cause {
+                Some(WriteCause::Eviction) => {
+                    (held.end == NEVER).then(|| "evicted a value without a deadline".to_owned())
+                }
+                None if !row.is_empty() => None,
+                _ => self.early_drop(node, &owner, key, &held, row.is_empty()),
+            });
+            match (new, row) {
+                // Sweeps and repairs write plain tombstones, which other checks judge.
+                (Some(new), _) if cause == Some(WriteCause::Eviction) || is_marker(new) => {
+                    drop(self.losses.drops.insert(new.dot, held))
+                }
+                (None, [only]) => self.losses.lost.push((key.clone(), held, only.dot)),
+                _ => {}
+            }
+        }
+        self.findings.extend(fault.map(|text| (node, Finding::of_key(VANISH, key, text))));
+    }
+
+    /// A turn has ended. Its node must have kept each value that the writer of a tombstone did not know in full.
+    pub(super) fn judge_lost_values(&mut self, node: usize) {
+        for (key, held, tombstone) in std::mem::take(&mut self.losses.lost) {
+            let (ledger, Some(seen)) = (&self.keys[&key], self.losses.drops.get(&tombstone)) else {
+                continue;
+            };
+            let is_renewed = match key.owner() {
+                // The rows of the deadline may have come in the same turn.
+                Some(owner) => {
+                    element_end(&self.rows_at(node, &owner), held.stamp.millis).min(held.end) > seen.end
+                }
+                None => {
+                    let (past, write) = (ledger.past(tombstone), ledger.version(seen.dots[0]).uuid());
+                    let is_unseen = |dot: &Dot| {
+                        ledger.versions[dot].is_renewal
+                            && ledger.version(*dot).uuid() == write
+                            && !past.contains(dot)
+                    };
+                    held.end > seen.end && held.dots.iter().any(is_unseen)
+                }
+            };
+            if ledger.dots(node) == [tombstone]
+                && (held.stamp > seen.stamp || held.stamp == seen.stamp && is_renewed)
+            {
+                let text = format!(
+                    "lost a write or a renewal to {tombstone}, whose node dropped the value @{} without having seen it",
+                    seen.stamp
+                );
+                self.findings.push((node, Finding::of_key(VANISH, &key, text)));
+            }
+        }
+    }
+
+    /// NO-ROWS: a large value that a node holds although twice its lifetime, and then `patience`, have passed since its write
+    /// and since `calm`.
+    pub fn overdue_value(&self, node: usize, calm: WallTime, patience: Duration) -> Option<Finding> {
+        self.keys.iter().find_map(|(key, ledger)| {
+            ledger.dots(node).iter().find(|dot| ledger.version(**dot).value.len() >= BULKY_BYTES_MIN)?;
+            let HeldValue { stamp, end, .. } = self.held_value(node, key)?;
+            let evicted = key.owner().and_then(|owner| self.losses.evicted.get(&owner));
+            let calm = evicted.map_or(calm, |at| calm.max(*at));
+            let due =
+                WallTime(end.max(calm.0).saturating_add(end.checked_sub(stamp.millis)?)).after(patience);
+            (due < self.losses.true_time).then(|| {
+                Finding::of_key(NO_ROWS, key, "a large value keeps its space long after its deadline")
+            })
+        })
+    }
+
+    fn cause_of(&self, node: usize, owner: &Key, key: &Key, new: &Version) -> WriteCause {
+        let parts = self.processes[&node].open.values().flat_map(|open| &open.parts);
+        let is_about_it = |named: &Key| {
+            named == key
+                || named == owner
+                || named.element().is_none() && named.owner().as_ref() == Some(owner)
+        };
+        let evicts = |request: &Request| match request {
+            Request::Delete { .. } => new.tombstone && self.losses.undeleted.contains(owner.as_bytes()),
+            Request::Put { .. } => is_eviction(key, new),
+            request => new.tombstone && evicts_string(request),
+        };
+        let mut writes =
+            parts.filter(|part| is_about_it(&part.key)).filter_map(|part| part.write.as_ref()).peekable();
+        match writes.peek() {
+            None => WriteCause::Housekeeping,
+            Some(_) => {
+                if !self.losses.caches.is_empty() && writes.all(evicts) {
+                    WriteCause::Eviction
+                } else {
+                    WriteCause::Client
+                }
+            }
+        }
+    }
+
+    /// The value of a string or an element at a node, whether or not it has expired.
+    fn held_value(&self, node: usize, key: &Key) -> Option<HeldValue> {
+        let (ledger, policy) = (self.keys.get(key)?, self.policies.of(key));
+        let dots = ledger.dots(node).to_vec();
+        let values =
+            view::values(policy, &Vec::from_iter(dots.iter().map(|dot| ledger.version(*dot).clone())), 0);
+        let stamp = values.iter().map(|value| value.stamp).max()?;
+        let end = match key.owner() {
+            Some(owner) => key.element().map(|_| element_end(&self.rows_at(node, &owner), stamp.millis))?,
+            None => values.iter().map(|value| value.expires_at.map_or(NEVER, |end| end.0)).max()?,
+        };
+        Some(HeldValue { dots, stamp, end })
+    }
+
+    /// Judges the end of a value that neither a client nor a cache has asked for. A `local` one leaves other disks alone.
+    fn early_drop(
+        &self,
+        node: usize,
+        owner: &Key,
+        key: &Key,
+        held: &HeldValue,
+        is_local: bool,
+    ) -> Option<String> {
+        let (losses, ledger) = (&self.losses, &self.keys[key]);
+        let is_only_copy = ledger.disks.iter().all(|(other, row)| *other == node || row.dots.is_empty());
+        let born = held.dots.iter().map(|dot| ledger.versions[dot].born).min()?;
+        // Resyncs and moves also remove rows.
+        let is_final = !is_local || is_only_copy && !self.has_resynced && self.upset_at <= born;
+        // Wrong clocks confirm each other, and a process without a peer has only its own.
+        let could_know = losses.ahead.len() < 2 && !(is_only_copy && losses.started_ahead.contains(&node));
+        let left = Duration::from_millis(held.end.saturating_sub(losses.true_time.0));
+        let is_early = losses.is_clock_wrong
+            && held.end != NEVER
+            && left > CLOCK_ERROR_MAX
+            && !losses.mistimed.contains(owner);
+        (is_early && is_final && could_know && ledger.upset_at == 0)
+            .then(|| format!("dropped a value for all nodes that has {} s to live", left.as_secs()))
+    }
+
+    /// An eviction needs a cache whose keys exceed its limit, at least with all the versions that they ever had.
+    fn needless_eviction(&self, owner: &Key) -> Option<String> {
+        let is_full = |(prefix, limit): &(Vec<u8>, u64)| {
+            let rows = self.keys.iter().filter(|(key, _)| key.as_bytes().starts_with(prefix));
+            let sizes = rows.flat_map(|(key, ledger)| {
+                ledger.versions.values().map(|it| key.as_bytes().len() + it.version.value.len())
+            });
+            owner.as_bytes().starts_with(prefix) && sizes.sum::<usize>() as u64 > *limit
+        };
+        (!self.losses.caches.iter().any(is_full)).then(|| "evicted a key that is in no full cache".to_owned())
+    }
+}
+
+/// Whether a request leaves a string no time to live.
+pub(super) fn evicts_string(request: &Request) -> bool {
+    matches!(request, Request::Expire { lifetime: Lifetime::For(Duration::ZERO), .. })
+}
+
+/// Whether a tombstone names a written value without increments, and ranks with it.
+pub(super) fn is_marker(version: &Version) -> bool {
+    let (true, Causality::Cell(cell)) = (version.tombstone, &version.causality) else { return false };
+    let cell = super::collections::fields_of(cell);
+    cell["base"]["tombstone"] == false && cell["is_counted"] == false
+}

@@ -1,0 +1,111 @@
+//! The node on a disk: with or without placement rules.
+
+use crate::model::{Instant, NodeId, Now, Placement};
+use crate::node::{Flushed, Input, Node, Settings, StateMachine};
+use crate::partitioned::{PartitionedNode, PlacementSettings};
+use crate::protocol::link::{LinkView, Switch};
+use crate::storage::split::apply_rules;
+use crate::storage::{Storage, StorageError};
+
+/// The state machine of one process.
+pub enum AssembledNode<S: Storage> {
+    /// It holds every key.
+    Whole(Box<Node<S>>),
+    /// It holds the partitions that placement rules give it.
+    Partitioned(Box<PartitionedNode<S>>),
+}
+
+/// Evaluates an expression for either kind of node.
+macro_rules! either {
+    ($any:expr, $node:ident => $call:expr) => {
+        match $any {
+            AssembledNode::Whole($node) => $call,
+            AssembledNode::Partitioned($node) => $call,
+        }
+    };
+}
+
+impl<S: Storage> AssembledNode<S> {
+    /// Starts a node from its disk.
+    ///
+    /// # Errors
+    /// The disk failed, or its data does not fit the settings.
+    pub fn open(
+        mut store: S,
+        settings: Settings,
+        placement: Option<PlacementSettings>,
+        rng: [u8; 32],
+        now: Now,
+    ) -> Result<Self, StorageError> {
+        Ok(match placement {
+            None => {
+                // Refuses data that belongs to placement rules.
+                apply_rules(&mut store, &Placement::default())?;
+                Self::Whole(Box::new(Node::open(store, settings, rng, now)?))
+            }
+            Some(own) => Self::Partitioned(Box::new(PartitionedNode::open(store, settings, own, rng, now)?)),
+        })
+    }
+}
+
+#[cfg(feature = "simulation")]
+impl<S: Storage> AssembledNode<S> {
+    /// The disk.
+    pub fn store(&self) -> &S {
+        either!(self, node => node.store())
+    }
+
+    /// The disk, for injecting faults.
+    pub fn store_mut(&mut self) -> &mut S {
+        either!(self, node => node.store_mut())
+    }
+
+    /// Stops the node as a crash would.
+    pub fn into_store(self) -> S {
+        either!(self, node => node.into_store())
+    }
+
+    /// The reading of the hybrid logical clock.
+    pub fn clock(&self) -> crate::model::Stamp {
+        either!(self, node => node.clock())
+    }
+}
+
+#[warn(clippy::missing_trait_methods, reason = "a default would hide the method of the node")]
+impl<S: Storage> StateMachine for AssembledNode<S> {
+    fn id(&self) -> &NodeId {
+        either!(self, node => node.id())
+    }
+
+    fn draw(&mut self) -> u64 {
+        either!(self, node => node.draw())
+    }
+
+    fn switch(&mut self) -> Option<Switch> {
+        either!(self, node => node.switch())
+    }
+
+    fn set_links(&mut self, links: LinkView) {
+        either!(self, node => node.set_links(links));
+    }
+
+    fn prefetch(&self, inputs: &[Input]) {
+        either!(self, node => node.prefetch(inputs));
+    }
+
+    fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
+        either!(self, node => node.handle(now, input))
+    }
+
+    fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
+        either!(self, node => node.flush(now))
+    }
+
+    fn next_wakeup(&self) -> Option<Instant> {
+        either!(self, node => node.next_wakeup())
+    }
+
+    fn start_disk_full(&mut self, now: Now, until: Instant) {
+        either!(self, node => node.start_disk_full(now, until));
+    }
+}

@@ -1,0 +1,53 @@
+//! Counts the replicas that have some writes: for `WAIT`, for the rest of a job, and before a keeper stops.
+
+use crate::model::{Dot, DotSet, Instant, Mode, NodeId, PartitionId, Reply, RequestId};
+use crate::node::Node;
+use crate::protocol::Message;
+use crate::storage::Storage;
+
+impl<S: Storage> Node<S> {
+    pub(in crate::node) fn on_recent_writes(&mut self, id: RequestId, since: Instant) {
+        self.queues.note_write(self.cx.now.mono, PartitionId::UNPLACED, self.last_write());
+        self.cx.out.reply(id, Reply::RecentWrites(self.queues.writes.since(since)));
+    }
+
+    pub(in crate::node) fn on_copies(&mut self, id: RequestId, through: Option<Dot>) {
+        let through = through.or(self.last_write());
+        let members = self.cx.membership.data_peers().len() - self.lacking(&runs(through), false).len();
+        self.cx.out.reply(id, Reply::Copies { through, members });
+    }
+
+    /// The number of reachable members that have these writes and all earlier ones of their origins, with this node.
+    pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> u64 {
+        let dots = runs(writes);
+        let others = self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len();
+        others as u64 + u64::from(dots.minus(self.cx.replica.seen()).count() == 0)
+    }
+
+    /// Whether each peer that could be the next keeper knows which items this replica has handed out.
+    pub(crate) fn hand_over(&mut self) -> bool {
+        let lacking = self.lacking(&runs(self.last_write().filter(|_| self.queues.has_taken)), true);
+        !lacking.iter().filter_map(|peer| self.cx.membership.member(peer)).any(|it| it.mode == Mode::Normal)
+    }
+
+    /// The peers that have not confirmed these dots. A near one confirms the pushes of this node unasked, but no others.
+    fn lacking(&mut self, dots: &DotSet, asks_all: bool) -> Vec<NodeId> {
+        let mut peers = self.cx.membership.data_peers();
+        peers.retain(|peer| self.handshakes.apart(peer, dots).0 > 0);
+        for peer in &peers {
+            match asks_all && !self.links().is_far(peer) {
+                true => self.cx.out.send(peer, Message::DurableRequest(dots.clone())),
+                false => self.pushes.ask_for(&mut self.cx, peer, dots),
+            }
+        }
+        peers
+    }
+}
+
+fn runs(writes: impl IntoIterator<Item = Dot>) -> DotSet {
+    let mut dots = DotSet::default();
+    for last in writes.into_iter().filter(|last| (1..=Dot::SEQ_MAX).contains(&last.seq)) {
+        dots.insert_run(last.origin, 1, last.seq);
+    }
+    dots
+}

@@ -1,0 +1,119 @@
+//! The side of the keeper: runs forwarded jobs, and claims their queues for this node.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::catalogue::CommandKind;
+use super::job::{ClientJob, JobOutcome, JobResult, RedisJob};
+use super::job_order::JobOrder;
+use super::reply::count;
+use super::sent_job::SentJob;
+use super::shared::RedisShared;
+use crate::model::keeper::ClaimState;
+use crate::model::key_scope::KeyScope;
+use crate::store::{RemoteCaller, RemoteError, StoreError};
+
+/// Once the replies of a call have this size, its further jobs fail.
+const ANSWER_BYTES_MAX: usize = 48 << 20;
+/// The pauses between the looks at a claim, in milliseconds. The caller then asks again, unless its client has gone.
+const CLAIM_PAUSES: [u64; 8] = [0, 1, 2, 4, 8, 16, 32, 64];
+
+/// Answers the call of another node.
+pub(super) async fn serve(
+    shared: Arc<RedisShared>,
+    jobs: Vec<SentJob>,
+    caller: RemoteCaller,
+) -> Result<Vec<Result<JobOutcome, RemoteError>>, StoreError> {
+    let caller = Arc::new(caller);
+    let jobs: Result<Vec<_>, _> = jobs.into_iter().map(|job| job.into_job(&shared, &caller)).collect();
+    let results = run_as_keeper(&shared, &jobs?).await?;
+    Ok(results.into_iter().map(|result| result.map_err(RemoteError::of)).collect())
+}
+
+/// Returns the results of the first jobs, or none while this node waits for other replicas. After an error, none has run.
+pub(super) async fn run_as_keeper(
+    shared: &Arc<RedisShared>,
+    jobs: &[Arc<ClientJob>],
+) -> Result<Vec<JobResult>, StoreError> {
+    let (mut keys, mut state, mut declined) = (Vec::new(), ClaimState::Held, None);
+    for pause in CLAIM_PAUSES {
+        if state == ClaimState::Held {
+            let mut results = run_here(shared, jobs, None).await;
+            while let Some(last) = results.pop_if(|last| last.as_ref().is_err_and(StoreError::is_declined)) {
+                declined = last.err();
+            }
+            if !results.is_empty() {
+                return Ok(results);
+            }
+            let Some(key) = declined.as_ref().and_then(StoreError::needs_keeper) else {
+                return declined.map_or(Ok(results), Err);
+            };
+            keys.push(key.clone());
+        }
+        shared.store.sleep(Duration::from_millis(pause)).await;
+        state = shared.store.claim(keys.clone()).await?;
+        if state == ClaimState::Unfit {
+            break;
+        }
+    }
+    // A keeper that fails at the same key again and again lacks rows that another holder may have.
+    let is_stuck = keys.len() == CLAIM_PAUSES.len() && keys[0] == keys[keys.len() - 1];
+    declined.filter(|_| state == ClaimState::Unfit || is_stuck).map_or(Ok(Vec::new()), Err)
+}
+
+/// Runs jobs on this node, up to the first one that needs another node or further steps. With `held`, they wait together
+/// for the transactions with these keys that are away.
+pub(super) async fn run_here(
+    shared: &Arc<RedisShared>,
+    jobs: &[Arc<ClientJob>],
+    held: Option<KeyScope>,
+) -> Vec<JobResult> {
+    let store = &shared.store;
+    if let [job] = jobs
+        && matches!(&job.job, RedisJob::Single(command) if matches!(command.spec.kind, CommandKind::Reads(_)))
+    {
+        match store.view(|transaction| job.run(transaction, shared)).await {
+            // The turn may read a partition that snapshots may not.
+            Err(error) if error.is_put_off() => {}
+            result => return vec![result],
+        }
+    }
+    let (permit, order, mut results) =
+        (store.reserve(jobs.len()).await, JobOrder::new(ANSWER_BYTES_MAX), Vec::new());
+    let hold = match held {
+        Some(scope) => Some(store.hold_here(scope).await),
+        None => None,
+    };
+    let begun: Vec<_> = jobs.iter().map(|job| order.begin(shared, Arc::clone(job))).collect();
+    if let Some(hold) = hold {
+        store.release_in_turn(hold);
+    }
+    for pending in begun {
+        if results.last().is_some_and(|last: &JobResult| last.as_ref().is_err_and(StoreError::is_put_off))
+            && order.has_skipped(&pending)
+        {
+            break;
+        }
+        results.push(store.commit(pending).await);
+    }
+    drop(permit);
+    if let Some((result, job)) = results.iter_mut().zip(jobs).next_back()
+        && result.as_ref().is_err_and(StoreError::is_too_many_elements)
+        && matches!(&job.job, RedisJob::Single(command) if matches!(command.spec.name, "del" | "unlink"))
+    {
+        *result = Box::pin(delete_in_steps(shared, job)).await;
+    }
+    results
+}
+
+/// Runs a `DEL` of more elements than one transaction can remove.
+async fn delete_in_steps(shared: &Arc<RedisShared>, job: &Arc<ClientJob>) -> JobResult {
+    let (store, mut found) = (&shared.store, 0);
+    for key in BTreeSet::from_iter(job.keys(shared)) {
+        found += u64::from(store.view(|transaction| transaction.exists(&key)).await??);
+        store.clear_in_steps(&key).await?;
+    }
+    let outcome = store.commit(JobOrder::new(ANSWER_BYTES_MAX).begin(shared, Arc::clone(job))).await?;
+    Ok(JobOutcome { reply: count(found), ..outcome })
+}

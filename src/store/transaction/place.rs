@@ -1,0 +1,68 @@
+//! Decides whether a run of a transaction counts at this node, and now.
+
+use std::sync::Arc;
+
+use super::{KeyTransaction, TransactionEnd, TransactionSource};
+use crate::model::key_scope::KeyScope;
+use crate::model::{Key, NodeId};
+use crate::store::error::{Detour, StoreError};
+
+/// The node for whose client a transaction runs.
+pub(crate) struct RemoteCaller {
+    pub id: NodeId,
+    /// The keys that it holds back meanwhile.
+    pub held: KeyScope,
+}
+
+impl KeyTransaction<'_> {
+    /// Lets this run count only on the node that hands out the items of a key: see [`StoreError::needs_keeper`].
+    pub fn require_keeper(&mut self, key: Key) {
+        self.queues.insert(key);
+    }
+
+    /// Lets this run count although transactions of this node are away. Two nodes could otherwise wait for each other.
+    pub fn pass_holds(&mut self, caller: Option<Arc<RemoteCaller>>) {
+        (self.away, self.caller) = (&[], caller);
+    }
+
+    pub(super) fn note_use(&mut self, key: &Key) {
+        let may_matter = matches!(self.source, TransactionSource::Turn(_)) || !self.away.is_empty();
+        if may_matter && key.row_part().is_none() && self.used.last() != Some(key) {
+            self.used.push(key.clone());
+        }
+    }
+
+    /// Fails unless this node may use all queues now. A node that refuses writes takes nothing, so it may read.
+    pub(super) fn check_queues(&self) -> Result<(), StoreError> {
+        let (TransactionSource::Turn(reader), Some(_)) = (&self.source, self.queues.first()) else {
+            return Ok(());
+        };
+        let removed = self.edits.iter().filter(|(row, edit)| edit.value.is_none() && row.element().is_some());
+        let is_taken = |owner: &Key| self.queues.contains(owner);
+        let taken = Vec::from_iter(removed.filter_map(|(row, _)| Some((row.owner().filter(is_taken)?, row))));
+        if !taken.is_empty() && self.caller.as_ref().is_some_and(|caller| reader.has_bulk_for(&caller.id)) {
+            return Err(Detour::Backlog.into());
+        }
+        // The node learns the needs of all items at once.
+        let early = taken.iter().filter(|(_, row)| !reader.keeps(row)).map(|(owner, _)| owner).min();
+        let foreign = self.queues.iter().find(|key| !reader.keeps(key) && !reader.refuses_writes(key));
+        foreign.or(early).map_or(Ok(()), |key| Err(StoreError::lacking(key)))
+    }
+
+    /// The detour that takes the place of this end, if the used keys call for one.
+    pub(super) fn detour(&self, end: &TransactionEnd) -> Option<Detour> {
+        let used =
+            || if self.listed_rows > 0 { KeyScope::all() } else { KeyScope::of(self.used.iter().cloned()) };
+        match (end, &self.caller) {
+            (TransactionEnd::Missing(_), _) => None,
+            (TransactionEnd::Failed(error), _) if error.detour().is_some() => {
+                Some(Detour::Keeper(error.needs_keeper()?.clone(), used()))
+            }
+            (_, Some(caller)) => Some(used()).filter(|used| !caller.held.includes(used)).map(Detour::Unheld),
+            _ if self.away.is_empty() => None,
+            _ => {
+                Some(used()).filter(|used| self.away.iter().any(|held| held.overlaps(used))).map(Detour::Held)
+            }
+        }
+    }
+}
