@@ -34,6 +34,7 @@ pub(super) async fn start(shared: &Arc<RedisShared>) -> Result<MutexGuard<'_, bo
             feed,
             deadlines,
             changed: BTreeMap::new(),
+            deleted_ahead: BTreeSet::new(),
             reported: now,
         };
         shared.store.spawn(events.run());
@@ -48,6 +49,9 @@ struct KeyEvents {
     deadlines: Deadlines,
     /// The collections of the last step, and those whose partition has become unreachable since their step.
     changed: BTreeMap<Key, ElementChanges>,
+    /// The collections whose `del` was reported since the last whole step. Their state is read after the step, so the next one
+    /// may bring the same delete again.
+    deleted_ahead: BTreeSet<Key>,
     /// All deadlines up to this time were reported.
     reported: u64,
 }
@@ -81,15 +85,23 @@ impl KeyEvents {
             self.shared.channels.lock().lose_all(true);
             (self.deadlines, self.reported) = (Deadlines::after(now, DEADLINES_MAX), now);
         }
+        let mut told = std::mem::take(&mut self.deleted_ahead);
         for row in step.rows.into_iter().filter(|row| !row.is_dropped()) {
             let deadline = last_deadline(&row);
-            self.notify(&row.key, if row.exists() || deadline.is_some() { "set" } else { "del" });
+            self.notify_once(
+                &mut told,
+                &row.key,
+                if row.exists() || deadline.is_some() { "set" } else { "del" },
+            );
             self.deadlines.set(row.key, deadline);
         }
         for (owner, row) in step.elements.iter().filter_map(|row| Some((row.key.owner()?, row))) {
             self.changed.entry(owner).or_default().add(row);
         }
-        self.report_collections().await?;
+        self.report_collections(&mut told).await?;
+        if !step.is_whole && told.len() < DEADLINES_MAX {
+            self.deleted_ahead.append(&mut told);
+        }
         if let Some(span) = self.deadlines.unread.clone() {
             self.read_deadlines(span).await?;
         } else if step.is_whole {
@@ -103,17 +115,23 @@ impl KeyEvents {
                 .deadlines
                 .next()
                 .map_or(PAUSE_MAX, |next| Duration::from_millis(next.saturating_sub(now)));
-            self.feed.wait(wait.min(PAUSE_MAX)).await?;
+            if self.deleted_ahead.is_empty() {
+                self.feed.wait(wait.min(PAUSE_MAX)).await?;
+            }
         }
         Ok(())
     }
 
-    async fn report_collections(&mut self) -> Result<(), StoreError> {
+    async fn report_collections(&mut self, told: &mut BTreeSet<Key>) -> Result<(), StoreError> {
         for owner in Vec::from_iter(self.changed.keys().cloned()) {
             if let Some(news) =
                 self.changed[&owner].news(&self.shared.store, &owner, self.reported + 1).await?
             {
-                news.events.into_iter().for_each(|event| self.notify(&owner, event));
+                for event in news.events {
+                    if self.notify_once(told, &owner, event) && event == "del" {
+                        self.deleted_ahead.insert(owner.clone());
+                    }
+                }
                 self.changed.remove(&owner);
                 self.deadlines.set(owner, news.deadline);
             }
@@ -142,6 +160,16 @@ impl KeyEvents {
         }
         self.deadlines.add_page(found, page.next.map(|(last, _)| span.after(Some(&last))));
         Ok(())
+    }
+
+    /// Reports an event, unless it is a `del` that directly follows one which was `told`. Returns whether it did.
+    fn notify_once(&self, told: &mut BTreeSet<Key>, key: &Key, event: &'static str) -> bool {
+        if event == "del" && told.contains(key) {
+            return false;
+        }
+        told.remove(key);
+        self.notify(key, event);
+        true
     }
 
     fn notify(&self, key: &Key, event: &'static str) {
