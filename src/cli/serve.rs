@@ -121,13 +121,16 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         let mut warnings = config.check_start().map_err(NodeFailure::Config)?;
         let data = check_data(&config, backup).map_err(ConfigError::Contradiction);
         warnings.extend(data.map_err(NodeFailure::Config)?);
+        warnings.extend(ignored_file(arguments));
         warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
         print_line("the configuration is valid");
         return Ok(());
     }
     let log = start_log(&config);
     keep_files_private(&config.data_dir);
-    config.warnings().iter().for_each(|warning| tracing::warn!(event = "configuration", "{warning}"));
+    for warning in config.warnings().into_iter().chain(ignored_file(arguments)) {
+        tracing::warn!(event = "configuration", "{warning}");
+    }
     if let Some(backup) = arguments.get_one::<PathBuf>("restore") {
         let what = || format!("restore {} into {}", backup.display(), config.data_dir.display());
         let file = InputFile::open(backup).map_err(|error| NodeFailure::start(&what(), error))?;
@@ -150,6 +153,12 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     // Does not wait for running tasks: they can only be reads whose clients have disconnected.
     runtime.shutdown_background();
     result
+}
+
+/// A warning for those who expect a node to read `./config.yaml` unasked, as KVS does.
+fn ignored_file(arguments: &ArgMatches) -> Option<String> {
+    let is_ignored = !arguments.contains_id("CONFIG") && std::path::Path::new("config.yaml").is_file();
+    is_ignored.then(|| "./config.yaml is not read; name it as the first argument to use it".to_owned())
 }
 
 fn configuration(arguments: &ArgMatches) -> Result<Config, NodeFailure> {
