@@ -127,8 +127,8 @@ Unknown words, nodes and fields are errors that name line and column.
 - The steps from `crash` to `wait` are also those of [the simulator for actors](actor-simulator.md). `nodes` and `later` may stand
   at the top level. `before-persist`, `after-persist` and `tail` are other words for `before-sync`, `after-sync` and `late`.
 - `agree within` counts from the end of the timeline, with all faults off. `get` and `count` run after the replicas
-  agree. `everywhere` is every node that runs at that time. A removed node that returns without a restart is left out
-  there, and in the comparison of replicas: name it in a check of its own.
+  agree. `everywhere` is every node that runs at that time. A removed node that still runs when the faults end must
+  return and agree with the others. With placement rules, it is restarted for that.
 - `skew` and `jump` change wall clocks only. Timers use the monotonic clock, which can drift but never jumps.
 ";
 

@@ -410,12 +410,13 @@ impl FastWorld {
     }
 
     fn inspect(&self, harness: &mut Harness) {
-        for node in harness.judged_nodes() {
+        let nodes = harness.inspected_nodes();
+        for &node in &nodes {
             let disk = self.machines[node].durable();
             let members = check::membership::stored_members(disk).expect("a disk in memory does not fail");
             harness.disk_judged(self.at, node, check::disk::judge(disk), members);
         }
-        let dumps = harness.judged_nodes().into_iter().map(|node| (node, self.machines[node].dump()));
+        let dumps = nodes.into_iter().map(|node| (node, self.machines[node].dump()));
         harness.inspected(self.at, &dumps.collect());
     }
 

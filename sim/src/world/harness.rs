@@ -46,7 +46,7 @@ use crate::oracle::VIOLATIONS_MAX;
 use crate::oracle::groups::Groups;
 use crate::referee::SharedReferee;
 use crate::referee::collections::NodeHistories;
-use crate::scenario::{OnCrash, Scenario};
+use crate::scenario::{CheckedNodes, OnCrash, Scenario};
 use crate::trace::{Trace, TraceEvent};
 use monitors::{
     Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, PartitionMonitors, Traffic,
@@ -216,10 +216,31 @@ impl Harness {
             .min_by_key(|node| (self.nodes[*node].copy.is_some(), !self.is_on(*node)))
     }
 
-    /// The nodes that the checks expect to be in sync: all running ones that were not removed by an operator.
+    /// The nodes that the checks expect to be in sync: all running members. A removed node is a member again once it restarts or
+    /// returns, and at the latest when the faults end.
     pub fn judged_nodes(&self) -> Vec<usize> {
         let is_judged = |node: &SimNode| node.power == NodePower::On && !node.is_removed;
         (0..self.nodes.len()).filter(|&node| is_judged(&self.nodes[node])).collect()
+    }
+
+    /// The nodes whose disks the next inspection reads.
+    pub(crate) fn inspected_nodes(&self) -> Vec<usize> {
+        let mut nodes = self.judged_nodes();
+        if let Some(Inspection::Count(expected)) = self.inspections.front() {
+            nodes.extend(self.nodes_at(&expected.place).into_iter().filter(|node| self.is_on(*node)));
+            nodes.sort_unstable();
+            nodes.dedup();
+        }
+        nodes
+    }
+
+    /// The nodes that an expectation reads. The nodes of a restored copy are another cluster.
+    fn nodes_at(&self, place: &CheckedNodes) -> Vec<usize> {
+        let is_read = |node: &usize| self.is_on(*node) && self.nodes[*node].copy.is_none();
+        match place {
+            CheckedNodes::Node(name) => vec![self.number(name)],
+            CheckedNodes::Everywhere => (0..self.nodes.len()).filter(is_read).collect(),
+        }
     }
 
     /// Whether a node has power.

@@ -34,3 +34,6 @@ pub struct FinishedWorld {
 
 #[doc(hidden)]
 pub use crate::old_names::paths::world::*;
+
+#[cfg(test)]
+mod expectation_tests;

@@ -50,7 +50,7 @@ pub enum Order {
     },
     /// Compare the records of `Harness::judged_nodes`, then call `Harness::compared`.
     Compare,
-    /// Read the disks of `Harness::judged_nodes`: call `Harness::disk_judged` for each, then
+    /// Read the disks of `Harness::inspected_nodes`: call `Harness::disk_judged` for each, then
     /// `Harness::inspected`.
     Inspect,
     /// End the run.

@@ -228,7 +228,7 @@ impl FullState {
 
     /// Judges the disks of all judged nodes, and reports their records to the harness.
     pub(super) fn inspect(&mut self, at: Duration) {
-        let nodes = self.harness.judged_nodes();
+        let nodes = self.harness.inspected_nodes();
         for &node in &nodes {
             let machine = &self.machines[node];
             let findings = machine.read_durable(|store| Ok(check::disk::judge(store)));

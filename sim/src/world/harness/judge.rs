@@ -16,7 +16,7 @@ use crate::check::links::LinkWork;
 use crate::check::membership::{self, StoredMembers, TrueState};
 use crate::check::promises::{EXPECT, QUIET};
 use crate::check::{Dump, Finding, Phase, Site, replication};
-use crate::scenario::{CheckedNodes, Expectation};
+use crate::scenario::Expectation;
 use crate::trace::TraceEvent;
 use crate::world::requests::ExpectedReply;
 
@@ -34,7 +34,7 @@ impl Harness {
         self.membership.tables.insert(self.nodes[node].settings.id.clone(), members);
     }
 
-    /// Receives the records of [`Harness::judged_nodes`] that [`Order::Inspect`](crate::world::order::Order::Inspect)
+    /// Receives the records that [`Order::Inspect`](crate::world::order::Order::Inspect)
     /// requested.
     pub fn inspected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         match self.inspections.pop_front().expect("an inspection was ordered") {
@@ -56,8 +56,9 @@ impl Harness {
             Inspection::Collected => self.judge_collected(at, records),
             Inspection::Count(expected) => {
                 self.membership.tables.clear();
-                let all: Vec<&Dump> = records.values().collect();
-                for (&node, own) in records {
+                let all = Vec::from_iter(self.judged_nodes().iter().filter_map(|node| records.get(node)));
+                for node in self.nodes_at(&expected.place) {
+                    let Some(own) = records.get(&node) else { continue };
                     self.judge_count(at, node, &self.oracle.shown_by(own, &all), &expected);
                 }
             }
@@ -243,10 +244,7 @@ impl Harness {
     }
 
     fn judge_count(&mut self, at: Duration, node: usize, records: &Dump, expected: &ExpectedCount) {
-        let ExpectedCount { place, prefix, count } = expected;
-        if matches!(place, CheckedNodes::Node(name) if *name != self.nodes[node].name) {
-            return;
-        }
+        let ExpectedCount { prefix, count, .. } = expected;
         let wall = self.now(node, at).wall;
         let is_counted = |(key, versions): &(&Key, &Vec<Version>)| {
             key.as_bytes().starts_with(prefix) && versions.iter().any(|version| version.is_live_at(wall.0))

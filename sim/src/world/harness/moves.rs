@@ -74,9 +74,13 @@ impl Harness {
         }
     }
 
-    /// Restarts a running node whose removal was answered after the faults, like one that was removed before their end.
+    /// Treats a running node whose removal was answered after the faults like one that was removed before their end.
     pub(super) fn follow_late_removal(&mut self, number: usize) {
-        if self.oracle.has_rules() && self.is_on(number) && !matches!(self.progress, RunState::Faults) {
+        if matches!(self.progress, RunState::Faults) {
+            return;
+        }
+        self.readmit(number);
+        if self.oracle.has_rules() && self.is_on(number) {
             self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
         }
     }

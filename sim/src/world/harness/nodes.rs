@@ -42,7 +42,7 @@ pub struct SimNode {
     pub is_paused: bool,
     /// Whether a crash was ordered that has not happened yet.
     pub is_crash_armed: bool,
-    /// Whether an operator removed the node from the cluster.
+    /// Whether an operator removed the node from the cluster, and it has not returned.
     pub is_removed: bool,
     /// The network isolates the node once it emits an output of this kind.
     pub isolate_on: Option<Point>,

@@ -233,6 +233,11 @@ impl Harness {
         if event.name == "garbage-collected" {
             self.collections.unshown.entry(node).or_insert(at);
         }
+        if event.name == "forgotten-returned"
+            && let Some(member) = self.member_in(event)
+        {
+            self.readmit(member);
+        }
         self.follow_member(at, node, event);
         self.note_outage_in(at, node, event);
         self.judge_names(at, node, event);

@@ -156,12 +156,21 @@ impl Harness {
                 self.orders.push_back(Order::Resume(number));
             }
         }
+        (0..self.nodes.len()).for_each(|node| self.readmit(node));
         self.stop_copies();
         self.start_all();
         self.finish_upgrade(at);
         self.finish_placement();
         let until = self.nodes.iter().map(|node| node.busy_until).max().unwrap_or_default();
         self.progress = RunState::Settling { until };
+    }
+
+    /// Counts a removed node that still runs as a member again: it refutes its removal as soon as it reaches the others. With
+    /// placement rules, the operator restarts it instead.
+    pub(super) fn readmit(&mut self, node: usize) {
+        if self.is_on(node) && self.nodes[node].copy.is_none() && !self.oracle.has_rules() {
+            self.nodes[node].is_removed = false;
+        }
     }
 
     fn start_all(&mut self) {

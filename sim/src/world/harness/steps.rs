@@ -128,11 +128,7 @@ impl Harness {
             // `begin_convergence` handles this expectation.
             Expectation::Agree { .. } => {}
             Expectation::Get { place, key, is } => {
-                let nodes = match place {
-                    CheckedNodes::Node(name) => vec![self.number(name)],
-                    CheckedNodes::Everywhere => self.judged_nodes(),
-                };
-                for node in nodes {
+                for node in self.nodes_at(place) {
                     let expected = ExpectedReply::Finds(is.clone());
                     self.send_key_request(at, node, key, expected, |key| Request::Get { key });
                 }

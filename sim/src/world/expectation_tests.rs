@@ -1,0 +1,53 @@
+//! Plays small scenarios to see that each kind of expectation holds if it is true, and fails if it is not.
+
+use crate::plan::materialise;
+use crate::run::{RunOptions, RunOutcome, WorldKind, run};
+use crate::scenario::parse::parse;
+
+fn play(yaml: &str) -> RunOutcome {
+    let scenario = parse("small.yaml", yaml).unwrap_or_else(|error| panic!("{error}"));
+    run(&materialise(&scenario, 1), 1, WorldKind::Fast, RunOptions::default()).unwrap()
+}
+
+/// The node and the text of each violation, sorted.
+fn failures(yaml: &str) -> Vec<String> {
+    let violations = play(yaml).violations.into_iter();
+    let mut lines =
+        Vec::from_iter(violations.map(|one| format!("{}: {}", one.node.unwrap_or_default(), one.text)));
+    lines.sort();
+    lines
+}
+
+#[test]
+fn everywhere_includes_a_removed_node_that_runs() {
+    let yaml = "
+nodes: a b c
+timeline:
+  - 2s isolate c
+  - 3s put a k v
+  - 8s remove c
+  - 9s expect get everywhere k is v
+  - 9s expect count everywhere k is 1
+  - 9s expect count c k is 2
+check: [get everywhere k is v, count everywhere k is 1]
+";
+    assert_eq!(
+        failures(yaml),
+        [
+            "c: expected 1 keys under `k`, but found 0",
+            "c: expected 2 keys under `k`, but found 0",
+            "c: expected `v`, but got no value"
+        ]
+    );
+}
+
+#[test]
+fn the_comparison_of_replicas_waits_for_a_removed_node_that_runs() {
+    let yaml = "
+nodes: a b c
+timeline: [2s isolate c, 3s put c k v, 8s remove c, 9s wait]
+check: [replicas agree within 1ms]
+";
+    let failures = failures(yaml);
+    assert!(matches!(&failures[..], [only] if only.contains("the scenario allows 1ms")), "{failures:?}");
+}
