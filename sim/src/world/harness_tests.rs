@@ -303,3 +303,25 @@ fn a_sentinel_must_name_a_node() {
     };
     assert_eq!(violations(&scenario, never_serves), ["NAMED"]);
 }
+
+#[test]
+fn only_nodes_with_steady_links_between_them_must_list_each_other() {
+    let yaml = "nodes: h b c\nsites: { links: [b <-> c, b -> h online=1m/10m] }";
+    let missing = std::cell::RefCell::new(BTreeSet::new());
+
+    violations(&parse("ship", yaml).unwrap(), |harness, at, order| {
+        if matches!(order, Order::Inspect) {
+            for node in harness.judged_nodes() {
+                harness.disk_judged(at, node, Vec::new(), Default::default());
+            }
+        }
+        let found = harness.violations.iter().filter(|one| one.code == promises::MEM_COMP);
+        missing.borrow_mut().extend(found.map(|one| format!("{}: {}", one.node.as_ref().unwrap(), one.text)));
+        false
+    });
+
+    assert_eq!(
+        Vec::from_iter(missing.into_inner()),
+        ["b: c runs but is missing from the table", "c: b runs but is missing from the table"]
+    );
+}

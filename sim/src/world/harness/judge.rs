@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Key, Request, Version};
+use reknit::model::{Key, NodeId, Request, Version};
 use reknit::storage::rows;
 use xxhash_rust::xxh3::Xxh3Default;
 
@@ -135,27 +135,37 @@ impl Harness {
             self.judge_sentinels(at, phase);
         }
         let mut tables = std::mem::take(&mut self.membership.tables);
-        // A site that is often offline knows nothing of the others, nor they of it.
-        let is_steady = |name: &str| self.node_called(name).is_none_or(|node| self.is_steady(node));
-        tables.retain(|id, _| is_steady(id.as_str()));
+        for group in self.steady_groups() {
+            let own = group.iter().filter_map(|node| tables.remove_entry(&self.nodes[*node].settings.id));
+            for found in membership::judge_tables(&own.collect(), &self.true_states(&group)) {
+                let node = self.node_called(found.holder.as_str());
+                self.report(at, Site::Phase(phase), node, found.finding);
+            }
+        }
+    }
+
+    /// The state of each node, as far as the nodes of a group from [`Harness::steady_groups`] must know it.
+    fn true_states(&self, group: &[usize]) -> BTreeMap<NodeId, TrueState> {
         // Both nodes of a probe may have to wait for their disks, so each may take less than half of the probe
         // interval.
         let persist_max = self.fastest_timing().probe_interval / 2;
         let is_slow = self.nodes.iter().any(|node| node.disk.persist_max() >= persist_max);
-        let true_state = |node: &SimNode| match node.power {
-            NodePower::On if node.is_removed || !is_steady(&node.name) => TrueState::Removed,
+        // A group that is often offline knows nothing of the others, and they do not know whether its nodes run.
+        let is_offline = group.iter().any(|node| self.dials_out(*node, group));
+        let true_state = |number: usize, node: &SimNode| match node.power {
+            _ if !group.contains(&number) && (is_offline || node.power == NodePower::On) => {
+                TrueState::Removed
+            }
+            NodePower::On if node.is_removed => TrueState::Removed,
             NodePower::On if is_slow => TrueState::RunningSlowly,
             NodePower::On => TrueState::Running,
             NodePower::Off if !node.is_removed => TrueState::Off,
             NodePower::Off | NodePower::Left | NodePower::NeverStarted => TrueState::Gone,
         };
-        let nodes = self.nodes.iter().map(|node| (node.settings.id.clone(), true_state(node)));
+        let nodes = self.nodes.iter().enumerate();
+        let nodes = nodes.map(|(number, node)| (node.settings.id.clone(), true_state(number, node)));
         let departed = aged_disks::departed(self.scenario.disks.past_starts);
-        let truth = nodes.chain(departed.map(|id| (id, TrueState::Gone))).collect();
-        for found in membership::judge_tables(&tables, &truth) {
-            let node = self.node_called(found.holder.as_str());
-            self.report(at, Site::Phase(phase), node, found.finding);
-        }
+        nodes.chain(departed.map(|id| (id, TrueState::Gone))).collect()
     }
 
     /// Judges the check `replicas agree within …` of the scenario.

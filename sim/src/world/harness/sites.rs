@@ -101,6 +101,28 @@ impl Harness {
         own.all(|link| link.online.is_none())
     }
 
+    /// Splits the nodes into groups that are connected by links which are always online.
+    pub(super) fn steady_groups(&self) -> Vec<Vec<usize>> {
+        let (links, all) = (&self.scenario.sites.links, 0..self.nodes.len());
+        if links.iter().all(|link| link.online.is_none()) {
+            return vec![all.collect()];
+        }
+        let mut groups = Vec::from_iter(all.map(|node| vec![node]));
+        for link in links.iter().filter(|link| link.online.is_none()) {
+            let ends = link.ends.each_ref().map(|name| self.number(name));
+            let joined = groups.extract_if(.., |group| ends.iter().any(|end| group.contains(end)));
+            let joined = joined.flatten().collect();
+            groups.push(joined);
+        }
+        groups
+    }
+
+    /// Whether a node of a steady group dials one outside. Such a link is often offline.
+    pub(super) fn dials_out(&self, node: usize, group: &[usize]) -> bool {
+        let mut own = self.scenario.sites.links.iter().filter(|link| link.ends[0] == self.nodes[node].name);
+        own.any(|link| !group.contains(&self.number(&link.ends[1])))
+    }
+
     /// Whether two sites have reached each other for a while. This also judges the time between the faults.
     pub(super) fn are_in_touch(&self, at: Duration, nodes: [usize; 2]) -> bool {
         self.are_in_touch_despite(at, nodes, |_| false)
