@@ -83,6 +83,8 @@ pub struct RunOutcome {
     pub verdict: RunVerdict,
     /// Violated promises, by time.
     pub violations: Vec<Violation>,
+    /// The first steps of a written scenario that were refused or got no answer, each with its reason.
+    pub refused_steps: Vec<String>,
     /// Hash of all events.
     pub trace_hash: u64,
     /// Number of events.
@@ -110,6 +112,8 @@ struct RunSummary<'a> {
     seed: u64,
     verdict: &'static str,
     violations: Vec<ViolationSummary<'a>>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    refused_steps: &'a [String],
     trace_hash: String,
     events: u64,
     virtual_ms: u64,
@@ -164,6 +168,7 @@ impl RunOutcome {
             seed: self.seed,
             verdict: self.verdict.word(),
             violations: violations.collect(),
+            refused_steps: &self.refused_steps,
             trace_hash: hex(self.trace_hash),
             events: self.events,
             virtual_ms: millis(self.virtual_time),

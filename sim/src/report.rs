@@ -20,10 +20,13 @@ use reknit::text::printable;
 
 use crate::outcome::{RunOutcome, RunVerdict, hex};
 use crate::trace::{TraceEvent, TraceObserver};
+use crate::world::STEPS_REFUSED;
 use writes::StepWrites;
 
 /// Maximum number of violations on the terminal; `summary.json` contains all.
 const VIOLATIONS_SHOWN_MAX: usize = 5;
+/// Maximum number of refused steps on the terminal.
+const NOTES_SHOWN_MAX: usize = 3;
 /// Minimum width of the text column, in characters.
 const TEXT_WIDTH_MIN: usize = 30;
 
@@ -191,7 +194,7 @@ fn wrapped(text: &str, width: usize) -> Vec<String> {
     lines
 }
 
-/// The final lines: violations, verdict, hash, and the command that repeats the run.
+/// The final lines: violations, refused steps, verdict, hash, and the command that repeats the run.
 pub fn verdict(outcome: &RunOutcome) -> String {
     let mut lines: Vec<String> =
         outcome.violations.iter().map(|one| printable(one.to_string()).replace('\n', " ")).collect();
@@ -200,6 +203,7 @@ pub fn verdict(outcome: &RunOutcome) -> String {
         lines.truncate(VIOLATIONS_SHOWN_MAX);
         lines.push(format!("… and {more} more"));
     }
+    lines.extend(notes(outcome));
     let RunOutcome { scenario, seed, world, .. } = outcome;
     let word = outcome.verdict.word().to_uppercase();
     let took = outcome.virtual_time.as_secs_f64();
@@ -218,6 +222,17 @@ pub fn verdict(outcome: &RunOutcome) -> String {
     }
     lines.push(format!("again {}", outcome.replay_command()));
     lines.join("\n")
+}
+
+/// The first steps that did not succeed, and the number of the others.
+fn notes(outcome: &RunOutcome) -> Vec<String> {
+    let shown = outcome.refused_steps.iter().take(NOTES_SHOWN_MAX);
+    let mut lines = Vec::from_iter(shown.map(|step| format!("note  {}", printable(step).replace('\n', " "))));
+    let more = outcome.counts.get(STEPS_REFUSED).map_or(0, |all| all.saturating_sub(lines.len() as u64));
+    if more > 0 {
+        lines.push(format!("note  {more} more steps were refused or got no answer; see history.txt"));
+    }
+    lines
 }
 
 fn states(outcome: &RunOutcome) -> impl Iterator<Item = String> {

@@ -98,6 +98,7 @@ pub fn run(
         seed,
         verdict: RunVerdict::of(&result),
         violations: result.violations,
+        refused_steps: result.refused_steps,
         trace_hash: result.trace_hash,
         events: result.events,
         virtual_time: result.virtual_time,

@@ -36,6 +36,8 @@ struct PlayResult {
     wall: Duration,
     /// The first violation, and the command that repeats the run.
     failure: Option<String>,
+    /// The first step that was refused or got no answer.
+    refused_step: Option<String>,
 }
 
 /// Plays each scenario with the given seeds, or else with its own. Returns the report, and whether all runs passed. The
@@ -67,7 +69,7 @@ pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)
     });
     let results = results.into_iter().collect::<Result<Vec<_>>>()?;
     if !options.quiet {
-        eprint!("{}", slowest(&plays, &results));
+        eprint!("{}{}", notes(&plays, &results), slowest(&plays, &results));
     }
     Ok(report(scenarios.len(), &results))
 }
@@ -104,8 +106,17 @@ impl SuitePlay<'_> {
         if failure.is_some() {
             play(true)?;
         }
-        Ok(PlayResult { trace_hash: outcome.trace_hash, wall: outcome.wall, failure })
+        let refused_step = outcome.refused_steps.into_iter().next();
+        Ok(PlayResult { trace_hash: outcome.trace_hash, wall: outcome.wall, failure, refused_step })
     }
+}
+
+/// One line for each scenario with a step that did not succeed.
+fn notes(plays: &[SuitePlay<'_>], results: &[PlayResult]) -> String {
+    let refused = plays.iter().zip(results);
+    let refused = refused.filter_map(|(play, result)| Some((play.file, result.refused_step.as_ref()?)));
+    let by_file = BTreeMap::from_iter(refused.rev()).into_iter();
+    by_file.map(|(file, step)| format!("note  {file}: {}\n", printable(step))).collect()
 }
 
 fn slowest(plays: &[SuitePlay<'_>], results: &[PlayResult]) -> String {

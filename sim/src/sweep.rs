@@ -245,6 +245,9 @@ impl Sweep {
         if let Some((millis, seed)) = self.slowest_ms {
             lines.push(format!("slowest convergence: {millis} ms after the last fault, seed {seed}"));
         }
+        if let Some(count) = self.counts.get(crate::world::STEPS_REFUSED) {
+            lines.push(format!("note  {count} steps were refused or got no answer; a single run names them"));
+        }
         lines.push(self.verdict());
         lines.join("\n")
     }

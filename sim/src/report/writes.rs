@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::trace::TraceEvent;
 
 /// Beginning of the keys of the background load, whose writes are not shown.
-const WORKLOAD: &str = "w/";
+pub(crate) const WORKLOAD: &str = "w/";
 
 /// The steps whose writes are not all answered yet.
 #[derive(Debug, Default)]

@@ -118,7 +118,8 @@ Unknown words, nodes and fields are errors that name line and column.
   repetition. `{n}` in a step is the number of the repetition, from 0.
 - A line that contains `: ` or ` #` needs single quotes, because YAML would read it as a mapping or a comment.
 - Nodes start in the listed order, 100 ms apart. The first one is the oldest member.
-- A step that a node refuses, such as a `remove` or a patch, fails no run. Only `history.txt` shows the refusal.
+- A step that is refused or gets no answer, such as the `remove` of a live node, fails no run. The verdict names it in a
+  `note`, unless the step ends with the answer that it expects.
 - An impossible step is an error, for example a restart of a running node. A node counts as down from its `crash` step
   on, even if the crash waits for a boundary or a point.
   If no such turn comes, it crashes right before its next power or disk step. `io-error` and `disk-full` end its process.

@@ -51,3 +51,32 @@ check: [replicas agree within 1ms]
     let failures = failures(yaml);
     assert!(matches!(&failures[..], [only] if only.contains("the scenario allows 1ms")), "{failures:?}");
 }
+
+#[test]
+fn the_verdict_names_steps_that_did_not_succeed_unless_they_expect_that() {
+    let outcome = play(
+        "
+nodes: a b
+timeline:
+  - 2s remove b
+  - 3s put a k v offset=1
+  - 3s put a j v offset=1 expect 400
+  - 4s put a k text
+  - 5s incr a k 1
+  - 6s redis a LPUSH k x
+  - 6s redis a LPUSH k x is WRONGTYPE
+  - 7s crash b
+  - 8s put b k v
+",
+    );
+
+    let steps = Vec::from_iter(outcome.refused_steps.iter().filter_map(|step| step.split('`').nth(1)));
+    assert_eq!(
+        steps,
+        ["2s remove b", "3s put a k v offset=1", "5s incr a k 1", "6s redis a LPUSH k x", "8s put b k v"]
+    );
+    let verdict = crate::report::verdict(&outcome);
+    for part in ["note  `2s remove b` got status 409: ", "b is alive", "note  2 more steps", "PASSED"] {
+        assert!(verdict.contains(part), "{part} is missing:\n{verdict}");
+    }
+}

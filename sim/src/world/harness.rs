@@ -23,6 +23,7 @@ mod phases;
 mod progress;
 mod refereeing;
 mod refusals;
+mod refused_steps;
 mod script;
 mod sites;
 mod steps;
@@ -36,7 +37,7 @@ use reknit::model::{Address, Instant, Now};
 
 use super::cables::{Cables, cables};
 use super::order::Order;
-use super::result::RunResult;
+use super::result::{RunResult, STEPS_REFUSED};
 use super::settings;
 use crate::check::bounded::Sizes;
 use crate::check::version_names::VersionNames;
@@ -91,6 +92,7 @@ pub struct Harness {
     oracle: Groups,
     referee: SharedReferee,
     refusals: refusals::RefusalMonitor,
+    refused_steps: refused_steps::RefusedSteps,
     outages: outages::Outages,
     histories: NodeHistories,
     version_names: VersionNames,
@@ -157,6 +159,7 @@ impl Harness {
             oracle,
             referee,
             refusals: refusals::RefusalMonitor::default(),
+            refused_steps: refused_steps::RefusedSteps::of(scenario),
             outages: outages::Outages::default(),
             histories: NodeHistories::of(scenario),
             has_collections,
@@ -306,7 +309,8 @@ impl Harness {
             .reduce(u64::saturating_add);
         let counts =
             own.into_iter().chain(link_bytes.map(|bytes| ("site_bytes", bytes))).chain(self.oracle.counts());
-        let mut counts = counts.map(|(name, count)| (name.to_owned(), count)).collect();
+        let refused = Some((STEPS_REFUSED, self.refused_steps.count)).filter(|(_, count)| *count > 0);
+        let mut counts = counts.chain(refused).map(|(name, count)| (name.to_owned(), count)).collect();
         self.referee.lock().shares.count_in(&mut counts);
         self.oracle.count_shares_in(&mut counts);
         Ok(RunResult {
@@ -318,6 +322,7 @@ impl Harness {
             trace_hash: self.trace.finish()?,
             virtual_time: at,
             violations,
+            refused_steps: self.refused_steps.descriptions,
         })
     }
 

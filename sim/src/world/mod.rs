@@ -19,6 +19,7 @@ use std::time::Duration;
 
 pub use harness::Harness;
 pub use order::Order;
+pub(crate) use result::STEPS_REFUSED;
 pub use result::{NodeSummary, RunResult};
 
 /// The state in which a world ends.

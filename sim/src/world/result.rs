@@ -11,6 +11,9 @@ use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::check::Violation;
 
+/// The name under which a run counts its refused steps.
+pub(crate) const STEPS_REFUSED: &str = "steps_refused";
+
 /// The final state of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSummary {
@@ -62,6 +65,8 @@ fn hash(rows: &[RawRow]) -> u64 {
 pub struct RunResult {
     /// Violated promises, by time.
     pub violations: Vec<Violation>,
+    /// The first steps of a written scenario that were refused or got no answer, each with its reason.
+    pub refused_steps: Vec<String>,
     /// Whether the run reached its end. False if it ended early: at `until=`, by an interruption, or because a node
     /// failed.
     pub is_complete: bool,

@@ -116,6 +116,7 @@ impl Harness {
         }
         self.oracle.answered(at, OpId(id), reply);
         self.version_names.answered(id, reply);
+        self.refused_steps.replied(id, reply);
         self.pass_reply(at, id, reply);
         let Some(pending) = self.clients.pending.remove(&id) else { return };
         if let (Reply::Siblings { token, .. }, Some(key)) = (reply, &pending.key) {
@@ -148,6 +149,7 @@ impl Harness {
         for id in lost {
             let pending = self.clients.pending.remove(&id).expect("it was just there");
             self.oracle.lost(OpId(id));
+            self.refused_steps.lost(id);
             self.trace.record(at, Some(node), &TraceEvent::NoAnswer { id });
             self.judge_reply(at, pending, None);
         }

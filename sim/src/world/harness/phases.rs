@@ -126,7 +126,7 @@ impl Harness {
             Some(Cue::Step(step)) => {
                 self.judge_space(at, &step);
                 self.note_outage(at, &step);
-                self.execute(at, &step);
+                self.execute_and_follow(at, step);
             }
             None => self.end_faults(at),
         }
