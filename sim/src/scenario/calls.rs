@@ -171,13 +171,24 @@ impl CallKind {
     }
 }
 
+impl StoreCall {
+    /// The call of one Redis command with its expected reply.
+    pub(crate) fn expecting(command: &[String], reply: &str) -> StoreCall {
+        StoreCall { kind: CallKind::Redis(vec![command.to_vec()]), expected: Some(reply.to_owned()) }
+    }
+}
+
 type KindReader = fn(&mut LineReader<'_>) -> Result<CallKind, SyntaxError>;
 
 /// Reads `N OPERANDS [is ANSWER]`.
 pub(super) fn read_call(line: &mut LineReader<'_>, read: KindReader) -> Result<Vec<Step>, SyntaxError> {
     let (node, kind) = (line.node()?, read(line)?);
     let expected = if line.operands.skip("is") || line.operands.skip("expect") {
-        Some(line.take("an answer")?.text.clone())
+        let answer = line.take("an answer")?;
+        if answer.is("siblings") && line.peek().is_some() {
+            return Err(answer.error("a call answers 'conflict' for several values; only 'get' counts them"));
+        }
+        Some(answer.text.clone())
     } else {
         None
     };

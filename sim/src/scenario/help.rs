@@ -1,5 +1,6 @@
 //! The manual of the scenario language, generated from the tables of the parser.
 
+use super::expectations::{EVENTS, READING_COMMANDS};
 use super::fields::FIELDS;
 use super::points::POINTS;
 use super::verbs::{CHECKS, OPTIONS, VERBS};
@@ -34,7 +35,9 @@ pub fn manual() -> String {
     for check in CHECKS {
         page += &format!("| {} | {} | {} |\n", code(check.form), cell(check.meaning), code(check.example));
     }
-    page + "\n" + &fields()
+    let words = |text: &str| codes(&Vec::from_iter(text.split(' ')), ", ");
+    page += &format!("\nCommands for `redis`: {}.\n\nEvents: {}.\n", words(READING_COMMANDS), words(EVENTS));
+    page + "\n" + RECIPES + "\n" + &fields()
 }
 
 fn fields() -> String {
@@ -127,10 +130,40 @@ Unknown words, nodes and fields are errors that name line and column.
   hands off the partitions.
 - The steps from `crash` to `wait` are also those of [the simulator for actors](actor-simulator.md). `nodes` and `later` may stand
   at the top level. `before-persist`, `after-persist` and `tail` are other words for `before-sync`, `after-sync` and `late`.
-- `agree within` counts from the end of the timeline, with all faults off. `get` and `count` run after the replicas
+- The faults end with the last step, and crashed nodes then restart. To let a last `remove` take effect, end with a later `wait`.
+- `agree within` counts from the end of the timeline, with all faults off. The other checks run after the replicas
   agree. `everywhere` is every node that runs at that time. A removed node that still runs when the faults end must
   return and agree with the others. With placement rules, it is restarted for that.
+- With `sites`, the field `network` and the steps `set`, `clog`, `drop`, `delay` and `duplicate` are errors.
 - `skew` and `jump` change wall clocks only. Timers use the monotonic clock, which can drift but never jumps.
+";
+
+const RECIPES: &str = "\
+## Conflicts
+
+A timestamp collision needs two writes of a key within one tick of the clocks. Make the clocks coarse, and write at the same time on
+both sides of a partition:
+
+```yaml
+nodes: a b c
+clocks: { granularity: 100ms }
+timeline: [3s partition a | b c, 5s put a k red, 5s put c k blue, 8s heal]
+check: [get everywhere k is blue, event anywhere collision-vote is found]
+```
+
+A client resolves a fork, or merges siblings, with a `get` and a later write with `saw=last`:
+
+```yaml
+cluster: { nodes: a b, config: { policies: k=history:fail } }
+timeline:
+  - 2s isolate b
+  - 3s put a k red
+  - 3s put b k blue
+  - 4s heal
+  - 9s get a k is conflict
+  - 10s put a k purple saw=last
+check: [get everywhere k is purple]
+```
 ";
 
 #[cfg(test)]

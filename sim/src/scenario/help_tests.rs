@@ -50,3 +50,13 @@ fn every_field_in_the_table_is_known_to_the_parser() {
         parse("example.yaml", &yaml).unwrap_or_else(|error| panic!("{error}"));
     }
 }
+
+#[test]
+fn the_scenarios_about_conflicts_pass() {
+    for block in RECIPES.split("```yaml").skip(1) {
+        let scenario = parse("recipe.yaml", block.split("```").next().unwrap()).unwrap();
+        let outcome = crate::run::run(&scenario, 1, crate::run::WorldKind::Fast, Default::default()).unwrap();
+
+        assert_eq!((outcome.violations, outcome.refused_steps), (Vec::new(), Vec::new()));
+    }
+}

@@ -4,6 +4,7 @@
 //! run completely.
 
 pub mod calls;
+mod expectations;
 mod faults;
 pub mod fields;
 pub mod figures;
@@ -24,7 +25,7 @@ pub mod write;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Lifetime, Policies};
+use reknit::model::{ClusterLevel, Lifetime, MemberState, Policies};
 use reknit::node::buggify::RareBehavior;
 use reknit::node::settings::CollisionRule;
 
@@ -414,7 +415,7 @@ pub struct WriteOptions {
     pub ttl: Option<Duration>,
     /// `offset=4`: position of the written bytes, under policy `history`.
     pub offset: Option<u64>,
-    /// `saw=last`: sends the token of the last read of this key, under policy `siblings`.
+    /// `saw=last`: replaces the siblings, or the branches of a fork, that the last read of this key found.
     pub saw: bool,
     /// `expect 503`: the HTTP status that the response must have.
     pub expect: Option<u16>,
@@ -446,6 +447,51 @@ pub enum Expectation {
         /// The expected number.
         is: usize,
     },
+    /// `member PLACE N is STATE`
+    Member {
+        /// The nodes whose member tables are read.
+        place: CheckedNodes,
+        /// The member.
+        member: String,
+        /// Its expected state; `None` if it must not be listed.
+        is: Option<MemberState>,
+    },
+    /// `event PLACE NAME is RESULT`: counts the events of this name that were logged so far.
+    Event {
+        /// The nodes whose logs are read, each by itself; `None` for all logs together.
+        place: Option<CheckedNodes>,
+        /// The name of the event.
+        name: &'static str,
+        /// The expected number; `None` for at least one.
+        is: Option<u64>,
+    },
+    /// `redis PLACE COMMAND is ANSWER`, with a command that only reads.
+    Redis {
+        /// The nodes that are read.
+        place: CheckedNodes,
+        /// The command and its arguments.
+        command: Vec<String>,
+        /// The expected reply.
+        is: String,
+    },
+}
+
+impl Expectation {
+    /// The nodes that it names: the one that it reads, and a member.
+    pub(crate) fn nodes_mut(&mut self) -> Vec<&mut String> {
+        let (place, member) = match self {
+            Expectation::Agree { .. } => (None, None),
+            Expectation::Get { place, .. }
+            | Expectation::Count { place, .. }
+            | Expectation::Redis { place, .. } => (Some(place), None),
+            Expectation::Member { place, member, .. } => (Some(place), Some(member)),
+            Expectation::Event { place, .. } => (place.as_mut(), None),
+        };
+        match place {
+            Some(CheckedNodes::Node(node)) => [node].into_iter().chain(member).collect(),
+            Some(CheckedNodes::Everywhere) | None => member.into_iter().collect(),
+        }
+    }
 }
 
 /// The nodes that a check reads.
@@ -466,8 +512,10 @@ pub enum Found {
     Found,
     /// No live value.
     Absent,
-    /// This many concurrent values, under policy `siblings`.
+    /// This many siblings, or branches of a fork under the strategy `fail`.
     Siblings(usize),
+    /// Several siblings or branches. As in the answer to `read`, the word also stands for itself as a value.
+    Conflict,
 }
 
 impl Scenario {

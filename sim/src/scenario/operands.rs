@@ -1,21 +1,21 @@
-//! Parses the operands of the verbs and checks in [`verbs`](super::verbs).
+//! Parses the operands of the verbs in [`verbs`](super::verbs).
 
 use std::time::Duration;
 
 use reknit::model::{Ack, Lifetime};
 
+use super::expectations::{read_found, read_get};
 use super::figures::{duration, show_duration};
 use super::lexer::{Keys, LineReader, SyntaxError, numbered};
-use super::{CheckedNodes, Expectation, Found, Step, WriteOptions};
-use crate::check::cells::PREFIX as CELL_PREFIX;
+use super::{CheckedNodes, Expectation, Step, WriteOptions};
 
 /// The options of `put` and `delete`: syntax and meaning.
 pub const OPTIONS: &[(&str, &str)] = &[
     ("ack=2", "acknowledged once it is durable on this many nodes; also `ack=majority`, `ack=local`"),
     ("ttl=10s", "the value expires after this time (put only)"),
     ("offset=4", "writes the bytes at this offset of a key with policy history (put of a single key only)"),
-    ("size=2000", "fills the value up to this many bytes (put only, before the other options)"),
-    ("saw=last", "with the context of the last read of this key, under policy siblings"),
+    ("size=2000", "fills the value up to this many bytes (put only)"),
+    ("saw=last", "replaces the siblings, or resolves the fork, that the last `get` of this key found"),
     ("expect 503", "the response must have this HTTP status; also `is 503`"),
 ];
 
@@ -34,7 +34,7 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
                     "found the option '{text}' where a value was expected; quote it if it is the value"
                 )));
             }
-            let (size, options) = (read_size(line)?, read_options(line, true)?);
+            let (size, options) = read_options(line, true)?;
             Ok(vec![Step::Put { node, key, value: filled(value.text.clone(), size), options }])
         }
         Keys::Range(prefix, numbers) => {
@@ -44,7 +44,7 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
                 let message = "found a value after a range; each key of a range gets its own value";
                 return Err(value.error(message));
             }
-            let (size, options) = (read_size(line)?, read_options(line, true)?);
+            let (size, options) = read_options(line, true)?;
             let word = word.expect("a range was read from a word");
             if numbers.clone().count().saturating_mul(size) > FILLED_BYTES_MAX {
                 return Err(
@@ -64,14 +64,12 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
 /// Maximum size of the values of one range.
 const FILLED_BYTES_MAX: usize = 64 << 20;
 
-fn read_size(line: &mut LineReader<'_>) -> Result<usize, SyntaxError> {
-    let Some(word) = line.peek().filter(|word| !word.quoted && word.text.starts_with("size=")) else {
-        return Ok(0);
-    };
-    line.take("an option")?;
-    let (size, max) = (word.text["size=".len()..].parse().ok(), reknit::model::Version::VALUE_BYTES_MAX);
-    size.filter(|size| *size <= max)
-        .ok_or_else(|| word.error(format!("expected a size from 0 to {max} bytes")))
+fn read_size(text: &str) -> Result<usize, String> {
+    let max = reknit::model::Version::VALUE_BYTES_MAX;
+    text.parse()
+        .ok()
+        .filter(|size| *size <= max)
+        .ok_or_else(|| format!("expected a size from 0 to {max} bytes"))
 }
 
 fn filled(value: String, size: usize) -> String {
@@ -83,7 +81,7 @@ pub(super) fn read_delete(line: &mut LineReader<'_>) -> Result<Vec<Step>, Syntax
     let node = line.node()?;
     let word = line.peek().cloned();
     let keys = line.keys()?;
-    let options = read_options(line, false)?;
+    let (_, options) = read_options(line, false)?;
     let delete = |key| Step::Delete { node: node.clone(), key, options: options.clone() };
     match keys {
         Keys::One(key) => Ok(vec![delete(key)]),
@@ -95,7 +93,7 @@ pub(super) fn read_delete(line: &mut LineReader<'_>) -> Result<Vec<Step>, Syntax
 }
 
 pub(super) fn read_add(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let (node, key) = (line.node()?, read_cell_key(line)?);
+    let (node, key) = (line.node()?, line.key()?);
     let delta = Some(line.number::<i64>("a whole number")?);
     let mut lifetime = Lifetime::Keep;
     if line.peek().is_some() {
@@ -108,7 +106,7 @@ pub(super) fn read_add(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxErr
 }
 
 pub(super) fn read_expire(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let (node, key) = (line.node()?, read_cell_key(line)?);
+    let (node, key) = (line.node()?, line.key()?);
     let word = line.take("a time to live, or 'never'")?;
     let lifetime = match word.is("never") {
         true => Lifetime::Forever,
@@ -117,23 +115,13 @@ pub(super) fn read_expire(line: &mut LineReader<'_>) -> Result<Vec<Step>, Syntax
     Ok(vec![Step::Change { node, key, delta: None, lifetime }])
 }
 
-/// Reads a key that the checks allow to be incremented.
-fn read_cell_key(line: &mut LineReader<'_>) -> Result<Vec<u8>, SyntaxError> {
-    let word = line.peek().cloned();
-    match line.keys()? {
-        Keys::One(key) if key.starts_with(CELL_PREFIX.as_bytes()) => Ok(key),
-        _ => Err(word
-            .expect("a key was read from a word")
-            .error(format!("expected one key that begins with {CELL_PREFIX}"))),
-    }
-}
-
 fn is_option(text: &str) -> bool {
     text == "expect" || ["ack=", "ttl=", "offset=", "saw="].iter().any(|option| text.starts_with(option))
 }
 
-fn read_options(line: &mut LineReader<'_>, with_ttl: bool) -> Result<WriteOptions, SyntaxError> {
-    let mut options = WriteOptions::default();
+/// Returns the size to which the value is filled, and the other options.
+fn read_options(line: &mut LineReader<'_>, is_put: bool) -> Result<(usize, WriteOptions), SyntaxError> {
+    let (mut size, mut options) = (0, WriteOptions::default());
     while let Some(word) = line.peek() {
         line.take("an option")?;
         let figure = |result: Result<_, String>| result.map_err(|message| word.error(message));
@@ -148,14 +136,19 @@ fn read_options(line: &mut LineReader<'_>, with_ttl: bool) -> Result<WriteOption
             Some(("ack", many)) if !word.quoted => {
                 options.ack = read_ack(many).map_err(|message| word.error(message))?
             }
-            Some(("ttl", time)) if !word.quoted && with_ttl => options.ttl = Some(figure(duration(time))?),
-            Some(("offset", text)) if !word.quoted && with_ttl => {
+            Some(("ttl", time)) if !word.quoted && is_put => options.ttl = Some(figure(duration(time))?),
+            Some(("offset", text)) if !word.quoted && is_put => {
                 let offset = text.parse().ok().filter(|offset| *offset <= OFFSET_MAX);
                 let bad = || word.error(format!("'{text}' is not an offset from 0 to {OFFSET_MAX}"));
                 options.offset = Some(offset.ok_or_else(bad)?);
             }
             Some(("saw", "last")) if !word.quoted => options.saw = true,
-            Some(("ttl", _)) if !word.quoted => return Err(word.error("a delete has no ttl")),
+            Some(("size", text)) if !word.quoted && is_put => {
+                size = read_size(text).map_err(|message| word.error(message))?
+            }
+            Some((name @ ("ttl" | "offset" | "size"), _)) if !word.quoted => {
+                return Err(word.error(format!("a delete has no {name}")));
+            }
             _ => {
                 let known = OPTIONS.iter().map(|(option, _)| *option);
                 let message = format!(
@@ -167,11 +160,30 @@ fn read_options(line: &mut LineReader<'_>, with_ttl: bool) -> Result<WriteOption
             }
         }
     }
-    Ok(options)
+    Ok((size, options))
+}
+
+/// Reads the step `get`. With `is RESULT`, it is short for `expect get`.
+pub(super) fn read_get_step(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
+    if line.peek().is_some_and(|word| word.is("everywhere")) {
+        return Ok(vec![Step::Expect(read_get(line)?)]);
+    }
+    let (node, key) = (line.node()?, line.key()?);
+    if line.peek().is_some_and(|word| word.is("is")) {
+        let (place, is) = (CheckedNodes::Node(node), read_found(line)?);
+        return Ok(vec![Step::Expect(Expectation::Get { place, key, is })]);
+    }
+    let asked = read_asked(line)?;
+    if let Some(word) = line.peek().filter(|word| word.is("is")) {
+        return Err(
+            word.error("only a read of one node takes 'is'; expect the repaired value in a later step")
+        );
+    }
+    Ok(vec![Step::Get { node, key, asked }])
 }
 
 /// Reads the option `read=2` or `read=majority`.
-pub(super) fn read_asked(line: &mut LineReader<'_>) -> Result<Ack, SyntaxError> {
+fn read_asked(line: &mut LineReader<'_>) -> Result<Ack, SyntaxError> {
     let Some(word) = line.peek().cloned() else { return Ok(Ack::Local) };
     line.take("an option")?;
     let many = word.text.strip_prefix("read=").filter(|_| !word.quoted);
@@ -189,49 +201,4 @@ fn read_ack(text: &str) -> Result<Ack, String> {
         (_, Ok(nodes)) if nodes > 0 => Ok(Ack::Nodes(nodes)),
         _ => Err(format!("'ack={text}' is not a number of nodes; expected ack=2, ack=majority or ack=local")),
     }
-}
-
-pub(super) fn read_expect(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let word = line.take("'get' or 'count'")?;
-    let expectation = match word.text.as_str() {
-        "get" => read_get(line)?,
-        "count" => read_count(line)?,
-        "replicas" => {
-            return Err(
-                word.error("replicas agree only after the timeline; move this line to the check section")
-            );
-        }
-        _ => return Err(word.unknown("expectation", ["get", "count"])),
-    };
-    Ok(vec![Step::Expect(expectation)])
-}
-
-fn read_place(line: &mut LineReader<'_>) -> Result<CheckedNodes, SyntaxError> {
-    let word = line.take("a node or 'everywhere'")?;
-    match word.text.as_str() {
-        "everywhere" => Ok(CheckedNodes::Everywhere),
-        name if line.names(name) => Ok(CheckedNodes::Node(name.to_owned())),
-        _ => Err(word.unknown("place", line.places())),
-    }
-}
-
-pub(super) fn read_get(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
-    let place = read_place(line)?;
-    let key = line.key()?;
-    line.take_word("is")?;
-    let what = line.take("a value, 'found', 'absent' or 'siblings 2'")?;
-    let is = match what.text.as_str() {
-        "found" if !what.quoted => Found::Found,
-        "absent" if !what.quoted => Found::Absent,
-        "siblings" if !what.quoted => Found::Siblings(line.number("a number of siblings")?),
-        value => Found::Value(value.to_owned()),
-    };
-    Ok(Expectation::Get { place, key, is })
-}
-
-pub(super) fn read_count(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
-    let place = read_place(line)?;
-    let prefix = line.prefix()?;
-    line.take_word("is")?;
-    Ok(Expectation::Count { place, prefix, is: line.number("a number of keys")? })
 }

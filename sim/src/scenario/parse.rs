@@ -245,15 +245,23 @@ impl SourceText<'_> {
         };
         // The cluster is parsed first, because all other fields may refer to its nodes.
         self.cluster(cluster, scenario)?;
+        if let Some((_, sites)) = fields.iter().find(|(key, _)| key.value == "sites") {
+            scenario.sites = self.sites(sites, scenario)?;
+        }
         for (key, value) in fields {
             match key.value.as_str() {
-                "cluster" => {}
+                "cluster" | "sites" => {}
                 "nodes" | "later" if long.is_none() => {}
                 "about" => scenario.about = self.text(value)?.to_owned(),
                 "name" => scenario.name = self.figure(value, name)?,
                 "seed" => scenario.seed = Some(self.figure(value, whole_number)?),
-                "network" => self.network(value, &mut scenario.network)?,
-                "sites" => scenario.sites = self.sites(value, scenario)?,
+                "network" => {
+                    self.network(value, &mut scenario.network)?;
+                    if scenario.sites.are_used() && scenario.network != NetworkModel::default() {
+                        let message = "sites have their own links, so 'network' does not apply; give a link 'rate=' and 'rtt='";
+                        return Err(self.error(key.referenced, 0, message));
+                    }
+                }
                 "clocks" => scenario.clocks = self.clocks(value, scenario)?,
                 "disks" => self.disks(value, &mut scenario.disks)?,
                 "workload" => scenario.workload = self.workload(value)?,
@@ -266,16 +274,6 @@ impl SourceText<'_> {
     }
 
     fn bounded(&self, root: &Spanned<Tree>, scenario: &Scenario) -> ParseResult<()> {
-        if scenario.sites.are_used()
-            && (scenario.network != NetworkModel::default()
-                || scenario.timeline.iter().any(|it| super::sites::shapes_network(&it.step)))
-        {
-            return Err(self.error(
-                root.referenced,
-                0,
-                "sites have their own links, so 'network', 'set' and 'clog' do not apply, nor do faults of single messages",
-            ));
-        }
         let load = scenario.workload.as_ref().map_or(0.0, |load| load.rate * scenario.end().as_secs_f64());
         if scenario.timeline.len() as f64 + load > STEPS_MAX as f64 {
             let message =

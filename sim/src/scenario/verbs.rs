@@ -6,10 +6,10 @@ use reknit::model::ClusterLevel;
 use reknit_actor_sim::parts::verbs::{FAULT_VERBS, FaultVerb};
 
 use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_redis, read_watch};
+use super::expectations::read_expectation;
 use super::faults::step_of;
-use super::figures::duration;
 use super::lexer::{LineReader, SyntaxError};
-use super::operands::{read_asked, read_count, read_delete, read_expect, read_get, read_put};
+use super::operands::{read_delete, read_get_step, read_put};
 use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
 use super::process::{read_configure, read_stop};
 use super::{Expectation, ProcessStep, Step};
@@ -67,39 +67,36 @@ const OWN_VERBS: &[Verb] = &[
     Verb {
         word: "add",
         forms: &["add N KEY NUMBER [ttl=10s]"],
-        meaning: "adds to KEY at node N, and sets its time to live if one is given. KEY begins with `cell/`",
+        meaning: "adds to KEY at node N, and sets its time to live if one is given. The checks judge its sum most strictly if KEY begins with `cell/`",
         examples: &["add a cell/hits 1", "add b cell/hits -2 ttl=10s"],
         read: |_, line| super::operands::read_add(line),
     },
     Verb {
         word: "expire",
         forms: &["expire N KEY TIME", "expire N KEY never"],
-        meaning: "changes the time to live of KEY at node N. KEY begins with `cell/`",
+        meaning: "changes the time to live of KEY at node N",
         examples: &["expire a cell/session 10s", "expire b cell/session never"],
         read: |_, line| super::operands::read_expire(line),
     },
     Verb {
         word: "get",
-        forms: &["get N KEY [read=2 | read=majority]"],
-        meaning: "reads KEY at node N; only the standing checks judge the result. With `read=`, that many \
-                  nodes are asked and stale copies are repaired",
-        examples: &["get c k/7", "get a color read=majority"],
-        read: |_, line| {
-            let (node, key) = (line.node()?, line.key()?);
-            Ok(vec![Step::Get { node, key, asked: read_asked(line)? }])
-        },
+        forms: &["get N KEY [read=2 | read=majority]", "get PLACE KEY is RESULT"],
+        meaning: "reads KEY at node N. With `read=`, that many nodes are asked and stale copies are repaired. With `is`, \
+                  it is short for `expect get`; otherwise, only the standing checks judge the result",
+        examples: &["get c k/7", "get a color read=majority", "get a color is red"],
+        read: |_, line| read_get_step(line),
     },
     Verb {
         word: "expect",
-        forms: &["expect get PLACE KEY is RESULT", "expect count PLACE PREFIX is NUMBER"],
-        meaning: "checks a read at this moment, with the syntax of the `check` section",
-        examples: &["expect get a k/7 is absent", "expect count a k/ is 99"],
+        forms: &["expect CHECK"],
+        meaning: "makes a check at this moment: any of the `check` section but `replicas`",
+        examples: &["expect get a k/7 is absent", "expect count a k/ is 99", "expect member a c is down"],
         read: |_, line| read_expect(line),
     },
     Verb {
         word: "read",
         forms: &["read N KEY [is ANSWER]"],
-        meaning: "calls the store of N, as HTTP does. Answers with the value, or `absent`",
+        meaning: "calls the store of N, as HTTP does. Answers with the value, `absent` or `conflict`",
         examples: &["read a color", "read c color is red"],
         read: |_, line| read_call(line, |line| Ok(CallKind::Read(line.key()?))),
     },
@@ -339,7 +336,7 @@ pub const CHECKS: &[Check] = &[
         word: "get",
         form: "get PLACE KEY is RESULT",
         meaning: "a read at PLACE (a node, or `everywhere`: each running node) returns RESULT: a value, `found`, \
-                  `absent` or `siblings 2`",
+                  `absent`, `conflict` (several siblings, or a fork under `fail`) or their number, as in `siblings 2`",
         example: "get everywhere k/7 is absent",
     },
     Check {
@@ -347,6 +344,25 @@ pub const CHECKS: &[Check] = &[
         form: "count PLACE PREFIX is NUMBER",
         meaning: "NUMBER live keys begin with PREFIX",
         example: "count everywhere k/ is 149",
+    },
+    Check {
+        word: "member",
+        form: "member PLACE N is STATE",
+        meaning: "PLACE lists N as `alive`, `suspect`, `down` or `left`. A removed or unknown node is `absent`",
+        example: "member everywhere c is absent",
+    },
+    Check {
+        word: "event",
+        form: "event PLACE NAME is RESULT",
+        meaning: "PLACE has logged this event: `found` (at least once), `absent`, or a number of times. The place `anywhere` \
+                  adds up all nodes. Events count from the start of the run, but not once the simulator causes its own crashes",
+        example: "event anywhere collision-vote is found",
+    },
+    Check {
+        word: "redis",
+        form: "redis PLACE COMMAND is ANSWER",
+        meaning: "a Redis command that only reads has this reply",
+        example: r#"redis everywhere SMEMBERS tags is "new red""#,
     },
 ];
 
@@ -359,6 +375,9 @@ pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, S
     let verb = VERBS
         .iter()
         .find(|verb| word.is(verb.word) || old_words::VERBS.old(verb.word).any(|old| word.is(old)));
+    if verb.is_none() && CHECKS.iter().any(|check| word.is(check.word) && check.word != "replicas") {
+        return Err(word.error(format!("'{0}' is a check; as a step, write 'expect {0} …'", word.text)));
+    }
     let verb = verb.ok_or_else(|| word.unknown("verb", VERBS.iter().map(|verb| verb.word)))?;
     let steps = match FAULT_VERBS.iter().find(|fault| fault.word == verb.word) {
         Some(fault) => (fault.read)(&mut line.operands).and_then(|fault| Ok(vec![step_of(fault, word)?])),
@@ -375,18 +394,22 @@ pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, S
 /// The line is no check; the error names the position and what was expected.
 pub fn read_check(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
     let word = line.take("a check")?;
-    let expectation = match word.text.as_str() {
-        "replicas" => {
-            line.take_word("agree")?;
-            line.take_word("within")?;
-            Expectation::Agree { within: line.figure("a time such as 30s", duration)? }
-        }
-        "get" => read_get(line)?,
-        "count" => read_count(line)?,
-        _ => return Err(word.unknown("check", CHECKS.iter().map(|check| check.word))),
-    };
+    let expectation = read_expectation(&word.text, line);
+    let expectation =
+        expectation.ok_or_else(|| word.unknown("check", CHECKS.iter().map(|check| check.word)))??;
     line.end()?;
     Ok(expectation)
+}
+
+fn read_expect(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
+    let word = line.take("a check such as 'get' or 'count'")?;
+    if word.text == "replicas" {
+        return Err(word.error("replicas agree only after the timeline; move this line to the check section"));
+    }
+    let known = CHECKS.iter().map(|check| check.word).filter(|word| *word != "replicas");
+    let expectation =
+        read_expectation(&word.text, line).ok_or_else(|| word.unknown("expectation", known))??;
+    Ok(vec![Step::Expect(expectation)])
 }
 
 /// Adds the syntax of the verb to an error about a line that ends too early.

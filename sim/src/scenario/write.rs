@@ -5,9 +5,11 @@
 use std::fmt;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
-use reknit::model::{Ack, Lifetime};
+use reknit::model::{Ack, Lifetime, MemberState};
 use reknit_actor_sim::parts::tree::quoted;
 
+use super::calls::StoreCall;
+use super::expectations::MEMBER_STATES;
 use super::faults::boundary_word;
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
 use super::lexer::{range_of, show_word};
@@ -178,6 +180,11 @@ pub fn show_key(key: &[u8]) -> String {
     if range_of(&text).is_some() { text.replace('.', "%2E") } else { text }
 }
 
+/// The word for the state of a member; `None` stands for one that is not listed.
+pub(crate) fn show_member_state(state: Option<MemberState>) -> &'static str {
+    MEMBER_STATES.iter().find(|(_, known)| *known == state).map_or("absent", |(word, _)| word)
+}
+
 impl fmt::Display for Timed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", show_duration(self.at), self.step)
@@ -300,6 +307,8 @@ impl fmt::Display for CheckedNodes {
 impl fmt::Display for Found {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Found::Value(value) if value == "conflict" => f.write_str("\"conflict\""),
+            Found::Conflict => f.write_str("conflict"),
             Found::Value(value) => f.write_str(&show_word(value)),
             Found::Found => f.write_str("found"),
             Found::Absent => f.write_str("absent"),
@@ -315,6 +324,20 @@ impl fmt::Display for Expectation {
             Expectation::Get { place, key, is } => write!(f, "get {place} {} is {is}", show_key(key)),
             Expectation::Count { place, prefix, is } => {
                 write!(f, "count {place} {} is {is}", show_key(prefix))
+            }
+            Expectation::Member { place, member, is } => {
+                write!(f, "member {place} {member} is {}", show_member_state(*is))
+            }
+            Expectation::Event { place, name, is } => {
+                let place = place.as_ref().map_or("anywhere".to_owned(), ToString::to_string);
+                match is {
+                    None => write!(f, "event {place} {name} is found"),
+                    Some(0) => write!(f, "event {place} {name} is absent"),
+                    Some(count) => write!(f, "event {place} {name} is {count}"),
+                }
+            }
+            Expectation::Redis { place, command, is } => {
+                write!(f, "redis {place}{}", StoreCall::expecting(command, is))
             }
         }
     }

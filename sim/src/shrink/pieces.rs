@@ -6,7 +6,7 @@ use std::fmt;
 use reknit_actor_sim::parts::messages::EVERY;
 
 use crate::scenario::power::PowerStates;
-use crate::scenario::{CheckedNodes, Expectation, ProcessStep, Scenario, SharedStep, Step, Timed};
+use crate::scenario::{Expectation, ProcessStep, Scenario, SharedStep, Step, Timed};
 
 /// The size of a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -231,13 +231,8 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
     }
     out.sites.remove(node);
     out.clocks.nodes.retain(|(name, _)| name != node);
-    let about = |expectation: &Expectation| match expectation {
-        Expectation::Get { place, .. } | Expectation::Count { place, .. } => {
-            *place == CheckedNodes::Node(node.to_owned())
-        }
-        Expectation::Agree { .. } => false,
-    };
-    out.check.retain(|expectation| !about(expectation));
+    let about = |expectation: &mut Expectation| expectation.nodes_mut().iter().any(|name| *name == node);
+    out.check.retain_mut(|expectation| !about(expectation));
     let steps = std::mem::take(&mut out.timeline);
     let steps = steps.into_iter().filter_map(|Timed { at, mut step }| {
         match &mut step {
@@ -250,7 +245,6 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
             {
                 instead?.clone_into(asked);
             }
-            Step::Expect(expectation) if about(expectation) => return None,
             Step::Partition(sides) => {
                 sides.iter_mut().for_each(|side| side.retain(|name| name != node));
                 sides.retain(|side| !side.is_empty());
@@ -292,7 +286,7 @@ pub fn sensible(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// All node names in a step, except those in expectations.
+/// All node names in a step.
 pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
     match step {
         Step::Put { node, .. }
@@ -332,8 +326,8 @@ pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
         Step::ImportSparse { node, .. } => vec![node],
         Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
         Step::Partition(sides) => sides.iter_mut().flatten().collect(),
-        Step::Expect(_)
-        | Step::Heal
+        Step::Expect(expectation) => expectation.nodes_mut(),
+        Step::Heal
         | Step::SetLoss(_)
         | Step::SetDuplicate(_)
         | Step::SetDelay(_)

@@ -8,7 +8,7 @@ use reknit::model::Ack;
 
 use super::pieces;
 use crate::scenario::calls::CallKind;
-use crate::scenario::{Boundary, CheckedNodes, NodeConfig, Scenario, Step};
+use crate::scenario::{Boundary, NodeConfig, Scenario, Step};
 use crate::scenario::{ClockModel, Expectation};
 
 /// Round intervals between two steps, in ascending order.
@@ -225,19 +225,7 @@ pub fn plain_nodes(scenario: &Scenario) -> Scenario {
         .chain(out.sites.names_mut())
         .for_each(rename);
     out.clocks.nodes.iter_mut().for_each(|(node, _)| rename(node));
-    let place = |expectation: &mut Expectation| match expectation {
-        Expectation::Get { place: CheckedNodes::Node(node), .. }
-        | Expectation::Count { place: CheckedNodes::Node(node), .. } => {
-            rename(node);
-        }
-        _ => {}
-    };
-    out.check.iter_mut().for_each(place);
-    for timed in &mut out.timeline {
-        match &mut timed.step {
-            Step::Expect(expectation) => place(expectation),
-            step => pieces::nodes_of(step).into_iter().for_each(rename),
-        }
-    }
+    out.check.iter_mut().flat_map(Expectation::nodes_mut).for_each(rename);
+    out.timeline.iter_mut().flat_map(|timed| pieces::nodes_of(&mut timed.step)).for_each(rename);
     out
 }

@@ -9,6 +9,7 @@ mod clock_bounds;
 mod collections;
 mod copies;
 mod details;
+mod expectations;
 mod identities;
 mod judge;
 mod levels;
@@ -93,6 +94,7 @@ pub struct Harness {
     referee: SharedReferee,
     refusals: refusals::RefusalMonitor,
     refused_steps: refused_steps::RefusedSteps,
+    event_counts: expectations::EventCounts,
     outages: outages::Outages,
     histories: NodeHistories,
     version_names: VersionNames,
@@ -160,6 +162,7 @@ impl Harness {
             referee,
             refusals: refusals::RefusalMonitor::default(),
             refused_steps: refused_steps::RefusedSteps::of(scenario),
+            event_counts: expectations::EventCounts::default(),
             outages: outages::Outages::default(),
             histories: NodeHistories::of(scenario),
             has_collections,

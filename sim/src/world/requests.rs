@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Ack, Condition, Key, Lifetime, Refusal, Reply, Request, Token};
+use reknit::model::{Ack, Condition, Key, Lifetime, MemberState, MemberView, Refusal, Reply, Request, Token};
 
 use crate::check::promises::{ALIVE, EXPECT, SERVED};
+use crate::scenario::write::show_member_state;
 use crate::scenario::{Found, WriteOptions};
 
 /// Time that a client waits for `ack=N` and `read=N`.
@@ -55,6 +56,27 @@ pub fn delete(key: Key, options: &WriteOptions, token: Option<Token>) -> Request
         ack: options.ack,
         timeout: ACK_TIMEOUT,
     }
+}
+
+/// The condition with which a write replaces the siblings, or resolves the fork, in the reply to a read.
+pub(crate) fn context_of(reply: &Reply) -> Option<Condition> {
+    match reply {
+        Reply::Siblings { token, .. } => Some(Condition::Saw(token.clone())),
+        Reply::Refused(Refusal::Heads { heads }) => {
+            Some(Condition::Matches(heads.iter().map(|head| head.uuid).collect()))
+        }
+        _ => None,
+    }
+}
+
+/// Gives a write a condition.
+pub(crate) fn with_condition(mut request: Request, new: Option<Condition>) -> Request {
+    if let (Request::Put { condition, .. } | Request::Delete { condition, .. }, Some(new)) =
+        (&mut request, new)
+    {
+        *condition = new;
+    }
+    request
 }
 
 /// A read of one node, or of as many as `asked` says.
@@ -131,6 +153,8 @@ pub enum ExpectedReply {
     Alive,
     /// Any successful read of a key whose holder is reachable.
     Served,
+    /// A member table in which this node has this state, or is not listed.
+    Lists(String, Option<MemberState>),
 }
 
 impl ExpectedReply {
@@ -141,9 +165,15 @@ impl ExpectedReply {
             ExpectedReply::Status(status) => format!("status {status}"),
             ExpectedReply::Finds(found) => describe_found(found),
             ExpectedReply::Alive | ExpectedReply::Served => "a successful read".to_owned(),
+            ExpectedReply::Lists(member, state) => format!("that {member} is {}", show_member_state(*state)),
         };
         let Some(reply) = reply else { return Some(format!("expected {expected}, but no reply came")) };
-        (!self.is_met_by(reply)).then(|| format!("expected {expected}, but got {}", describe(reply)))
+        (!self.is_met_by(reply)).then(|| match (self, reply) {
+            (ExpectedReply::Lists(member, _), Reply::Members(table)) => {
+                format!("expected {expected}, but it is {}", show_member_state(state_in(table, member)))
+            }
+            _ => format!("expected {expected}, but got {}", describe(reply)),
+        })
     }
 
     /// The promise that is violated if the expectation is not met.
@@ -151,7 +181,10 @@ impl ExpectedReply {
         match self {
             ExpectedReply::Alive => ALIVE,
             ExpectedReply::Served => SERVED,
-            ExpectedReply::Any | ExpectedReply::Status(_) | ExpectedReply::Finds(_) => EXPECT,
+            ExpectedReply::Any
+            | ExpectedReply::Status(_)
+            | ExpectedReply::Finds(_)
+            | ExpectedReply::Lists(..) => EXPECT,
         }
     }
 
@@ -172,19 +205,27 @@ impl ExpectedReply {
                 Found::Found => version.is_some(),
                 Found::Absent => version.is_none(),
                 Found::Siblings(_) => false,
+                Found::Conflict => version.as_ref().is_some_and(|version| version.value == "conflict"),
             },
             (ExpectedReply::Finds(found), Reply::Siblings { live, .. }) => match found {
                 Found::Value(value) => matches!(&live[..], [only] if only.value == value.as_bytes()),
                 Found::Found => !live.is_empty(),
                 Found::Absent => live.is_empty(),
                 Found::Siblings(count) => live.len() == *count,
+                Found::Conflict => live.len() > 1 || live.iter().any(|only| only.value == "conflict"),
             },
             (ExpectedReply::Finds(Found::Siblings(count)), Reply::Refused(Refusal::Heads { heads })) => {
                 heads.len() == *count
             }
-            (ExpectedReply::Finds(_), _) => false,
+            (ExpectedReply::Finds(Found::Conflict), Reply::Refused(Refusal::Heads { .. })) => true,
+            (ExpectedReply::Lists(member, state), Reply::Members(table)) => state_in(table, member) == *state,
+            (ExpectedReply::Finds(_) | ExpectedReply::Lists(..), _) => false,
         }
     }
+}
+
+fn state_in(table: &[MemberView], member: &str) -> Option<MemberState> {
+    table.iter().find(|row| row.member.id.as_str() == member).map(|row| row.member.state)
 }
 
 fn describe_found(found: &Found) -> String {
@@ -193,6 +234,7 @@ fn describe_found(found: &Found) -> String {
         Found::Found => "a value".to_owned(),
         Found::Absent => "no value".to_owned(),
         Found::Siblings(count) => format!("{count} siblings"),
+        Found::Conflict => "a conflict".to_owned(),
     }
 }
 

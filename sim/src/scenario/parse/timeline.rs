@@ -8,6 +8,7 @@ use serde_saphyr::Spanned;
 use super::super::figures::{duration, show_duration};
 use super::super::lexer::{LineReader, SyntaxError, words};
 use super::super::power::PowerStates;
+use super::super::sites::shapes_network;
 use super::super::tree::Tree;
 use super::super::verbs::{read_check, read_step};
 use super::super::{Expectation, Scenario, Timed};
@@ -16,6 +17,7 @@ use super::{ParseResult, STEPS_MAX, SourceText};
 /// The steps read so far, and the state of the nodes after them.
 struct TimelineState {
     nodes: Vec<String>,
+    has_sites: bool,
     power: PowerStates,
     steps: Vec<Timed>,
 }
@@ -31,6 +33,7 @@ impl SourceText<'_> {
     pub(super) fn timeline(&self, value: &Spanned<Tree>, scenario: &Scenario) -> ParseResult<Vec<Timed>> {
         let mut progress = TimelineState {
             nodes: scenario.all_nodes().cloned().collect(),
+            has_sites: scenario.sites.are_used(),
             power: PowerStates::of(scenario),
             steps: scenario.timeline.clone(),
         };
@@ -92,6 +95,10 @@ impl SourceText<'_> {
         }
         let verb = line.peek().map_or(0, |word| word.at);
         for step in read_step(at, &mut line).map_err(located)? {
+            if progress.has_sites && shapes_network(&step) {
+                let message = "sites have their own links, so this step does not apply; use 'cut', 'isolate' or 'partition'";
+                return Err(located(SyntaxError { at: verb, message: message.to_owned() }));
+            }
             progress.power.play(&step).map_err(|message| located(SyntaxError { at: verb, message }))?;
             progress.steps.push(Timed { at, step });
         }

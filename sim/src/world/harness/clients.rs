@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Dot, Key, Refusal, Reply, Request, Stamp, Token};
+use reknit::model::{Condition, Dot, Key, Refusal, Reply, Request, Stamp};
 
 use super::Harness;
 use super::monitors::PendingRequest;
@@ -59,7 +59,9 @@ impl Harness {
             self.oracle.invoked(at, OpId(id), &self.nodes[node].name, &request);
             self.version_names.invoked(at, id, &self.nodes[node].name, &request);
             let wall = self.now(node, at).wall;
-            self.clients.pending.insert(id, PendingRequest { node, key, expected, removes, wall });
+            self.clients
+                .pending
+                .insert(id, PendingRequest { node, key, is_read: verb == "get", expected, removes, wall });
             self.orders.push_back(Order::Request { node, id, request });
             return;
         }
@@ -104,9 +106,9 @@ impl Harness {
         }
     }
 
-    /// The token that a write with the option `saw=last` sends. It comes from the last read of the same key.
-    pub(super) fn token(&self, key: &[u8], options: &WriteOptions) -> Option<Token> {
-        self.clients.tokens.get(key).filter(|_| options.saw).cloned()
+    /// The condition of a write with the option `saw=last`. It comes from the last read of the same key.
+    pub(super) fn context(&self, key: &[u8], options: &WriteOptions) -> Option<Condition> {
+        self.clients.contexts.get(key).filter(|_| options.saw).cloned()
     }
 
     /// A node replied to a request.
@@ -119,8 +121,12 @@ impl Harness {
         self.refused_steps.replied(id, reply);
         self.pass_reply(at, id, reply);
         let Some(pending) = self.clients.pending.remove(&id) else { return };
-        if let (Reply::Siblings { token, .. }, Some(key)) = (reply, &pending.key) {
-            self.clients.tokens.insert(key.as_bytes().to_vec(), token.clone());
+        if let Some(key) = pending.key.as_ref().filter(|_| pending.is_read) {
+            if let Some(context) = requests::context_of(reply) {
+                self.clients.contexts.insert(key.as_bytes().to_vec(), context);
+            } else if matches!(reply, Reply::Value(_)) {
+                self.clients.contexts.remove(key.as_bytes());
+            }
         }
         let version = version_of(reply);
         let stamp = version.map(|(stamp, _)| (stamp.millis, stamp.counter));

@@ -113,6 +113,7 @@ impl Harness {
             Phase::Quiet => {
                 self.converged_after = self.oracle.converged_after();
                 self.judge_convergence_time(at);
+                self.event_counts.close();
                 if self.scenario.sites.are_used() {
                     self.judge_thrift(at);
                     return self.crash_one(at);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{DotSet, Key, NodeId, PartitionId, Retired, Token, WallTime};
+use reknit::model::{Condition, DotSet, Key, NodeId, PartitionId, Retired, WallTime};
 use reknit::protocol::wire::codec::Assembler;
 
 use crate::check::membership::{MembershipClaims, MembershipViews, StoredMembers};
@@ -191,8 +191,8 @@ pub struct Transmission {
 pub struct Clients {
     /// Requests without a reply, by id.
     pub pending: BTreeMap<u64, PendingRequest>,
-    /// The token of the last read of each key.
-    pub tokens: BTreeMap<Vec<u8>, Token>,
+    /// For each key, the condition that names the siblings or the branches that its last read found.
+    pub contexts: BTreeMap<Vec<u8>, Condition>,
     /// Number of requests so far; also the id of the last one.
     pub requests: u64,
     /// Number of requests to nodes that were off.
@@ -204,6 +204,7 @@ pub struct Clients {
 pub struct PendingRequest {
     pub node: usize,
     pub key: Option<Key>,
+    pub is_read: bool,
     pub expected: ExpectedReply,
     /// The node that the request removes from the cluster.
     pub removes: Option<usize>,

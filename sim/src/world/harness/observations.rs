@@ -271,6 +271,7 @@ impl Harness {
             self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
         }
         self.note_for_calls(node, replica, event.name);
+        self.event_counts.add(event.name, node);
         self.show_event(event.name);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),

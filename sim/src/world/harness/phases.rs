@@ -197,7 +197,7 @@ impl Harness {
         self.oracle.quiet_began(at);
         let allowed = self.scenario.check.iter().map(|expectation| match expectation {
             Expectation::Agree { within } => *within,
-            Expectation::Get { .. } | Expectation::Count { .. } => Duration::ZERO,
+            _ => Duration::ZERO,
         });
         let bound = convergence_bound(&self.slowest_timing(), self.nodes.len())
             + self.copy_time(self.clients.requests);

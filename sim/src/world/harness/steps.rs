@@ -10,13 +10,8 @@ use reknit_actor_sim::parts::faults::{ClockStep, LinkStep};
 use super::Harness;
 use super::clients::ClientRequest;
 use super::nodes::NodePower;
-use super::progress::{ExpectedCount, Inspection};
 use super::script::Cue;
-use crate::check::promises::EXPECT;
-use crate::check::{Finding, Site};
-use crate::scenario::{
-    Boundary, CheckedNodes, Draw, Expectation, Point, ProcessStep, Setting, SharedStep, Step,
-};
+use crate::scenario::{Boundary, Draw, Point, ProcessStep, Setting, SharedStep, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::requests::{self, ExpectedReply};
@@ -29,18 +24,18 @@ impl Harness {
         match step {
             Step::Put { node, key, value, options } => {
                 let expected = options.expect.map_or(ExpectedReply::Any, ExpectedReply::Status);
-                let (node, token) = (self.number(node), self.token(key, options));
+                let (node, context) = (self.number(node), self.context(key, options));
                 let policies = self.scenario.config.policies.clone();
                 let request = |key: Key| match policies.of(&key) {
                     Policy::Counter => requests::put_counter(key, value, options),
-                    _ => requests::put(key, value, options, token),
+                    _ => requests::with_condition(requests::put(key, value, options, None), context),
                 };
                 self.send_key_request(at, node, key, expected, request);
             }
             Step::Delete { node, key, options } => {
                 let expected = options.expect.map_or(ExpectedReply::Any, ExpectedReply::Status);
-                let (node, token) = (self.number(node), self.token(key, options));
-                let request = |key| requests::delete(key, options, token);
+                let (node, context) = (self.number(node), self.context(key, options));
+                let request = |key| requests::with_condition(requests::delete(key, options, None), context);
                 self.send_key_request(at, node, key, expected, request);
             }
             Step::Change { node, key, delta, lifetime } => {
@@ -119,32 +114,6 @@ impl Harness {
             }
             ProcessStep::Snapshot => self.orders.push_back(Order::Snapshot(node)),
             ProcessStep::Set(key, value) => self.nodes[node].set(key, value),
-        }
-    }
-
-    /// Evaluates an expectation of the scenario: sends a read, or orders an inspection of the disks.
-    pub(super) fn expect(&mut self, at: Duration, expectation: &Expectation) {
-        match expectation {
-            // `begin_convergence` handles this expectation.
-            Expectation::Agree { .. } => {}
-            Expectation::Get { place, key, is } => {
-                for node in self.nodes_at(place) {
-                    let expected = ExpectedReply::Finds(is.clone());
-                    self.send_key_request(at, node, key, expected, |key| Request::Get { key });
-                }
-            }
-            Expectation::Count { place, prefix, is } => {
-                if let CheckedNodes::Node(name) = place
-                    && !self.is_on(self.number(name))
-                {
-                    let text = format!("expected {is} keys, but {name} is off");
-                    self.report(at, Site::Dump, None, Finding::new(EXPECT, text));
-                    return;
-                }
-                let expected = ExpectedCount { place: place.clone(), prefix: prefix.clone(), count: *is };
-                self.inspections.push_back(Inspection::Count(expected));
-                self.orders.push_back(Order::Inspect);
-            }
         }
     }
 
