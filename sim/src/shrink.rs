@@ -4,13 +4,15 @@
 //! then network and disk problems, whole kinds of faults and nodes. Then it sifts out faults and requests. A fault is
 //! removed together with its end. It simplifies values and times. Finally it names the messages that the failure needs.
 //!
-//! A candidate must fail first for the same [`cause`]. Any other failure is a different bug.
+//! A candidate must fail first for the same [`cause`]. Any other failure is a different bug. If the failure is that of a
+//! written expectation, the candidate must also keep its [`premises`].
 //!
 //! The search is bounded by runs, so the same seed shrinks to the same scenario.
 
 mod cause;
 mod pieces;
 mod lines;
+mod premises;
 mod simpler;
 
 use std::path::Path;
@@ -26,9 +28,10 @@ use crate::check::promises::EXPECT;
 use crate::outcome::just;
 use crate::run::{self, RunError, RunOptions, WorldKind};
 use crate::scenario::write::to_yaml;
-use crate::scenario::{Scenario, Step, Timed};
+use crate::scenario::{Scenario, Step};
 use cause::{FailureCause, RequestLog};
 use pieces::Kind;
+use premises::{ExpectationPlace, Premises};
 
 pub use pieces::Size;
 
@@ -67,6 +70,8 @@ pub struct Shrunk {
     pub runs: u64,
     /// The duration of the search.
     pub wall: Duration,
+    /// The reason why the scenario may also fail without a bug. It is then not offered as a regression.
+    pub doubt: Option<&'static str>,
 }
 
 /// Like [`shrink_until`], but also ends after `time_max`. The result may then differ from call to call.
@@ -119,9 +124,14 @@ pub fn shrink_until(
             attempts: Attempts::of(runs_max),
             stop: stop.clone(),
             failure: None,
+            premises: None,
         };
+        if hunt.violation.code == EXPECT {
+            hunt.fix_premises();
+        }
         hunt.exhaust(&PASSES);
         let end = explain(&mut hunt, runs_max / 2, PROBES);
+        let doubt = hunt.doubt();
         if let Some(error) = hunt.failure {
             return Err(error);
         }
@@ -133,6 +143,7 @@ pub fn shrink_until(
             sizes: (Size::of(scenario), after),
             runs: runs + hunt.attempts.runs() as u64,
             wall: began.elapsed(),
+            doubt,
         };
         return Ok(Some((shrunk, end)));
     }
@@ -160,7 +171,16 @@ impl Shrunk {
         lines.extend(shown.map(|line| format!("        {}", console::truncate_str(&line, 150, "…"))));
         lines.push(format!("        {violation}"));
         lines.push(format!("replay  {} scenario={path} world={world}", just()));
-        lines.push(format!("keep    cp {path} scenarios/regressions/{}.yaml", scenario.name));
+        lines.push(match self.doubt {
+            Some(doubt) => format!("note    this may be no regression: {doubt}"),
+            None => format!("keep    cp {path} scenarios/regressions/{}.yaml", scenario.name),
+        });
+        if self.doubt.is_none() && violation.code == EXPECT {
+            lines.push(
+                "        if the expectation is right; the faults and writes on which it rests are unchanged"
+                    .to_owned(),
+            );
+        }
         Ok(lines.join("\n"))
     }
 }
@@ -223,16 +243,19 @@ struct Hunt {
     /// Ends the search, and stops the current run.
     stop: Arc<AtomicBool>,
     failure: Option<RunError>,
+    /// Set if the failure is that of a written expectation.
+    premises: Option<Premises>,
 }
 
 /// The passes of the search, in their order.
-const PASSES: [fn(&mut Hunt); 8] = [
+const PASSES: [fn(&mut Hunt); 9] = [
+    Hunt::drop_expectations,
     Hunt::truncate,
     Hunt::calm_surroundings,
     Hunt::drop_kinds,
     Hunt::drop_nodes,
     Hunt::sift_pieces,
-    Hunt::drop_single_steps,
+    Hunt::drop_steps,
     Hunt::drop_checks,
     Hunt::simplify,
 ];
@@ -281,12 +304,7 @@ impl Explainer for Hunt {
     }
 
     fn with_lines(&self, lines: &Lines) -> Option<Scenario> {
-        // An expectation may also fail merely because it comes earlier, or because another fault no longer ends.
-        let others = |scenario: &Scenario| {
-            pieces::keeping(scenario, |_, timed| Kind::of(&timed.step) != Some(Kind::Weather)).timeline
-        };
-        lines::with_lines(&self.best, lines)
-            .filter(|candidate| self.violation.code != EXPECT || others(candidate) == others(&self.best))
+        lines::with_lines(&self.best, lines).filter(|candidate| self.keeps_premises(candidate))
     }
 
     fn sent(&mut self) -> Vec<Sent> {
@@ -323,7 +341,7 @@ impl Hunt {
     /// Like [`Hunt::accepts`], with at most `count` of the first `among` seeds that the candidate has not had yet.
     fn tries(&mut self, candidate: Scenario, count: u64, among: u64) -> bool {
         let mut candidate = pieces::sensible(candidate);
-        let is_other = cause::changes_expectation(&self.violation, &self.best, &candidate);
+        let is_other = !self.keeps_premises(&candidate);
         if candidate == self.best || candidate.nodes.is_empty() || is_other || self.is_over() {
             return false;
         }
@@ -335,6 +353,43 @@ impl Hunt {
             candidate.seed = self.attempts.next_seed(&text, own, among);
             candidate.seed.is_some() && self.fails(&candidate)
         })
+    }
+
+    fn keeps_premises(&self, candidate: &Scenario) -> bool {
+        self.premises.as_ref().is_none_or(|premises| premises.hold_in(candidate))
+    }
+
+    /// Reduces the scenario to the expectation that failed, and fixes the parts that it rests on.
+    fn fix_premises(&mut self) {
+        let (whole, at) = (self.best.clone(), self.violation.at);
+        let is_due = |place: &ExpectationPlace| match *place {
+            ExpectationPlace::Check(_) => whole.end() <= at,
+            ExpectationPlace::Step(step) => whole.timeline[step].at <= at,
+        };
+        let due = premises::expectations(&whole).into_iter().filter(is_due);
+        self.accepts_any(due.map(|place| premises::with_only(&whole, Some(place))));
+        // A node answers `expect` from its own state, so later steps cannot matter. Other requests may wait for peers.
+        if let [ExpectationPlace::Step(step)] = premises::expectations(&self.best)[..]
+            && matches!(self.best.timeline[step].step, Step::Expect(_))
+            && self.best.placements().next().is_none()
+        {
+            let at = self.violation.at;
+            self.accepts(pieces::keeping(&self.best, |_, timed| timed.at <= at));
+        }
+        self.premises = Some(Premises::of(&pieces::sensible(self.best.clone()), &self.violation));
+    }
+
+    /// See [`Shrunk::doubt`].
+    fn doubt(&self) -> Option<&'static str> {
+        match &self.premises {
+            Some(premises) if premises.lack_messages_of(&self.best) => {
+                Some("the expectation may hold only if these messages arrive in time")
+            }
+            None if !premises::expectations(&self.best).is_empty() => {
+                Some("its expectations were written for the steps of the larger scenario")
+            }
+            _ => None,
+        }
     }
 
     /// Makes a candidate the best scenario if it fails.
@@ -360,6 +415,13 @@ impl Hunt {
             Err(error) => self.failure = Some(error),
         }
         None
+    }
+
+    /// Removes the expectations beside a failed standing check. They need not hold in a smaller scenario.
+    fn drop_expectations(&mut self) {
+        if self.premises.is_none() && !premises::expectations(&self.best).is_empty() {
+            self.accepts(premises::with_only(&self.best, None));
+        }
     }
 
     /// Removes all steps after the failure, then as many as possible at the end of the rest.
@@ -414,14 +476,6 @@ impl Hunt {
         };
         let (drastic, faults): (Vec<_>, Vec<_>) = faults.into_iter().partition(is_drastic);
         self.sift([(others, 1.0), (faults, 3.0), (own, 2.0), (drastic, 2.0)]);
-    }
-
-    fn drop_single_steps(&mut self) {
-        // An expectation in the timeline may fail merely because a fault before it no longer ends.
-        let is_expectation = |timed: &Timed| matches!(timed.step, Step::Expect(_) | Step::Call { .. });
-        if self.violation.code != EXPECT || !self.best.timeline.iter().any(is_expectation) {
-            self.drop_steps();
-        }
     }
 
     fn drop_checks(&mut self) {

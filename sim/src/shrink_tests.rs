@@ -27,15 +27,15 @@ timeline:
 ";
 
 #[test]
-fn shrinking_keeps_only_the_steps_that_the_failure_needs() {
+fn an_expectation_keeps_its_faults_and_the_requests_about_its_key() {
     let scenario = parsed(LONG);
 
     let shrunk =
         shrink(&scenario, 1, WorldKind::Fast, "EXPECT/reply", Duration::from_secs(120)).unwrap().unwrap();
 
     let left: Vec<String> = shrunk.scenario.timeline.iter().map(|timed| timed.step.to_string()).collect();
-    assert_eq!(left, ["put a k red", "put a k blue", "get b k", "expect get a k is green"]);
-    assert_eq!(shrunk.sizes.1, Size { operations: 4, faults: 0, nodes: 3 });
+    assert_eq!(left, Vec::from_iter(scenario.timeline[..9].iter().map(|timed| timed.step.to_string())));
+    assert_eq!(shrunk.sizes.1, Size { operations: 4, faults: 3, nodes: 3 });
     assert_eq!(shrunk.violation.signature(), "EXPECT/reply");
 }
 
@@ -73,6 +73,71 @@ fn random_loss_shrinks_to_the_message_that_matters() {
     let left: Vec<String> = shrunk.scenario.timeline.iter().map(ToString::to_string).collect();
     assert_eq!(left, ["3s drop 1st push a -> b", "3s put a k v", "3.03s expect get b k is v"]);
     assert_eq!((end.failing, end.gave_up), (end.probes, false));
+    let summary = shrunk.leave(tempfile::tempdir().unwrap().path()).unwrap();
+    assert!(summary.contains("may be no regression") && !summary.contains("keep "), "{summary}");
+}
+
+#[test]
+fn only_the_expectation_that_failed_remains() {
+    let scenario = parsed(
+        "
+nodes: a b
+network: { duplicate: 1% }
+timeline: [1s put a j v expect 200, 2s put a k v, 3s expect get b j is v, 3s read a j is v, 4s wait]
+check: [count everywhere j is 1, get b k is absent, get b j is v]
+",
+    );
+
+    let shrunk =
+        shrink(&scenario, 1, WorldKind::Fast, "EXPECT/reply", Duration::from_secs(120)).unwrap().unwrap();
+
+    let left: Vec<String> = shrunk.scenario.timeline.iter().map(ToString::to_string).collect();
+    assert_eq!(left, ["2s put a k v", "4s wait"]);
+    assert_eq!(shrunk.scenario.check, scenario.check[1..2]);
+    assert_eq!((shrunk.scenario.network.duplicate, shrunk.doubt), (0.0, None));
+}
+
+#[test]
+fn a_candidate_may_lose_only_random_faults_and_requests_about_other_keys() {
+    let yaml = "
+nodes: a b
+clocks: { granularity: 100ms }
+timeline:
+  - 1s set duplicate 5%
+  - 1s set loss 100%
+  - 1s drop push a -> b
+  - 2s put a k v
+  - 2s put a other v
+  - 3s set loss 0%
+  - 4s crash b
+  - 5s wait
+check: [get a k is absent]
+";
+    let scenario = parsed(yaml);
+    let outcome = crate::run::run(&scenario, 1, WorldKind::Fast, Default::default()).unwrap();
+    let premises = super::Premises::of(&scenario, &outcome.violations[0]);
+
+    let may_go = |line: &&str| premises.hold_in(&parsed(&yaml.replace(line, "")));
+    let lines = yaml.lines().filter(|line| line.starts_with("  - ") || line.starts_with("clocks"));
+    assert_eq!(Vec::from_iter(lines.filter(may_go)), ["  - 1s set duplicate 5%", "  - 2s put a other v"]);
+}
+
+#[test]
+fn a_failed_standing_check_loses_all_expectations_and_needless_faults() {
+    // The reply 0 to a worker violates QUEUE.
+    let scenario = parsed(
+        "
+nodes: a b
+timeline: [1s put a k v expect 200, 2s skew b +1s, 3s redis a RPUSH jobs j is 1, 4s redis a LPOP jobs and EXISTS <item>]
+check: [get everywhere k is v]
+",
+    );
+
+    let shrunk =
+        shrink(&scenario, 1, WorldKind::Fast, "QUEUE/reply", Duration::from_secs(120)).unwrap().unwrap();
+
+    assert!(super::premises::expectations(&shrunk.scenario).is_empty());
+    assert_eq!((shrunk.sizes.1.operations, shrunk.sizes.1.faults, shrunk.doubt), (2, 0, None));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use crate::scenario::{NetworkModel, Scenario, SharedStep, Step, Timed};
 use crate::trace::{TraceDetail, TraceEvent, TraceObserver};
 
 /// The timeline, after steps that stand for the random faults in the field `network`.
-pub(super) fn lines(scenario: &Scenario) -> Lines {
+pub(super) fn steps(scenario: &Scenario) -> Vec<Timed> {
     let steps = |network: &NetworkModel| {
         [
             Step::SetLoss(network.loss),
@@ -27,9 +27,14 @@ pub(super) fn lines(scenario: &Scenario) -> Lines {
     let first = steps(&scenario.network)
         .into_iter()
         .filter(|step| !calm.contains(step))
-        .map(|step| (Duration::ZERO, step.to_string()));
-    let rest = scenario.timeline.iter().map(|timed| (timed.at, timed.step.to_string()));
-    Lines { nodes: scenario.all_nodes().cloned().collect(), steps: first.chain(rest).collect() }
+        .map(|step| Timed { at: Duration::ZERO, step });
+    first.chain(scenario.timeline.iter().cloned()).collect()
+}
+
+/// The same steps as text.
+pub(super) fn lines(scenario: &Scenario) -> Lines {
+    let steps = steps(scenario).into_iter().map(|timed| (timed.at, timed.step.to_string()));
+    Lines { nodes: scenario.all_nodes().cloned().collect(), steps: steps.collect() }
 }
 
 /// The reverse of [`lines`]. `None` if a step is invalid or impossible.
