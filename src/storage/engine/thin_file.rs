@@ -28,6 +28,10 @@ const UNIT_BYTES: u64 = 64 << 10;
 const EXTENTS_PER_SIZE: u64 = 32;
 /// This many extents hold 128 TiB.
 const EXTENTS_MAX: u64 = 27 * EXTENTS_PER_SIZE;
+/// redb at most doubles its length, or adds two regions of 4 GiB. A length beyond twice the content and this margin is damaged.
+const LENGTH_MARGIN_MAX: u64 = 64 << 30;
+/// An extent that ends beyond twice the content and this margin is not kept. A write to it would inflate the real file.
+const EXTENT_MARGIN_MAX: u64 = 32 << 20;
 
 /// A header, and then the extents in the order of their first writes. Bytes that were never written have any value, like
 /// the free pages of redb.
@@ -67,15 +71,20 @@ impl<F: StorageBackend> ThinFile<F> {
         let (length, synced) = (read_number(&file, LENGTH_AT)?, read_number(&file, SYNCED_AT)?);
         if length == 0 && file.len()? > HEADER_BYTES {
             // redb would take the file as empty, and overwrite it.
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "the header of the file is invalid"));
+            return Err(invalid_header());
         }
         let stored = file.len()?.checked_sub(HEADER_BYTES).filter(|stored| *stored >= synced);
         let stored =
             stored.ok_or(io::Error::new(io::ErrorKind::UnexpectedEof, "the end of the file is missing"))?;
+        if length > 2 * stored + LENGTH_MARGIN_MAX {
+            // redb would allocate a map of all these pages.
+            return Err(invalid_header());
+        }
         // The header may be only in the page cache, because a process was killed or a sync failed. In the second case, no
         // sync writes it unless it changes. Neither its extents nor its free space may be used before it is durable.
         let mut header = [0; HEADER_BYTES as usize];
         file.read(0, &mut header)?;
+        forget_distant_extents(&mut header[EXTENTS_AT as usize..], stored)?;
         file.write(0, &header)?;
         file.sync_data()?;
         let mut table = [[0; 4]; EXTENTS_MAX as usize];
@@ -136,6 +145,27 @@ impl<F: StorageBackend> ThinFile<F> {
         self.file.sync_data()?;
         self.file.set_len(HEADER_BYTES + self.stored.fetch_min(kept, Ordering::SeqCst).min(kept))
     }
+}
+
+/// Clears the entries of extents far beyond the `stored` bytes. Damage or a power failure has left them, and they hold no data.
+///
+/// Fails if such an extent begins within the stored bytes.
+fn forget_distant_extents(table: &mut [u8], stored: u64) -> io::Result<()> {
+    for (extent, entry) in (0..EXTENTS_MAX).zip(table.as_chunks_mut().0) {
+        let end = u64::from(u32::from_be_bytes(*entry)) * UNIT_BYTES;
+        if end > 2 * stored + EXTENT_MARGIN_MAX {
+            let size = UNIT_BYTES << (extent / EXTENTS_PER_SIZE).saturating_sub(1);
+            if end < stored + size {
+                return Err(invalid_header());
+            }
+            *entry = [0; 4];
+        }
+    }
+    Ok(())
+}
+
+fn invalid_header() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, "the header of the file is invalid")
 }
 
 /// The rest of an extent, from some position.

@@ -40,6 +40,32 @@ fn opening_writes_the_header_again_because_a_failed_sync_may_have_left_it_in_the
     assert_eq!((real.written_bytes() - written, real.syncs() - syncs), (HEADER_BYTES, 1));
 }
 
+/// A real file with one byte of content, and these bytes in its header.
+fn damaged(at: u64, bytes: &[u8]) -> SharedFile {
+    let real = SharedFile::default();
+    let file = ThinFile::open(real.clone()).unwrap();
+    file.set_len(1 << 20).unwrap();
+    file.write(0, b"a").unwrap();
+    StorageBackend::write(&real, at, bytes).unwrap();
+    real
+}
+
+#[test]
+fn a_damaged_extent_does_not_inflate_the_file() {
+    let real = damaged(EXTENTS_AT + 4 * 5, &1000_u32.to_be_bytes());
+
+    ThinFile::open(real.clone()).unwrap().write(UNIT_BYTES, b"b").unwrap();
+
+    assert_eq!(real.len(), HEADER_BYTES + UNIT_BYTES + 1);
+}
+
+#[test]
+fn a_huge_length_or_a_huge_extent_over_the_content_is_refused() {
+    for at in [LENGTH_AT + 2, EXTENTS_AT + 4 * (EXTENTS_MAX - 1)] {
+        assert_eq!(ThinFile::open(damaged(at, &[1])).unwrap_err().kind(), io::ErrorKind::InvalidData);
+    }
+}
+
 proptest! {
     #![proptest_config(crate::testing::cases::of_property(24))]
 
