@@ -43,6 +43,8 @@ pub(super) struct Pipe {
 struct TimedSegment {
     stamp: u64,
     at: Instant,
+    /// The positions that the peer had confirmed before.
+    confirmed: [u64; 2],
     ends: [u64; 2],
     in_flight: u64,
 }
@@ -114,6 +116,9 @@ impl Pipe {
     /// Takes a segment, and returns the frames that it completes. `None` if the stream is broken.
     pub fn receive(&mut self, now: Instant, segment: &Segment, stall: Duration) -> Option<Vec<Bytes>> {
         let before = (self.sum(|lane| lane.confirmed), self.sum(|lane| lane.received), self.backlog());
+        if self.is_taken_back(segment) {
+            return None;
+        }
         let mut frames = Vec::new();
         for (lane, part) in self.lanes.iter_mut().zip(&segment.lanes) {
             lane.confirm(part.received);
@@ -133,6 +138,13 @@ impl Pipe {
             self.answer_at = if is_urgent { Some(now) } else { self.answer_at.or(Some(now + ANSWER_DELAY)) };
         }
         Some(frames)
+    }
+
+    /// Whether an answer lacks bytes that the peer had confirmed before the question. They are gone, so the gap would stay for good.
+    fn is_taken_back(&self, answer: &Segment) -> bool {
+        let question = self.timed.iter().take_while(|timed| timed.stamp <= answer.echo).last();
+        question
+            .is_some_and(|it| answer.lanes.iter().zip(it.confirmed).any(|(part, had)| part.received < had))
     }
 
     fn on_echo(&mut self, now: Instant, echo: u64, stall: Duration, bytes: u64) {
@@ -185,8 +197,9 @@ impl Pipe {
             self.stamp += 1;
             segment.stamp = self.stamp;
             self.timed.truncate(TIMED_MAX - 1);
+            let confirmed = self.each(|lane| lane.confirmed);
             let (ends, in_flight) = (self.each(|lane| lane.sent), in_flight + room);
-            self.timed.push_back(TimedSegment { stamp: self.stamp, at: now, ends, in_flight });
+            self.timed.push_back(TimedSegment { stamp: self.stamp, at: now, confirmed, ends, in_flight });
         }
         (self.answer_at, self.unanswered) = (None, 0);
         Some(segment)

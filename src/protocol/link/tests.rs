@@ -215,6 +215,25 @@ fn no_numbers_in_a_segment_cause_a_panic() {
 }
 
 #[test]
+fn a_false_confirmation_does_not_silence_a_lane() {
+    let mut wires = Wires::new(1, &[[0, 1]]);
+    wires.send(0, 1, &text("lost".into()));
+    wires.send(1, 0, &text("confirms too much".into()));
+    wires.run(1);
+    let (_, _, frame) = wires.frames.drain(..).find(|(from, _, _)| *from == 1).unwrap();
+    let Ok(Packet::Direct(mut segment)) = codec::decode_compact(frame) else { panic!("a segment") };
+    segment.lanes[0].received = u64::MAX;
+    wires.frames.push_back((1, 0, LinkFrame::Packet.around(&Packet::Direct(segment))));
+
+    for _ in 0..3 {
+        wires.send(0, 1, &text("again".into()));
+        wires.run(100);
+    }
+
+    assert!(wires.got.contains(&(id(0), 1, text("again".into()))));
+}
+
+#[test]
 fn a_segment_keeps_its_bytes() {
     let lanes = [LanePart { received: 6, at: 7, bytes: vec![8].into(), waiting: 300 }, LanePart::default()];
     let segment = Segment {
