@@ -6,18 +6,20 @@
 //! Overflows, debug assertions and inputs that run for over a minute are failures, too. After a failure, add
 //! a unit test beside the code, fix the bug, and add the input to `fuzz/corpus/`.
 //!
-//! `.ci/fuzz.py` uses `libfuzzer` if rustup has a nightly toolchain. Inputs that reach new code then stay in
-//! `fuzz/found/` for the next run. Otherwise it uses `replay`, which changes the committed inputs at random;
-//! a seed always gives the same sequence.
+//! `.ci/fuzz.py` uses libFuzzer, which is guided by the coverage of this workspace's crates. Inputs that reach new code
+//! stay in `fuzz/found/` for the next run, and `--minimize` moves the useful ones to the corpus. `replay` is not guided:
+//! it changes the committed inputs at random, and a seed always gives the same sequence.
 //!
-//! `cargo test` replays all committed inputs. `.ci/run` fuzzes `sync` for 45 s, and `wire`, `membership` and `lua` for 15
-//! s each, with a new seed that it prints. `.ci/nightly` tries 10,000 variations for each target, and fuzzes
-//! each for two minutes. It also runs `.ci/fuzz_known_bugs.py`, which must find the bugs of the reconciler in
-//! `fuzz/bugs/` with both engines and five seeds. The committed inputs find two of them, and only new inputs
-//! find `last-chunks-not-compared`.
+//! `cargo test` replays the committed inputs, of the slow targets a sample. `.ci/run` fuzzes `sync`, `wire`, `membership`
+//! and `lua` with a new seed that it prints. It gives `cluster`, `link` and `files` their whole corpus, a fixed seed and a
+//! fixed number of inputs. `.ci/nightly` fuzzes all targets with new seeds. It also runs `.ci/fuzz_known_bugs.py`, which
+//! must find the bugs of the reconciler in `fuzz/bugs/` with both engines and five seeds. The committed inputs find two of
+//! them, and only new inputs find `last-chunks-not-compared`.
 
+pub mod cluster;
 #[cfg(feature = "server")]
 pub mod config;
+pub mod files;
 #[cfg(feature = "server")]
 pub mod frames;
 #[cfg(feature = "server")]
@@ -26,6 +28,7 @@ pub mod handshake;
 pub mod http;
 #[cfg(feature = "server")]
 pub mod import;
+pub mod link;
 #[cfg(feature = "server")]
 pub mod lua;
 pub mod membership;
@@ -48,6 +51,9 @@ pub const TARGETS: &[Target] = &[
     ("sync", sync::run),
     ("wire", wire::run),
     ("membership", membership::run),
+    ("cluster", cluster::run),
+    ("link", link::run),
+    ("files", files::run),
     #[cfg(feature = "server")]
     ("frames", frames::run),
     #[cfg(feature = "server")]

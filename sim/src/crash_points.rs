@@ -16,6 +16,8 @@ use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 
 use crate::disks::{DiskFault, DiskImage, SimDisk, SimEngine, SyncCrash};
 use crate::scenario::OnCrash;
+#[doc(hidden)]
+pub use runs::disk_with_runs;
 
 /// Turns per run. They fill the write-ahead log several times.
 const TURNS: u64 = 12;

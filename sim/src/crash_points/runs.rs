@@ -32,6 +32,13 @@ fn write_from(disk: &SimDisk, from: u64, to: u64) -> u64 {
         .unwrap_or(to)
 }
 
+/// A disk whose store was closed in order after these turns. It has sorted runs, and turns in its log.
+pub fn disk_with_runs(turns: u64) -> DiskImage {
+    let disk = SimDisk::new(0, "a", OnCrash::LoseUnpersisted);
+    assert_eq!(write_from(&disk, 0, turns), turns, "the disk is intact");
+    disk.image()
+}
+
 /// Lets the power fail, and returns the number of turns, which must all be whole.
 fn whole_turns(disk: &SimDisk, name: &str) -> u64 {
     disk.power_off();

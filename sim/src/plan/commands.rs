@@ -76,6 +76,11 @@ impl CommandDraw {
         CommandDraw { deadlines: *rng.pick(&[0, 4, 8]), padding, rng, keys, types, values: 0, increments: 0 }
     }
 
+    /// Lets the next commands depend on this seed, and not on the earlier draws.
+    pub fn reseed(&mut self, seed: u64) {
+        self.rng = Draws::of(seed, "commands");
+    }
+
     /// A step that changes a key.
     pub fn write(&mut self, node: &str) -> String {
         let step = match self.rng.number(0, 39) {

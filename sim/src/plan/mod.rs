@@ -34,6 +34,8 @@ use kinds::Kinds;
 pub use cells::CELL_OPERATIONS_MAX;
 pub use clients::{INCREMENTS_MAX, OPERATIONS, STORM};
 pub use materialise::materialise;
+#[doc(hidden)]
+pub use tiny::of_bytes::tiny_run_of_bytes;
 
 pub use reknit_actor_sim::parts::draws;
 

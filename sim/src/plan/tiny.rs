@@ -3,6 +3,8 @@
 //! Other random runs spread their faults over many keys. Here all of them meet the same key, so rare pairs of faults are
 //! frequent. A story is a few episodes with random steps in between, written in the language of scenarios.
 
+pub(super) mod of_bytes;
+
 use std::collections::BTreeSet;
 
 use super::calls::TOGGLE_SCRIPT;

@@ -52,7 +52,8 @@ pub struct Switch {
 }
 
 impl Switch {
-    pub(crate) fn new(id: NodeId, address: Address, is_metered: bool, random: u64) -> Switch {
+    /// A switch without pipes. `random` must differ at each start, because it numbers them.
+    pub fn new(id: NodeId, address: Address, is_metered: bool, random: u64) -> Switch {
         Switch {
             id,
             address,
