@@ -105,7 +105,7 @@ faults:
 diff one other:
     @{{ quote(just_executable()) }} seed= sim diff {{ quote(one) }} {{ quote(other) }}
 
-# Fuzz one target for some minutes, with libFuzzer if nightly Rust is installed: just fuzz wire | just fuzz store 30
+# Fuzz one target for some minutes, guided by coverage: just fuzz wire | just fuzz store 30
 [no-exit-message]
 fuzz target minutes="1":
     @.ci/fuzz.py "$1" --seconds $(( $2 * 60 ))

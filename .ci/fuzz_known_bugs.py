@@ -13,7 +13,7 @@ import sys
 import time
 from pathlib import Path
 
-from fuzz import ROOT, nightly
+from fuzz import ROOT
 
 COPY = ROOT / "target/known-bugs"
 # The inputs that have found a bug, by target.
@@ -63,10 +63,10 @@ def hunt(engine: str, seed: int) -> tuple[bool, str]:
 def main() -> bool:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bug", choices=BUGS, action="append", help="by default all")
-    parser.add_argument("--engine", choices=["libfuzzer", "replay"], action="append", help="by default all that are installed")
+    parser.add_argument("--engine", choices=["libfuzzer", "replay"], action="append", help="by default both")
     parser.add_argument("--seed", type=int, action="append", help="by default 1 to 5")
     arguments = parser.parse_args()
-    engines = arguments.engine or (["replay", "libfuzzer"] if nightly() else ["replay"])
+    engines = arguments.engine or ["replay", "libfuzzer"]
     missed = []
     shutil.rmtree(SAVED, ignore_errors=True)
     print(f"{'BUG':<28}{'ENGINE':<11}{'SEED':>5}{'WITH BUILDS':>13}  FOUND BY", flush=True)

@@ -23,8 +23,6 @@ jobs:
           - { name: simulator, parts: simulator determinism random regressions scenarios searches fuzz pages }
     steps:
       - uses: actions/checkout@v4
-      - name: Install nightly Rust, for libFuzzer
-        run: rustup toolchain install nightly --profile minimal
       - name: Install micromamba, for the programs from conda-forge
         uses: mamba-org/setup-micromamba@v2
       - name: Cache the compiled dependencies
@@ -55,8 +53,6 @@ jobs:
         with:
           # The upgrade test builds the last release from the history.
           fetch-depth: 0
-      - name: Install nightly Rust, for libFuzzer
-        run: rustup toolchain install nightly --profile minimal
       - name: Install micromamba, for the programs from conda-forge
         uses: mamba-org/setup-micromamba@v2
       - run: .ci/nightly ${{ matrix.part }}
