@@ -54,3 +54,14 @@ fn a_random_run_fits_on_one_screen() {
 
     assert!(text.lines().count() <= LINES_MAX && text.contains("requests"), "{text}");
 }
+
+#[test]
+fn the_edits_of_a_history_are_described() {
+    let yaml = "
+cluster: { nodes: a, config: { policies: k=history } }
+timeline: [1s delete a k, 2s put a k new, 3s put a k ow offset=1, 3100ms expect get a k is new]
+";
+    let text = brief_of(&parse("edits.yaml", yaml).unwrap(), None);
+
+    assert!(text.contains("a holds a delete and new and ow at byte 1"), "{text}");
+}

@@ -140,7 +140,8 @@ fn events<'a>(outcome: &RunOutcome, recording: &'a Recording) -> Vec<(u64, i64, 
     };
     let events = recording.events.iter().take(ROWS_MAX);
     let events = events.map(|event| {
-        let key = if event.what == "broken" { key(event.at, &event.text) } else { -1 };
+        let key =
+            if event.what == "broken" { key(event.at, &event.text) } else { index(recording.key_of(event)) };
         (micros(event.at), index(event.node), event.what, event.text.as_str(), key)
     });
     let mut events: Vec<_> = events.collect();

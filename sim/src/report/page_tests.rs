@@ -79,3 +79,21 @@ timeline: [ '1s isolate c', '3s heal', '4s crash b', '6s restart b', '8s stop wo
     }
     assert!(count("messages") > 100 && count("held") > 20 && count("cuts") >= 2);
 }
+
+#[test]
+fn a_page_links_a_vote_to_its_key() {
+    let (_, page) = made(
+        "
+nodes: a b c
+clocks: { granularity: 100ms }
+timeline: [3s partition a | b c, 5s put a a%20key red, 5s put c a%20key blue, 8s heal]
+check: [get everywhere a%20key is red]
+",
+    );
+    let data = read(&page);
+
+    let is_vote = |text: &serde_json::Value| text.as_str().unwrap().contains("wins 2 to 1");
+    let vote = data["events"].as_array().unwrap().iter().find(|event| is_vote(&event[3])).unwrap();
+    assert_eq!(vote[4], data["violations"][0]["key"]);
+    assert!(data["violations"][0]["story"].as_array().unwrap().iter().any(|line| is_vote(&line[1])));
+}

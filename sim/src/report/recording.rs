@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use reknit::model::{Dot, Key, Stamp, Version};
+use bytes::Bytes;
+use reknit::model::{Causality, Dot, EditKind, Key, Stamp, Version, key};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Dump;
@@ -411,7 +412,7 @@ impl Recording {
             self.versions.push(RecordedVersion {
                 stamp: version.stamp,
                 dot: version.dot,
-                value: excerpt(&version.value),
+                value: describe(version),
                 is_tombstone: version.tombstone,
             });
         }
@@ -421,6 +422,13 @@ impl Recording {
     /// The index of a key that occurs in the run.
     pub fn key_index(&self, key: &Key) -> Option<usize> {
         self.key_indexes.get(key).copied()
+    }
+
+    /// The index of the key that a logged event is about. The text of such an event begins with the key and a colon.
+    pub(super) fn key_of(&self, event: &RecordedEvent) -> Option<usize> {
+        let mut parts = event.text.split(": ").skip(1).skip_while(|part| part.starts_with("partition "));
+        let name = parts.next().filter(|_| event.what == "log" && parts.next().is_some())?;
+        self.key_index(&Key::try_from(Bytes::from(key::decode(name).ok()?)).ok()?)
     }
 
     /// The outcome of the first copy of a message.
@@ -448,6 +456,17 @@ impl Recording {
         let powers = &self.now[node].powers;
         let last = powers.partition_point(|(since, _)| *since <= at);
         last > 0 && powers[last - 1].1
+    }
+}
+
+/// The content of a version. The edits of a history that are no whole value are described in words.
+fn describe(version: &Version) -> String {
+    let kind = if let Causality::Transaction(edit) = &version.causality { edit.kind } else { EditKind::Full };
+    match kind {
+        EditKind::Delete => "a delete".to_owned(),
+        EditKind::Patch { offset } => format!("{} at byte {offset}", excerpt(&version.value)),
+        EditKind::Full if version.value.is_empty() && !version.tombstone => "an empty value".to_owned(),
+        EditKind::Full => excerpt(&version.value),
     }
 }
 

@@ -7,15 +7,14 @@ use super::recording::{HeldVersions, RecordedEvent, RecordedRequest, Recording};
 use crate::check::Violation;
 use crate::check::version_names::seconds;
 
-/// Maximum number of lines about the key.
-const KEY_LINES_MAX: usize = 10;
+/// Maximum number of lines about the writes of the key. With those about its versions, there are twice as many.
+const KEY_LINES_MAX: usize = 6;
 /// Maximum number of lines about wrong clocks, and about each kind of other causes.
 const CAUSE_LINES_MAX: usize = 3;
 /// A clock is wrong if it differs from true time by this many milliseconds.
 const CLOCK_ERROR_MIN: u64 = 200;
 /// Log events that can remove versions or members, by the beginnings of their names. Each list is one kind of cause.
-const CAUSES: [&[&str]; 4] = [
-    &["collision-vote"],
+const CAUSES: [&[&str]; 3] = [
     &["resync", "member-left", "member-forgotten", "replica-dropped", "bootstrap-started", "record-corrupt"],
     &["disk: wipe", "disk: restore", "disk: clone", "disk: rot"],
     &["garbage-collected", "history-truncated"],
@@ -40,6 +39,14 @@ pub(super) fn story(violation: &Violation, recording: &Recording, lines_max: usi
         events.sort_by_key(|event| event.at.abs_diff(center));
         events.into_iter().take(count).map(|event| event_line(event, recording)).collect::<Vec<_>>()
     };
+    let key = violation.key.as_ref().and_then(|key| recording.key_index(key));
+    // Each node that sees a collision logs it, and would displace the result of the vote.
+    let is_decision = |event: &RecordedEvent| {
+        let text = without_level(event);
+        let is_own = key.is_some() && recording.key_of(event) == key && !text.starts_with("collision: ");
+        is_own || key.is_none() && text.starts_with("collision-vote")
+    };
+    lines.extend(nearest(&is_decision, CAUSE_LINES_MAX));
     lines.extend(clock_lines(violation, recording, center));
     for names in CAUSES {
         lines.extend(nearest(
@@ -73,9 +80,12 @@ fn key_lines(violation: &Violation, recording: &Recording) -> Vec<StoryLine> {
     let is_together = |one: &&HeldVersions, next: &&HeldVersions| {
         one.versions == next.versions && next.at - one.at < Duration::from_millis(500)
     };
-    lines.extend(held.chunk_by(is_together).map(|changes| held_line(changes, recording)));
+    let mut changes: Vec<_> =
+        held.chunk_by(is_together).map(|changes| held_line(changes, recording)).collect();
+    lines.drain(..lines.len().saturating_sub(KEY_LINES_MAX));
+    lines.extend(changes.split_off(changes.len().saturating_sub(2 * KEY_LINES_MAX - lines.len())));
     lines.sort_by_key(|line| line.at);
-    lines.split_off(lines.len().saturating_sub(KEY_LINES_MAX))
+    lines
 }
 
 fn write_line(request: &RecordedRequest, recording: &Recording) -> StoryLine {

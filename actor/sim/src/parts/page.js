@@ -10,8 +10,6 @@ const KNOWN = { push: '#1e88e5', step: '#00897b', 'step-end': '#26a69a', pull: '
   table: '#b0a08a', ping: '#9aa5b1', pong: '#b9c2cb', refuse: '#e53935', sync: '#5e35b1' };
 const QUIET = D.has_keys ? ['ping', 'pong', 'table', 'ping-req', 'ack', 'gossip', 'unknown'] : [];
 const FAULTS = ['crash', 'start', 'pause', 'resume', 'left', 'disk', 'clock', 'links', 'broken', 'agree', 'phase'];
-// Log events that can remove versions of any key.
-const CAUSES = /^\w+ (resync|garbage-collected|history-truncated|member-left|member-forgotten|replica-dropped)/;
 const view = { from: 0, to: END, key: -1, text: '', off: new Set(), nodesOff: new Set(), pick: null, hover: null, nth: -1 };
 const escape = text => String(text).replace(/[&<>"]/g, c => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }[c]));
 // Shortens long words, such as large values.

@@ -1,7 +1,9 @@
 'use strict';
+// Log events that can remove versions of any key.
+const CAUSES = /^\w+ (resync|garbage-collected|history-truncated|member-left|member-forgotten|replica-dropped)/;
 // The sequence diagram of a violation: the few messages and events that probably led to it, one per row, in their order.
 function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
-  const MESSAGES_MAX = 14, HARMED_MAX = 6, NOTES_MAX = 8, ROW = 25, LEFT = 64, CHAR = 7, CLIENT = -1;
+  const MESSAGES_MAX = 14, HARMED_MAX = 6, NOTES_MAX = 8, WRITES_MAX = 8, ROW = 25, LEFT = 64, CHAR = 7, CLIENT = -1;
   // In microseconds: an effect follows its cause within SOON.
   const SOON = 2e4, end = violation.at, hasKey = violation.key >= 0;
   const last = (list, count) => list.filter(row => row.t <= end).slice(-count);
@@ -14,13 +16,29 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
     return what === 'start' ? wasDown.has(n) || t > D.nodes.length * 1e5 : ['crash', 'pause', 'resume', 'left', 'disk', 'clock', 'links'].includes(what);
   };
   const faults = last(D.events.filter(isFault).map(([t, at, , text]) => ({ t, at, text, tone: 'fault', rank: at < 0 ? 0 : 5 })), NOTES_MAX);
-  const calls = last(D.requests.filter(a => !hasKey || a[3] === violation.key).map(a => ({ t: a[0], a })), NOTES_MAX / 2).flatMap(({ t, a }) => [
+  // Reads show a failure and writes cause it, so reads never displace writes.
+  const asked = D.requests.map(a => ({ t: a[0], a })), own = asked.filter(({ a }) => !hasKey || a[3] === violation.key);
+  const isRead = ({ a }) => ['get', 'read', 'list', 'members'].includes(a[2]);
+  const requests = !D.has_keys ? last(own, NOTES_MAX / 2) : new Set([
+    ...last(own.filter(row => !isRead(row) && row.a[2] !== 'store' && (hasKey || row.t <= calm)), WRITES_MAX),
+    ...last(asked.filter(({ a }) => ['remove', 'leave'].includes(a[2])), 2),
+    ...last(own.filter(({ a }) => a[5] === end && a[1] === violation.node), 1),
+  ]);
+  const calls = [...requests].flatMap(({ t, a }) => [
     { t, from: CLIENT, to: a[1], text: [a[2], a[3] >= 0 ? name(a[3]) : '', a[4]].join(' ').trim(), tone: 'client', rank: 1 },
     { t: a[5], from: a[1], to: CLIENT, text: a[7] || `status ${a[6]}`, tone: 'client', rank: 4, isDashed: true },
   ]).filter(row => row.t >= 0 && row.t <= end);
   const hasState = new Set(), isChange = e => e[2] === 'state' && (hasState.has(e[1]) || !hasState.add(e[1]));
   const states = D.events.filter(isChange).map(e => [e[0], e[1], e[3]]).concat(D.held.filter(h => h[2] === violation.key).map(h => [h[0], h[1], 'holds ' + brief(h[3])]));
-  const changes = last(states.map(([t, at, text]) => ({ t, at, text, tone: 'dim', rank: 3 })), NOTES_MAX);
+  const changes = last(states.map(([t, at, text]) => ({ t, at, text, tone: 'dim', rank: 3 })), hasKey ? 2 * NOTES_MAX : NOTES_MAX);
+
+  // Logged decisions about the key, such as a vote, and the events that can remove its versions. A repeated one is shown once.
+  const logs = D.events.filter(e => D.has_keys && e[2] === 'log' && e[0] <= end);
+  const once = (list, identity) => list.filter((e, i) => list.findIndex(other => identity(other) === identity(e)) === i);
+  const decisions = once(logs.filter(e => hasKey && e[4] === violation.key), e => e[3]).slice(-NOTES_MAX);
+  const center = changes.at(-1)?.t ?? end, nearest = (a, b) => Math.abs(a[0] - center) - Math.abs(b[0] - center);
+  const removals = once(logs.filter(e => CAUSES.test(e[3])).sort(nearest), e => e[3].split(':')[0]);
+  const causes = [...decisions, ...removals].map(([t, at, , text]) => ({ t, at, text: text.replace(/^\w+ /, ''), rank: 3 }));
 
   // A message counts if a fault hit it, if its receiver changed, or if it says something new close to a step.
   const flights = D.messages.filter(m => m[5] >= 0).map(m => m[5] - m[0]).sort((a, b) => a - b);
@@ -50,7 +68,7 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
     return m.second < 0 ? rows : [...rows, arrival(m.second, 'copy')];
   }).filter(row => row.t <= end);
 
-  const rows = [...faults, ...calls, ...changes, ...arrows].sort((a, b) => a.t - b.t || a.rank - b.rank);
+  const rows = [...faults, ...calls, ...causes, ...changes, ...arrows].sort((a, b) => a.t - b.t || a.rank - b.rank);
   rows.push({ t: end, at: violation.node, text: `✗ ${violation.code}: ${violation.text}`, tone: 'bad' });
   const columns = [...new Set(rows.flatMap(row => row.at === undefined ? [row.from, row.to] : row.at < 0 ? [] : [row.at]))].sort((a, b) => a - b);
   const gap = Math.max(150, (room - LEFT) / Math.max(1, columns.length)), width = LEFT + gap * Math.max(1, columns.length), height = (rows.length + 1.7) * ROW;
