@@ -1,5 +1,5 @@
 //! `GET /conflicts`: keys that may need a person's attention. These are concurrent values, forked histories,
-//! histories with discarded transactions, orphaned versions, and corrupt records.
+//! histories with discarded transactions, open polls, orphaned versions, and corrupt records.
 //!
 //! A page is bounded in rows and time; the next one continues with `start=` from `next`.
 
@@ -18,7 +18,7 @@ use super::state::ApiState;
 use crate::model::collection::owner_of;
 use crate::model::{Entry, Strategy, Version, key};
 use crate::old_names;
-use crate::store::{Conflict, KeyRow, KeySpan, OrphanPosition, Visit};
+use crate::store::{Conflict, KeyRow, KeySpan, OpenPoll, OrphanPosition, Visit};
 
 /// Default number of keys on a page.
 const LIMIT: usize = 100;
@@ -44,7 +44,7 @@ struct KeyInConflict {
     policy: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     strategy: Option<&'static str>,
-    /// `siblings`, `heads`, `discarded` or `corrupt-record`.
+    /// `siblings`, `heads`, `discarded`, `open-poll` or `corrupt-record`.
     kind: &'static str,
     /// Whether reads fail until a client resolves the conflict.
     open: bool,
@@ -91,8 +91,10 @@ pub async fn conflicts(
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
     let start = params::key_part(&params, "start")?;
     let limit = params::limit(&params, LIMIT, LIMIT_MAX)?;
+    let polls = state.store.open_polls(prefix.clone()).await?;
     let add = move |items: &mut Vec<KeyInConflict>, row: KeyRow| {
-        items.extend(conflict(&row));
+        let poll = polls.binary_search_by(|poll| poll.key.cmp(&row.key)).ok().map(|at| &polls[at]);
+        items.extend(conflict(&row, poll));
         Visit::until(items.len() >= limit)
     };
     let span = KeySpan::prefix(&prefix).starting_at(start.as_deref());
@@ -117,8 +119,12 @@ impl OrphanedVersion {
     }
 }
 
-fn conflict(row: &KeyRow) -> Option<KeyInConflict> {
-    let Conflict { kind, is_open, versions, discarded } = row.conflict()?;
+fn conflict(row: &KeyRow, poll: Option<&OpenPoll>) -> Option<KeyInConflict> {
+    let of_poll = |poll: &OpenPoll| {
+        let versions = vec![poll.leader.clone(), poll.ballot.clone()];
+        Conflict { kind: "open-poll", is_open: false, versions, discarded: None }
+    };
+    let Conflict { kind, is_open, versions, discarded } = row.conflict().or(poll.map(of_poll))?;
     Some(KeyInConflict {
         key: key::encode(owner_of(row.key.as_bytes())),
         policy: row.policy.name(),

@@ -48,3 +48,18 @@ async fn orphaned_versions_are_listed_by_prefix_up_to_a_limit() {
     assert!(all["orphaned"].as_array().unwrap().len() >= 1_000, "{all}");
     assert_eq!(all["orphaned_truncated"], json!(true));
 }
+
+#[tokio::test]
+async fn an_open_poll_shows_until_a_write_ends_it() {
+    let bed =
+        BedSetup::new().with_member("node2", crate::model::MemberState::Down).with_open_poll("color").start();
+
+    let listed = &bed.ask("GET /conflicts").await.json()["items"][0];
+    let decision = &bed.ask("GET /kv/color?explain").await.json()["decisions"][0];
+    bed.put("color", "2").await;
+
+    assert_eq!((&listed["key"], &listed["kind"]), (&json!("color"), &json!("open-poll")));
+    assert_eq!((&decision["rule"], &decision["loser"]["author_joined"]), (&json!("open poll"), &json!(8)));
+    assert_eq!(listed["versions"][0]["uuid"], decision["winner"]["uuid"]);
+    assert_eq!(bed.ask("GET /conflicts").await.json()["items"], json!([]));
+}

@@ -14,7 +14,10 @@ use super::problem::Problem;
 use super::state::{ApiState, unexpected};
 use crate::model::{Decision, Key, Reply, Request, Strategy, Version};
 use crate::old_names;
-use crate::store::{KeyRow, VersionRole};
+use crate::store::{KeyRow, OpenPoll, VersionRole};
+
+/// The rule of a decision that further votes can change.
+const OPEN_POLL: &str = "open poll";
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Explained {
@@ -32,7 +35,7 @@ pub(super) struct Explained {
 struct ExplainedVersion {
     #[serde(flatten)]
     version: StoredVersion,
-    /// `shown`, `expired` or `deleted`. In a history: `kept`, `discarded`, `awaiting` or `orphaned`.
+    /// `shown`, `expired` or `deleted`. In a history: `kept`, `discarded`, `awaiting`, `orphaned`, or `side` for a side note.
     fate: &'static str,
     /// Number of versions that it replaces, under policy `siblings`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -42,7 +45,7 @@ struct ExplainedVersion {
 #[derive(Serialize, JsonSchema)]
 #[schemars(rename = "Decision")]
 struct ExplainedDecision {
-    /// `stamp`, `tombstone`, `votes`, `older author`, `dot` or `content`.
+    /// `stamp`, `tombstone`, `votes`, `older author`, `dot` or `content`; `open poll` while votes are missing.
     rule: String,
     winner: StoredVersion,
     loser: StoredVersion,
@@ -92,10 +95,14 @@ impl ExplainedDecision {
 impl ApiState {
     /// Explains the state of a key.
     pub(super) async fn explain(self: &Arc<Self>, key: &Key) -> Result<Response, Problem> {
-        let decisions = match self.ask(Request::Explain { key: key.clone() }, Duration::ZERO).await? {
+        let mut decisions = match self.ask(Request::Explain { key: key.clone() }, Duration::ZERO).await? {
             Reply::Explained(decisions) => decisions,
             other => return Err(unexpected(&other)),
         };
+        let mut polls = self.store.open_polls(key.as_bytes().to_vec()).await?.into_iter();
+        if let Some(OpenPoll { leader, ballot, .. }) = polls.find(|poll| poll.key == *key) {
+            decisions.insert(0, Decision { winner: leader, loser: ballot, rule: OPEN_POLL.into() });
+        }
         let (state, row) = (Arc::clone(self), self.store.row(key).await?);
         self.store.heavy(move |_| Ok(state.explained(&row, &decisions))).await?
     }

@@ -39,7 +39,9 @@ impl ImportFormats {
         version: Version,
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
-        let needed = match version.causality {
+        let needed = match &version.causality {
+            Causality::Side(_) => Some(ClusterLevel::NINTH),
+            Causality::Transaction(edit) if edit.begins_anew() => Some(ClusterLevel::NINTH),
             Causality::Cell(_) => Some(ClusterLevel::THIRD),
             Causality::After(_) => Some(ClusterLevel::EIGHTH),
             _ => None,

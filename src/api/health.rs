@@ -47,12 +47,14 @@ pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     let around = surroundings(&state, &members).await?;
     let Verdict { level, text, .. } = judge(&status, &members, &around, state.app.clock.now().wall);
     let Status { me, member_count, disk_full, refused, .. } = *status;
+    // Probes also answer while the node reopens its disk. A member that is down is no reason to call this node syncing.
+    let is_behind = state.store.is_behind().unwrap_or(false);
     let status = match me.mode {
         _ if disk_full => "disk-full",
         _ if refused.is_some() || around.differing_settings.is_some() => "not-member",
-        Mode::Normal | Mode::ReadOnly => "ok",
+        Mode::Normal | Mode::ReadOnly if !is_behind => "ok",
         Mode::Draining => "draining",
-        Mode::Syncing => "syncing",
+        Mode::Normal | Mode::ReadOnly | Mode::Syncing => "syncing",
     };
     Ok(json(&Health {
         status,

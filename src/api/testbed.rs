@@ -194,6 +194,20 @@ impl BedSetup {
         self.with_rows(&key, batch)
     }
 
+    /// A value of origin 7 that has beaten this node's first one, of origin 8, with the same timestamp.
+    pub fn with_open_poll(self, path: &str) -> BedSetup {
+        let value = |origin| {
+            let (value, content_type) = (Bytes::from_static(b"1"), "application/json".into());
+            let change = crate::protocol::replica::Change::Value { value, content_type, ttl: None };
+            let dot = Dot { origin: Origin(origin), seq: 1 };
+            change.into_version(WallTime(1), Stamp { millis: 1, counter: 0 }, dot, WallTime(origin))
+        };
+        let (key, mut batch) = (Key::from_path(path).unwrap(), Batch::default());
+        batch.put(Table::Records, key.as_bytes(), rows::encode_record(&key, &value(7)));
+        rows::ballots::put(&mut batch, &key, Some(&value(8)));
+        self.with_rows(&key, batch)
+    }
+
     /// Writes rows of the partition of a key.
     fn with_rows(self, key: &Key, batch: Batch) -> BedSetup {
         let partition = self.placement.partition_of(key.as_bytes());

@@ -68,8 +68,11 @@ async fn health_and_version_describe_the_node() {
     let health = bed.ask("GET /health").await.json();
     // Only with placement rules does the peer answer.
     let state = if placed::holds_data().is_some() { "in sync" } else { "exchanging data" };
+    // In its first moments, the node does not know what its peer has.
+    let status = if health["status"] == "syncing" { "syncing" } else { "ok" };
+    assert_eq!(Bed::new().ask("GET /health").await.json()["status"], "ok");
     let expected = json!({
-        "status": "ok", "mode": "normal", "member_count": 2, "node_id": "node1",
+        "status": status, "mode": "normal", "member_count": 2, "node_id": "node1",
         "level": "healthy", "verdict": format!("healthy: 2 of 2 members, {state}"), "unreachable_seeds": 0
     });
     assert_eq!(health, expected);
@@ -88,6 +91,17 @@ async fn health_and_version_describe_the_node() {
         );
     }
     assert_eq!(Bed::new().ask("GET /readyz").await.json(), json!({"status": "ok"}));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_is_syncing_until_it_stops_waiting_for_a_silent_peer() {
+    let mut setup = BedSetup::new();
+    setup.placement = model::Placement::default();
+    let bed = setup.with_peer().start();
+
+    assert_eq!(bed.ask("GET /health").await.json()["status"], "syncing");
+    assert_eq!(bed.ask("GET /kv/absent").await.problem(), problem(404, "not-found"));
+    assert_eq!(bed.ask("GET /health").await.json()["status"], "ok");
 }
 
 #[tokio::test]

@@ -62,7 +62,20 @@ fn versions_of(client: &HttpClient, member: &Json, key: &Key) -> Result<Vec<Json
     }
     versions.sort_by_key(|version| Reverse(rank(version)));
     let row = |(place, version)| json!({ "member": id, "holds": kind(&version), "place": place, "version": version });
-    Ok(versions.into_iter().map(old_names::kv::explained).enumerate().map(row).collect())
+    let mut rows: Vec<Json> =
+        versions.into_iter().map(old_names::kv::explained).enumerate().map(row).collect();
+    if has_open_poll(&client, key)? {
+        rows[0]["open_poll"] = true.into();
+    }
+    Ok(rows)
+}
+
+/// Whether the member had another value first, and waits for votes.
+fn has_open_poll(client: &HttpClient, key: &Key) -> Result<bool, CliFailure> {
+    let query = [("prefix", key.as_bytes().to_vec()), ("limit", b"1".to_vec())];
+    let page: Json = serde_json::from_slice(&client.read("/conflicts", &query)?).map_err(not_understood)?;
+    let first = &page["items"][0];
+    Ok(first["kind"] == "open-poll" && text(first, "key") == key.to_string())
 }
 
 fn export_of(client: &HttpClient, key: &Key) -> Result<Vec<Json>, CliFailure> {
@@ -87,6 +100,8 @@ fn rank(version: &Json) -> (u64, u64, bool, u64, Reverse<u64>, String, u64) {
 fn kind(version: &Json) -> &'static str {
     match version.get("deleted").and_then(Json::as_bool) {
         Some(true) => "tombstone",
+        // No write has this timestamp.
+        _ if version["millis"] == 0 && version["counter"] == 0 && version["causality"] != "" => "side note",
         _ => "value",
     }
 }
@@ -94,7 +109,8 @@ fn kind(version: &Json) -> &'static str {
 fn table(rows: &[Json]) -> Result<(), CliFailure> {
     let head = ["MEMBER", "HOLDS", "WRITTEN", "TIMESTAMP", "VOTES", "AUTHOR JOINED", "DOT"];
     print_table(&head, rows, |row| {
-        let mut cells = vec![text(row, "member"), text(row, "holds")];
+        let poll = if row["open_poll"] == true { ", open poll" } else { "" };
+        let mut cells = vec![text(row, "member"), text(row, "holds") + poll];
         if let Some(version) = row.get("version") {
             cells.extend([
                 time_text(version.get("millis").and_then(Json::as_u64)),

@@ -31,6 +31,8 @@ pub enum Causality {
     /// The item of a queue, from cluster level 8 on: the last write of its transaction in each other partition, in the order of
     /// these. It does not change the order of versions.
     After(Vec<(PartitionId, Dot)>),
+    /// Policy `history`, from cluster level 9 on: the version is no transaction, but tells a member's side in a fork.
+    Side(Box<SideNote>),
 }
 
 impl Causality {
@@ -45,8 +47,20 @@ impl Causality {
             Causality::Counter(counter) => 64 + counter.parts.len() * 34,
             Causality::Cell(cell) => 128 + cell.shares.len() * 160,
             Causality::After(writes) => writes.len() * size_of::<(PartitionId, Dot)>(),
+            Causality::Side(_) => size_of::<SideNote>(),
         }
     }
+}
+
+/// The word of a member that it had one branch of a history when a concurrent one arrived.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct SideNote {
+    /// Hash of the member's id.
+    pub member: u64,
+    /// The first transaction of the branch that it had.
+    pub had: Dot,
+    /// The first transaction of the branch that arrived.
+    pub lacked: Dot,
 }
 
 /// The causal metadata of a transaction: its effect on the value, and its ancestors.
@@ -57,14 +71,19 @@ pub struct Edit {
     /// The heads (transactions without children) that the writer saw, in ascending order. At most
     /// [`Edit::PARENTS_MAX`].
     pub parents: Vec<Parent>,
-    /// All ancestors. Only full writes and deletes with parents store it. Reads can show them even if their ancestors
-    /// are missing.
+    /// All ancestors. Reads can show a transaction that stores it even if its ancestors are missing: a full write, a
+    /// delete, or the first patch after a delete. Without parents, it also stands for all earlier deletes.
     pub vector: Option<VersionVector>,
 }
 
 impl Edit {
     /// Maximum number of parents.
     pub const PARENTS_MAX: usize = 64;
+
+    /// Whether it follows a delete that nodes may have garbage-collected. Such edits need cluster level 9.
+    pub(crate) fn begins_anew(&self) -> bool {
+        self.vector.is_some() && (self.parents.is_empty() || matches!(self.kind, EditKind::Patch { .. }))
+    }
 }
 
 /// The effect of a transaction on the value.

@@ -41,7 +41,8 @@ impl ClusterLevel {
     /// Level 8: items that name the rest of their job in other partitions, and forwarded reads that wait for it.
     pub const EIGHTH: ClusterLevel = ClusterLevel(8);
     /// Level 9: markers in place of expired elements, which a member with a renewal answers with the values. Offers tell the
-    /// burden of their node, and calls name the keys that their node holds back.
+    /// burden of their node, and calls name the keys that their node holds back. Histories have side notes and are collected after a
+    /// delete, and members abstain from votes.
     pub const NINTH: ClusterLevel = ClusterLevel(9);
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::NINTH;

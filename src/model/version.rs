@@ -7,7 +7,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::causality::Causality;
+use super::causality::{Causality, EditKind, SideNote};
 use super::key::Key;
 use super::time::WallTime;
 
@@ -64,10 +64,20 @@ impl Version {
         !self.tombstone && self.expires_at.is_none_or(|deadline| millis < deadline.0)
     }
 
-    /// Whether this is a full write or a delete in a history that can be shown without its ancestors. The
+    /// Whether this is a transaction of a history that can be shown without its ancestors. The
     /// ancestors may be truncated one day.
     pub fn may_be_checkpoint(&self) -> bool {
         matches!(&self.causality, Causality::Transaction(edit) if edit.vector.is_some())
+    }
+
+    /// Whether this is a delete in a history.
+    pub(crate) fn deletes_history(&self) -> bool {
+        matches!(&self.causality, Causality::Transaction(edit) if edit.kind == EditKind::Delete)
+    }
+
+    /// The content, if this is a side note in a history.
+    pub fn side_note(&self) -> Option<&SideNote> {
+        if let Causality::Side(note) = &self.causality { Some(note) } else { None }
     }
 
     /// Size of the value and the causal metadata, in bytes.

@@ -8,11 +8,13 @@ use std::time::Duration;
 use rand::Rng;
 
 use super::steps::StepReplicas;
-use super::{Node, is_due};
+use super::{Node, is_due, lag};
 use crate::model::steps::AtomicStep;
 use crate::model::{Ack, ClusterLevel, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
 use crate::protocol::Message;
+use crate::protocol::conflict::view;
 use crate::protocol::gate::{Doubt, RowUse, doubt_about};
+use crate::protocol::outbox::Outbox;
 use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX};
 use crate::protocol::wire::message::ReadRequest;
 use crate::storage::rows::{self, Record};
@@ -38,6 +40,8 @@ struct WaitingRequest {
     /// Each key with its use, and with the number of its fetch.
     rows: Vec<(Key, RowUse, Option<u64>)>,
     ends_at: Instant,
+    /// Set if it waits only because the replica is behind: the end of that wait.
+    lags_until: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -51,6 +55,20 @@ struct RowFetch {
 impl Gate {
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         self.next
+    }
+
+    /// Lets the waiting requests check their doubts again.
+    pub(super) fn look_again(&mut self, now: Instant) {
+        self.next = self.next.map(|_| now);
+    }
+
+    /// Asks a peer whose handshake has opened for the rows that no peer has been asked for.
+    pub(super) fn ask_also(&mut self, peer: &NodeId, out: &mut Outbox) {
+        for (poll, fetch) in self.fetches.iter_mut().filter(|(_, it)| it.silent.is_empty() && !it.is_vouched)
+        {
+            fetch.silent.insert(peer.clone());
+            out.send(peer, Message::ReadRequest(ReadRequest { poll: *poll, key: fetch.key.clone() }));
+        }
     }
 
     pub(super) fn key_of(&self, poll: u64) -> Option<&Key> {
@@ -77,15 +95,19 @@ impl<S: Storage> Node<S> {
             }
             _ => unreachable!("other requests name no keys"),
         };
-        let mut doubts = Vec::new();
+        let (mut doubts, mut only_lags) = (Vec::new(), true);
         for (key, usage) in &uses {
-            doubts.push(*usage != RowUse::Ignores && self.examine(key, *usage)?.is_some());
+            let doubt = if *usage == RowUse::Ignores { None } else { self.examine(key, *usage)? };
+            only_lags &= doubt.is_none_or(|(doubt, _)| doubt == Doubt::Behind);
+            doubts.push(doubt.is_some());
         }
-        if !doubts.contains(&true) && uses.iter().all(|(key, _)| !self.gate.keys.contains(key)) {
+        let is_full = self.gate.waiting.len() >= READS_MAX;
+        if (!doubts.contains(&true) || only_lags && is_full)
+            && uses.iter().all(|(key, _)| !self.gate.keys.contains(key))
+        {
             return self.pass_gate(id, request);
         }
-        let is_full =
-            (self.gate.waiting.len() >= READS_MAX).then_some(Refusal::TooManyPending { limit: READS_MAX });
+        let is_full = is_full.then_some(Refusal::TooManyPending { limit: READS_MAX });
         if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| writes).or(is_full) {
             self.cx.out.reply(id, Reply::Refused(refusal));
             return Ok(());
@@ -100,7 +122,10 @@ impl<S: Storage> Node<S> {
             Request::Get { .. } => READ_PATIENCE,
             _ => self.settings.timing.silence_max + self.cx.out.links.patience_with_all(),
         };
-        self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at: self.cx.now.mono + patience });
+        let (ends_at, lag_ends_at) =
+            (self.cx.now.mono + patience, self.cx.now.mono + lag::WAIT_MAX.min(patience / 2));
+        let lags_until = only_lags.then_some(lag_ends_at);
+        self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, lags_until });
         self.gate.next = Some(self.cx.now.mono);
         Ok(())
     }
@@ -129,6 +154,13 @@ impl<S: Storage> Node<S> {
         let replica = &self.cx.replica;
         match usage {
             RowUse::Ignores => Ok(None),
+            RowUse::Reads | RowUse::Builds
+                if record.is_sound() && replica.is_whole() && self.lag.is_behind =>
+            {
+                let shown =
+                    view::shown(replica.policy(key), record.versions(), self.read_millis(self.cx.now));
+                Ok(shown.is_none().then_some(Doubt::Behind))
+            }
             _ if record.is_sound() && replica.is_whole() => Ok(None),
             RowUse::Replaces | RowUse::Builds if replica.damaged().contains_key(key) => {
                 Ok(Some(Doubt::Corrupt))
@@ -165,6 +197,7 @@ impl<S: Storage> Node<S> {
         let Some((doubt, has_versions)) = self.examine(key, usage)? else { return Ok(None) };
         let is_searched = self.cx.replica.damaged().contains_key(key);
         Ok(match (doubt, usage) {
+            (Doubt::Behind, _) => None,
             // Versions that this node has never seen are concurrent, and a site that is cut off must stay writable.
             (Doubt::NotCopied, _) if is_vouched || has_versions || usage == RowUse::Replaces => None,
             (Doubt::NotCopied, _) => Some(Refusal::Mode(Mode::Syncing)),
@@ -212,7 +245,7 @@ impl<S: Storage> Node<S> {
         let doubt = self.examine(&key, RowUse::Builds)?;
         let fetch = self.gate.fetches.get_mut(&poll).expect("just found");
         fetch.is_vouched |= is_vouched;
-        let is_enough = doubt.is_none_or(|(doubt, _)| doubt == Doubt::NotCopied && is_vouched);
+        let is_enough = doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && is_vouched);
         fetch.silent.retain(|peer| peer != from && !is_enough);
         self.gate.next = Some(self.cx.now.mono);
         Ok(())
@@ -226,12 +259,13 @@ impl<S: Storage> Node<S> {
         (self.gate.keys, self.gate.next) = Default::default();
         for mut waiting in std::mem::take(&mut self.gate.waiting) {
             let Gate { keys, fetches, next, .. } = &mut self.gate;
-            let is_asking = waiting
-                .rows
-                .iter()
-                .filter_map(|(.., poll)| fetches.get(poll.as_ref()?))
-                .any(|fetch| !fetch.silent.is_empty());
-            let until = Some(waiting.ends_at).filter(|at| is_asking && *at > self.cx.now.mono);
+            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| fetches.get(poll.as_ref()?));
+            let (end, is_asking) = match waiting.lags_until {
+                // Without a peer to ask, or for a collection, the request waits for the end of the catch-up.
+                Some(end) => (end, self.lag.is_behind && asked.any(|fetch| !fetch.is_vouched)),
+                None => (waiting.ends_at, asked.any(|fetch| !fetch.silent.is_empty())),
+            };
+            let until = Some(end).filter(|at| is_asking && *at > self.cx.now.mono);
             if until.is_some() || waiting.rows.iter().any(|(key, ..)| keys.contains(key)) {
                 *next = next.iter().copied().chain(until).min();
                 keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));

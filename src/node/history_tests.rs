@@ -37,8 +37,9 @@ fn forked(strategy: Strategy) -> Cluster {
     cluster.put('a', KEY, "....");
     cluster.settle();
     cluster.partition("a | b c");
-    patch(&mut cluster, 'a', 0, "NN");
-    patch(&mut cluster, 'b', 1, "LL");
+    patch(&mut cluster, 'b', 0, "NN");
+    patch(&mut cluster, 'a', 1, "LL");
+    cluster.run(Duration::from_millis(100));
     cluster.heal();
     cluster.settle();
     cluster
@@ -75,7 +76,8 @@ fn a_write_over_a_fork_resolves_it_on_all_nodes() {
     assert_eq!(cluster.get_everywhere(KEY), ["NN.c"; 3]);
     for name in ['a', 'b', 'c'] {
         let versions: Vec<_> = cluster.records(name).into_iter().map(|(_, version)| version).collect();
-        assert_eq!((versions.len(), history::dag(&versions, &DotSet::default()).heads().len()), (4, 1));
+        let dag = history::dag(&versions, &DotSet::default());
+        assert_eq!((dag.transactions().len(), dag.heads().len()), (4, 1));
     }
 }
 
@@ -144,10 +146,11 @@ fn a_node_that_crashes_between_merges_has_each_transaction_once() {
 
     assert_eq!(cluster.get_everywhere(KEY), ["ab.."; 3]);
     for name in ['a', 'b', 'c'] {
-        assert_eq!(cluster.records(name).len(), 3);
-        assert_eq!(cluster.row_count(name, Table::Versions), 3);
+        // Three transactions, and the side note of each node.
+        assert_eq!(cluster.records(name).len(), 6);
+        assert_eq!(cluster.row_count(name, Table::Versions), 6);
         assert_eq!(cluster.row_count(name, Table::Records), 1);
-        assert_eq!(cluster.row_count(name, Table::Dots), 3);
+        assert_eq!(cluster.row_count(name, Table::Dots), 6);
     }
 }
 
@@ -184,7 +187,7 @@ fn changes_that_a_policy_does_not_support_are_refused() {
 /// Long enough for the tombstone grace period in a [`Cluster`] and for the garbage collection after it.
 const LONG: Duration = Duration::from_secs(40);
 
-/// Number of transactions on each node.
+/// Number of transactions and side notes on each node.
 fn held(cluster: &Cluster) -> [usize; 3] {
     ['a', 'b', 'c'].map(|name| cluster.records(name).len())
 }
@@ -210,7 +213,7 @@ fn transactions_below_a_checkpoint_are_truncated_on_all_nodes() {
 }
 
 #[test]
-fn a_delete_remains_as_the_checkpoint() {
+fn a_deleted_history_leaves_all_disks() {
     let mut cluster = cluster(Strategy::PreferNetwork);
     cluster.put('a', KEY, "one");
     cluster.settle();
@@ -218,7 +221,9 @@ fn a_delete_remains_as_the_checkpoint() {
 
     cluster.run(LONG);
 
-    assert_eq!(held(&cluster), [1; 3]);
+    for table in [Table::Records, Table::Dots, Table::GcCandidates] {
+        assert_eq!(['a', 'b', 'c'].map(|name| cluster.row_count(name, table)), [0; 3], "{table:?}");
+    }
     assert_eq!(cluster.get_everywhere(KEY), ["-"; 3]);
 }
 
@@ -236,7 +241,7 @@ fn nothing_is_truncated_while_a_concurrent_write_is_possible() {
 
     cluster.heal();
     cluster.run(LONG);
-    assert_eq!(held(&cluster), [3; 3], "a fork is no checkpoint");
+    assert_eq!(held(&cluster), [3 + 3; 3], "a fork is no checkpoint, and each node has noted its side");
     assert_eq!(cluster.get_everywhere(KEY), ["a\0\0c"; 3]);
 
     cluster.put('b', KEY, "whole");

@@ -15,6 +15,7 @@ mod expiry;
 mod gate;
 mod growth;
 mod import;
+mod lag;
 mod last_comparison;
 mod leaving;
 mod level;
@@ -37,7 +38,7 @@ use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
-use crate::model::{Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
+use crate::model::{ClusterLevel, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -45,6 +46,7 @@ use crate::protocol::conflict::vote::Votes;
 use crate::protocol::context::Context;
 use crate::protocol::gc::collector::{self, Collector};
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::histories;
 use crate::protocol::gc::resync::Resync;
 use crate::protocol::gc::retirement::Retirement;
 use crate::protocol::link::{LinkView, Linking, Switch};
@@ -106,6 +108,7 @@ pub struct Node<S> {
     /// Set while the replica may lack keys.
     catch_up: Option<bootstrap::CatchUp>,
     stand_in: bootstrap::StandIn,
+    lag: lag::Lag,
     gate: gate::Gate,
     searches: damage::Searches,
     expiry: expiry::ExpiryGuard,
@@ -173,12 +176,15 @@ impl<S: Storage> Node<S> {
         let mut batch = Batch::default();
         replica.begin_boot(rng.next_u64(), &mut batch);
         replica.save(&mut batch);
+        let known = rows::members(&store)?;
+        let is_peer =
+            |row: &rows::MemberRow| row.member.id != settings.id && row.member.state <= MemberState::Down;
+        let lag = lag::Lag::start(&store, &mut batch, now.mono, known.iter().any(is_peer))?;
         store.apply(batch)?;
         let index = CollectionIndex::load(&mut store)?;
         replica.reports_strings = index.is_used();
         store.persist()?;
         let me = first_record(&settings, &identity, format);
-        let known = rows::members(&store)?;
         let timing = settings.timing.clone();
         let votes = Votes::new(settings.collision, timing.vote_max);
         let membership = Membership::load(me, known, settings.seeds.clone(), timing.clone(), now, &mut rng)
@@ -211,6 +217,7 @@ impl<S: Storage> Node<S> {
             started: now.mono,
             catch_up: None,
             stand_in: bootstrap::StandIn::Unneeded,
+            lag,
             gate: gate::Gate::default(),
             searches: damage::Searches::default(),
             scrub_at: Vec::new(),
@@ -344,6 +351,7 @@ impl<S: Storage> Node<S> {
         // Sends membership changes in the same turn in which they happened.
         self.tick_membership();
         for peer in self.cx.membership.take_met() {
+            self.lag.on_met(&peer);
             self.handshakes.on_met(&mut self.cx, &peer);
         }
         self.retirement.look(&mut self.cx, &mut self.handshakes)?;
@@ -365,6 +373,7 @@ impl<S: Storage> Node<S> {
         self.tick_handshakes();
         self.search_lost()?;
         self.follow_state()?;
+        self.follow_lag()?;
         self.open_gate()?;
         self.follow_conflicts()?;
         self.survey()?;
@@ -402,6 +411,7 @@ impl<S: Storage> Node<S> {
             self.sessions.on_parted(self.cx.now, &peer, &mut self.cx.out);
             if is_open {
                 self.cx.replica.note_handshake();
+                self.note_lag(&peer);
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {
                     self.on_data_elsewhere()?;
@@ -423,7 +433,13 @@ impl<S: Storage> Node<S> {
         if self.pulls.is_running() {
             self.collector.on_stream(self.cx.now);
         }
-        self.collector.on_removed_by_peer(std::mem::take(&mut self.sessions.removed_cells));
+        let removed = std::mem::take(&mut self.sessions.removed_cells);
+        if self.cluster_level() >= ClusterLevel::NINTH
+            && self.settings.policies.rules().any(|(_, it)| it.is_history())
+        {
+            histories::index_removed(&mut self.cx.store, &removed)?;
+        }
+        self.collector.on_removed_by_peer(removed);
         let is_urgent =
             self.has_left_out() || self.room >= DiskRoom::Short && self.cx.replica.has_lacked_room();
         self.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);

@@ -15,6 +15,9 @@ use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
+        if !self.links().is_known_as_far(from) {
+            self.lag.on_message(self.cx.now.mono);
+        }
         let Some((message, quorum, told)) = self.admit(from, message) else { return Ok(()) };
         let Some(message) = self.fitting_part(message)? else { return Ok(()) };
         let Node { cx, handshakes, resync, sessions, votes, .. } = self;
@@ -43,7 +46,7 @@ impl<S: Storage> Node<S> {
             Message::Claim(note) => self.on_claim_note(from, *note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::VoteRequest(request) => {
-                votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
+                votes.answer(&cx.store, &cx.replica.hearsay, from, &request, &mut cx.out)?;
             }
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
             Message::Handshake(handshake) => self.on_handshake(from, handshake)?,

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use super::buggify::RareBehavior;
 use super::{Node, is_due, timers};
-use crate::model::{Ack, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
+use crate::model::{Ack, ClusterLevel, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
 use crate::protocol::Message;
 use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::completeness::Testimony;
+use crate::protocol::gc::histories;
 use crate::protocol::outbox::Level;
 use crate::protocol::repair;
 use crate::protocol::replica::Merged;
@@ -70,12 +71,17 @@ impl<S: Storage> Node<S> {
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds
     /// the difference.
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
-        let mut moves = Batch::default();
+        let (mut moves, drops_histories) = (Batch::default(), self.cluster_level() >= ClusterLevel::NINTH);
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,
             &self.scrub_at,
             bytes_left,
             &mut moves,
+            |batch, key, versions| {
+                if drops_histories {
+                    histories::index_deleted(batch, key, versions);
+                }
+            },
         )?;
         if !moves.is_empty() && self.disk.is_enough() && self.room == DiskRoom::Ample {
             self.cx.store.apply(moves)?;

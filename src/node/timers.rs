@@ -28,6 +28,7 @@ impl<S: Storage> Node<S> {
             self.handoff.next_wakeup(),
             self.resync.next_wakeup(),
             self.catch_up.as_ref().map(|work| work.next_look),
+            self.lag.next_wakeup(),
             self.gate.next_wakeup(),
             self.searches.next_wakeup(),
             self.acks.next_wakeup(),

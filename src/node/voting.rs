@@ -1,9 +1,11 @@
-//! Reports the conflicts that merges have found, and writes the results of [votes](crate::protocol::conflict::vote).
+//! Reports the conflicts that merges have found, and writes this member's [sides](crate::protocol::conflict::history::sides) and
+//! the results of [votes](crate::protocol::conflict::vote).
 
 use super::{Level, Node, is_due};
 use crate::model::{ClusterLevel, Mode};
 use crate::protocol::Message;
 use crate::protocol::conflict::decisions::header;
+use crate::protocol::conflict::vote::CollisionRule;
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
@@ -13,7 +15,21 @@ impl<S: Storage> Node<S> {
         for (name, text) in cx.replica.take_notices() {
             cx.out.event(Level::Info, name, text);
         }
+        let counts_sides =
+            self.votes.level >= ClusterLevel::NINTH && self.settings.collision == CollisionRule::Majority;
+        for (key, meeting) in std::mem::take(&mut cx.replica.meetings).into_iter().filter(|_| counts_sides) {
+            if let Some(note) =
+                cx.replica.take_side(&mut cx.store, &mut cx.rng, key, meeting, cx.membership.me())?
+            {
+                cx.out.count("side_notes", 1);
+                self.pushes.add(note);
+            }
+        }
         for collision in cx.replica.take_collisions() {
+            let rival = collision.came.vote_winner.unwrap_or(collision.came.dot);
+            if self.votes.abstains(&cx.replica.hearsay, collision.held.dot, rival) {
+                continue;
+            }
             self.votes.on_collision(cx.now.mono, cx.replica.origin(), collision, &mut cx.rng, &mut cx.out);
         }
         if !is_due(self.votes.next_wakeup(), cx.now) {

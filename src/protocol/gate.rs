@@ -5,7 +5,7 @@
 
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
-use crate::model::{Amount, Condition, Key, Policies, Policy, Request};
+use crate::model::{Amount, Condition, Key, Policies, Policy, Request, Version};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError, Table};
 
@@ -14,6 +14,8 @@ use crate::storage::{Read, StorageError, Table};
 pub(crate) enum Doubt {
     Corrupt,
     NotCopied,
+    /// The key has no value here, and the replica is catching up with a near peer. This doubt never causes a refusal.
+    Behind,
 }
 
 /// The dependence of a request on the row of a key.
@@ -61,11 +63,23 @@ pub(crate) fn doubt_about(
         Record::Corrupt => Some(Doubt::Corrupt),
         Record::Row(row) if !policy.keeps_concurrent() => {
             let may_end = row.versions.iter().any(|it| it.tombstone || it.expires_at.is_some());
-            (may_end && rows::may_lack_keys(store)?).then_some(Doubt::NotCopied)
+            if may_end && rows::may_lack_keys(store)? {
+                Some(Doubt::NotCopied)
+            } else {
+                doubt_of_lag(store, record)?
+            }
         }
         Record::Row(_) if store.get(Table::Quarantine, key.as_bytes())?.is_some() => Some(Doubt::Corrupt),
-        Record::Row(_) | Record::Absent => rows::may_lack_keys(store)?.then_some(Doubt::NotCopied),
+        Record::Row(_) | Record::Absent if rows::may_lack_keys(store)? => Some(Doubt::NotCopied),
+        Record::Row(_) | Record::Absent => doubt_of_lag(store, record)?,
     })
+}
+
+/// The doubt of a complete replica about a key without a lasting value.
+pub(crate) fn doubt_of_lag(store: &dyn Read, record: &Record) -> Result<Option<Doubt>, StorageError> {
+    let may_be_absent = |it: &Version| it.tombstone || it.expires_at.is_some() || it.deletes_history();
+    let may_be_absent = record.versions().is_empty() || record.versions().iter().any(may_be_absent);
+    Ok((may_be_absent && rows::catch_ups::is_behind(store)?).then_some(Doubt::Behind))
 }
 
 impl RowUse {

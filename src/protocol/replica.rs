@@ -30,6 +30,8 @@ use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::completeness::{Completeness, ReplicaEvent};
 pub use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::decisions::Decisions;
+use crate::protocol::conflict::hearsay::Hearsay;
+use crate::protocol::conflict::history::{self, sides::Meeting};
 use crate::protocol::conflict::key_state::{KeyState, Known};
 use crate::protocol::conflict::order;
 use crate::protocol::conflict::siblings::Saw;
@@ -161,6 +163,9 @@ pub struct Replica {
     is_trimmed: bool,
     /// Timestamp collisions of this turn.
     collisions: Vec<Collision>,
+    /// The forks of this input in which this node had one branch.
+    pub(crate) meetings: Vec<(Key, Meeting)>,
+    pub(crate) hearsay: Hearsay,
     /// Events about concurrent values and forks in histories: name and text.
     notices: Vec<(&'static str, String)>,
     pub(crate) decisions: Decisions,
@@ -226,6 +231,8 @@ impl Replica {
             damaged: quarantine::load_damaged(store)?,
             is_trimmed: false,
             collisions: Vec::new(),
+            meetings: Vec::new(),
+            hearsay: Hearsay::load(store)?,
             notices: Vec::new(),
             decisions: Decisions::default(),
             unindexed: Vec::new(),
@@ -356,7 +363,12 @@ impl Replica {
             version.causality = Causality::After(after);
         }
         if policy.keeps_concurrent() {
-            let version = merge::link(policy, self.key_state(now, replaced), saw, kind, version);
+            let state = self.key_state(now, replaced);
+            let mut version = merge::link(policy, state, saw, kind, version);
+            if policy.is_history() && level >= ClusterLevel::NINTH {
+                let was_collected = crate::protocol::gc::evidence::may_name(store, &key)?;
+                history::begin_anew(replaced, state.known, was_collected, &mut version);
+            }
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;
             return Ok(Entry { key, version });
         }
@@ -570,6 +582,7 @@ impl Replica {
         for peer in std::mem::take(&mut self.unsaved_positions) {
             rows::put_position(batch, &peer, self.positions.get(&peer).copied());
         }
+        self.hearsay.save(batch);
         self.log.save(batch);
         self.chunks.save(batch);
     }

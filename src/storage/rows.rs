@@ -5,6 +5,7 @@
 
 mod apart;
 pub(crate) mod ballots;
+pub(crate) mod catch_ups;
 mod causality;
 mod cell;
 pub(super) mod cursor;
@@ -389,7 +390,11 @@ fn decode_index(key: &Key, bytes: &Bytes) -> Option<Vec<Dot>> {
 /// Whether this version or its ancestors may be garbage-collected later. This is true for tombstones, versions with
 /// an expiry time, and possible checkpoints.
 fn is_collected_one_day(version: &Version) -> bool {
-    version.tombstone || version.expires_at.is_some() || version.may_be_checkpoint()
+    version.tombstone
+        || version.expires_at.is_some()
+        || version.may_be_checkpoint()
+        || version.deletes_history()
+        || version.side_note().is_some()
 }
 
 /// The bytes of a record of one version: format, checksum, then the version's header, media type and value.

@@ -95,6 +95,20 @@ impl Store {
         Ok(is_ready)
     }
 
+    /// Whether a replica of this node is catching up with a near peer.
+    pub(crate) fn is_behind(&self) -> Result<bool, StoreError> {
+        self.snapshot(|disk| {
+            for partition in super::disk::partitions_here(disk)? {
+                if rows::catch_ups::is_behind(&crate::storage::partition::PartitionReader::new(
+                    disk, partition,
+                ))? {
+                    return Ok(true);
+                }
+            }
+            Ok(false)
+        })
+    }
+
     pub(crate) async fn member_table(&self) -> Result<Vec<MemberView>, StoreError> {
         match self.ask(Request::Members, Duration::ZERO).await? {
             Reply::Members(members) => Ok(members),

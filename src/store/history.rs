@@ -53,7 +53,7 @@ impl Store {
             let dag = history::dag(versions, &seen);
             let view = View::of(&dag, strategy);
             let uuids = versions.iter().map(|version| (version.dot, version.uuid())).collect();
-            Ok((!versions.is_empty()).then(|| answer(&KeyHistory { strategy, dag, view, uuids })))
+            Ok((!dag.transactions().is_empty()).then(|| answer(&KeyHistory { strategy, dag, view, uuids })))
         };
         self.heavy(read).await
     }
@@ -110,7 +110,7 @@ impl KeyHistory {
     pub fn at(&self, id: TransactionId) -> Option<Version> {
         let shown = self.dag.shown().iter().copied();
         let at = shown.into_iter().find(|at| self.dag.transaction(*at).has_id(id))?;
-        let state = history::state_at(&self.dag, at)?;
+        let state = history::view::state_under(&self.dag, self.strategy, at)?;
         let transaction = self.dag.transaction(at);
         Some(Version {
             stamp: transaction.stamp,

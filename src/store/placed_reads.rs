@@ -4,13 +4,14 @@ use super::disk;
 use super::state::Store;
 use crate::model::procedure::RecordPart;
 use crate::model::{Key, WallTime};
+use crate::protocol::gate::doubt_of_lag;
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
 
 impl Store {
     /// The record of a key in the partition with this number. `None` if the node has to answer: it does not serve the partition
-    /// in this snapshot, the record is corrupt, or a value has expired. Only the replica can keep such a value expired when the
+    /// in this snapshot, the record is corrupt, the replica is behind, or a value has expired. Only the replica can keep such a value expired when the
     /// clock is set back.
     pub(super) fn placed_record(
         &self,
@@ -34,6 +35,7 @@ impl Store {
             }
             None => false,
         };
-        Ok((record.is_sound() && !has_expired).then_some(record))
+        Ok((record.is_sound() && !has_expired && doubt_of_lag(&replica, &record)?.is_none())
+            .then_some(record))
     }
 }

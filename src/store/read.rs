@@ -100,7 +100,7 @@ impl Store {
                 (self.0.on_corrupt_read)();
                 Ok(None)
             }
-            Err(Doubt::NotCopied) => Ok(None),
+            Err(Doubt::NotCopied | Doubt::Behind) => Ok(None),
         })?;
         found.map(|(row, token)| Ok(LiveValues { versions: row.into_values()?, token })).transpose()
     }

@@ -20,7 +20,7 @@ use crate::model::{DotSet, Entry, Key, RangeDigest, Version};
 use crate::protocol::anti_entropy::chunks::Chunks;
 use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::protocol::anti_entropy::sync_message::{Piece, SYNC_MESSAGE_BYTES_MAX, Statement, Writer};
-use crate::protocol::conflict::cell;
+use crate::protocol::conflict::{cell, history};
 use crate::protocol::replication::push::{entry_size, size};
 use crate::storage::{Read, StorageError, rows};
 
@@ -65,7 +65,7 @@ pub struct Reconciler {
     pub differing: u64,
     /// The dots that the other end may have garbage-collected.
     watched: DotSet,
-    /// Those of them whose cells this end had to send.
+    /// Those of them whose cells or deleted histories this end had to send.
     pub(super) offered: DotSet,
 }
 
@@ -475,11 +475,13 @@ impl Reconciler {
         if self.is_dry {
             return;
         }
-        if let [only] = &versions[..]
-            && cell::of(only).is_some()
-            && self.watched.contains(only.dot)
+        let is_cell = matches!(&versions[..], [only] if cell::of(only).is_some());
+        if versions.iter().all(|it| self.watched.contains(it.dot))
+            && (is_cell || history::is_deleted(&versions))
         {
-            self.offered.insert_within(only.dot, OFFERED_RANGES_MAX);
+            for version in &versions {
+                self.offered.insert_within(version.dot, OFFERED_RANGES_MAX);
+            }
         }
         for version in versions {
             let entry = Entry { key: key.clone(), version };

@@ -100,7 +100,7 @@ pub fn near_limit(policy: Policy, held: &[Version], written: &Version) -> Option
         }
         Policy::History(_) => {
             let way_out = "write the whole value to truncate the history";
-            ("history-near-limit", held.len() + 1, TRANSACTIONS_MAX, way_out)
+            ("history-near-limit", history::transactions(held).count() + 1, TRANSACTIONS_MAX, way_out)
         }
     };
     (count == limit * 4 / 5).then(|| (name, format!("{count} of at most {limit} versions; {way_out}")))
@@ -155,8 +155,12 @@ fn refuse_transaction(
     change: &Change,
 ) -> Option<Refusal> {
     let heads = forked_heads(strategy, key.versions, condition);
+    // The reply to a write names its transaction, also if side notes give the view another tag.
+    let names_value = |heads: &[VersionId]| {
+        !heads.is_empty() && view::tag(Policy::History(strategy), key.versions, key.millis).is_some()
+    };
     let names_all_heads = matches!(condition, Condition::Matches(uuids)
-        if heads.len() > 1 && heads.iter().all(|head| uuids.contains(&head.uuid)));
+        if (heads.len() > 1 || names_value(&heads)) && heads.iter().all(|head| uuids.contains(&head.uuid)));
     if !names_all_heads {
         if strategy == Strategy::Fail && heads.len() > 1 {
             return Some(Refusal::Heads { heads });

@@ -19,7 +19,7 @@ pub struct Conflict {
 /// The part that a stored version has in the result of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VersionRole {
-    /// `shown`, `expired` or `deleted`. In a history: `kept`, `discarded`, `awaiting` or `orphaned`.
+    /// `shown`, `expired` or `deleted`. In a history: `kept`, `discarded`, `awaiting`, `orphaned`, or `side` for a side note.
     pub fate: &'static str,
     /// Number of versions that it replaces, under policy `siblings`.
     pub replaces: Option<u64>,
@@ -70,7 +70,7 @@ pub fn roles(policy: Policy, versions: &[Version], millis: u64) -> Vec<VersionRo
             let (dag, view) = history::read(versions, strategy);
             let fate = |version: &Version| {
                 let at = dag.transactions().iter().position(|transaction| transaction.dot == version.dot);
-                at.map_or("orphaned", |at| view.fate(&dag, at).word())
+                at.map_or("side", |at| view.fate(&dag, at).word())
             };
             versions.iter().map(|version| VersionRole { fate: fate(version), replaces: None }).collect()
         }

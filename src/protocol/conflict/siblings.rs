@@ -197,7 +197,8 @@ pub fn replaces(version: &Version) -> DotSet {
         | Causality::Transaction(_)
         | Causality::Counter(_)
         | Causality::Cell(_)
-        | Causality::After(_) => DotSet::default(),
+        | Causality::After(_)
+        | Causality::Side(_) => DotSet::default(),
     }
 }
 

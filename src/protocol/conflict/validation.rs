@@ -22,6 +22,9 @@ pub fn is_well_formed(version: &Version) -> bool {
                 writes.len() <= PARTITIONS_MAX
                     && writes.iter().all(|(_, dot)| (1..=Dot::SEQ_MAX).contains(&dot.seq))
             }
+            Causality::Side(note) => {
+                !version.tombstone && version.value.is_empty() && note.had != note.lacked
+            }
             Causality::Transaction(edit) => {
                 !version.tombstone && history::is_well_formed(edit, version.value.len())
             }

@@ -4,6 +4,7 @@
 //! which value they had first. It confirms the value with most votes by a *vote result*: a new version that wins over both.
 //!
 //! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
+//! - A member that had no value before the rivals met abstains, from cluster level 9 on.
 //! - A member can confirm only the two values that it has. Any other value is confirmed by one of its own voters.
 //! - Two such values may tie, and both get a result. The order of versions then prefers the older author.
 //! - A later write, a delete, an increment or a change of the deadline ends the poll.
@@ -15,6 +16,7 @@ use rand::{Rng, RngExt};
 
 use crate::model::{Causality, ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Origin, Version};
 use crate::protocol::conflict::decisions::header;
+use crate::protocol::conflict::hearsay::Hearsay;
 use crate::protocol::conflict::order;
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::{Level, Outbox};
@@ -107,6 +109,7 @@ pub struct Votes {
 struct Poll {
     number: u64,
     ballot: Version,
+    /// [`Dot::NEVER`] for a member that abstains.
     votes: BTreeMap<NodeId, Dot>,
     /// The members that were last asked, and have not voted.
     silent: BTreeSet<NodeId>,
@@ -224,6 +227,18 @@ impl Votes {
         request: &VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
+        self.answer(store, &Hearsay::default(), from, request, out)
+    }
+
+    /// Like [`Votes::on_vote_request`], but abstains if this node has its value only from `hearsay`.
+    pub(crate) fn answer(
+        &self,
+        store: &impl Read,
+        hearsay: &Hearsay,
+        from: &NodeId,
+        request: &VoteRequest,
+        out: &mut Outbox,
+    ) -> Result<(), StorageError> {
         let VoteRequest { poll, ref key, pair } = *request;
         let first = plain_value(store, key)?.and_then(|held| {
             let ballot =
@@ -231,9 +246,17 @@ impl Votes {
             let first = ballot.unwrap_or(&held).dot;
             (pair.contains(&held.dot) || pair.contains(&first)).then_some(first)
         });
-        out.count("votes_cast", u64::from(first.is_some()));
+        let abstains =
+            first.is_some_and(|first| pair.iter().any(|rival| self.abstains(hearsay, first, *rival)));
+        out.count("votes_cast", u64::from(first.is_some() && !abstains));
+        let first = if abstains { Some(Dot::NEVER) } else { first };
         out.send(from, Message::VoteReply(VoteReply { poll, first }));
         Ok(())
+    }
+
+    /// Whether this node has no vote between its first value and a rival.
+    pub(crate) fn abstains(&self, hearsay: &Hearsay, first: Dot, rival: Dot) -> bool {
+        self.level >= ClusterLevel::NINTH && hearsay.has_both(first, rival)
     }
 
     /// Notes the vote of a member.
@@ -334,6 +357,7 @@ impl Poll {
     fn outcome(&self, key: &Key, held: &Version, peers: usize, out: &mut Outbox) -> PollOutcome {
         let mut counts = BTreeMap::from([(self.ballot.dot, 1_u16)]);
         self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
+        counts.remove(&Dot::NEVER);
         let missing = (peers - self.votes.len()) as u16;
         let mut with_votes =
             |value: &Version| Version { votes: counts.remove(&value.dot).unwrap_or(0), ..value.clone() };

@@ -16,7 +16,7 @@
 //! Nothing becomes stable twice while a node has no room for the versions of its peers. That node removes plain versions once they
 //! are stable, as it does after a peer's collection. The writer of a concurrent cell holds both, and joins them for all.
 //!
-//! Related modules: `handshake` computes the stable cut, `history` defines checkpoints, and `resync` handles
+//! Related modules: `handshake` computes the stable cut, `histories` removes transactions, and `resync` handles
 //! members that missed a garbage collection.
 //!
 //! An expired version stays until the clocks of the peers confirm its deadline.
@@ -31,10 +31,10 @@ use std::time::Duration;
 use crate::model::{
     ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime,
 };
-use crate::protocol::conflict::{cell, history};
+use crate::protocol::conflict::cell;
 use crate::protocol::context::Context;
-use crate::protocol::gc::evidence;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::{evidence, histories};
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Replica;
 use crate::storage::rows::{self, Record};
@@ -69,7 +69,7 @@ pub struct Collector {
     cuts: VecDeque<(Instant, DotSet)>,
     /// The dots that are stable twice.
     twice: Twice,
-    /// The dots of cells that a peer has removed, which it does only once they are stable twice.
+    /// The dots of cells and deleted histories that a peer has removed, which it does only once they are stable twice.
     removed_by_peer: DotSet,
     /// The dots that were stable twice when the last completed round truncated histories.
     truncated_at: DotSet,
@@ -411,13 +411,13 @@ impl Round {
         page: Vec<(Dot, Key)>,
     ) -> Result<bool, StorageError> {
         let (mut dropped, mut truncated, mut bytes) = (0, 0, 0);
-        let mut histories: BTreeMap<Key, Vec<Dot>> = BTreeMap::new();
+        let mut by_history: BTreeMap<Key, Vec<Dot>> = BTreeMap::new();
         let clock = cx.replica.clock();
         let confirmed = handshakes.confirmed_time(cx, &cx.membership.reachable()).after(clock.drift_max());
         let unconfirmed = confirmed.0.saturating_add(1)..=clock.read_millis(cx.now);
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
-                histories.entry(key).or_default().push(dot);
+                by_history.entry(key).or_default().push(dot);
                 continue;
             }
             let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
@@ -446,9 +446,16 @@ impl Round {
                 break;
             }
         }
-        if let Some(twice) = &self.twice {
-            for (key, dots) in histories {
-                truncated += truncate(cx, &key, &dots, twice)?;
+        let level = handshakes.level();
+        for (key, dots) in by_history {
+            if let Some(twice) = &self.twice {
+                truncated += histories::truncate(cx, level, &key, &dots, twice)?;
+            }
+            let is_final = |dot| {
+                self.cut.contains(dot) && self.without_concurrent.as_ref().is_some_and(|it| it.contains(dot))
+            };
+            if level >= ClusterLevel::NINTH && dots.iter().copied().all(is_final) {
+                dropped += histories::drop_deleted(cx, level, &key, is_final)?;
             }
         }
         if dropped + truncated > 0 && !self.has_added_cut {
@@ -540,35 +547,6 @@ fn drop_one(
     let after = Row { versions: left };
     cx.replica.set_row(&mut cx.store, key, &after, &row.versions)?;
     Ok(true)
-}
-
-/// Finds the latest checkpoint of a key that is stable twice, as are all its ancestors, and removes these ancestors.
-/// Returns the number of removed transactions. `dots` are the index entries of the key. Entries of checkpoints
-/// without remaining ancestors are removed from the index.
-fn truncate(
-    cx: &mut Context<impl Storage>,
-    key: &Key,
-    dots: &[Dot],
-    twice: &DotSet,
-) -> Result<u64, StorageError> {
-    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
-    let dag = history::dag(&row.versions, cx.replica.seen());
-    let gone = history::truncatable(&dag, twice);
-    let stays = |version: &&Version| !gone.contains(&version.dot);
-    // An index entry without a transaction was left behind when a corrupt record was replaced.
-    let is_bare = |dot: &&Dot| {
-        dag.place(**dot).is_none_or(|at| twice.contains(**dot) && dag.is_bottom_without(at, &gone))
-    };
-    let mut batch = Batch::default();
-    for dot in dots.iter().filter(is_bare) {
-        batch.remove(Table::GcCandidates, rows::encode_dot(*dot));
-    }
-    cx.store.apply(batch)?;
-    if !gone.is_empty() {
-        let versions = row.versions.iter().filter(stays).cloned().collect();
-        cx.replica.set_row(&mut cx.store, key, &Row { versions }, &row.versions)?;
-    }
-    Ok(gone.len() as u64)
 }
 
 fn is_history(replica: &Replica, key: &Key) -> bool {

@@ -65,6 +65,11 @@ pub(crate) fn is_deleted(store: &impl Read, key: &Key, stamp: Stamp) -> Result<b
     Ok(evidence::deleted_at(store, KeyHash::of(key))? >= Some(stamp))
 }
 
+/// Whether the evidence names a key, or may have named it before it was full.
+pub(crate) fn may_name(store: &impl Read, key: &Key) -> Result<bool, StorageError> {
+    Ok(is_deleted(store, key, Stamp::default())? || evidence::gaps(store)?.dropped > Stamp::default())
+}
+
 /// Whether a key may have been deleted at this timestamp or later, in one of these gaps of the evidence.
 pub(crate) fn may_be_deleted(
     store: &impl Read,

@@ -4,5 +4,6 @@ pub mod collector;
 pub mod dot_digest;
 pub(crate) mod evidence;
 pub mod handshake;
+pub(crate) mod histories;
 pub mod resync;
 pub mod retirement;

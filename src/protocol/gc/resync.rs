@@ -38,6 +38,7 @@ mod parts;
 mod removal;
 mod requests;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rand::Rng;
@@ -53,6 +54,7 @@ use crate::protocol::conflict::{merge, siblings};
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence::{self, Copied, Weighed, Weighing};
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::histories;
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{
@@ -364,11 +366,21 @@ impl Resync {
             return self.ask_from(cx, handshakes, next);
         }
         let Question::Versions { held } = &running.question else { return Ok(()) };
-        let mut page = Vec::new();
+        let (mut page, mut orphans) = (Vec::new(), BTreeSet::new());
         for (held, verdict) in held.iter().zip(fates) {
             let fate = match (verdict, &weighing) {
                 (ResyncVerdict::Keep, _) => None,
-                (ResyncVerdict::Remove, _) => Some(ResyncFate::Remove),
+                (ResyncVerdict::Remove, _) => {
+                    match (cx.replica.policy(&held.key).strategy(), handshakes.seen_by(from)) {
+                        (Some(strategy), Some(known)) => {
+                            let branch =
+                                histories::stale_branch(&cx.store, strategy, &held.key, held.dot, known)?;
+                            orphans.extend(branch.iter().flatten().copied());
+                            branch.map(|_| ResyncFate::Remove)
+                        }
+                        _ => Some(ResyncFate::Remove),
+                    }
+                }
                 (ResyncVerdict::Reissue, weighing) => {
                     if let Some(Weighing { gaps, .. }) = weighing.as_ref().filter(|_| !held.tombstone)
                         && evidence::may_be_deleted(&cx.store, *gaps, &held.key, held.stamp)?
@@ -386,6 +398,7 @@ impl Resync {
             };
             page.extend(fate.map(|fate| (held.dot, fate)));
         }
+        page.extend(orphans.into_iter().map(|dot| (dot, ResyncFate::Orphan)));
         let mut batch = Batch::default();
         verdicts::put_page(&mut batch, &page);
         cx.store.apply(batch)?;

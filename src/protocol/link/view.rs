@@ -110,6 +110,12 @@ impl LinkView {
         self.link(peer).is_some_and(|link| link.is_far)
     }
 
+    /// Like [`LinkView::is_far`], but only for a path that is relayed or measured. A new one counts as far until then.
+    pub(crate) fn is_known_as_far(&self, peer: &NodeId) -> bool {
+        self.is_far(peer)
+            && self.status(peer).is_some_and(|link| link.via.is_some() || link.round_trip.is_some())
+    }
+
     /// Whether the path to a far peer has ended. A message sent now would arrive after the outage, and be outdated.
     pub(crate) fn is_cut_off(&self, peer: &NodeId) -> bool {
         self.is_far(peer) && !self.reaches(peer)

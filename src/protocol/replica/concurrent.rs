@@ -8,9 +8,11 @@ use std::collections::BTreeMap;
 use rand::Rng;
 
 use super::{Arrival, Merged, Replica};
-use crate::model::{DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
+use crate::model::{DotSet, Entry, Key, Member, Now, Policy, Row, Version, WallTime};
+use crate::protocol::conflict::history::sides::{self, Meeting};
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::{cell, counter, history, merge, siblings};
+use crate::protocol::gc::evidence;
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
 
@@ -46,6 +48,9 @@ impl Replica {
         let held = current.versions();
         if arrival == Arrival::Repaired {
             self.drop_collected(now, policy, held, entries, &mut results);
+            if policy.is_history() {
+                self.drop_deleted(store, held, entries, &mut results)?;
+            }
         }
         let is_new = |(_, result): &(&&Entry, &Merged)| **result == Merged::Won;
         let new: Vec<&Entry> = entries.iter().zip(&results).filter(is_new).map(|(entry, _)| *entry).collect();
@@ -95,6 +100,12 @@ impl Replica {
             return Ok(DotSet::default());
         }
         self.notices.extend(merge::events(policy, key, held, &versions));
+        if policy.is_history() && !self.damaged.contains_key(key) {
+            let is_first = |it: &Meeting| !self.hearsay.has_both(it.had, it.lacked);
+            let meetings: Vec<Meeting> =
+                sides::meetings(held, &versions).into_iter().filter(is_first).collect();
+            self.meetings.extend(meetings.into_iter().map(|meeting| (key.clone(), meeting)));
+        }
         let is_gone = |parent| self.seen.contains(parent) || self.collected.contains(parent);
         let orphans = new.iter().filter(|new| history::missing_parents(new, &versions).any(is_gone));
         rows::late::add(store, &orphans.map(|orphan| orphan.dot).collect())?;
@@ -102,6 +113,51 @@ impl Replica {
         let stored = versions.iter().map(|version| version.dot).filter(|dot| new.contains(*dot)).collect();
         self.set_row(store, key, &Row { versions }, held)?;
         Ok(stored)
+    }
+
+    /// Writes the note that tells this member's side in a fork, unless the key has it.
+    pub(crate) fn take_side(
+        &mut self,
+        store: &mut impl Storage,
+        rng: &mut impl Rng,
+        key: Key,
+        meeting: Meeting,
+        me: &Member,
+    ) -> Result<Option<Entry>, StorageError> {
+        let record = rows::record(store, &key)?;
+        let held = record.versions();
+        let Some(note) = meeting.note(&me.id, held).filter(|_| !held.is_empty()) else { return Ok(None) };
+        let version = sides::version(note, self.next_dot(rng), me.joined);
+        self.mark(version.dot);
+        let versions = history::merge(held, std::slice::from_ref(&version));
+        self.set_row(store, &key, &Row { versions }, held)?;
+        Ok(Some(Entry { key, version }))
+    }
+
+    /// Sets the result to `Known` for the versions of a history that this node has garbage-collected with their delete, unless
+    /// the others need them. A large row arrives in parts, so each version is judged without that delete.
+    fn drop_deleted(
+        &self,
+        store: &impl Storage,
+        held: &[Version],
+        entries: &[&Entry],
+        results: &mut [Merged],
+    ) -> Result<(), StorageError> {
+        let (mut deleted, mut others) = (Vec::new(), Vec::new());
+        for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
+            let Version { dot, stamp, .. } = entry.version;
+            let was_collected = self.collected.contains(dot) && self.seen.contains(dot);
+            match was_collected && evidence::is_deleted(store, &entry.key, stamp)? {
+                true => deleted.push((&entry.version, result)),
+                false => others.push(entry.version.clone()),
+            }
+        }
+        if !deleted.is_empty()
+            && !history::needs(&history::merge(held, &others), deleted.iter().map(|(it, _)| *it))
+        {
+            deleted.into_iter().for_each(|(_, result)| *result = Merged::Known);
+        }
+        Ok(())
     }
 
     /// Whether any keys have a policy that [may forget](merge::may_forget) replaced versions.

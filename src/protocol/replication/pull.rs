@@ -296,6 +296,7 @@ impl Pulls {
             match merged {
                 Merged::Won | Merged::Lost => {
                     pull.moved += 1;
+                    pull.brought.insert_within(entry.version.dot, cx.replica.bounds().ranges_per_origin);
                     cx.replica.count_far(cx.now, entry, &mut cx.out);
                 }
                 Merged::Known => cx.out.count("entries_known", 1),

@@ -59,7 +59,11 @@ pub(crate) fn unpack(
         Causality::Replaces(dots) => {
             ("siblings", policy.is_some_and(Policy::has_causality_tokens), dots.origins().any(is_written))
         }
-        Causality::None | Causality::Counter(_) | Causality::Cell(_) | Causality::After(_) => {
+        Causality::None
+        | Causality::Counter(_)
+        | Causality::Cell(_)
+        | Causality::After(_)
+        | Causality::Side(_) => {
             unreachable!("format 1 has no such head")
         }
     };
@@ -157,7 +161,11 @@ pub(crate) fn transaction_id(version: &Version) -> TransactionId {
 fn write(causality: &Causality) -> Vec<u8> {
     let mut out = Vec::new();
     match causality {
-        Causality::None | Causality::Counter(_) | Causality::Cell(_) | Causality::After(_) => {}
+        Causality::None
+        | Causality::Counter(_)
+        | Causality::Cell(_)
+        | Causality::After(_)
+        | Causality::Side(_) => {}
         Causality::Replaces(dots) => {
             out.push(SIBLING);
             out.extend((dots.run_count() as u16).to_be_bytes());

@@ -23,10 +23,16 @@ pub(crate) fn put(batch: &mut Batch, key: &Key, value: Option<&Version>) {
 
 /// All ballots that pass their checksums.
 pub(crate) fn load(store: &impl Read) -> Result<Vec<(Key, Version)>, StorageError> {
+    with_prefix(store, &[])
+}
+
+/// Those of them whose keys begin with `prefix`.
+pub(crate) fn with_prefix(store: &impl Read, prefix: &[u8]) -> Result<Vec<(Key, Version)>, StorageError> {
     let decode = |(name, value): (Vec<u8>, Vec<u8>)| {
         let key = Key::try_from(Bytes::from(name).slice(PREFIX.len()..)).ok()?;
         let value = decode_record(&key, value.into()).row()?.versions.pop()?;
         Some((key, value))
     };
-    Ok(store.scan(Table::Meta, ALL, usize::MAX, false)?.into_iter().filter_map(decode).collect())
+    let rows = store.scan(Table::Meta, ALL, usize::MAX, false)?.into_iter();
+    Ok(rows.filter(|(name, _)| name[PREFIX.len()..].starts_with(prefix)).filter_map(decode).collect())
 }

@@ -5,6 +5,7 @@
 //! counter:     3 | reset | deadline | retired sum | parts u32 | (origin u64, began, seq u64, sum i64) for each
 //! cell:        4 | see `cell`
 //! after:       5 | writes u32 | (partition u64, dot) for each
+//! side note:   6 | member u64 | had dot | lacked dot
 //! transaction: 2 | kind u8 | offset u64 | parents u32 | (id u128, dot) for each | [origins u32 | (dot) for each]
 //! ```
 //!
@@ -18,7 +19,7 @@ use super::stamp::{decode_stamp, encode_stamp};
 use super::{cell, count, encode_dot};
 use crate::model::{
     Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, PartitionId,
-    RetiredSum, TransactionId, VersionVector, WallTime,
+    RetiredSum, SideNote, TransactionId, VersionVector, WallTime,
 };
 
 const REPLACES: u8 = 1;
@@ -26,6 +27,7 @@ const TRANSACTION: u8 = 2;
 const COUNTER: u8 = 3;
 const CELL: u8 = 4;
 const AFTER: u8 = 5;
+const SIDE: u8 = 6;
 
 const FULL: u8 = 0;
 const PATCH: u8 = 1;
@@ -60,6 +62,12 @@ pub fn encode_causality(out: &mut Vec<u8>, causality: &Causality) {
                 out.extend_from_slice(&encode_dot(*dot));
             }
         }
+        Causality::Side(note) => {
+            out.push(SIDE);
+            out.extend_from_slice(&note.member.to_be_bytes());
+            out.extend_from_slice(&encode_dot(note.had));
+            out.extend_from_slice(&encode_dot(note.lacked));
+        }
     }
 }
 
@@ -72,7 +80,7 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
 
 /// Whether this release knows the kind of metadata that begins with this byte.
 pub(super) fn is_known(kind: u8) -> bool {
-    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER].contains(&kind)
+    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER, SIDE].contains(&kind)
 }
 
 /// Reads metadata that is not [`Causality::None`].
@@ -85,6 +93,9 @@ pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
         AFTER => {
             let writes = (0..at.u32()?).map(|_| Some((PartitionId(at.u64()?), at.dot()?)));
             writes.collect::<Option<_>>().map(Causality::After)
+        }
+        SIDE => {
+            Some(Causality::Side(Box::new(SideNote { member: at.u64()?, had: at.dot()?, lacked: at.dot()? })))
         }
         _ => None,
     }

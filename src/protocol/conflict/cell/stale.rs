@@ -151,7 +151,11 @@ pub(crate) fn make_lasting(version: &mut Version, old: Origin) {
                 }
             }
         }
-        Causality::None | Causality::Replaces(_) | Causality::Transaction(_) | Causality::After(_) => {}
+        Causality::None
+        | Causality::Replaces(_)
+        | Causality::Transaction(_)
+        | Causality::After(_)
+        | Causality::Side(_) => {}
     }
 }
 

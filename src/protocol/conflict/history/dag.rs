@@ -4,7 +4,10 @@
 //! a parent will never arrive, or if no writer can have seen its parents as heads at the same time.
 //!
 //! A full write or a delete needs no ancestors and is always shown. Its version vector names all of its ancestors. It
-//! is linked to those that this node holds, including orphaned patches that its writer had seen.
+//! is linked to those that this node holds, including orphaned patches that its writer had seen. The first patch after a
+//! delete stands alone in the same way.
+//!
+//! Concurrent branches are *ranked*: that of the [larger side](super::sides) comes first, and then that of the older author.
 //!
 //! The graph is a function of the set of transactions, so nodes with equal sets show equal values. The set `seen` of
 //! a node only decides whether a transaction that is not shown counts as waiting or as orphaned.
@@ -13,11 +16,13 @@
 //! make no difference to any view, so they are truncated once no node can write concurrently with it any
 //! more.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
+use super::sides;
 use super::transaction::Transaction;
-use crate::model::{Dot, Parent, TransactionId, VersionVector, WallTime};
+use crate::model::{Dot, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
 
 /// The reason why a transaction is not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,11 +38,13 @@ pub enum Hidden {
 pub struct Dag {
     /// In dot order. All indexes below refer to this list.
     pub(super) transactions: Vec<Transaction>,
+    /// The side notes, each with its own dot.
+    pub(super) notes: Vec<(Dot, SideNote)>,
     pub(super) by_dot: BTreeMap<Dot, usize>,
     pub(super) hidden: BTreeMap<usize, Hidden>,
     /// Shown parents of shown transactions.
     pub(super) parents: Vec<Vec<usize>>,
-    /// Shown children of shown transactions, by rank: the older author's first.
+    /// Shown children of shown transactions, by rank.
     pub(super) children: Vec<Vec<usize>>,
     /// Shown transactions without shown parents, by rank.
     pub(super) roots: Vec<usize>,
@@ -72,14 +79,59 @@ impl Dag {
         &self.order
     }
 
-    /// Shown transactions without parents, the older author's first.
+    /// Shown transactions without parents, by rank.
     pub fn roots(&self) -> &[usize] {
         &self.roots
     }
 
-    /// The shown children of a transaction, the older author's first.
+    /// The shown children of a transaction, by rank.
     pub fn children(&self, at: usize) -> &[usize] {
         &self.children[at]
+    }
+
+    /// The first transactions of the branches of each fork, by rank.
+    pub(super) fn forks(&self) -> impl Iterator<Item = &[usize]> {
+        std::iter::once(&self.roots)
+            .chain(&self.children)
+            .map(Vec::as_slice)
+            .filter(|branches| branches.len() > 1)
+    }
+
+    /// The branches of the forks after the latest checkpoint whose sides have overruled the ages of their authors.
+    pub(super) fn outranked(&self) -> Vec<usize> {
+        let is_overruled = |branches: &&[usize]| !branches.is_sorted_by_key(|&at| self.age_of(at));
+        let mut branches: Vec<usize> = self.forks().filter(is_overruled).flatten().copied().collect();
+        if !branches.is_empty()
+            && let Some(checkpoint) = self.checkpoints().next()
+        {
+            branches.retain(|&at| !self.is_above(checkpoint, at));
+        }
+        branches
+    }
+
+    /// Whether nothing is left of the value: all transactions lead to one delete.
+    pub(crate) fn is_deleted(&self) -> bool {
+        match self.heads()[..] {
+            [head] => {
+                self.transactions[head].kind == EditKind::Delete
+                    && self.hidden_past(head).count() == self.hidden.len()
+            }
+            _ => self.transactions.is_empty(),
+        }
+    }
+
+    /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones.
+    pub(super) fn notes_before(
+        &self,
+        checkpoint: usize,
+        past: &BTreeSet<usize>,
+    ) -> impl Iterator<Item = Dot> {
+        let vector = self.transactions[checkpoint].vector.as_ref();
+        let is_past = move |had: Dot| match self.place(had) {
+            Some(at) => past.contains(&at),
+            None => vector.is_some_and(|vector| vector.covers(had)),
+        };
+        self.notes.iter().filter(move |(_, note)| is_past(note.had)).map(|(dot, _)| *dot)
     }
 
     /// The nearest shown ancestors of a transaction.
@@ -96,7 +148,7 @@ impl Dag {
     pub fn heads(&self) -> Vec<usize> {
         let mut heads: Vec<usize> =
             self.order.iter().copied().filter(|&at| self.children[at].is_empty()).collect();
-        heads.sort_by_key(|&at| self.rank_of(at));
+        heads.sort_by_key(|&at| self.age_of(at));
         heads
     }
 
@@ -179,7 +231,8 @@ impl Dag {
     /// Sorts roots and children by rank, once all transactions are linked.
     pub(super) fn rank(&mut self) {
         let mut order = self.order.clone();
-        order.sort_by_key(|&at| self.rank_of(at));
+        let sides = sides::sizes(self);
+        order.sort_by_key(|&at| (Reverse(sides[at]), self.age_of(at)));
         for at in order {
             if self.parents[at].is_empty() {
                 self.roots.push(at);
@@ -190,7 +243,7 @@ impl Dag {
         }
     }
 
-    fn rank_of(&self, at: usize) -> (WallTime, Dot) {
+    fn age_of(&self, at: usize) -> (WallTime, Dot) {
         (self.transactions[at].author_joined, self.transactions[at].dot)
     }
 }

@@ -5,16 +5,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::chains::Chains;
 use super::dag::{Dag, Hidden};
 use super::transaction::Transaction;
-use crate::model::{Dot, DotSet, Origin, VersionVector};
+use crate::model::{Dot, DotSet, EditKind, Origin, SideNote, VersionVector};
 
 impl Dag {
     /// Links transactions. `seen` are the dots that the node has seen.
-    pub fn new(mut transactions: Vec<Transaction>, seen: &DotSet) -> Dag {
+    pub fn new(transactions: Vec<Transaction>, seen: &DotSet) -> Dag {
+        Dag::with_notes(transactions, Vec::new(), seen)
+    }
+
+    /// Like [`Dag::new`], and ranks the branches by these side notes.
+    pub(super) fn with_notes(
+        mut transactions: Vec<Transaction>,
+        notes: Vec<(Dot, SideNote)>,
+        seen: &DotSet,
+    ) -> Dag {
         transactions.sort_by_key(|transaction| transaction.dot);
+        cover_earlier_deletes(&mut transactions);
         let by_dot = transactions.iter().enumerate().map(|(at, transaction)| (transaction.dot, at)).collect();
         let count = transactions.len();
         let mut dag = Dag {
             transactions,
+            notes,
             by_dot,
             hidden: BTreeMap::new(),
             parents: vec![Vec::new(); count],
@@ -26,6 +37,18 @@ impl Dag {
         Linker::new(&mut dag, seen).link_all();
         dag.rank();
         dag
+    }
+}
+
+/// Fills in the vectors of writes whose node had garbage-collected the history. Other nodes may still hold its delete.
+fn cover_earlier_deletes(transactions: &mut [Transaction]) {
+    let deletes = transactions.iter().filter(|one| one.kind == EditKind::Delete);
+    let deletes: Vec<_> = deletes.map(|delete| (delete.stamp, delete.dot)).collect();
+    for first in transactions.iter_mut().filter(|one| one.parents.is_empty()) {
+        let Some(vector) = &mut first.vector else { continue };
+        for (_, delete) in deletes.iter().filter(|(stamp, _)| *stamp < first.stamp) {
+            vector.insert(*delete);
+        }
     }
 }
 

@@ -8,6 +8,7 @@
 mod chains;
 pub mod dag;
 mod linker;
+pub(crate) mod sides;
 pub mod transaction;
 pub mod view;
 
@@ -29,7 +30,18 @@ pub const BYTES_MAX: usize = 8 << 20;
 
 /// The graph of a key's versions at a node that has seen `seen`.
 pub fn dag(versions: &[Version], seen: &DotSet) -> Dag {
-    Dag::new(versions.iter().map(Transaction::read).collect(), seen)
+    let notes = versions.iter().filter_map(|version| Some((version.dot, *version.side_note()?))).collect();
+    Dag::with_notes(transactions(versions).map(Transaction::read).collect(), notes, seen)
+}
+
+/// The versions that are no side notes.
+pub(crate) fn transactions(versions: &[Version]) -> impl Iterator<Item = &Version> {
+    versions.iter().filter(|version| version.side_note().is_none())
+}
+
+/// Whether all transactions lead to one delete. Such a row is garbage-collected like a tombstone.
+pub fn is_deleted(versions: &[Version]) -> bool {
+    versions.iter().any(Version::deletes_history) && dag(versions, &DotSet::default()).is_deleted()
 }
 
 /// The graph and the view that a read shows.
@@ -46,6 +58,16 @@ pub fn link(held: &[Version], known: Known<'_>, kind: EditKind, version: Version
     Version { causality, tombstone: false, expires_at: None, ..version }
 }
 
+/// Lets the first transaction after a delete stand alone, because other nodes may garbage-collect that delete before or after
+/// this one. `was_collected` tells whether this node may have done so.
+pub(crate) fn begin_anew(held: &[Version], known: Known<'_>, was_collected: bool, version: &mut Version) {
+    let Causality::Transaction(edit) = &mut version.causality else { return };
+    let follows_delete = || if edit.parents.is_empty() { was_collected } else { is_deleted(held) };
+    if edit.vector.is_none() && follows_delete() {
+        edit.vector = Some(heads(held, known).1).filter(|vector| vector.len() <= VersionVector::ORIGINS_MAX);
+    }
+}
+
 /// The parents and the version vector of a new transaction on top of these versions.
 ///
 /// The parents are the heads of the graph, at most [`Edit::PARENTS_MAX`] of them. Any other heads remain heads. The
@@ -57,7 +79,7 @@ pub fn heads(versions: &[Version], known: Known<'_>) -> (Vec<Parent>, VersionVec
     let below: Vec<&Transaction> =
         dag.ancestors(heads.iter().copied()).into_iter().map(|at| dag.transaction(at)).collect();
     let named = || below.iter().filter_map(|one| one.vector.as_ref()).flat_map(VersionVector::dots);
-    let orphaned = (0..versions.len()).filter(|at| dag.hidden(*at) == Some(Hidden::Orphaned));
+    let orphaned = (0..dag.transactions().len()).filter(|at| dag.hidden(*at) == Some(Hidden::Orphaned));
     let orphaned: Vec<Dot> = orphaned.map(|at| dag.transaction(at).dot).collect();
     let held = || below.iter().map(|one| one.dot).chain(orphaned.iter().copied());
     let mut vector: VersionVector = held().chain(named()).collect();
@@ -73,6 +95,19 @@ pub(crate) fn has_orphans(versions: &[Version], seen: &DotSet) -> bool {
         && dag(versions, seen).hidden.values().any(|hidden| *hidden == Hidden::Orphaned)
 }
 
+/// Whether a row needs some old versions back: it has a fork or a gap, or one of them belongs to a transaction that it holds.
+pub(crate) fn needs<'a>(versions: &[Version], mut old: impl Iterator<Item = &'a Version>) -> bool {
+    let dag = dag(versions, &DotSet::default());
+    let names_held = |old: &Version| {
+        let is_named = |held: &Version| match old.side_note() {
+            Some(note) => note.had == held.dot,
+            None => held.dot != old.dot && knows(std::slice::from_ref(old), held.dot),
+        };
+        versions.iter().any(is_named)
+    };
+    dag.heads().len() > 1 || !dag.hidden.is_empty() || old.any(names_held)
+}
+
 /// The parents of a patch that are not among `versions`, which are in dot order.
 pub(crate) fn missing_parents(patch: &Version, versions: &[Version]) -> impl Iterator<Item = Dot> {
     let parents = edit(patch).filter(|edit| edit.vector.is_none()).into_iter().flat_map(|edit| &edit.parents);
@@ -81,29 +116,33 @@ pub(crate) fn missing_parents(patch: &Version, versions: &[Version]) -> impl Ite
         .filter(|dot| versions.binary_search_by_key(dot, |held| held.dot).is_err())
 }
 
-/// The ancestors of the latest checkpoint. They make no difference to any view. Nodes truncate them at
+/// The ancestors of the latest checkpoint, and their side notes. They make no difference to any view. Nodes truncate them at
 /// different times, so no fingerprint includes them.
 pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     if versions.len() < 2 || !versions.iter().any(Version::may_be_checkpoint) {
         return BTreeSet::new();
     }
     let dag = dag(versions, &DotSet::default());
-    let past = dag.checkpoints().next().map_or_else(BTreeSet::new, |at| dag.past(at));
-    past.into_iter().map(|at| dag.transaction(at).dot).collect()
+    let Some(checkpoint) = dag.checkpoints().next() else { return BTreeSet::new() };
+    let past = dag.past(checkpoint);
+    past.iter().map(|at| dag.transaction(*at).dot).chain(dag.notes_before(checkpoint, &past)).collect()
 }
 
 /// The transactions that can be truncated if no node can write concurrently with those in `stable` any more.
-/// These are the ancestors of the latest checkpoint whose ancestors are all stable.
+/// These are the ancestors of the latest checkpoint whose ancestors are all stable, and their stable side notes.
 pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {
     let is_stable = |at: &usize| stable.contains(dag.transaction(*at).dot);
-    let pasts = dag.checkpoints().filter(is_stable).map(|at| dag.past(at));
-    let past = pasts.into_iter().find(|past| past.iter().all(is_stable)).unwrap_or_default();
-    past.into_iter().map(|at| dag.transaction(at).dot).collect()
+    let pasts = dag.checkpoints().filter(is_stable).map(|at| (at, dag.past(at)));
+    let Some((checkpoint, past)) = pasts.into_iter().find(|(_, past)| past.iter().all(is_stable)) else {
+        return BTreeSet::new();
+    };
+    let notes = dag.notes_before(checkpoint, &past).filter(|dot| stable.contains(*dot));
+    past.iter().map(|at| dag.transaction(*at).dot).chain(notes).collect()
 }
 
 /// The limit that a patch of `bytes` bytes would exceed, if there is one.
 pub fn exceeded_limit(versions: &[Version], bytes: usize) -> Option<usize> {
-    if versions.len() >= TRANSACTIONS_MAX {
+    if transactions(versions).count() >= TRANSACTIONS_MAX {
         return Some(TRANSACTIONS_MAX);
     }
     let held: usize = versions.iter().map(Version::size).sum();
@@ -125,7 +164,7 @@ pub fn knows(versions: &[Version], dot: Dot) -> bool {
 pub fn ends(versions: &[Version]) -> usize {
     let parents = versions.iter().filter_map(edit).flat_map(|edit| &edit.parents);
     let parents: BTreeSet<Dot> = parents.map(|parent| parent.dot).collect();
-    versions.iter().filter(|version| !parents.contains(&version.dot)).count()
+    transactions(versions).filter(|version| !parents.contains(&version.dot)).count()
 }
 
 fn edit(version: &Version) -> Option<&Edit> {
@@ -135,7 +174,8 @@ fn edit(version: &Version) -> Option<&Edit> {
         | Causality::Replaces(_)
         | Causality::Counter(_)
         | Causality::Cell(_)
-        | Causality::After(_) => None,
+        | Causality::After(_)
+        | Causality::Side(_) => None,
     }
 }
 
@@ -182,3 +222,6 @@ mod laws_tests;
 #[cfg(test)]
 #[path = "traces_tests.rs"]
 mod traces_tests;
+#[cfg(test)]
+#[path = "sides_tests.rs"]
+mod sides_tests;

@@ -16,12 +16,11 @@ pub struct Transaction {
     pub dot: Dot,
     /// Time of the write, by the writer's hybrid clock.
     pub stamp: Stamp,
-    /// Time when the writer joined the cluster. Branches are ranked by it.
+    /// Time when the writer joined the cluster. It ranks branches whose sides are equally large.
     pub author_joined: WallTime,
     /// The heads that the writer saw, in ascending order.
     pub parents: Vec<Parent>,
-    /// All ancestors. Only full writes and deletes have this vector, because they can be shown without their
-    /// ancestors.
+    /// All ancestors, if the transaction can be shown without them.
     pub vector: Option<VersionVector>,
     /// The effect on the value.
     pub kind: EditKind,
@@ -109,7 +108,7 @@ pub fn is_well_formed(edit: &Edit, len: usize) -> bool {
         EditKind::Delete => len == 0,
         EditKind::Patch { offset } => {
             let end = offset.checked_add(len as u64);
-            edit.vector.is_none() && end.is_some_and(|end| end <= Version::VALUE_BYTES_MAX as u64)
+            end.is_some_and(|end| end <= Version::VALUE_BYTES_MAX as u64)
         }
     };
     is_effect_possible

@@ -1,7 +1,7 @@
 //! The view of a history: a pure function of its graph, chosen by the strategy.
 //!
-//! Let P be the common part, N the older author's branch (the network's updates) and L the younger author's
-//! branch (the local updates). The five strategies show P N, P L, P N L, P L N, and P alone with a conflict.
+//! Let P be the common part, N the first branch by [rank](super::dag) (the network's updates) and L the last
+//! one (the local updates). The five strategies show P N, P L, P N L, P L N, and P alone with a conflict.
 
 use std::collections::BTreeSet;
 
@@ -88,11 +88,12 @@ impl View {
         }
     }
 
-    /// An artificial dot that identifies a set of several heads. No version has this dot, because its sequence number
-    /// is 0 and those of versions start at 1.
-    fn name(&self, dag: &Dag) -> Dot {
+    /// An artificial dot that identifies the heads, and the order of the `outranked` branches. No version has this dot,
+    /// because its sequence number is 0 and those of versions start at 1.
+    fn name(&self, dag: &Dag, outranked: &[usize]) -> Dot {
         let mut ids: Vec<TransactionId> = self.heads.iter().map(|at| dag.transaction(*at).id).collect();
         ids.sort();
+        ids.extend(outranked.iter().map(|at| dag.transaction(*at).id));
         let mut hasher = blake3::Hasher::new_derive_key("reknit 2026-11 name of several heads");
         for id in ids {
             hasher.update(&id.0.to_be_bytes());
@@ -107,13 +108,15 @@ impl View {
         dag.shown().len() - self.order.len() + self.skipped.len()
     }
 
-    /// The view as one version, as a read shows it. Its dot is that of the head. If there are several heads, it is an
-    /// artificial dot that identifies all of them.
+    /// The view as one version, as a read shows it. Its dot is that of the head. It is an artificial dot if there are several
+    /// heads, or if side notes have changed the view.
     pub fn version(&self, dag: &Dag) -> Option<Version> {
         let state = self.state.as_ref()?;
         let stamp = self.heads.iter().map(|at| dag.transaction(*at).stamp).max()?;
         let Transaction { dot, author_joined, .. } = *dag.transaction(*self.heads.first()?);
-        let dot = if self.heads.len() == 1 { dot } else { self.name(dag) };
+        let outranked = dag.outranked();
+        let dot =
+            if self.heads.len() == 1 && outranked.is_empty() { dot } else { self.name(dag, &outranked) };
         Some(Version {
             stamp,
             dot,
@@ -129,10 +132,24 @@ impl View {
     }
 }
 
-/// The value after the transaction `at`: the result of applying its ancestors and then itself, the older author's
+/// The value after the transaction `at`: the result of applying all its ancestors and then itself, the network's
 /// branch first.
 pub fn state_at(dag: &Dag, at: usize) -> Option<State> {
     replay(dag, &with_ancestors(dag, at)).0
+}
+
+/// The value that a strategy shows for the transaction `at` and its ancestors alone.
+pub(crate) fn state_under(dag: &Dag, strategy: Strategy, at: usize) -> Option<State> {
+    let part = dag.ancestors([at]);
+    let known =
+        |children: &[usize]| children.iter().copied().filter(|at| part.contains(at)).collect::<Vec<_>>();
+    let order = match strategy {
+        Strategy::PreferNetwork => follow(dag, |children| known(children).first().copied()),
+        Strategy::PreferLocal => follow(dag, |children| known(children).last().copied()),
+        Strategy::LocalOverNetwork | Strategy::Fail => with_ancestors(dag, at),
+        Strategy::NetworkOverLocal => all(dag, true).into_iter().filter(|at| part.contains(at)).collect(),
+    };
+    replay(dag, &order).0
 }
 
 /// The path from the beginning to a head along the children that `choose` returns.

@@ -1,7 +1,7 @@
 //! The peer's side of a resync: it answers the requests of a stale member.
 
 use super::*;
-use crate::model::Version;
+use crate::model::{Strategy, Version};
 use crate::protocol::conflict::cell;
 use crate::storage::rows::evidence::Gaps;
 
@@ -128,7 +128,12 @@ pub fn judge(
             // Another stale member may have brought the older version after a later delete was collected.
             outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces)
                 && (policy.keeps_concurrent() || !evidence::is_deleted(store, &held.key, held.stamp)?);
-            merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp)
+            // A strategy that applies or drops the member's branch must know that its value was deleted.
+            let is_truncated = has_seen && versions.iter().all(|version| version.dot != held.dot);
+            let is_of_deleted = is_truncated
+                && policy.strategy().is_some_and(|it| !matches!(it, Strategy::PreferLocal | Strategy::Fail))
+                && evidence::is_deleted(store, &held.key, held.stamp)?;
+            merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp) && !is_of_deleted
                 || cell::stale::is_continued(policy, versions, collected, held.dot)
         }
     };

@@ -1,0 +1,132 @@
+//! Garbage collection of histories: the transactions below a checkpoint, and the whole row after a delete.
+//!
+//! A removed delete leaves [evidence](super::evidence), like a tombstone. A member that returns later can then tell that its
+//! branch belongs to a value which is gone.
+
+use std::collections::BTreeSet;
+
+use super::evidence;
+use crate::model::{ClusterLevel, Dot, DotSet, Key, Row, Strategy, Version};
+use crate::protocol::conflict::history;
+use crate::protocol::context::Context;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Batch, Read, Storage, StorageError, Table};
+
+/// Maximum number of rows that one turn reads after a sync session. The next session names further ones.
+const INDEXED_MAX: usize = 1024;
+
+/// Finds the latest checkpoint of a key that is stable twice, as are all its ancestors, and removes these ancestors.
+/// Returns the number of removed versions. `dots` are the index entries of the key. Entries of checkpoints
+/// without remaining ancestors are removed from the index, unless the history ends with them.
+pub(super) fn truncate(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+    dots: &[Dot],
+    twice: &DotSet,
+) -> Result<u64, StorageError> {
+    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
+    let dag = history::dag(&row.versions, cx.replica.seen());
+    let gone = history::truncatable(&dag, twice);
+    let is_bare = |dot: &&Dot| match dag.place(**dot) {
+        Some(at) => twice.contains(**dot) && dag.is_bottom_without(at, &gone),
+        // An index entry without a version was left behind when a corrupt record was replaced.
+        None => twice.contains(**dot) || row.version(**dot).is_none(),
+    };
+    if level < ClusterLevel::NINTH || !dag.is_deleted() {
+        let mut batch = Batch::default();
+        for dot in dots.iter().filter(is_bare) {
+            batch.remove(Table::GcCandidates, rows::encode_dot(*dot));
+        }
+        cx.store.apply(batch)?;
+    }
+    remove(cx, level, key, &row, &gone)
+}
+
+/// Removes the row of a deleted history if `may_go` holds for all its versions. Returns their number.
+pub(super) fn drop_deleted(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+    may_go: impl Fn(Dot) -> bool,
+) -> Result<u64, StorageError> {
+    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
+    let may_go = |version: &Version| may_go(version.dot) && !cx.replica.clock().is_far(version.stamp, cx.now);
+    if !row.versions.iter().all(may_go) || !history::dag(&row.versions, cx.replica.seen()).is_deleted() {
+        return Ok(0);
+    }
+    remove(cx, level, key, &row, &row.versions.iter().map(|version| version.dot).collect())
+}
+
+fn remove(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+    row: &Row,
+    gone: &BTreeSet<Dot>,
+) -> Result<u64, StorageError> {
+    if gone.is_empty() {
+        return Ok(0);
+    }
+    let (removed, versions): (Vec<Version>, _) =
+        row.versions.iter().cloned().partition(|it| gone.contains(&it.dot));
+    let last_delete = removed.iter().filter(|it| it.deletes_history()).map(|it| it.stamp).max();
+    if let Some(stamp) =
+        last_delete.filter(|stamp| level >= ClusterLevel::NINTH && !cx.replica.clock().is_far(*stamp, cx.now))
+    {
+        evidence::record_in(cx, level, key, stamp)?;
+    }
+    cx.replica.set_row(&mut cx.store, key, &Row { versions }, &row.versions)?;
+    Ok(removed.len() as u64)
+}
+
+/// Puts a deleted history into the index of the collector. Below cluster level 9, it has left that index.
+pub(crate) fn index_deleted(batch: &mut Batch, key: &Key, versions: &[Version]) {
+    if history::is_deleted(versions) {
+        for delete in versions.iter().filter(|version| version.deletes_history()) {
+            batch.put(Table::GcCandidates, rows::encode_dot(delete.dot), key.as_bytes());
+        }
+    }
+}
+
+/// Does the same for the histories with these dots, which a peer has removed.
+pub(crate) fn index_removed(store: &mut impl Storage, removed: &DotSet) -> Result<(), StorageError> {
+    let (mut batch, mut left) = (Batch::default(), INDEXED_MAX);
+    for (origin, first, last) in removed.iter() {
+        for (_, key) in rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, left)? {
+            index_deleted(&mut batch, &key, rows::record(store, &key)?.versions());
+            left -= 1;
+        }
+        if left == 0 {
+            break;
+        }
+    }
+    if batch.is_empty() { Ok(()) } else { store.apply(batch) }
+}
+
+/// Decides at a resyncing node about the branch on top of a transaction that the cluster has removed. `known` are the dots that
+/// the cluster has seen. Returns the transactions to orphan, or `None` if the strategy keeps the branch with its ancestors.
+///
+/// As under `lww`, only writes from before the delete are orphaned. A later full write stays, and a later patch lacks its value.
+pub(super) fn stale_branch(
+    store: &impl Read,
+    strategy: Strategy,
+    key: &Key,
+    removed: Dot,
+    known: &DotSet,
+) -> Result<Option<Vec<Dot>>, StorageError> {
+    let (record, mut orphans) = (rows::record(store, key)?, Vec::new());
+    if record.versions().iter().all(|version| known.contains(version.dot)) {
+        return Ok(Some(orphans));
+    }
+    let dag = history::dag(record.versions(), &DotSet::default());
+    let Some(base) = dag.place(removed) else { return Ok(Some(orphans)) };
+    let branch = dag.shown().iter().filter(|at| **at != base && dag.is_above(**at, base));
+    for news in branch.map(|at| dag.transaction(*at)).filter(|one| !known.contains(one.dot)) {
+        if strategy == Strategy::PreferLocal {
+            return Ok(None);
+        }
+        orphans.extend(evidence::is_deleted(store, key, news.stamp)?.then_some(news.dot));
+    }
+    Ok(Some(orphans))
+}
