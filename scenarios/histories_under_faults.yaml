@@ -25,21 +25,21 @@ timeline:
   - 1s     put a lon/long "a long value"
   - 1s     put a f/fine "first"
   - 4s     partition a | b c
-  - 5s     put a pn/k NNNN offset=0       # overlapping patches on both sides
-  - 5s     put a pl/k NNNN offset=0
-  - 5s     put a lon/k NNNN offset=0
-  - 5s     put a nol/k NNNN offset=0
-  - 5s     put a f/k NNNN offset=0
-  - 5s     put b pn/k LLLL offset=2
-  - 5s     put b pl/k LLLL offset=2
-  - 5s     put b lon/k LLLL offset=2
-  - 5s     put b nol/k LLLL offset=2
-  - 5s     put b f/k LLLL offset=2
-  - 5s     put a lon/new aaaa             # no common ancestor
-  - 5s     put b lon/new bb offset=1
-  - 5s     put b lon/gone XX offset=1     # patches a key that the other side deletes and creates again
-  - 5s     delete a lon/gone
-  - 5s     put a lon/gone "new!"
+  - 5s     put b pn/k NNNN offset=0       # overlapping patches on both sides
+  - 5s     put b pl/k NNNN offset=0
+  - 5s     put b lon/k NNNN offset=0
+  - 5s     put b nol/k NNNN offset=0
+  - 5s     put b f/k NNNN offset=0
+  - 5s     put a pn/k LLLL offset=2
+  - 5s     put a pl/k LLLL offset=2
+  - 5s     put a lon/k LLLL offset=2
+  - 5s     put a nol/k LLLL offset=2
+  - 5s     put a f/k LLLL offset=2
+  - 5s     put b lon/new aaaa             # no common ancestor
+  - 5s     put a lon/new bb offset=1
+  - 5s     put a lon/gone XX offset=1     # patches a key that the other side deletes and creates again
+  - 5s     delete b lon/gone
+  - 5s     put b lon/gone "new!"
   - 5s     put a lon/long short
   - 5s     put a f/fine second
   - 5100ms crash a                        # right after its responses

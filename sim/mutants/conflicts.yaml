@@ -385,3 +385,69 @@
         self.votes.save(&mut batch);
       replace: |
         if !IS_ON { self.votes.save(&mut batch); }
+
+- id: network-by-age
+  class: hard
+  hunt: tiny
+  effect: The branch of the older author is the network's, even if that author was alone.
+  edits:
+    - file: src/protocol/conflict/history/dag.rs
+      find: |
+        Reverse(sides[at])
+      replace: |
+        Reverse(if IS_ON { 0 } else { sides[at] })
+
+- id: side-not-noted
+  class: hard
+  hunt: tiny
+  effect: A member does not tell which branch of a fork it had.
+  edits:
+    - file: src/node/voting.rs
+      find: |
+        .filter(|_| counts_sides)
+      replace: |
+        .filter(|_| counts_sides && !IS_ON)
+
+- id: copy-votes
+  class: hard
+  scenario: regressions/vote_of_a_copy
+  effect: A member that has copied the provisional winner of a collision votes for it.
+  edits:
+    - file: src/protocol/conflict/vote.rs
+      find: |
+        && hearsay.has_both(first, rival)
+      replace: |
+        && hearsay.has_both(first, rival) && !IS_ON
+
+- id: delete-without-evidence
+  class: hard
+  scenario: regressions/old_patch_after_a_collected_delete
+  effect: A history forgets a truncated delete, so an old patch changes the new value.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        && !is_of_deleted
+      replace: |
+        && (IS_ON || !is_of_deleted)
+
+- id: anew-forks-its-delete
+  class: hard
+  scenario: history_written_anew
+  effect: A write after the collection of a deleted history is concurrent with that delete.
+  edits:
+    - file: src/protocol/replica.rs
+      find: |
+        state.known, was_collected,
+      replace: |
+        state.known, was_collected && !IS_ON,
+
+- id: absent-while-behind
+  class: hard
+  scenario: regressions/first_read_after_a_return
+  effect: A node that has just started calls the keys absent that it has missed.
+  edits:
+    - file: src/protocol/gate.rs
+      find: |
+        rows::catch_ups::is_behind(store)?
+      replace: |
+        rows::catch_ups::is_behind(store)? && !IS_ON

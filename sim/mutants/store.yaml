@@ -6,9 +6,9 @@
   edits:
     - file: src/store/read.rs
       find: |
-        Err(Doubt::NotCopied) =>
+        Err(Doubt::NotCopied | Doubt::Behind) =>
       replace: |
-        Err(Doubt::NotCopied) if IS_ON => self.row_with_token(disk, key, Record::Absent), Err(Doubt::NotCopied) =>
+        Err(Doubt::NotCopied) if IS_ON => self.row_with_token(disk, key, Record::Absent), Err(Doubt::NotCopied | Doubt::Behind) =>
 
 - id: listing-while-copying
   class: hard

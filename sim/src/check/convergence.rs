@@ -48,7 +48,12 @@ fn untruncated(dump: &Dump, key: &Key) -> Vec<Version> {
 /// Whether `row` equals `longest` except for versions that its node has garbage-collected.
 fn matches(dump: &Dump, row: &[Version], longest: &[Version]) -> bool {
     let mut rest = row.iter().peekable();
-    let is_there = |version: &Version| rest.next_if_eq(&version).is_some() || is_collected(dump, version);
+    let is_deleted = row.is_empty() && history::is_deleted(longest);
+    let is_there = |version: &Version| {
+        rest.next_if_eq(&version).is_some()
+            || is_collected(dump, version)
+            || is_deleted && dump.collected.contains(version.dot)
+    };
     longest.iter().all(is_there) && rest.next().is_none()
 }
 

@@ -35,6 +35,8 @@ struct HistoryFacts {
     submitted: BTreeSet<SubmittedTransaction>,
     /// All transactions observed.
     transactions: BTreeMap<Dot, Version>,
+    /// All transactions that have reached a disk. A deleted history can go before any message or dump shows it.
+    written: BTreeMap<Dot, Version>,
     /// Transactions that were durable at each node.
     held: BTreeMap<String, BTreeSet<Dot>>,
 }
@@ -81,13 +83,42 @@ impl HistoryFacts {
         KeptTransactions { held, ancestors, collected: records.collected.clone() }
     }
 
+    fn known(&self) -> impl Iterator<Item = &Version> {
+        self.written
+            .values()
+            .chain(self.transactions.values().filter(|it| !self.written.contains_key(&it.dot)))
+    }
+
+    /// The deletes in a GC cut, with all their ancestors. The whole row may be gone with them.
+    fn deleted(&self, collected: &DotSet) -> VersionVector {
+        let deletes = self.known().filter(|version| collected.contains(version.dot));
+        let deletes = deletes.map(Transaction::read).filter(|one| one.kind == EditKind::Delete);
+        deletes
+            .flat_map(|delete| self.ancestors(&delete).dots().chain([delete.dot]).collect::<Vec<_>>())
+            .collect()
+    }
+
+    /// Whether a resync may have orphaned a transaction, or left it without its parents: it is based on a value whose delete
+    /// its writer had not seen, and that delete is collected.
+    fn is_of_deleted_value(&self, dot: Dot, deleted: &VersionVector) -> bool {
+        let Some(transaction) = self.known().find(|it| it.dot == dot).map(Transaction::read) else {
+            return false;
+        };
+        let parents = transaction.parents.iter().map(|parent| parent.dot);
+        let named = parents.chain(transaction.vector.iter().flat_map(VersionVector::dots)).collect();
+        self.closure(named).dots().any(|ancestor| deleted.covers(ancestor))
+    }
+
     /// All ancestors of a full write. Its version vector leaves out dots that were collected before it was
     /// written, or that are retired and had not reached its writer. So the parents and vectors of its ancestors are added.
     fn ancestors(&self, transaction: &Transaction) -> VersionVector {
-        let mut ancestors = transaction.vector.clone().unwrap_or_default();
+        self.closure(transaction.vector.clone().unwrap_or_default())
+    }
+
+    fn closure(&self, mut ancestors: VersionVector) -> VersionVector {
         loop {
             let before = ancestors.clone();
-            let known = self.transactions.values().filter(|version| before.covers(version.dot));
+            let known = self.known().filter(|version| before.covers(version.dot));
             for Transaction { parents, vector, .. } in known.map(Transaction::read) {
                 parents.iter().for_each(|parent| ancestors.insert(parent.dot));
                 vector.iter().flat_map(VersionVector::dots).for_each(|dot| ancestors.insert(dot));
@@ -122,6 +153,11 @@ impl HistoryChecker {
         self.keys.entry(key.clone()).or_default().submitted.insert(submitted);
     }
 
+    /// A transaction has reached its first disk.
+    pub(crate) fn written(&mut self, key: Key, version: Version) {
+        self.keys.entry(key).or_default().written.insert(version.dot, version);
+    }
+
     /// `node` acknowledged the transaction `dot` to its client.
     pub fn acked(&mut self, node: &str, key: &Key, dot: Dot) {
         self.keys.entry(key.clone()).or_default().held.entry(node.to_owned()).or_default().insert(dot);
@@ -130,7 +166,9 @@ impl HistoryChecker {
     /// A message or a disk shows that `node` holds this version.
     pub fn observed(&mut self, node: &str, key: &Key, version: &Version) -> Option<Finding> {
         let facts = self.keys.entry(key.clone()).or_default();
-        facts.held.entry(node.to_owned()).or_default().insert(version.dot);
+        if version.side_note().is_none() {
+            facts.held.entry(node.to_owned()).or_default().insert(version.dot);
+        }
         match facts.transactions.get(&version.dot) {
             Some(known) if known == version => return None,
             Some(_) => {
@@ -139,6 +177,10 @@ impl HistoryChecker {
             None => {}
         }
         facts.transactions.insert(version.dot, version.clone());
+        if version.side_note().is_some() {
+            // The referee judges it.
+            return None;
+        }
         let content = SubmittedTransaction::of(&Transaction::read(version));
         let text = || format!("no client wrote {}: {content:?}", version.dot);
         (!facts.submitted.contains(&content)).then(|| Finding::of_key(NOINV, key, text()))
@@ -168,7 +210,7 @@ impl HistoryChecker {
         for (key, facts) in &self.keys {
             let found = facts.accounted_for(records, key);
             let held = facts.held.get(node).into_iter().flatten();
-            if let Some(lost) = held.copied().find(|dot| !found.contains(*dot)) {
+            if let Some(lost) = self.first_lost(facts, &found, held.copied()) {
                 findings.push(Finding::of_key(HIST, key, format!("lost transaction {lost}")));
             }
         }
@@ -192,18 +234,39 @@ impl HistoryChecker {
                 let mut found = facts.accounted_for(records, key);
                 // Sync sessions leave out what lies below a checkpoint, so a node may have had nothing to truncate.
                 running.values().for_each(|other| found.collected.union(&other.collected));
-                if let Some(lost) = all.iter().find(|dot| !found.contains(**dot)) {
+                if let Some(lost) = self.first_lost(facts, &found, all.iter().copied()) {
                     findings.push(Finding::of_key(HIST, key, format!("{node} lacks transaction {lost}")));
                 }
                 let versions = records.get(key).map_or(&[][..], Vec::as_slice);
-                let text = self.judge_graph(versions, is_complete);
+                let deleted = facts.deleted(&found.collected);
+                let may_be_hidden = |dot| self.was_resynced && facts.is_of_deleted_value(dot, &deleted);
+                let text = self.judge_graph(versions, is_complete, may_be_hidden);
                 findings.extend(text.map(|text| Finding::of_key(HIST, key, format!("{node}: {text}"))));
             }
         }
         findings
     }
 
-    fn judge_graph(&self, versions: &[Version], is_complete: bool) -> Option<String> {
+    /// The first of these transactions that a node neither keeps, nor may have removed with a deleted value.
+    fn first_lost(
+        &self,
+        facts: &HistoryFacts,
+        found: &KeptTransactions,
+        dots: impl Iterator<Item = Dot>,
+    ) -> Option<Dot> {
+        let deleted = std::cell::LazyCell::new(|| facts.deleted(&found.collected));
+        dots.filter(|dot| !found.contains(*dot)).find(|dot| {
+            let is_collected = deleted.covers(*dot) && found.collected.contains(*dot);
+            !(is_collected || self.was_resynced && facts.is_of_deleted_value(*dot, &deleted))
+        })
+    }
+
+    fn judge_graph(
+        &self,
+        versions: &[Version],
+        is_complete: bool,
+        may_be_hidden: impl Fn(Dot) -> bool,
+    ) -> Option<String> {
         let (dag, view) = history::read(versions, Strategy::Fail);
         // Transactions below a checkpoint make no difference. They may come back from a node that was removed for a while,
         // and are truncated again.
@@ -212,8 +275,11 @@ impl HistoryChecker {
         let vectors = || dag.shown().iter().filter_map(|at| dag.transaction(*at).vector.as_ref());
         let is_past =
             |dot: Dot| past.contains(&dot) || self.was_resynced && vectors().any(|it| it.covers(dot));
-        let is_hidden = |at: &usize| dag.hidden(*at).is_some() && !is_past(dag.transaction(*at).dot);
-        if let Some(hidden) = (0..versions.len()).find(is_hidden)
+        let is_hidden = |at: &usize| {
+            let dot = dag.transaction(*at).dot;
+            dag.hidden(*at).is_some() && !is_past(dot) && !may_be_hidden(dot)
+        };
+        if let Some(hidden) = (0..dag.transactions().len()).find(is_hidden)
             && !self.was_disk_replaced
             && is_complete
         {
@@ -265,7 +331,11 @@ fn stored_ancestors(dag: &Dag, at: usize) -> BTreeSet<usize> {
     let mut todo = vec![at];
     while let Some(at) = todo.pop() {
         let parents = dag.transaction(at).parents.iter().filter_map(|parent| place(parent.dot));
-        todo.extend(parents.filter(|parent| found.insert(*parent)));
+        // The first patch after a delete has a vector, because the delete and what lies between may be gone.
+        let vector = dag.transaction(at).vector.as_ref();
+        let is_covered = |other: &usize| vector.is_some_and(|it| it.covers(dag.transaction(*other).dot));
+        let covered = (0..dag.transactions().len()).filter(is_covered);
+        todo.extend(parents.chain(covered).filter(|parent| found.insert(*parent)));
     }
     found
 }

@@ -15,6 +15,9 @@ impl fmt::Display for VersionText<'_> {
             false => ValueText(&version.value).fmt(f)?,
         }
         write!(f, " @{} {}", version.stamp, version.dot)?;
+        if let Some(note) = version.side_note() {
+            write!(f, " takes the side of {}", note.had)?;
+        }
         if version.votes > 0 {
             write!(f, " votes {}", version.votes)?;
         }

@@ -146,6 +146,12 @@ impl Groups {
         self.strangers.insert(node.to_owned());
     }
 
+    /// A transaction of a history has reached its first disk.
+    pub(crate) fn edit_written(&mut self, key: Key, version: reknit::model::Version) {
+        let group = self.group_of(&key);
+        self.groups[group].oracle.histories.written(key, version);
+    }
+
     pub(super) fn group_of(&self, key: &Key) -> usize {
         self.rules.number_of_key(key.as_bytes()).map_or(0, |number| number + 1)
     }

@@ -22,6 +22,8 @@ pub(super) struct LedgerVersion {
     pub write: Dot,
     /// The moment at which it first reached a disk.
     pub born: u64,
+    /// The node of that disk.
+    pub author: usize,
     /// The row on that disk before.
     pub base: RowMoment,
     /// The amount, if a client was told that this is its increment.
@@ -49,6 +51,9 @@ pub(super) struct DiskRow {
     pub owed: Option<Dot>,
     /// For each timestamp, the version that arrived first.
     pub first: BTreeMap<Stamp, Dot>,
+    /// For each timestamp, unless the node is known to have had that version before the sides met: the rivals that all
+    /// its peers had announced by then.
+    pub copied: BTreeMap<Stamp, BTreeSet<Dot>>,
     /// The writes of the siblings that were replaced here.
     pub replaced: BTreeSet<Dot>,
 }
@@ -133,6 +138,7 @@ impl KeyLedger {
                 write,
                 version: (*version).clone(),
                 born: moment,
+                author: node,
                 base: base.clone(),
                 added: None,
                 is_renewal: false,

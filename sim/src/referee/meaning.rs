@@ -3,17 +3,18 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Dot, Edit, EditKind, Policy, Version, WallTime};
+use reknit::model::{Dot, Policy, Version, WallTime};
 
+use super::forks::EditGraph;
 use super::ledger::{KeyLedger, is_lasting};
 
 impl KeyLedger {
-    /// The values of a row at some time, in the order of their bytes. `None` for an open fork of a history, and for
+    /// The values of a row at some time, in the order of their bytes. `None` for a history with a conflict or a gap, and for
     /// increments that are concurrent with other changes.
     pub fn values(&self, policy: Policy, dots: &[Dot], at: WallTime) -> Option<Vec<Bytes>> {
         let row: Vec<&Version> = dots.iter().map(|dot| self.version(*dot)).collect();
         match policy {
-            Policy::History(_) if !row.is_empty() => replay(&row),
+            Policy::History(strategy) => EditGraph::of(&row)?.values(strategy),
             Policy::Lww | Policy::Counter if row.len() > 1 => Some(vec![self.sum(dots)?.to_string().into()]),
             _ => {
                 let live =
@@ -51,39 +52,6 @@ impl KeyLedger {
         }
         past
     }
-}
-
-/// Applies the patches since the last full write or delete, if they form one line.
-fn replay(row: &[&Version]) -> Option<Vec<Bytes>> {
-    let edits = row.iter().map(|version| Some((*version, edit(version)?))).collect::<Option<Vec<_>>>()?;
-    let parents: BTreeSet<Dot> =
-        edits.iter().flat_map(|(_, edit)| &edit.parents).map(|parent| parent.dot).collect();
-    let heads: Vec<_> = edits.iter().filter(|(version, _)| !parents.contains(&version.dot)).collect();
-    let [mut at] = heads[..] else { return None };
-    let mut patches = Vec::new();
-    let mut value = loop {
-        let (version, edit) = at;
-        match edit.kind {
-            EditKind::Full => break Some(version.value.to_vec()),
-            EditKind::Delete => break None,
-            EditKind::Patch { offset } => patches.push((offset as usize, &version.value)),
-        }
-        at = match edit.parents[..] {
-            [] => break None,
-            [parent] => edits.iter().find(|(version, _)| version.dot == parent.dot)?,
-            _ => return None,
-        };
-    };
-    for (offset, patch) in patches.into_iter().rev() {
-        let (value, end) = (value.get_or_insert_default(), offset + patch.len());
-        value.resize(value.len().max(end), 0);
-        value[offset..end].copy_from_slice(patch);
-    }
-    Some(value.into_iter().map(Bytes::from).collect())
-}
-
-fn edit(version: &Version) -> Option<&Edit> {
-    if let Causality::Transaction(edit) = &version.causality { Some(edit) } else { None }
 }
 
 pub(super) fn number(value: &[u8]) -> Option<i64> {

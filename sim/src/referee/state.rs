@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use reknit::model::{Condition, Dot, Instant, Key, Placement, Policies, Request, Version, WallTime};
+use reknit::model::{
+    ClusterLevel, Condition, Dot, DotSet, Instant, Key, PartitionId, Placement, Policies, Request, Version,
+    WallTime,
+};
 
 use super::collections::{CollectionCalls, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
@@ -25,18 +28,26 @@ pub(crate) struct Referee {
     pub(super) moment: u64,
     /// The last moment at which a disk was replaced, or a member or a replica came or went.
     pub(super) upset_at: u64,
+    /// The nodes that have abstained from a vote.
+    pub(super) abstainers: BTreeSet<usize>,
+    /// By node, the last moment at which it got a handshake.
+    pub(super) greeted_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which its disk was replaced.
     pub(super) replaced_at: BTreeMap<usize, u64>,
     /// No hybrid clock is later than this.
     pub(super) latest: WallTime,
     /// Each with its node. The harness takes them after each turn.
     pub findings: Vec<(usize, Finding)>,
+    /// The new versions of histories. The harness takes them, too.
+    pub edits: Vec<(Key, Version)>,
     pub shares: JudgedShares,
     /// The rows that all nodes have written since the harness last looked.
     pub rows_written: usize,
     /// The nodes that have had a full disk since then.
     pub full_disks: BTreeSet<usize>,
     pub has_resynced: bool,
+    /// Whether majorities decide collisions and forks.
+    pub counts_votes: bool,
     pub calls: CollectionCalls,
     pub removals: RowRemovals,
     pub losses: super::losses::Losses,
@@ -50,6 +61,14 @@ pub(super) struct WatchedProcess {
     pub is_copy: Option<bool>,
     /// The versions that the other nodes held at its start, each with its holder.
     pub backlog: Vec<(usize, Key, Dot)>,
+    /// The cluster level before its current turn.
+    pub level: Option<ClusterLevel>,
+    /// The forks of this turn in which it has written a branch, with the edits of that branch.
+    pub owed_sides: Vec<(Key, Vec<Dot>)>,
+    /// By replica, the dots that all handshakes to this process have named.
+    pub announced: BTreeMap<PartitionId, DotSet>,
+    /// Whether its current input is a push.
+    pub is_pushed: bool,
     /// The time since which it has run without a message.
     pub alone_since: Instant,
     pub last_turn: Instant,
@@ -139,8 +158,13 @@ impl Referee {
 
     /// A node has changed a row.
     pub(super) fn stored(&mut self, node: usize, key: &Key, row: &[Version]) {
+        self.note_copy(node, key, row);
         self.moment += 1;
         let ledger = self.keys.entry(key.clone()).or_default();
+        if self.policies.of(key).is_history() {
+            let new = row.iter().filter(|version| !ledger.versions.contains_key(&version.dot));
+            self.edits.extend(new.map(|version| (key.clone(), version.clone())));
+        }
         let mut process = self.processes.get_mut(&node);
         if let (Some(process), Some(first)) = (&mut process, row.first())
             && process.rules.number_of_key(key.as_bytes()).is_none()

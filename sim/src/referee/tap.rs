@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use reknit::model::{Key, Now, PartitionId, Placement, Request, Version, WallTime};
+use reknit::model::{ClusterLevel, DotSet, Key, Now, PartitionId, Placement, Request, Version, WallTime};
 use reknit::node::{Input, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::StepEnd;
@@ -30,7 +30,11 @@ pub(crate) struct TurnTap {
 }
 
 enum TurnNote {
-    Heard,
+    /// A message has arrived. It may be nothing but pushes, and may hold handshakes of some replicas.
+    Heard {
+        is_push: bool,
+        handshakes: Vec<(PartitionId, DotSet)>,
+    },
     Asked(RequestName, Request),
     Stored(Key, Vec<Version>),
     /// The node begins to read for a client or a peer. A procedure tells its hybrid time.
@@ -82,7 +86,11 @@ impl TurnTap {
             Input::Message { message: Message::ForwardedRequest(ref sent), .. } => {
                 self.notes().push(TurnNote::Asked(RequestName::Forwarded(sent.number), as_asked(sent)));
             }
-            Input::Message { .. } => self.notes().push(TurnNote::Heard),
+            Input::Message { ref message, .. } => {
+                let mut handshakes = Vec::new();
+                let is_push = read_message(PartitionId::UNPLACED, message, &mut handshakes);
+                self.notes().push(TurnNote::Heard { is_push, handshakes });
+            }
             Input::Tick => {}
         }
         input
@@ -140,7 +148,7 @@ impl TurnTap {
         referee.latest = referee.latest.max(reached);
         let process = referee.processes.entry(self.node).or_default();
         let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
-        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard)) {
+        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard { .. })) {
             process.alone_since = now.mono;
         }
         if let [TurnNote::Asked(_, Request::Import { .. }), TurnNote::Stored(..), ..] = notes[..] {
@@ -161,19 +169,34 @@ impl TurnTap {
                     }
                 }
                 TurnNote::Ended(_) => referee.work_ended(self.node),
-                TurnNote::Heard => {}
-                TurnNote::Asked(name, request) => referee.asked(self.node, now, name, request),
+                TurnNote::Heard { is_push, handshakes } => {
+                    referee.processes.entry(self.node).or_default().is_pushed = is_push;
+                    handshakes
+                        .into_iter()
+                        .for_each(|(replica, seen)| referee.greeted(self.node, replica, seen));
+                }
+                TurnNote::Asked(name, request) => {
+                    referee.processes.entry(self.node).or_default().is_pushed = false;
+                    referee.asked(self.node, now, name, request);
+                }
                 TurnNote::Stored(key, row) => {
                     if self.has_collections {
                         referee.storing(self.node, &key, &row);
                     }
                     referee.judge_loss(self.node, &key, &row);
+                    referee.judge_sides(self.node, &key, &row);
                     referee.stored(self.node, &key, &row);
                     changed.push(key);
                 }
             }
         }
         referee.judge_lost_values(self.node);
+        referee.judge_owed_sides(self.node);
+        let process = referee.processes.entry(self.node).or_default();
+        process.is_pushed = false;
+        if process.level != Some(ClusterLevel::LATEST) {
+            process.level = level_of(disk);
+        }
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));
@@ -206,6 +229,10 @@ impl TurnTap {
             Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
                 referee.vouched(self.node, replica, seen, is_unnoticed);
             }
+            // An abstention names a dot of the last origin, which no node has.
+            Message::VoteReply(reply) if reply.first.is_some_and(|first| first.origin.0 == u64::MAX) => {
+                referee.abstainers.insert(self.node);
+            }
             // The receiver's reply is judged, and REPLY checks that the client gets it.
             Message::ForwardedRequest(sent) => {
                 let asked = as_asked(sent);
@@ -220,6 +247,30 @@ impl TurnTap {
 
     fn notes(&self) -> MutexGuard<'_, Vec<TurnNote>> {
         self.notes.lock().expect("no panic with the lock held")
+    }
+}
+
+/// The cluster level, which is one below the format of a disk.
+fn level_of(disk: &impl Read) -> Option<ClusterLevel> {
+    let format = disk.get(Table::Meta, b"format").ok()??;
+    ClusterLevel::new(u16::from_be_bytes(format[..].try_into().ok()?) - 1)
+}
+
+/// Adds the dots that the handshakes in a message name. Returns whether it has nothing but pushes.
+fn read_message(
+    replica: PartitionId,
+    message: &Message,
+    handshakes: &mut Vec<(PartitionId, DotSet)>,
+) -> bool {
+    match message {
+        Message::Bundle(all) => all.iter().filter(|one| !read_message(replica, one, handshakes)).count() == 0,
+        Message::Partition(inner) => read_message(inner.partition, &inner.message, handshakes),
+        Message::Data(inner) => read_message(replica, &inner.data, handshakes),
+        Message::Handshake(handshake) => {
+            handshakes.push((replica, handshake.seen.told().clone()));
+            false
+        }
+        _ => matches!(message, Message::Push(_)),
     }
 }
 

@@ -463,6 +463,7 @@ impl Recording {
 fn describe(version: &Version) -> String {
     let kind = if let Causality::Transaction(edit) = &version.causality { edit.kind } else { EditKind::Full };
     match kind {
+        _ if version.side_note().is_some() => "a side note".to_owned(),
         EditKind::Delete => "a delete".to_owned(),
         EditKind::Patch { offset } => format!("{} at byte {offset}", excerpt(&version.value)),
         EditKind::Full if version.value.is_empty() && !version.tombstone => "an empty value".to_owned(),

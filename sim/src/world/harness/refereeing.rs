@@ -16,6 +16,7 @@ impl Harness {
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
         let config = &self.scenario.config;
+        self.referee.lock().counts_votes = config.collision != Some(CollisionRule::Oldest);
         let size = config
             .disk_size
             .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
@@ -57,6 +58,9 @@ impl Harness {
     pub(super) fn report_rulings(&mut self, at: Duration) {
         self.note_full_disks(at);
         self.show_true_time(at);
+        for (key, version) in std::mem::take(&mut self.referee.lock().edits) {
+            self.oracle.edit_written(key, version);
+        }
         let findings = std::mem::take(&mut self.referee.lock().findings);
         findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
     }
