@@ -6,7 +6,8 @@ use super::testbed::placed::{DATA_IS, holds_data};
 
 /// Tests that do not run with placement rules.
 const DIFFERENT: &[&str] = &[
-    // It needs a second replica that does not answer.
+    // They need a second replica that does not answer.
+    "an_open_poll_shows",
     "a_write_fails_without_enough_confirmations",
     // Reads of partitions do not use the reader that this test takes away.
     "reads_fail_while_the_disk_is_being_reopened",
