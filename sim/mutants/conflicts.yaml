@@ -410,7 +410,7 @@
 
 - id: copy-votes
   class: hard
-  scenario: regressions/vote_of_a_copy
+  hunt: tiny
   effect: A member that has copied the provisional winner of a collision votes for it.
   edits:
     - file: src/protocol/conflict/vote.rs
@@ -421,7 +421,7 @@
 
 - id: delete-without-evidence
   class: hard
-  scenario: regressions/old_patch_after_a_collected_delete
+  hunt: tiny
   effect: A history forgets a truncated delete, so an old patch changes the new value.
   edits:
     - file: src/protocol/gc/resync/answers.rs
@@ -443,7 +443,7 @@
 
 - id: absent-while-behind
   class: hard
-  scenario: regressions/first_read_after_a_return
+  hunt: tiny
   effect: A node that has just started calls the keys absent that it has missed.
   edits:
     - file: src/protocol/gate.rs
@@ -451,3 +451,26 @@
         rows::catch_ups::is_behind(store)?
       replace: |
         rows::catch_ups::is_behind(store)? && !IS_ON
+
+- id: past-of-all-branches
+  class: hard
+  hunt: tiny
+  effect: The value after an edit of a history is built from all branches, whatever the strategy.
+  edits:
+    - file: src/protocol/conflict/history/view.rs
+      find: |
+        Strategy::PreferNetwork => follow(dag, |children| known(children).first().copied()),
+      replace: |
+        _ if IS_ON => with_ancestors(dag, at),
+        Strategy::PreferNetwork => follow(dag, |children| known(children).first().copied()),
+
+- id: deleted-history-stays
+  class: hard
+  hunt: tiny
+  effect: A deleted history keeps its row for ever.
+  edits:
+    - file: src/protocol/gc/histories.rs
+      find: |
+        if !row.versions.iter().all(may_go) ||
+      replace: |
+        if IS_ON || !row.versions.iter().all(may_go) ||

@@ -1,7 +1,7 @@
 //! MAJ: a majority read returns every write that a majority had acknowledged before, or a later one.
 //!
 //! This is judged only once all first members of the cluster count for majorities, and no longer after a disk was replaced
-//! or a member left or was removed.
+//! or a member left or was removed. The referee judges single reads after such faults, too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,6 @@ use reknit::model::{Ack, Key, Reply, Request, Stamp};
 
 use super::Finding;
 use super::promises::MAJ;
-use crate::referee::shares::JudgedShares;
 
 /// The majority writes and reads of a run, on keys under the default conflict policy.
 #[derive(Debug, Default)]
@@ -26,7 +25,6 @@ pub struct MajorityChecker {
     open_reads: BTreeMap<u64, (Key, Stamp)>,
     /// Keys that may have no value at the end.
     may_be_gone: BTreeSet<Key>,
-    pub(crate) shares: JudgedShares,
 }
 
 impl MajorityChecker {
@@ -67,7 +65,6 @@ impl MajorityChecker {
     pub fn invoked(&mut self, op: u64, request: &Request) {
         match request {
             Request::Read { key, asked: Ack::Majority, .. } => {
-                self.shares.add("majority_reads", !self.is_over && self.is_formed());
                 if let Some(stamp) = self.acked.get(key) {
                     self.open_reads.insert(op, (key.clone(), *stamp));
                 }

@@ -44,7 +44,7 @@ promises! {
     LINEAR = "LINEAR": "while nodes were connected, the commands, transactions and scripts of one node's clients were not linearizable in the keys that only they use";
     INDEX = "INDEX": "a disk's index of collections does not match their rows";
     EVIDENCE = "EVIDENCE": "removed elements of a collection have displaced the evidence of other deletes";
-    NO_ROWS = "NO-ROWS": "a deleted or expired collection still had rows three minutes after the last fault, although all members were running; or a large expired value kept its space while one was away";
+    NO_ROWS = "NO-ROWS": "a deleted history, or a deleted or expired collection, still had rows three minutes after the last fault, although all members were running; or a large expired value kept its space while one was away";
     SAFE_GC = "SAFE-GC": "a delete was garbage-collected before every member had seen it";
     DROP = "DROP": "a node dropped a replica although no other disk has one of its versions, or a later one";
     HELD = "HELD": "a partition is not served by exactly its owners after all moves had ended, or has a row that belongs elsewhere";

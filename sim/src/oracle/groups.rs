@@ -494,7 +494,6 @@ impl Groups {
     pub fn count_shares_in(&self, counts: &mut BTreeMap<String, u64>) {
         for Group { oracle, .. } in &self.groups {
             oracle.shares.count_in(counts);
-            oracle.majorities.shares.count_in(counts);
         }
     }
 

@@ -4,6 +4,7 @@
 //! frequent. A story is a few episodes with random steps in between, written in the language of scenarios.
 
 pub(super) mod of_bytes;
+mod returns;
 
 use std::collections::BTreeSet;
 
@@ -98,6 +99,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         story.play(if renews { TinyStory::late_renewals } else { episode });
         story.anything(4);
     }
+    story.maybe_return(seed);
     story.mend("");
     parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text))
 }

@@ -7,7 +7,7 @@ use reknit::model::{
     Ack, Causality, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime,
 };
 
-use super::ledger::{KeyLedger, RowMoment, is_lasting};
+use super::ledger::{KeyLedger, RowMoment};
 use super::meaning::number;
 use super::state::{OpenRequest, Referee, RequestName, RequestPart};
 use crate::check::Finding;
@@ -58,7 +58,9 @@ impl Referee {
             let meets_collection = condition == Condition::Absent && self.has_collection(node, key, now.wall);
             RequestPart { key: key.clone(), condition, write, rows: vec![row], meets_collection }
         });
-        let open = OpenRequest { parts: parts.collect(), request, began: now.mono, wall: now.wall };
+        let parts = parts.collect();
+        let majority = self.majority_read(&request);
+        let open = OpenRequest { parts, majority, request, began: now.mono, wall: now.wall };
         // A forwarded request may arrive twice.
         self.processes.entry(node).or_default().open.entry(name).or_insert(open);
     }
@@ -83,6 +85,9 @@ impl Referee {
                 PartAnswer::Condition(held) => best(part.rows.iter().map(|row| case.condition(row, held))),
                 PartAnswer::Written(dot, told) => case.write(dot, told),
             };
+            if matches!(answer, PartAnswer::Values([])) && part.rows.iter().all(|row| row.dots.is_empty()) {
+                self.absences.push((node, part.key.clone()));
+            }
             let kind = match (&answer, &part.write) {
                 (PartAnswer::Values(_), _) => "reads",
                 (PartAnswer::Written(dot, _), Some(Request::Add { delta, .. })) => {
@@ -183,8 +188,7 @@ impl AnswerCase<'_> {
     fn overlooked(&self, row: &RowMoment) -> Option<String> {
         let missing = self.ledger.version(row.missing?);
         // The node may have asked a peer that has the delete.
-        let mut later = self.ledger.versions.values().filter(|known| known.version.stamp >= missing.stamp);
-        later.all(|known| is_lasting(&known.version)).then(|| {
+        self.ledger.lasts_from(missing.stamp).then(|| {
             format!(
                 "took the key for absent, but {} is only corrupt or not copied yet",
                 ValueText(&missing.value)

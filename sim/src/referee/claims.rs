@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use reknit::model::{Dot, DotSet, Key, PartitionId};
+use reknit::model::{Dot, DotSet, Key, PartitionId, Policy};
 
 use super::state::Referee;
 use crate::check::Finding;
-use crate::check::promises::{NORES, READY, SEEN};
+use crate::check::promises::{ANSWER, NORES, READY, SEEN};
 
 impl Referee {
     /// A replica ends a stream with these dots. It must hold each of these versions or a later one, or have removed it.
@@ -49,6 +49,18 @@ impl Referee {
             key,
             format!("is ready without {dot}, which a reachable peer had at its start"),
         ))
+    }
+
+    /// A node without a row has called a key absent. It has been able to reach all others, its `peers`, ever since its start.
+    pub fn judge_absence(&self, node: usize, key: &Key, peers: &BTreeSet<usize>) -> Option<Finding> {
+        let (ledger, backlog) = (self.keys.get(key)?, &self.processes.get(&node)?.backlog);
+        let (_, _, dot) = backlog.iter().find(|(_, missed, _)| missed == key)?;
+        let has_it =
+            |peer: &usize| backlog.contains(&(*peer, key.clone(), *dot)) && ledger.dots(*peer) == [*dot];
+        let is_known = !peers.is_empty() && peers.iter().all(has_it) && ledger.upset_at == 0;
+        let is_shown = ledger.lasts_from(ledger.version(*dot).stamp) && self.policies.of(key) == Policy::Lww;
+        let text = format!("took the key for absent, although all its peers had {dot} at its start");
+        (is_known && is_shown && ledger.misses(node, *dot)).then(|| Finding::of_key(ANSWER, key, text))
     }
 
     /// The values of a key on a disk, also expired ones: another node may have renewed them.

@@ -51,18 +51,52 @@ impl<'a> EditGraph<'a> {
 
     /// The values that a read returns. `None` if it returns a conflict.
     pub fn values(&self, strategy: Strategy) -> Option<Vec<Bytes>> {
-        let children = self.children();
-        let mut order = Vec::new();
+        let is_conflict = strategy == Strategy::Fail && self.heads().len() > 1;
+        (!is_conflict).then(|| self.apply(&self.effective(strategy, None)).into_iter().collect())
+    }
+
+    /// The value of an edit and its ancestors alone.
+    pub fn value_at(&self, strategy: Strategy, last: Dot) -> Option<Bytes> {
+        self.apply(&self.effective(strategy, Some(last)))
+    }
+
+    /// The edits that make up the value, in their order: the last full write or delete, and the patches after it.
+    ///
+    /// After a delete, a patch counts only if it knew that delete, or a full write since.
+    pub fn effective(&self, strategy: Strategy, last: Option<Dot>) -> Vec<Dot> {
+        let (mut effective, mut since_delete) = (Vec::new(), Vec::new());
+        for dot in self.order(strategy, last) {
+            match self.edits[&dot].1.kind {
+                EditKind::Delete => (effective, since_delete) = (vec![dot], vec![dot]),
+                EditKind::Full => {
+                    effective = vec![dot];
+                    since_delete.extend((!since_delete.is_empty()).then_some(dot));
+                }
+                EditKind::Patch { .. } => {
+                    if since_delete.is_empty() || since_delete.iter().any(|old| self.includes(dot, *old)) {
+                        effective.push(dot);
+                    }
+                }
+            }
+        }
+        effective
+    }
+
+    /// The edits that a strategy applies, up to `last`.
+    fn order(&self, strategy: Strategy, last: Option<Dot>) -> Vec<Dot> {
+        let (mut children, mut order) = (self.children(), Vec::new());
+        if let Some(last) = last {
+            children.values_mut().for_each(|next| next.retain(|child| self.includes(last, *child)));
+        }
         match strategy {
-            Strategy::Fail if self.heads().len() > 1 => return None,
             Strategy::PreferNetwork | Strategy::PreferLocal => {
-                while let Some(next) = children.get(&order.last().copied()) {
+                while let Some(next) = children.get(&order.last().copied()).filter(|next| !next.is_empty()) {
                     order.push(next[if strategy == Strategy::PreferLocal { next.len() - 1 } else { 0 }]);
                 }
             }
             _ => self.visit(&children, None, strategy == Strategy::NetworkOverLocal, &mut order),
         }
-        Some(self.apply(&order).into_iter().map(Bytes::from).collect())
+        order
     }
 
     /// The edits on which no other is based.
@@ -83,7 +117,8 @@ impl<'a> EditGraph<'a> {
         self.edits.keys().copied()
     }
 
-    fn parents(&self, dot: Dot) -> Vec<Dot> {
+    /// The edits on which an edit is based directly.
+    pub fn parents(&self, dot: Dot) -> Vec<Dot> {
         let before = &self.before[&dot];
         let mut parents = before.clone();
         for old in before {
@@ -141,27 +176,20 @@ impl<'a> EditGraph<'a> {
         }
     }
 
-    /// After a delete, a patch counts only if it knew that delete, or a full write since.
-    fn apply(&self, order: &[Dot]) -> Option<Vec<u8>> {
-        let (mut value, mut since_delete) = (None, Vec::new());
-        for dot in order {
+    fn apply(&self, effective: &[Dot]) -> Option<Bytes> {
+        let mut value: Option<Vec<u8>> = None;
+        for dot in effective {
             let (version, edit) = self.edits[dot];
             match edit.kind {
-                EditKind::Delete => (value, since_delete) = (None, vec![*dot]),
-                EditKind::Full => {
-                    value = Some(version.value.to_vec());
-                    since_delete.extend((!since_delete.is_empty()).then_some(*dot));
-                }
+                EditKind::Delete => value = None,
+                EditKind::Full => value = Some(version.value.to_vec()),
                 EditKind::Patch { offset } => {
-                    if since_delete.is_empty() || since_delete.iter().any(|old| self.includes(*dot, *old)) {
-                        let (value, start): (&mut Vec<u8>, _) =
-                            (value.get_or_insert_default(), offset as usize);
-                        value.resize(value.len().max(start + version.value.len()), 0);
-                        value[start..start + version.value.len()].copy_from_slice(&version.value);
-                    }
+                    let (value, start) = (value.get_or_insert_default(), offset as usize);
+                    value.resize(value.len().max(start + version.value.len()), 0);
+                    value[start..start + version.value.len()].copy_from_slice(&version.value);
                 }
             }
         }
-        value
+        value.map(Bytes::from)
     }
 }

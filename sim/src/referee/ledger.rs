@@ -13,6 +13,10 @@ pub(super) struct KeyLedger {
     pub removed: Option<Stamp>,
     /// The last moment at which a record was corrupted or a version imported; 0 for never.
     pub upset_at: u64,
+    /// The latest write that a majority has acknowledged.
+    pub confirmed: Option<Stamp>,
+    /// The vote results that were judged when they were written.
+    pub judged_results: BTreeSet<Dot>,
 }
 
 #[derive(Debug)]
@@ -54,6 +58,8 @@ pub(super) struct DiskRow {
     /// For each timestamp, unless the node is known to have had that version before the sides met: the rivals that all
     /// its peers had announced by then.
     pub copied: BTreeMap<Stamp, BTreeSet<Dot>>,
+    /// The last moment at which the node has removed the row without a successor.
+    pub emptied_at: u64,
     /// The writes of the siblings that were replaced here.
     pub replaced: BTreeSet<Dot>,
 }
@@ -114,6 +120,7 @@ impl KeyLedger {
             let LedgerVersion { version: gone, write, .. } = &self.versions[gone];
             if new.is_empty() {
                 self.removed = self.removed.max(Some(gone.stamp));
+                disk.emptied_at = moment;
             } else if matches!(gone.causality, Causality::Replaces(_))
                 && is_lasting(gone)
                 && new.iter().all(|version| version.stamp > gone.stamp)

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use reknit::model::{
-    ClusterLevel, Condition, Dot, DotSet, Instant, Key, PartitionId, Placement, Policies, Request, Version,
-    WallTime,
+    ClusterLevel, Condition, Dot, DotSet, Instant, Key, NodeId, PartitionId, Placement, Policies, Request,
+    Version, WallTime,
 };
 
 use super::collections::{CollectionCalls, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
+use super::majorities::MajorityRead;
 use super::shares::JudgedShares;
 use crate::check::promises::SIB;
 use crate::check::{Dump, Finding};
@@ -28,7 +29,13 @@ pub(crate) struct Referee {
     pub(super) moment: u64,
     /// The last moment at which a disk was replaced, or a member or a replica came or went.
     pub(super) upset_at: u64,
-    /// The nodes that have abstained from a vote.
+    /// The number of each node.
+    pub numbers: BTreeMap<NodeId, usize>,
+    /// The lowest cluster level at which a node has stored a row.
+    pub(super) lowest_level: Option<ClusterLevel>,
+    /// By node, the last moment at which it started at a level that stores no ballots.
+    pub(super) forgot_ballots_at: BTreeMap<usize, u64>,
+    /// The nodes that may have abstained from a vote.
     pub(super) abstainers: BTreeSet<usize>,
     /// By node, the last moment at which it got a handshake.
     pub(super) greeted_at: BTreeMap<usize, u64>,
@@ -38,6 +45,8 @@ pub(crate) struct Referee {
     pub(super) latest: WallTime,
     /// Each with its node. The harness takes them after each turn.
     pub findings: Vec<(usize, Finding)>,
+    /// The keys that a node without a row has called absent. The harness takes them, and knows whom the node could ask.
+    pub absences: Vec<(usize, Key)>,
     /// The new versions of histories. The harness takes them, too.
     pub edits: Vec<(Key, Version)>,
     pub shares: JudgedShares,
@@ -90,6 +99,7 @@ pub(super) struct OpenRequest {
     pub wall: WallTime,
     /// One for each atomic step. Other requests have one part.
     pub parts: Vec<RequestPart>,
+    pub majority: Option<MajorityRead>,
 }
 
 #[derive(Debug)]
@@ -120,6 +130,9 @@ impl Referee {
         let before = self.processes.remove(&node);
         if before.as_ref().is_none_or(|before| before.rules != rules) {
             self.upset();
+        }
+        if before.as_ref().is_some_and(|before| before.level < Some(ClusterLevel::FOURTH)) {
+            self.forgot_ballots_at.insert(node, self.moment);
         }
         self.found(node, disk);
         let is_copy = before.and_then(|before| before.is_copy).filter(|_| !disk.seen.is_empty());

@@ -3,7 +3,9 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, DotSet, Key, Now, PartitionId, Placement, Request, Version, WallTime};
+use reknit::model::{
+    ClusterLevel, DotSet, Key, Now, PartitionId, Placement, Reply, Request, Version, WallTime,
+};
 use reknit::node::{Input, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::StepEnd;
@@ -11,6 +13,7 @@ use reknit::storage::partition::{PartitionReader, place};
 use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
 use super::collections::DiskView;
+use super::members::KnownMembers;
 use super::state::{Referee, RequestName, SharedReferee};
 use crate::check::dump::dump;
 use crate::oracle::forwarding::as_asked;
@@ -37,6 +40,8 @@ enum TurnNote {
     },
     Asked(RequestName, Request),
     Stored(Key, Vec<Version>),
+    /// The next row is a vote result. The disk has named these members so far.
+    Polled(KnownMembers),
     /// The node begins to read for a client or a peer. A procedure tells its hybrid time.
     Began(Option<u64>),
     /// An input has ended.
@@ -117,9 +122,18 @@ impl TurnTap {
         for key in keys {
             let record =
                 rows::record(&PartitionReader::new(store, self.rules.partition_of(key.as_bytes())), &key)?;
-            self.notes().push(TurnNote::Stored(key, record.row().unwrap_or_default().versions));
+            let row = record.row().unwrap_or_default().versions;
+            if matches!(&row[..], [only] if only.votes > 0) {
+                self.notes().extend(self.members(&*store, &key).map(TurnNote::Polled));
+            }
+            self.notes().push(TurnNote::Stored(key, row));
         }
         Ok(())
+    }
+
+    /// The members that hold a key.
+    fn members(&self, disk: &(impl Read + ?Sized), key: &Key) -> Option<KnownMembers> {
+        KnownMembers::read(disk, self.rules.partition_of(key.as_bytes()))
     }
 
     /// The key whose record has this place.
@@ -179,12 +193,21 @@ impl TurnTap {
                     referee.processes.entry(self.node).or_default().is_pushed = false;
                     referee.asked(self.node, now, name, request);
                 }
+                TurnNote::Polled(before) => {
+                    if let Some(TurnNote::Stored(key, row)) = notes.as_slice().first()
+                        && let Some(result) = referee.unknown(key, row).pop()
+                        && let Some(after) = self.members(disk, key)
+                    {
+                        referee.judge_result(self.node, key, result, [&before, &after]);
+                    }
+                }
                 TurnNote::Stored(key, row) => {
                     if self.has_collections {
                         referee.storing(self.node, &key, &row);
                     }
                     referee.judge_loss(self.node, &key, &row);
                     referee.judge_sides(self.node, &key, &row);
+                    referee.judge_past_values(self.node, &key, &row);
                     referee.stored(self.node, &key, &row);
                     changed.push(key);
                 }
@@ -197,6 +220,8 @@ impl TurnTap {
         if process.level != Some(ClusterLevel::LATEST) {
             process.level = level_of(disk);
         }
+        let level = process.level.filter(|_| !changed.is_empty());
+        referee.lowest_level = referee.lowest_level.into_iter().chain(level).min();
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));
@@ -206,26 +231,38 @@ impl TurnTap {
         };
         for output in outputs {
             match output {
-                Output::Reply { id, reply } => referee.answered(self.node, RequestName::Client(id.0), reply),
+                Output::Reply { id, reply } => {
+                    self.answered(&mut referee, disk, RequestName::Client(id.0), reply)
+                }
                 Output::Send { message, .. } => {
-                    self.sent(&mut referee, PartitionId::UNPLACED, message, &is_unnoticed)
+                    self.sent(&mut referee, disk, PartitionId::UNPLACED, message, &is_unnoticed)
                 }
                 Output::Event(_) | Output::Stop => {}
             }
         }
     }
 
+    fn answered(&self, referee: &mut Referee, disk: &impl Read, name: RequestName, reply: &Reply) {
+        referee.judge_majority(self.node, name, reply, |key| self.members(disk, key));
+        referee.answered(self.node, name, reply);
+    }
+
     fn sent(
         &self,
         referee: &mut Referee,
+        disk: &impl Read,
         replica: PartitionId,
         message: &Message,
         is_unnoticed: &dyn Fn(&Key) -> bool,
     ) {
         match message {
-            Message::Bundle(all) => all.iter().for_each(|one| self.sent(referee, replica, one, is_unnoticed)),
-            Message::Partition(inner) => self.sent(referee, inner.partition, &inner.message, is_unnoticed),
-            Message::Data(inner) => self.sent(referee, replica, &inner.data, is_unnoticed),
+            Message::Bundle(all) => {
+                all.iter().for_each(|one| self.sent(referee, disk, replica, one, is_unnoticed))
+            }
+            Message::Partition(inner) => {
+                self.sent(referee, disk, inner.partition, &inner.message, is_unnoticed)
+            }
+            Message::Data(inner) => self.sent(referee, disk, replica, &inner.data, is_unnoticed),
             Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
                 referee.vouched(self.node, replica, seen, is_unnoticed);
             }
@@ -239,7 +276,7 @@ impl TurnTap {
                 referee.processes.entry(self.node).or_default().open.retain(|_, open| open.request != asked);
             }
             Message::ForwardedReply(sent) => {
-                referee.answered(self.node, RequestName::Forwarded(sent.number), &sent.reply)
+                self.answered(referee, disk, RequestName::Forwarded(sent.number), &sent.reply)
             }
             _ => {}
         }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use reknit::model::*;
 
+use super::members::KnownMembers;
 use super::shares::{JudgedShares, take_table};
 use super::state::{Referee, RequestName};
 use crate::check::Dump;
@@ -191,5 +192,43 @@ fn a_clock_that_is_ahead_may_drop_only_what_has_expired_in_true_time() {
         referee.judge_loss(0, &key(), &[Version { tombstone: true, ..value(1, 1, "") }]);
 
         assert_eq!(codes(&mut referee), found);
+    }
+}
+
+/// A member table in which each of these nodes belongs to the quorum.
+fn members_of(referee: &mut Referee, nodes: usize) -> KnownMembers {
+    referee.numbers = (0..nodes).map(|node| (NodeId::new(&format!("n{node}")).unwrap(), node)).collect();
+    let all: BTreeSet<NodeId> = referee.numbers.keys().cloned().collect();
+    KnownMembers { quorum: all.clone(), all }
+}
+
+#[test]
+fn a_majority_read_owes_what_most_disks_have_kept() {
+    let (old, new) = (value(0, 1, "old"), value(1, 2, "new"));
+    for (wiped, told, is_wrong) in
+        [(None, &old, true), (None, &new, false), (Some(0), &old, true), (Some(1), &old, false)]
+    {
+        let referee = &mut holding(&[&old, &new, &new]);
+        let (members, name) = (members_of(referee, 3), RequestName::Client(1));
+        let read = Request::Read { key: key(), asked: Ack::Majority, timeout: Duration::ZERO };
+        referee.asked(0, Now::default(), name, read);
+        wiped.into_iter().for_each(|node| referee.disk_replaced(node, &Dump::new()));
+        referee.judge_majority(0, name, &Reply::Value(Some(told.clone())), |_| Some(members));
+        assert_eq!(!referee.findings.is_empty(), is_wrong, "{wiped:?} {told:?}");
+    }
+}
+
+#[test]
+fn a_lost_disk_excuses_a_vote_result_only_if_its_vote_could_decide() {
+    let (old, young) = (value(0, 1, "old"), value(1, 1, "young"));
+    let result = Version { votes: 1, vote_winner: Some(old.dot), dot: value(0, 2, "").dot, ..old.clone() };
+    for (first, is_wrong) in
+        [(&[&old, &young, &young][..], false), (&[&old, &young, &young, &young, &young], true)]
+    {
+        let referee = &mut holding(first);
+        let members = members_of(referee, first.len());
+        referee.disk_replaced(2, &Dump::new());
+        referee.judge_result(0, &key(), &result, [&members; 2]);
+        assert_eq!(!referee.findings.is_empty(), is_wrong);
     }
 }

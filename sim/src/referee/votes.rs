@@ -3,12 +3,30 @@
 
 use std::cmp::Reverse;
 
-use reknit::model::{Causality, ClusterLevel, DotSet, Key, PartitionId, Policy, Version};
+use reknit::model::{Causality, ClusterLevel, Dot, DotSet, Key, PartitionId, Policy, Stamp, Version};
 
+use super::ledger::{KeyLedger, LedgerVersion};
+use super::members::KnownMembers;
 use super::state::Referee;
 use crate::check::Finding;
 use crate::check::promises::VOTE;
 use crate::check::version_text::ValueText;
+
+/// The part of one member in a poll.
+#[derive(Clone, Copy, PartialEq)]
+enum MemberVote {
+    For(Dot),
+    /// It has this vote or none.
+    MaybeFor(Dot),
+    /// It may have voted for any value.
+    Unknown,
+}
+
+/// The values of a collision, and the votes for them.
+struct Ballots<'a> {
+    values: Vec<&'a LedgerVersion>,
+    votes: Vec<MemberVote>,
+}
 
 impl Referee {
     /// A replica has got a handshake that names these dots.
@@ -41,6 +59,47 @@ impl Referee {
         }
     }
 
+    /// A node has written a vote result. Its members may have changed from `before` to `after` in this turn.
+    pub(super) fn judge_result(
+        &mut self,
+        node: usize,
+        key: &Key,
+        result: &Version,
+        [before, after]: [&KnownMembers; 2],
+    ) {
+        // It may have left its own vote out.
+        self.abstainers.insert(node);
+        let Some(ledger) = self.keys.get(key) else { return };
+        let mut ballots = Ballots::at(ledger, result.stamp);
+        let Some(since) = ballots.values.iter().map(|known| known.born).min() else { return };
+        // A resync gives a value a second dot.
+        if ledger.upset_at >= since || ballots.values.iter().any(|known| known.write != known.version.dot) {
+            return;
+        }
+        for id in before.all.union(&after.all) {
+            let voter = self.numbers.get(id).copied().filter(|voter| {
+                let emptied_at = ledger.disks.get(voter).map(|disk| &disk.emptied_at);
+                emptied_at.max(self.replaced_at.get(voter)).max(self.forgot_ballots_at.get(voter))
+                    < Some(&since)
+            });
+            let vote = voter.map_or(Some(MemberVote::Unknown), |voter| self.vote_of(ledger, voter, &ballots));
+            ballots.votes.extend(match vote {
+                Some(MemberVote::For(dot)) if before.all.contains(id) != after.all.contains(id) => {
+                    Some(MemberVote::MaybeFor(dot))
+                }
+                vote => vote,
+            });
+        }
+        let fault = ballots.fault(result, after.all.len());
+        // A poll does not know the author of a third value. After a tie with it, both get a result, and the older one wins.
+        let most = ballots.most(result.vote_winner.unwrap_or(result.dot));
+        let is_tie = ballots.values.len() > 2 && most >= ballots.least(ballots.leader());
+        let is_judged = fault.is_none() && ballots.possible_winners().count() == 1;
+        let fault = fault.filter(|_| !is_tie);
+        self.findings.extend(fault.map(|text| (node, Finding::of_key(VOTE, key, text))));
+        self.keys.entry(key.clone()).or_default().judged_results.extend(is_judged.then_some(result.dot));
+    }
+
     /// Judges the keys that end in a timestamp collision. These members have had the time to vote. A poll stays open
     /// while the `absent` ones could change its outcome.
     pub fn judge_votes(&mut self, members: &[usize], absent: usize) -> Vec<Finding> {
@@ -55,45 +114,82 @@ impl Referee {
                 ledger.versions.values().filter(|known| known.version.stamp >= held.stamp).collect();
             let is_plain =
                 |it: &Version| it.stamp == held.stamp && !it.tombstone && it.causality == Causality::None;
-            let values = || rivals.iter().map(|known| &known.version).filter(|version| version.votes == 0);
-            if values().count() < 2 || !rivals.iter().all(|known| is_plain(&known.version)) {
+            let mut ballots = Ballots::at(ledger, held.stamp);
+            if ballots.values.len() < 2 || !rivals.iter().all(|known| is_plain(&known.version)) {
                 continue;
             }
-            let is_judged = ledger.removed < Some(held.stamp)
+            let is_undisturbed = ledger.removed < Some(held.stamp)
                 && rivals.iter().all(|known| known.born > self.upset_at.max(ledger.upset_at));
-            self.shares.add("collisions", is_judged);
-            // Only a member knows whether it has copied its value from its own side, so it may abstain with a copy. It must if all
-            // its peers had announced all rivals.
-            let votes = |value: &Version, with_doubtful: bool| {
-                let counts = |node: &&usize| {
-                    ledger.disks[*node].copied.get(&held.stamp).is_none_or(|announced| {
-                        (with_doubtful || !self.abstainers.contains(*node))
-                            && !values().all(|rival| announced.contains(&rival.dot))
-                    })
-                };
-                let had_it = |node: &&usize| ledger.disks[*node].first.get(&held.stamp) == Some(&value.dot);
-                voters.iter().filter(had_it).filter(counts).count()
-            };
-            let rank = |value: &Version, votes: usize| (votes, Reverse(value.author_joined), value.dot);
-            let can_beat = |one: &Version, more: usize, other: &Version| {
-                rank(one, votes(one, true) + more) >= rank(other, votes(other, false))
-            };
-            let can_win = |one: &&Version| values().all(|other| can_beat(one, 0, other));
-            let right = values().max_by_key(|value| rank(value, votes(value, false)));
-            let right = right.expect("there are several");
-            let is_open = held.votes == 0
-                && values()
-                    .any(|value| value.dot != right.dot && absent > 0 && can_beat(value, absent, right));
-            let winner = held.vote_winner.unwrap_or(held.dot);
-            if is_judged && !is_open && !values().filter(can_win).any(|value| value.dot == winner) {
-                let (won, count, all) = (ValueText(&held.value), votes(right, false), voters.len());
-                let text = format!(
-                    "{won} won instead of {}, which {count} of {all} members had first",
-                    ValueText(&right.value)
-                );
-                findings.push(Finding::of_key(VOTE, key, text));
-            }
+            self.shares.add("collisions", is_undisturbed || ledger.judged_results.contains(&held.dot));
+            ballots.votes =
+                voters.iter().filter_map(|voter| self.vote_of(ledger, *voter, &ballots)).collect();
+            let leader = ballots.leader();
+            let can_overtake =
+                |value: &Version| value.dot != leader.dot && ballots.can_beat(value, absent, leader);
+            let is_open = held.votes == 0 && absent > 0 && ballots.values().any(can_overtake);
+            let fault = ballots.fault(held, voters.len()).filter(|_| is_undisturbed && !is_open);
+            findings.extend(fault.map(|text| Finding::of_key(VOTE, key, text)));
         }
         findings
     }
+
+    /// Only a member knows whether it has copied its value from its own side, so it may abstain with a copy. It must if all
+    /// its peers had announced all rivals.
+    fn vote_of(&self, ledger: &KeyLedger, node: usize, ballots: &Ballots<'_>) -> Option<MemberVote> {
+        let (disk, stamp) = (ledger.disks.get(&node)?, ballots.values().next()?.stamp);
+        let first = *disk.first.get(&stamp)?;
+        match disk.copied.get(&stamp) {
+            Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => None,
+            Some(_) if self.abstainers.contains(&node) => Some(MemberVote::MaybeFor(first)),
+            _ => Some(MemberVote::For(first)),
+        }
+    }
+}
+
+impl<'a> Ballots<'a> {
+    /// The values that clients have written with this timestamp, without votes.
+    fn at(ledger: &'a KeyLedger, stamp: Stamp) -> Ballots<'a> {
+        let is_rival = |known: &&LedgerVersion| (known.version.stamp, known.version.votes) == (stamp, 0);
+        Ballots { values: ledger.versions.values().filter(is_rival).collect(), votes: Vec::new() }
+    }
+
+    fn values(&self) -> impl Iterator<Item = &'a Version> {
+        self.values.iter().map(|known| &known.version)
+    }
+
+    /// The number of votes that a value is sure to have.
+    fn least(&self, value: &Version) -> usize {
+        self.votes.iter().filter(|vote| **vote == MemberVote::For(value.dot)).count()
+    }
+
+    /// The number of votes that a value can have.
+    fn most(&self, value: Dot) -> usize {
+        let possible = [MemberVote::For(value), MemberVote::MaybeFor(value), MemberVote::Unknown];
+        self.votes.iter().filter(|vote| possible.contains(vote)).count()
+    }
+
+    /// Whether `one` can beat `other`, if it gets `more` votes.
+    fn can_beat(&self, one: &Version, more: usize, other: &Version) -> bool {
+        rank(one, self.most(one.dot) + more) >= rank(other, self.least(other))
+    }
+
+    fn leader(&self) -> &'a Version {
+        self.values().max_by_key(|value| rank(value, self.least(value))).expect("a collision has values")
+    }
+
+    fn possible_winners(&self) -> impl Iterator<Item = Dot> {
+        self.values().filter(|one| self.values().all(|other| self.can_beat(one, 0, other))).map(|one| one.dot)
+    }
+
+    /// The reason why `held` cannot be the outcome among so many members.
+    fn fault(&self, held: &Version, members: usize) -> Option<String> {
+        let (winner, right) = (held.vote_winner.unwrap_or(held.dot), self.leader());
+        let (won, lost, count) = (ValueText(&held.value), ValueText(&right.value), self.least(right));
+        (!self.possible_winners().any(|dot| dot == winner))
+            .then(|| format!("{won} won instead of {lost}, which {count} of {members} members had first"))
+    }
+}
+
+fn rank(value: &Version, votes: usize) -> impl Ord + use<> {
+    (votes, Reverse(value.author_joined), value.dot)
 }

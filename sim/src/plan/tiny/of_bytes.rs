@@ -9,6 +9,7 @@ use reknit::model::Strategy;
 use reknit::protocol::wire::codec;
 use reknit_actor_sim::parts::messages::ANY_KIND;
 
+use super::returns::RETURNS;
 use super::{CommandDraw, Draws, EPISODES, Move, NODES, RARE_FAULTS, TinyStory};
 use crate::scenario::points::Point;
 
@@ -24,7 +25,7 @@ const PAUSES: [u64; 8] = [15, 25, 40, 100, 250, 600, 2000, 3500];
 
 /// `k` appears twice: the second is a collection.
 const KEYS: [&str; 6] = ["k", "k", "cell/k", "c/k", "s/k", "h/k"];
-/// The rare faults and the episodes follow these. Codes beyond them are writes, and from 48 on faults of messages.
+/// The rare faults, the episodes and the returns follow these. Codes beyond them are writes, and from 48 on faults of messages.
 const MOVES: [Move; 12] = [
     TinyStory::look,
     TinyStory::probe,
@@ -45,7 +46,8 @@ pub fn tiny_run_of_bytes(bytes: &[u8]) -> String {
     let first_move = bytes.iter().position(|byte| *byte >= FIRST_MOVE_BYTE).unwrap_or(bytes.len());
     let (head, moves) = bytes.split_at(first_move);
     let (mut story, has_sites) = cluster(head);
-    let known = MOVES.into_iter().chain(RARE_FAULTS).chain(EPISODES.map(|(_, episode)| episode));
+    let known =
+        MOVES.into_iter().chain(RARE_FAULTS).chain(EPISODES.map(|(_, episode)| episode)).chain(RETURNS);
     for chosen in moves.chunk_by(|_, next| *next < FIRST_MOVE_BYTE) {
         if story.text.lines().count() >= LINES_MAX || story.writes >= WRITES_MAX || story.now >= TIME_MAX {
             break;

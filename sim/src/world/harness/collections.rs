@@ -100,9 +100,9 @@ impl Harness {
         referee.call_ended(id, answer.reply()).or(failure)
     }
 
-    /// Puts the end of the quiet phase off until deleted and expired collections have left no rows.
+    /// Puts the end of the quiet phase off until deleted histories, and deleted and expired collections, have left no rows.
     pub(super) fn awaits_sweeps(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) -> bool {
-        if !self.has_collections || !matches!(self.progress, RunState::InSync { phase: Phase::Quiet, .. }) {
+        if !matches!(self.progress, RunState::InSync { phase: Phase::Quiet, .. }) {
             return false;
         }
         // Sweeps and garbage collection wait for every member.
@@ -112,9 +112,11 @@ impl Harness {
         let has_peer = members.clone().next().is_some() || self.nodes.len() == 1;
         let is_whole =
             has_peer && members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
-        let left = records
-            .iter()
-            .filter_map(|(node, disk)| Some((leftover(disk, self.now(*node, at).wall.0)?, *node)));
+        let left = records.iter().filter_map(|(node, disk)| {
+            let millis = self.now(*node, at).wall.0;
+            let history = self.referee.lock().deleted_history(*node, millis).map(Leftover::Garbage);
+            Some((self.has_collections.then(|| leftover(disk, millis)).flatten().or(history)?, *node))
+        });
         match left.filter(|(left, _)| is_whole || *left == Leftover::Deadline).max() {
             Some(_) if self.may_collect(at) => {
                 self.progress = RunState::InSync { phase: Phase::Quiet, until: at + SWEEP_INTERVAL };
@@ -130,7 +132,10 @@ impl Harness {
                     Finding::of_key(NO_ROWS, &key, "this row was never removed"),
                 );
             }
-            left => self.referee.lock().shares.add("leftovers", is_whole && left.is_none()),
+            left if self.has_collections => {
+                self.referee.lock().shares.add("leftovers", is_whole && left.is_none())
+            }
+            _ => {}
         }
         false
     }

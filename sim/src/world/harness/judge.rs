@@ -107,7 +107,7 @@ impl Harness {
         if matches!(self.progress, RunState::Over) {
             return;
         }
-        self.judge_votes(at, phase);
+        self.judge_conflicts(at, phase);
         self.judge_member_tables(at, phase);
         match phase {
             Phase::Quiet => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::{Key, MemberState};
+use reknit::model::{Key, MemberState, NodeId};
 use reknit::node::settings::CollisionRule;
 
 use super::Harness;
@@ -11,12 +11,18 @@ use crate::check::{Dump, Finding, Phase, Site};
 use crate::referee::tap::TurnTap;
 use crate::scenario::Step;
 
+/// A peer is near if no message and no disk sync takes longer than this.
+const NEAR_DELAY_MAX: Duration = Duration::from_millis(60);
+
 impl Harness {
     /// Watches a process that starts now, unless it belongs to another cluster.
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
         let config = &self.scenario.config;
         self.referee.lock().counts_votes = config.collision != Some(CollisionRule::Oldest);
+        if let (None, Ok(id)) = (&self.nodes[node].copy, NodeId::new(&self.nodes[node].name)) {
+            self.referee.lock().numbers.insert(id, node);
+        }
         let size = config
             .disk_size
             .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
@@ -61,11 +67,19 @@ impl Harness {
         for (key, version) in std::mem::take(&mut self.referee.lock().edits) {
             self.oracle.edit_written(key, version);
         }
-        let findings = std::mem::take(&mut self.referee.lock().findings);
+        let mut findings = std::mem::take(&mut self.referee.lock().findings);
+        let absences = std::mem::take(&mut self.referee.lock().absences);
+        for (node, key) in absences {
+            findings.extend(self.judge_absence(at, node, &key).map(|finding| (node, finding)));
+        }
         findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
     }
 
-    pub(super) fn judge_votes(&mut self, at: Duration, phase: Phase) {
+    pub(super) fn judge_conflicts(&mut self, at: Duration, phase: Phase) {
+        for node in self.judged_nodes().into_iter().filter(|_| phase == Phase::Quiet) {
+            let findings = self.referee.lock().judge_generations(node);
+            findings.into_iter().for_each(|finding| self.report(at, Site::Phase(phase), Some(node), finding));
+        }
         if phase == Phase::Quiet && self.scenario.config.collision != Some(CollisionRule::Oldest) {
             let tables = &self.membership.tables;
             let known = tables
@@ -78,8 +92,27 @@ impl Harness {
         }
     }
 
-    /// A node has answered `PING`. Its peers count as reachable if no fault has happened since its start, or still lasts.
+    /// A node has answered `PING`.
     pub(super) fn judge_readiness(&self, at: Duration, node: usize) -> Option<Finding> {
+        self.referee.lock().ready(node, &self.reachable_since_start(at, node))
+    }
+
+    /// A node has called a key absent. It had to ask its peers first if all are near, and it has room for their answers.
+    fn judge_absence(&self, at: Duration, node: usize, key: &Key) -> Option<Finding> {
+        let others = (0..self.nodes.len()).filter(|peer| *peer != node && self.is_on(*peer)).collect();
+        let finding = self.referee.lock().judge_absence(node, key, &others)?;
+        let scenario = &self.scenario;
+        let is_near = !scenario.sites.are_used()
+            && scenario.network.bandwidth.is_none()
+            && scenario.network.tail == 0.0
+            && scenario.network.delay.greatest() <= NEAR_DELAY_MAX
+            && self.nodes.iter().all(|peer| peer.disk.persist_max() <= NEAR_DELAY_MAX);
+        (is_near && scenario.config.disk_size.is_none() && self.reachable_since_start(at, node) == others)
+            .then_some(finding)
+    }
+
+    /// Peers count as reachable if no fault has happened since the start of the node, or still lasts.
+    fn reachable_since_start(&self, at: Duration, node: usize) -> BTreeSet<usize> {
         let since = self.nodes[node].started_at;
         let is_calm =
             self.scenario.timeline.iter().take_while(|timed| timed.at <= at).all(|timed| match timed.step {
@@ -106,13 +139,9 @@ impl Harness {
                 && !self.links.is_cut(*peer, node)
         };
         let is_reliable = is_calm && self.links.counts.lost == 0;
-        self.referee.lock().ready(
-            node,
-            &self
-                .judged_nodes()
-                .into_iter()
-                .filter(|peer| is_reliable && *peer != node && is_whole(peer))
-                .collect(),
-        )
+        self.judged_nodes()
+            .into_iter()
+            .filter(|peer| is_reliable && *peer != node && is_whole(peer))
+            .collect()
     }
 }

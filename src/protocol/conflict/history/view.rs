@@ -139,7 +139,8 @@ pub fn state_at(dag: &Dag, at: usize) -> Option<State> {
 }
 
 /// The value that a strategy shows for the transaction `at` and its ancestors alone.
-pub(crate) fn state_under(dag: &Dag, strategy: Strategy, at: usize) -> Option<State> {
+#[doc(hidden)]
+pub fn state_under(dag: &Dag, strategy: Strategy, at: usize) -> Option<State> {
     let part = dag.ancestors([at]);
     let known =
         |children: &[usize]| children.iter().copied().filter(|at| part.contains(at)).collect::<Vec<_>>();
