@@ -46,7 +46,8 @@ impl<S: Storage> Node<S> {
             Message::Claim(note) => self.on_claim_note(from, *note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::VoteRequest(request) => {
-                votes.answer(&cx.store, &cx.replica.hearsay, from, &request, &mut cx.out)?;
+                let (seen, hearsay) = (cx.replica.seen(), &cx.replica.hearsay);
+                votes.answer(&cx.store, seen, hearsay, from, &request, &mut cx.out)?;
             }
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
             Message::Handshake(handshake) => self.on_handshake(from, handshake)?,

@@ -26,10 +26,6 @@ impl<S: Storage> Node<S> {
             }
         }
         for collision in cx.replica.take_collisions() {
-            let rival = collision.came.vote_winner.unwrap_or(collision.came.dot);
-            if self.votes.abstains(&cx.replica.hearsay, collision.held.dot, rival) {
-                continue;
-            }
             self.votes.on_collision(cx.now.mono, cx.replica.origin(), collision, &mut cx.rng, &mut cx.out);
         }
         if !is_due(self.votes.next_wakeup(), cx.now) {
@@ -42,7 +38,7 @@ impl<S: Storage> Node<S> {
             self.votes.put_off(cx.now.mono);
             return Ok(());
         }
-        self.votes.on_tick(cx.now.mono, &cx.store, cx.replica.seen(), &cx.membership, &mut cx.out)?;
+        self.votes.count(cx.now.mono, &cx.store, &cx.replica.hearsay, &cx.membership, &mut cx.out)?;
         for (result, mut count) in self.votes.take_counted() {
             let Some(entry) = cx.replica.rule(&mut cx.store, &mut cx.rng, result)? else {
                 cx.out.count("vote_results_outdated", 1);

@@ -39,6 +39,11 @@ impl Hearsay {
         }
     }
 
+    /// Whether this replica has learned of a version in a catch-up.
+    pub(crate) fn has(&self, dot: Dot) -> bool {
+        self.catch_ups.iter().any(|(_, news)| news.contains(dot))
+    }
+
     /// Whether this replica has learned of `first` only together with its rival.
     pub(crate) fn has_both(&self, first: Dot, rival: Dot) -> bool {
         first != rival && self.catch_ups.iter().any(|(_, news)| news.contains(first) && news.contains(rival))

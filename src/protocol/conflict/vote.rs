@@ -4,7 +4,8 @@
 //! which value they had first. It confirms the value with most votes by a *vote result*: a new version that wins over both.
 //!
 //! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
-//! - A member that had no value before the rivals met abstains, from cluster level 9 on.
+//! - A member that had no value before the rivals met abstains, from cluster level 9 on. It still keeps its ballot, or it
+//!   would later vote for the leader against a third value.
 //! - A member can confirm only the two values that it has. Any other value is confirmed by one of its own voters.
 //! - Two such values may tie, and both get a result. The order of versions then prefers the older author.
 //! - A later write, a delete, an increment or a change of the deadline ends the poll.
@@ -222,18 +223,19 @@ impl Votes {
     pub fn on_vote_request(
         &self,
         store: &impl Read,
-        _seen: &DotSet,
+        seen: &DotSet,
         from: &NodeId,
         request: &VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
-        self.answer(store, &Hearsay::default(), from, request, out)
+        self.answer(store, seen, &Hearsay::default(), from, request, out)
     }
 
     /// Like [`Votes::on_vote_request`], but abstains if this node has its value only from `hearsay`.
     pub(crate) fn answer(
         &self,
         store: &impl Read,
+        seen: &DotSet,
         hearsay: &Hearsay,
         from: &NodeId,
         request: &VoteRequest,
@@ -244,19 +246,21 @@ impl Votes {
             let ballot =
                 self.polls.get(key).map(|poll| &poll.ballot).filter(|ballot| ballot.stamp == held.stamp);
             let first = ballot.unwrap_or(&held).dot;
-            (pair.contains(&held.dot) || pair.contains(&first)).then_some(first)
+            let mut rivals = pair.into_iter().chain(held.vote_winner);
+            if !pair.contains(&held.dot) && !pair.contains(&first) {
+                None
+            } else if rivals.any(|rival| abstains(self.level, hearsay, first, rival)) {
+                Some(Dot::NEVER)
+            } else if hearsay.has(first) && !pair.iter().all(|dot| seen.contains(*dot)) {
+                // The unknown dot may be a vote result for a rival of the same catch-up.
+                None
+            } else {
+                Some(first)
+            }
         });
-        let abstains =
-            first.is_some_and(|first| pair.iter().any(|rival| self.abstains(hearsay, first, *rival)));
-        out.count("votes_cast", u64::from(first.is_some() && !abstains));
-        let first = if abstains { Some(Dot::NEVER) } else { first };
+        out.count("votes_cast", u64::from(first.is_some_and(|first| first != Dot::NEVER)));
         out.send(from, Message::VoteReply(VoteReply { poll, first }));
         Ok(())
-    }
-
-    /// Whether this node has no vote between its first value and a rival.
-    pub(crate) fn abstains(&self, hearsay: &Hearsay, first: Dot, rival: Dot) -> bool {
-        self.level >= ClusterLevel::NINTH && hearsay.has_both(first, rival)
     }
 
     /// Notes the vote of a member.
@@ -283,6 +287,18 @@ impl Votes {
         members: &Membership,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
+        self.count(now, store, &Hearsay::default(), members, out)
+    }
+
+    /// Like [`Votes::on_tick`], but without this node's vote if it has its ballot only from `hearsay`.
+    pub(crate) fn count(
+        &mut self,
+        now: Instant,
+        store: &impl Read,
+        hearsay: &Hearsay,
+        members: &Membership,
+        out: &mut Outbox,
+    ) -> Result<(), StorageError> {
         let due = self.polls.iter().filter(|(_, poll)| poll.count_at <= now).take(POLLS_MAX);
         let voters = members.counted();
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<Key>>() {
@@ -298,7 +314,9 @@ impl Votes {
                 continue;
             };
             poll.votes.retain(|voter, _| voters.binary_search(voter).is_ok());
-            match poll.outcome(&key, &held, voters.len(), out) {
+            let has_vote =
+                !abstains(self.level, hearsay, poll.ballot.dot, held.vote_winner.unwrap_or(held.dot));
+            match poll.outcome(&key, &held, has_vote, voters.len(), out) {
                 PollOutcome::Lost => {
                     self.close(&key);
                     continue;
@@ -354,8 +372,15 @@ impl Poll {
     }
 
     /// Counts the votes of this node and of its `peers`, of which some may be missing.
-    fn outcome(&self, key: &Key, held: &Version, peers: usize, out: &mut Outbox) -> PollOutcome {
-        let mut counts = BTreeMap::from([(self.ballot.dot, 1_u16)]);
+    fn outcome(
+        &self,
+        key: &Key,
+        held: &Version,
+        has_vote: bool,
+        peers: usize,
+        out: &mut Outbox,
+    ) -> PollOutcome {
+        let mut counts = BTreeMap::from([(self.ballot.dot, u16::from(has_vote))]);
         self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
         counts.remove(&Dot::NEVER);
         let missing = (peers - self.votes.len()) as u16;
@@ -374,6 +399,10 @@ impl Poll {
         }
         let (winner, loser) =
             if held.votes > 0 || order::beats(&own, &rival) { (own, rival) } else { (rival, own) };
+        if winner.votes == 0 && missing == 0 && third == 0 {
+            // All members abstain, so the order of versions stands.
+            return PollOutcome::Lost;
+        }
         let leads_others = winner.votes > third + missing || missing == 0 && winner.votes == third;
         if !leads_others || !order::beats(&winner, &at_best(&loser)) {
             return PollOutcome::Open;
@@ -389,6 +418,11 @@ impl Poll {
         let (pair, confirmed) = ([held.dot, self.ballot.dot], Version { votes: 0, ..winner });
         PollOutcome::Decided(Box::new((VoteResult { key: key.clone(), pair, confirmed, votes }, count)))
     }
+}
+
+/// Whether a node has no vote between its first value and a rival.
+fn abstains(level: ClusterLevel, hearsay: &Hearsay, first: Dot, rival: Dot) -> bool {
+    level >= ClusterLevel::NINTH && hearsay.has_both(first, rival)
 }
 
 /// The only version of a key, if it is a value without increments or a changed deadline.
