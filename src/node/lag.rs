@@ -80,7 +80,10 @@ impl<S: Storage> Node<S> {
         let news = theirs.minus(self.cx.replica.seen());
         self.cx.replica.hearsay.add(news.clone());
         self.lag.owed.insert(peer.clone(), Some(news));
-        self.lag.start = Start::Over;
+        // The stored table may still call the peer down. Another handshake follows when it is back.
+        if self.cx.membership.reachable().contains(peer) {
+            self.lag.start = Start::Over;
+        }
         if self.lag.is_behind {
             self.gate.ask_also(peer, &mut self.cx.out);
         }

@@ -179,7 +179,9 @@ impl<S: Storage> Node<S> {
         let known = rows::members(&store)?;
         let is_peer =
             |row: &rows::MemberRow| row.member.id != settings.id && row.member.state <= MemberState::Down;
-        let lag = lag::Lag::start(&store, &mut batch, now.mono, known.iter().any(is_peer))?;
+        let is_joining = known.is_empty() && !settings.seeds.is_empty() && !settings.is_partition;
+        let has_peers = is_joining || known.iter().any(is_peer);
+        let lag = lag::Lag::start(&store, &mut batch, now.mono, has_peers)?;
         store.apply(batch)?;
         let index = CollectionIndex::load(&mut store)?;
         replica.reports_strings = index.is_used();
