@@ -230,6 +230,10 @@ impl<S: Storage> Node<S> {
         let is_early = age < self.settings.timing.silence_max;
         let mut peers = if is_early { membership.counted() } else { membership.data_peers() };
         peers.retain(|peer| hub_of(&self.cx, peer).is_none());
+        if !is_early && peers.iter().any(|peer| membership.has_heard(peer)) {
+            // The failure detector needs minutes for a table with many dead members.
+            peers.retain(|peer| membership.has_heard(peer) || self.cx.out.links.is_known_as_far(peer));
+        }
         if let Some(work) =
             self.catch_up.as_ref().filter(|_| self.cx.replica.state() == Completeness::Copying)
         {

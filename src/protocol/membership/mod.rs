@@ -345,6 +345,11 @@ impl Membership {
         is_first
     }
 
+    /// Whether a member has sent a message in this run.
+    pub(crate) fn has_heard(&self, id: &NodeId) -> bool {
+        self.peers.get(id).is_some_and(|peer| peer.heard.or(peer.traffic).is_some())
+    }
+
     /// Runs all timers that are due.
     pub fn on_tick(&mut self, now: Now, own_seen: u64, rng: &mut impl Rng, out: &mut Outbox) {
         if self.me.state == MemberState::Left {
