@@ -21,10 +21,18 @@ const CONTACT_TIME_MAX: Duration = Duration::from_millis(500);
 pub(super) struct Lag {
     /// Until its first handshake, a replica does not know what it lacks.
     start: Start,
-    /// For each peer that has become reachable, the dots that it had and this replica lacked. `None` until their handshake opens.
-    owed: BTreeMap<NodeId, Option<DotSet>>,
+    /// For each peer that has become reachable.
+    owed: BTreeMap<NodeId, Owed>,
     /// The value on the disk, where readers of snapshots find it.
     pub is_behind: bool,
+}
+
+#[derive(Debug)]
+enum Owed {
+    /// The peer has sent no handshake since it was met. An older one can still open their streams.
+    Unknown { met: Instant, seen_then: DotSet },
+    /// The dots that the peer had and this replica lacked.
+    Dots(DotSet),
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -59,8 +67,8 @@ impl Lag {
         }
     }
 
-    pub fn on_met(&mut self, peer: &NodeId) {
-        self.owed.insert(peer.clone(), None);
+    pub fn on_met(&mut self, now: Instant, peer: &NodeId, seen: &DotSet) {
+        self.owed.insert(peer.clone(), Owed::Unknown { met: now, seen_then: seen.clone() });
     }
 
     pub fn next_wakeup(&self) -> Option<Instant> {
@@ -74,12 +82,17 @@ impl Lag {
 impl<S: Storage> Node<S> {
     /// Notes what a peer has beyond this replica, if this is their first handshake since they met.
     pub(super) fn note_lag(&mut self, peer: &NodeId) {
-        let is_first = matches!(self.lag.owed.get(peer), Some(None)) || self.lag.next_wakeup().is_some();
+        let Some(theirs) = self.handshakes.seen_by(peer) else { return };
         let is_complete = self.cx.replica.state() == Completeness::Complete;
-        let Some(theirs) = self.handshakes.seen_by(peer).filter(|_| is_first || !is_complete) else { return };
-        let news = theirs.minus(self.cx.replica.seen());
+        let own = match self.lag.owed.get(peer) {
+            Some(Owed::Unknown { met, seen_then }) if self.handshakes.has_told_since(peer, *met) => seen_then,
+            Some(Owed::Unknown { .. }) => return,
+            _ if self.lag.next_wakeup().is_some() || !is_complete => self.cx.replica.seen(),
+            _ => return,
+        };
+        let news = theirs.minus(own);
         self.cx.replica.hearsay.add(news.clone());
-        self.lag.owed.insert(peer.clone(), Some(news));
+        self.lag.owed.insert(peer.clone(), Owed::Dots(news));
         // The stored table may still call the peer down. Another handshake follows when it is back.
         if self.cx.membership.reachable().contains(peer) {
             self.lag.start = Start::Over;
@@ -91,6 +104,11 @@ impl<S: Storage> Node<S> {
 
     /// Finds out whether the replica is behind, and stores that.
     pub(super) fn follow_lag(&mut self) -> Result<(), StorageError> {
+        let unknown = self.lag.owed.iter().filter(|(_, owed)| matches!(owed, Owed::Unknown { .. }));
+        let open = unknown.map(|(peer, _)| peer).filter(|peer| self.handshakes.is_open(peer));
+        for peer in Vec::from_iter(open.cloned()) {
+            self.note_lag(&peer);
+        }
         let (lag, cx) = (&mut self.lag, &self.cx);
         if lag.next_wakeup().is_some_and(|end| end <= cx.now.mono) {
             lag.start = Start::Over;
@@ -100,11 +118,14 @@ impl<S: Storage> Node<S> {
             let peers = cx.membership.reachable();
             lag.owed.retain(|peer, owed| match owed {
                 _ if !peers.contains(peer) => false,
-                Some(owed) => !cx.replica.seen().includes(owed) && !cx.out.links.is_known_as_far(peer),
-                None => true,
+                Owed::Dots(owed) => !cx.replica.seen().includes(owed) && !cx.out.links.is_known_as_far(peer),
+                Owed::Unknown { .. } => true,
             });
             let is_near = |peer| !cx.out.links.is_known_as_far(peer);
-            is_behind |= lag.owed.iter().any(|(peer, owed)| owed.is_some() || is_resyncing && is_near(peer));
+            is_behind |= lag
+                .owed
+                .iter()
+                .any(|(peer, owed)| matches!(owed, Owed::Dots(_)) || is_resyncing && is_near(peer));
         }
         is_behind = is_behind && self.intake() == Intake::Everything;
         if std::mem::replace(&mut self.lag.is_behind, is_behind) == is_behind {

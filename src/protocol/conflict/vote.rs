@@ -380,7 +380,7 @@ impl Poll {
         peers: usize,
         out: &mut Outbox,
     ) -> PollOutcome {
-        let mut counts = BTreeMap::from([(self.ballot.dot, u16::from(has_vote))]);
+        let mut counts = BTreeMap::from_iter(has_vote.then_some((self.ballot.dot, 1_u16)));
         self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
         counts.remove(&Dot::NEVER);
         let missing = (peers - self.votes.len()) as u16;

@@ -17,6 +17,11 @@ impl Handshakes {
         Some(&self.by_peer.get(peer)?.theirs.as_ref()?.covered)
     }
 
+    /// Whether a handshake of a peer has arrived at this time or later.
+    pub(crate) fn has_told_since(&self, peer: &NodeId, since: Instant) -> bool {
+        self.by_peer.get(peer).and_then(|it| it.theirs.as_ref()).is_some_and(|theirs| theirs.arrived >= since)
+    }
+
     /// Returns the dots that every member has seen, including unreachable members. Also returns the members
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
     /// such members. With siblings, it does not exceed the cuts of the peers while a member copies an earlier cut.
