@@ -140,7 +140,7 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let mut memory = state.limiter.response_memory();
     let Some(key) = key else {
         let answer = run.all(operations, &mut memory).await?;
-        return Ok(memory.hold_for(response(answer, false)));
+        return Ok(response(answer, false));
     };
     let fingerprint = fingerprint(&grant, &parts, &bytes);
     let id = BatchId { token: grant.name().map(str::to_owned), key };
@@ -149,7 +149,7 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
         BatchStart::New(running) => {
             let answer = run.all(operations, &mut memory).await?;
             running.finish(&answer);
-            Ok(memory.hold_for(response(answer, false)))
+            Ok(response(answer, false))
         }
     }
 }

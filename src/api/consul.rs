@@ -20,7 +20,8 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{Condition, DotSet, Key, Version, duration, key, row};
 use crate::store::{
-    self, BYTES_TYPE, Cause, KeyRow, KeySelection, KeySpan, Store, StoreError, Visit, group_of,
+    self, BYTES_TYPE, Cause, HeldBytes, KeyRow, KeySelection, KeySpan, Store, StoreError,
+    UNCOUNTED_BYTES_MAX, Visit, group_of,
 };
 
 const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
@@ -79,13 +80,21 @@ impl ConsulEntry {
     }
 }
 
+/// Values as a list of entries. Only one entry exists at a time.
+struct ConsulEntries(Vec<(Key, Version)>);
+
+impl Serialize for ConsulEntries {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(|(key, version)| ConsulEntry::of(key, version)))
+    }
+}
+
 /// The values that a request reads.
-#[derive(Default)]
 struct SelectedValues {
     values: Vec<(Key, Version)>,
     /// The keys, if the request wants no values.
     keys: Vec<Key>,
-    bytes: usize,
+    held: HeldBytes,
     index: IndexBuilder,
 }
 
@@ -238,7 +247,7 @@ fn wait(params: &Params) -> Result<Duration, Problem> {
 impl ApiState {
     async fn consul_read(&self, read: ConsulRead, params: &Params) -> Result<Response, Problem> {
         let (known, wait) = (number(params, "index")?.unwrap_or(0), wait(params)?);
-        let (SelectedValues { mut values, keys, .. }, index) = match known {
+        let (SelectedValues { mut values, keys, held, .. }, index) = match known {
             0 => read.values(&self.store).await?,
             _ => {
                 let stopping =
@@ -257,7 +266,11 @@ impl ApiState {
             let (_, version) = values.remove(0);
             self.value_response(version.uuid(), version, false, Default::default())
         } else {
-            json(&values.iter().map(|(key, version)| ConsulEntry::of(key, version)).collect::<Vec<_>>())
+            let format = move || json(&ConsulEntries(values));
+            match held.bytes() > UNCOUNTED_BYTES_MAX {
+                true => self.store.blocking(move |_| Ok(format())).await?,
+                false => format(),
+            }
         };
         response.headers_mut().insert(INDEX, HeaderValue::from(index));
         Ok(with_leader_headers(response))
@@ -276,6 +289,8 @@ impl ConsulRead {
     async fn values(&self, store: &Store) -> Result<(SelectedValues, u64), StoreError> {
         let (mut found, mut seen) = self.select(store).await?;
         if found.index.is_recent() {
+            // The second read may need its memory.
+            drop(found);
             store.sleep(Duration::from_millis(1)).await;
             (found, seen) = self.select(store).await?;
         }
@@ -291,9 +306,12 @@ impl ConsulRead {
                 Some(visit) => Ok(visit),
                 None => found.add(row, is_keys).map(|()| Visit::default()),
             };
-            return Ok((store.scan_all(KeySpan::prefix(start), SelectedValues::default(), add).await?, seen));
+            return Ok((
+                store.scan_all(KeySpan::prefix(start), SelectedValues::new(store), add).await?,
+                seen,
+            ));
         }
-        let mut found = SelectedValues::default();
+        let mut found = SelectedValues::new(store);
         // No client can have written a key that is invalid.
         if let Ok(key) = exact_key(start) {
             let row = store.row(&key).await?;
@@ -339,21 +357,26 @@ impl ConsulRead {
 }
 
 impl SelectedValues {
+    fn new(store: &Store) -> SelectedValues {
+        let held = store.byte_budget().hold();
+        SelectedValues { values: Vec::new(), keys: Vec::new(), held, index: IndexBuilder::default() }
+    }
+
     fn add(&mut self, row: KeyRow, is_keys: bool) -> Result<(), StoreError> {
         self.index.add(&row);
-        let key_bytes = row.key.as_bytes().len() + 64;
+        let (key_bytes, mut bytes) = (row.key.as_bytes().len() + 64, self.held.bytes());
         if is_keys && row.exists() {
-            self.bytes += key_bytes;
+            bytes += key_bytes;
             self.keys.push(row.key);
         } else if let Some(version) = row.check().map(|()| row.shown())? {
-            self.bytes += key_bytes + version.value.len();
+            bytes += key_bytes + version.value.len();
             self.values.push((row.key, version));
         }
-        if self.bytes > RESPONSE_BYTES_MAX {
+        if bytes > RESPONSE_BYTES_MAX {
             let text = "the response would have more than 32 MiB; use a longer prefix";
             return Err(StoreError::new(Cause::TooLarge(RESPONSE_BYTES_MAX), text));
         }
-        Ok(())
+        if self.held.try_resize(bytes) { Ok(()) } else { Err(self.held.budget().refusal()) }
     }
 }
 

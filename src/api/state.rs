@@ -97,10 +97,11 @@ impl ApiState {
         parts.value_bytes_max = app.value_bytes_max;
         parts.on_corrupt_read = metrics.corrupt_read_counter();
         parts.tokens = app.tokens.clone();
+        let store = parts.into_store();
         Arc::new(ApiState {
-            store: parts.into_store(),
             metrics,
-            limiter: RequestLimiter::new(app.limits.clone()),
+            limiter: RequestLimiter::within(app.limits.clone(), store.byte_budget()),
+            store,
             batches: BatchAnswers::default(),
             context_key: ContextKey::new(app.info.cluster.clone()),
             node_header: header_value(app.info.id.as_str()),

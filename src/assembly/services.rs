@@ -49,6 +49,7 @@ impl NodeServices {
         for (prefix, bytes) in &config.cache_limits {
             store.limit_cache(prefix.clone(), *bytes);
         }
+        store.byte_budget().follow_memory(config.memory);
         let settings = redis_settings(config, host);
         let for_peers = RedisService::with(store.clone(), !host.seed, settings.clone());
         store.spawn(async move { for_peers.serve_calls().await });
@@ -134,7 +135,9 @@ fn redis_settings(config: &Config, host: &HostFacts) -> RedisSettings {
             zone: config.labels.get(ZONE).cloned(),
         },
         splits_transactions: config.redis_split_transactions,
-        scripts: ScriptLimits { processor_time: host.processor_time, ..ScriptLimits::default() },
-        memory: Some(config.memory),
+        scripts: ScriptLimits {
+            processor_time: host.processor_time,
+            ..ScriptLimits::within(config.redis_max_script_time)
+        },
     }
 }

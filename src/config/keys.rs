@@ -95,6 +95,18 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.redis_max_clients.to_string()),
     },
     ConfigKey {
+        name: "redis_max_script_time",
+        about: "Processor time after which the scripts of a command or transaction fail, up to 20s. The node does nothing else meanwhile, so keep it below suspect_timeout [default: 1s]",
+        list: false,
+        sets: &[],
+        set: |draft, given| {
+            given
+                .one(|text| duration(text, "1ms", "20s"))
+                .map(|time| draft.config.redis_max_script_time = time)
+        },
+        show: |config| Some(duration_text(config.redis_max_script_time)),
+    },
+    ConfigKey {
         name: "redis_split_transactions",
         about: "With placement rules, let a MULTI of single-key commands span nodes; it is then atomic only on each node [default: false]",
         list: false,
@@ -173,7 +185,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "memory",
-        about: "Memory from which the sizes of caches and write buffers follow, at least 96MiB [default: 512MiB]",
+        about: "Memory for caches, write buffers, requests and replies, at least 96MiB [default: 512MiB, or half of a container's limit if that is less]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::memory).map(|bytes| draft.config.memory = bytes),

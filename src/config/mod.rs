@@ -5,6 +5,7 @@
 
 #[expect(clippy::module_inception, reason = "it contains `Config`, which is the configuration")]
 mod config;
+mod container;
 mod error;
 mod given;
 mod keys;
@@ -31,7 +32,7 @@ const CLIENT_VARIABLES: &[&str] = &["REKNIT_ENDPOINTS", "REKNIT_TOKEN", "REKNIT_
 
 impl Config {
     /// Loads a configuration. Flags take precedence over variables, variables over the file, and the file
-    /// over defaults.
+    /// over defaults. The default of `memory` follows the limit of the process's container.
     ///
     /// `variables` may be the whole environment; names without the prefix `REKNIT_` are ignored. `flags` are
     /// pairs of a key's name, with dashes or underscores, and its value.
@@ -49,7 +50,7 @@ impl Config {
         }
         apply(&mut draft, from_variables(variables)?)?;
         apply(&mut draft, from_flags(flags)?)?;
-        draft.finish()
+        draft.finish().map(Config::within_container)
     }
 
     /// A configuration from pairs of a key's name and its value, such as `("port", "8080")`. Values are written as after

@@ -36,6 +36,8 @@ const SECRET_DIFFERENT_BYTES_MIN: usize = 8;
 const SECRET_BYTES_MAX: usize = 1024;
 /// The start of the placeholder in `deploy/kubernetes.yaml`.
 const SECRET_PLACEHOLDER: &str = "REPLACE-THIS";
+/// Minimum of `memory`, in bytes.
+pub(super) const MEMORY_MIN: usize = 96 << 20;
 /// Maximum of `bootstrap_max_age_hours`: a hundred years.
 const HOURS_MAX: u64 = 876_000;
 /// Maximum of `*_delay_ms`: an hour.
@@ -166,7 +168,7 @@ pub(super) fn policy_text(prefix: &[u8], policy: Policy) -> String {
 }
 
 pub(super) fn memory(text: &str) -> Result<usize, String> {
-    size(text, 96 << 20).map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
+    size(text, MEMORY_MIN as u64).map(|bytes| usize::try_from(bytes).unwrap_or(usize::MAX))
 }
 
 /// Parses `cache/=2GiB`. The prefix is percent-encoded.

@@ -106,7 +106,9 @@ pub(super) async fn try_here(shared: &Arc<RedisShared>, job: &Arc<ClientJob>) ->
 /// Goes on at the keeper if that is needed. If no node holds all keys of a pop, each key has a try of its own.
 async fn finish_try(shared: &Arc<RedisShared>, job: &Arc<ClientJob>, here: JobResult) -> JobResult {
     let mut result = match here {
-        Err(error) if error.needs_keeper().is_some() => forward::run(shared, Arc::clone(job), error).await,
+        Err(error) if error.needs_keeper().is_some() || error.needs_room() => {
+            forward::run(shared, Arc::clone(job), error).await
+        }
         here => here,
     };
     let RedisCommand { spec, words } = &job.job.commands()[0];

@@ -49,6 +49,11 @@ impl Inbox {
         self.filled.notified().await;
     }
 
+    /// The size of the waiting messages.
+    pub fn bytes(&self) -> usize {
+        self.state().bytes.min(INBOX_BYTES_MAX)
+    }
+
     /// The waiting messages, and the reason why the client must be disconnected after them.
     pub fn take(&self) -> (Vec<RedisReply>, Option<&'static str>) {
         let mut state = self.state();

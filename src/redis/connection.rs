@@ -4,17 +4,17 @@ use std::io;
 use std::pin::pin;
 use std::time::Duration;
 
-use bytes::BytesMut;
+use bytes::{BufMut, BytesMut};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
-use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::clients::ClientEvent;
 use super::reply::{Protocol, RedisReply};
-use super::request::{RequestReader, SMALL_BYTES_MAX};
+use super::request::RequestReader;
 use super::session::{RedisSession, ReplySink};
 use crate::driver::tokio_world::tls::Io;
+use crate::store::{ByteBudget, HeldBytes, UNCOUNTED_BYTES_MAX};
 
 /// Size of the read buffer, in bytes.
 const READ_BYTES: usize = 16 << 10;
@@ -28,27 +28,6 @@ const WRITE_BYTES: usize = 64 << 10;
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum time for which a closing connection discards input. Unread input would make the kernel drop the last reply.
 const LINGER_TIMEOUT: Duration = Duration::from_secs(2);
-/// Maximum number of connections that send a request larger than [`SMALL_BYTES_MAX`] at the same time.
-const LARGE_REQUESTS_MAX: usize = 64;
-/// Maximum size of the requests that a client sends ahead while it reads no replies.
-const BACKLOG_BYTES_MAX: usize = 256 << 20;
-/// The same for all clients together.
-const BACKLOGS_BYTES_MAX: usize = 512 << 20;
-
-/// The memory that all connections share.
-pub(super) struct ConnectionBudget {
-    large_requests: Semaphore,
-    backlog_bytes: Semaphore,
-}
-
-impl ConnectionBudget {
-    /// A large request takes several MiB on its way to the disk, so a node with little memory admits fewer.
-    pub fn new(memory: usize) -> ConnectionBudget {
-        let large = (memory.saturating_sub(128 << 20) / (6 << 20)).clamp(4, LARGE_REQUESTS_MAX);
-        let (large_requests, backlog_bytes) = (Semaphore::new(large), Semaphore::new(BACKLOGS_BYTES_MAX));
-        ConnectionBudget { large_requests, backlog_bytes }
-    }
-}
 
 /// The replies that a client has yet to get.
 #[derive(Default)]
@@ -66,7 +45,11 @@ impl ReplySink for ClientOutput {
         self.is_last = reply.ends_connection();
         match self.is_last {
             true => tracing::info!(event = "client-disconnected", "disconnected a Redis client: {reply}"),
-            false => reply.encode(protocol, &mut self.bytes),
+            false => {
+                // A buffer that doubles would take up to three times the size of a large reply.
+                self.bytes.reserve(reply.size());
+                reply.encode(protocol, &mut self.bytes);
+            }
         }
     }
 
@@ -84,7 +67,6 @@ impl ReplySink for ClientOutput {
 pub(super) async fn serve(
     mut session: RedisSession,
     stream: impl Io + 'static,
-    budget: &ConnectionBudget,
     shutdown: &CancellationToken,
 ) -> io::Result<()> {
     let (stream, mut writer) = tokio::io::split(stream);
@@ -92,13 +74,12 @@ pub(super) async fn serve(
     let mut input = ClientInput {
         stream,
         reader,
-        budget,
-        large: None,
-        backlog: None,
+        held: session.hold_bytes(),
         received: 0,
         has_ended: false,
         has_grown: false,
     };
+    let own = session.hold_bytes();
     // Each poll of a token locks it, so every connection has its own.
     let mut shutdown = pin!(shutdown.child_token().cancelled_owned());
     loop {
@@ -108,10 +89,14 @@ pub(super) async fn serve(
         let mut requests = input.reader.by_ref().take(if was_known { usize::MAX } else { 1 });
         let has_more =
             session.run(&mut requests, &mut output).await || !was_known && !output.bytes.is_empty();
+        input.release();
+        session.reserve_for_messages().await;
         session.take_messages(&mut output);
         session.counters.add(ClientEvent::ByteIn, std::mem::take(&mut input.received));
         session.counters.add(ClientEvent::ByteOut, output.bytes.len());
-        input.send(&mut writer, &mut output.bytes).await?;
+        session.room().settle(output.bytes.len());
+        input.send(&mut writer, &mut output.bytes, own.budget()).await?;
+        session.room().settle(0);
         if session.is_closing() || output.is_last {
             writer.shutdown().await?;
             let _ = timeout(LINGER_TIMEOUT, tokio::io::copy(&mut input.stream, &mut tokio::io::sink())).await;
@@ -124,6 +109,7 @@ pub(super) async fn serve(
                 biased;
                 ended = input.until_end(lingers) => return ended,
                 () = session.unblock(&mut output, &mut shutdown) => {}
+                error = in_the_way(own.budget()), if own.has_pass() => return Err(error),
             }
             if session.is_closing() {
                 return Ok(());
@@ -139,6 +125,7 @@ pub(super) async fn serve(
                 received = input.receive() => received?,
                 () = &mut shutdown => return Ok(()),
                 () = session.wait_for_messages() => {}
+                error = in_the_way(own.budget()), if own.has_pass() => return Err(error),
                 () = async { sleep(IDLE_AFTER).await }, if can_shrink => {
                     (input.reader.input, output, input.has_grown) = Default::default();
                 }
@@ -147,12 +134,20 @@ pub(super) async fn serve(
     }
 }
 
-struct ClientInput<'a, S> {
+/// Waits until other clients have lacked memory during [`PROGRESS_TIMEOUT`]. A client that holds some and has made no progress
+/// is then disconnected.
+async fn in_the_way(budget: &ByteBudget) -> io::Error {
+    while !budget.is_short_during(sleep(PROGRESS_TIMEOUT)).await {}
+    let text = "it made no progress for 30 s while other clients lacked memory";
+    tracing::info!(event = "client-disconnected", "disconnected a Redis client: {text}");
+    io::Error::new(io::ErrorKind::TimedOut, text)
+}
+
+struct ClientInput<S> {
     stream: ReadHalf<S>,
     reader: RequestReader,
-    budget: &'a ConnectionBudget,
-    large: Option<SemaphorePermit<'a>>,
-    backlog: Option<SemaphorePermit<'a>>,
+    /// Covers the buffer of `reader`, which the running commands share.
+    held: HeldBytes,
     /// Bytes that are not counted yet.
     received: usize,
     has_ended: bool,
@@ -160,28 +155,44 @@ struct ClientInput<'a, S> {
     has_grown: bool,
 }
 
-impl<S: Io> ClientInput<'_, S> {
+impl<S: Io> ClientInput<S> {
+    /// Frees the bytes of the commands that have run. That takes a copy of the rest, so it waits until half is unused.
+    fn release(&mut self) {
+        let (needed, held) = (self.reader.needed_bytes(), self.held.bytes());
+        if held > UNCOUNTED_BYTES_MAX && needed <= held / 2 {
+            self.reader.input = BytesMut::from(&self.reader.input[..]);
+            self.held.set(needed);
+        }
+    }
+
+    /// The size that `held` needs before the next read.
+    fn wanted_bytes(&self) -> usize {
+        self.held.bytes().max(self.reader.needed_bytes() + READ_BYTES)
+    }
+
     /// Waits for more bytes, when no complete command is left.
     async fn receive(&mut self) -> io::Result<()> {
-        let is_large = self.reader.buffered_bytes() > SMALL_BYTES_MAX;
-        if self.backlog.take().is_some() | (!is_large && self.large.take().is_some()) {
-            // The memory goes back with its permit.
-            self.reader.input = BytesMut::from(&self.reader.input[..]);
+        let wanted = self.wanted_bytes();
+        // A stranger has a low limit, and must not get the pass.
+        if self.reader.is_known && !self.held.try_resize(wanted) {
+            Box::pin(self.held.resize(wanted)).await;
         }
-        if is_large && self.large.is_none() {
-            self.large = Some(self.budget.large_requests.acquire().await.expect("it is never closed"));
-            self.reader.reserve_word(2 * READ_BYTES);
-        }
-        if is_large || !self.reader.is_known {
+        if self.reader.needed_bytes() > UNCOUNTED_BYTES_MAX || !self.reader.is_known {
             timeout(PROGRESS_TIMEOUT, self.read()).await?
         } else {
             self.read().await
         }
     }
 
+    /// Reads no more than `held` covers.
     async fn read(&mut self) -> io::Result<()> {
-        self.reader.input.reserve(if self.has_grown { READ_BYTES } else { IDLE_READ_BYTES });
-        let count = self.stream.read_buf(&mut self.reader.input).await?;
+        let lacking = self.reader.lacking_bytes();
+        let spare = self.held.bytes().max(UNCOUNTED_BYTES_MAX).saturating_sub(self.reader.needed_bytes());
+        let covered = lacking + spare.max(READ_BYTES);
+        let input = &mut self.reader.input;
+        // A buffer that doubles would take four times the size of a large string.
+        input.reserve(lacking + if self.has_grown { READ_BYTES } else { IDLE_READ_BYTES });
+        let count = self.stream.read_buf(&mut input.limit(covered)).await?;
         self.received += count;
         self.has_grown |= self.reader.input.len() > IDLE_READ_BYTES / 2;
         self.has_ended = count == 0;
@@ -189,23 +200,15 @@ impl<S: Io> ClientInput<'_, S> {
     }
 
     /// Reads commands that cannot run yet. Waits forever at the limit, and at the end of the stream.
-    async fn read_ahead(&mut self) -> io::Result<()> {
-        let wanted = self.reader.input.len() + READ_BYTES;
-        if self.has_ended || !self.reader.is_known || wanted > BACKLOG_BYTES_MAX {
+    async fn read_ahead(&mut self, may_take_pass: bool) -> io::Result<()> {
+        let wanted = self.wanted_bytes();
+        let is_at_limit = self.reader.needed_bytes() + READ_BYTES > self.held.budget().pipeline_bytes_max();
+        if self.has_ended || !self.reader.is_known || is_at_limit {
             return std::future::pending().await;
         }
-        let held = self.backlog.as_ref().map_or(SMALL_BYTES_MAX, |held| held.num_permits() + SMALL_BYTES_MAX);
-        if wanted > held {
-            let more = self
-                .budget
-                .backlog_bytes
-                .acquire_many((wanted - held) as u32)
-                .await
-                .expect("it is never closed");
-            match &mut self.backlog {
-                Some(held) => held.merge(more),
-                None => self.backlog = Some(more),
-            }
+        match may_take_pass {
+            true => Box::pin(self.held.resize(wanted)).await,
+            false => Box::pin(self.held.resize_without_pass(wanted)).await,
         }
         self.read().await
     }
@@ -213,7 +216,7 @@ impl<S: Io> ClientInput<'_, S> {
     /// Waits until the client has gone.
     async fn until_end(&mut self, lingers: bool) -> io::Result<()> {
         while !self.has_ended {
-            self.read_ahead().await?;
+            self.read_ahead(false).await?;
         }
         if lingers {
             sleep(LINGER_TIMEOUT).await;
@@ -222,9 +225,18 @@ impl<S: Io> ClientInput<'_, S> {
     }
 
     /// Writes all replies. It reads meanwhile, because some clients read only after they have sent a whole pipeline.
-    async fn send(&mut self, writer: &mut WriteHalf<S>, output: &mut BytesMut) -> io::Result<()> {
+    async fn send(
+        &mut self,
+        writer: &mut WriteHalf<S>,
+        output: &mut BytesMut,
+        budget: &ByteBudget,
+    ) -> io::Result<()> {
         let (is_large, mut is_sent) = (output.len() > 2 * WRITE_BYTES, output.is_empty());
         self.has_grown |= output.len() > IDLE_READ_BYTES;
+        // Requests do not count as progress here: a client could send them for ever, and read nothing.
+        let is_counted = output.len() > UNCOUNTED_BYTES_MAX;
+        let watch = || async { Box::pin(in_the_way(budget)).await };
+        let mut stalled = pin!(watch());
         while !is_sent {
             let write = async {
                 if !output.is_empty() && writer.write_buf(output).await? == 0 {
@@ -237,8 +249,12 @@ impl<S: Io> ClientInput<'_, S> {
             };
             tokio::select! {
                 biased;
-                is_whole = write => is_sent = is_whole?,
-                read = async { timeout(PROGRESS_TIMEOUT, self.read_ahead()).await } => read??,
+                is_whole = write => {
+                    is_sent = is_whole?;
+                    stalled.set(watch());
+                }
+                error = &mut stalled, if is_counted || self.held.bytes() > UNCOUNTED_BYTES_MAX => return Err(error),
+                read = async { timeout(PROGRESS_TIMEOUT, self.read_ahead(true)).await } => read??,
             }
         }
         if is_large {

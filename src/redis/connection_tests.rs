@@ -9,7 +9,7 @@ use super::tests::{Client, ask, service};
 use crate::api::Tokens;
 use crate::api::testbed::Bed;
 
-fn array(words: &[impl AsRef<[u8]>]) -> Vec<u8> {
+pub(super) fn array(words: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let word = |word: &[u8]| [format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat();
     format!("*{}\r\n", words.len()).bytes().chain(words.iter().flat_map(|it| word(it.as_ref()))).collect()
 }

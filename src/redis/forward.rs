@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::call::CallEffects;
 use super::job::{ClientJob, JobOutcome, JobResult, RedisCommand, RedisJob};
-use super::job_order::{REPLIES_BYTES_MAX, too_many_replies};
+use super::job_order::too_many_replies;
 use super::reply::RedisReply;
 use super::sent_job::{SentJob, known_script};
 use super::serve_jobs;
@@ -29,9 +29,13 @@ pub(super) async fn run_all(
 ) -> Vec<JobResult> {
     let (mut results, mut bytes) = (Vec::new(), 0);
     let mut tried = error.detour().cloned();
-    while results.len() < jobs.len() && bytes <= REPLIES_BYTES_MAX {
+    let bytes_max = shared.store.byte_budget().pipeline_bytes_max();
+    while results.len() < jobs.len() && bytes <= bytes_max {
         let rest = &jobs[results.len()..];
-        let more = match tried.take() {
+        let mut more = match tried.take() {
+            Some(Detour::Room(size)) => {
+                Vec::from_iter(rest[0].room.reserve(&shared.store, size).await.err().map(Err))
+            }
             Some(Detour::Keeper(key, used)) => {
                 let batch = &rest[..batch_length(shared, rest)];
                 forward(shared, batch, key, &used).await.unwrap_or_else(|error| {
@@ -56,10 +60,13 @@ pub(super) async fn run_all(
                 more
             }
         };
+        if let Some(Err(error)) = more.pop_if(|last| last.as_ref().is_err_and(StoreError::needs_room)) {
+            tried = error.detour().cloned();
+        }
         bytes += more.iter().flatten().map(|outcome| outcome.reply.size()).sum::<usize>();
         results.extend(more);
     }
-    results.resize_with(jobs.len(), || Err(too_many_replies(REPLIES_BYTES_MAX)));
+    results.resize_with(jobs.len(), || Err(too_many_replies(bytes_max)));
     results
 }
 

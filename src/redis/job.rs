@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use super::arguments::CommandArguments;
 use super::call::{CallEffects, CommandCall};
-use super::catalogue::CommandSpec;
+use super::catalogue::{CommandKind, CommandSpec};
 use super::reply::{Protocol, REPLY_BYTES_MAX, RedisReply};
 use super::rights::{ClientRights, NeededRight};
 use super::shared::RedisShared;
 use super::slow_log::SlowCommand;
 use super::{needs, queues};
 use crate::model::Key;
-use crate::store::{Cause, HeldMark, KeyTransaction, RemoteCaller, StoreError};
+use crate::store::{Cause, HeldMark, KeyTransaction, RemoteCaller, ReplyRoom, StoreError};
 
 /// A command with its words.
 #[derive(Clone)]
@@ -39,6 +39,7 @@ pub(super) struct JobClient<'a> {
     pub rights: &'a ClientRights,
     pub database: u8,
     pub protocol: Protocol,
+    pub room: &'a Arc<ReplyRoom>,
 }
 
 /// A job with its own copy of its client.
@@ -47,6 +48,7 @@ pub(super) struct ClientJob {
     pub rights: ClientRights,
     pub database: u8,
     pub protocol: Protocol,
+    pub room: Arc<ReplyRoom>,
     /// Set if the client is at another node.
     pub caller: Option<Arc<RemoteCaller>>,
 }
@@ -101,8 +103,16 @@ impl RedisCommand {
 }
 
 impl ClientJob {
-    pub fn new(job: RedisJob, JobClient { rights, database, protocol }: JobClient<'_>) -> Arc<ClientJob> {
-        Arc::new(ClientJob { job, rights: rights.clone(), database, protocol, caller: None })
+    pub fn new(job: RedisJob, client: JobClient<'_>) -> Arc<ClientJob> {
+        let JobClient { rights, database, protocol, room } = client;
+        Arc::new(ClientJob {
+            job,
+            rights: rights.clone(),
+            database,
+            protocol,
+            room: Arc::clone(room),
+            caller: None,
+        })
     }
 
     pub fn run(&self, transaction: &mut KeyTransaction<'_>, shared: &RedisShared) -> JobOutcome {
@@ -112,8 +122,14 @@ impl ClientJob {
         self.job.run_timed(transaction, shared, self.client())
     }
 
+    /// Runs a job that only reads on a blocking thread.
+    pub async fn view_at_length(self: &Arc<Self>, shared: &Arc<RedisShared>) -> JobResult {
+        let (job, own) = (Arc::clone(self), Arc::clone(shared));
+        shared.store.view_at_length(&self.room, move |transaction| job.run(transaction, &own)).await
+    }
+
     pub fn client(&self) -> JobClient<'_> {
-        JobClient { rights: &self.rights, database: self.database, protocol: self.protocol }
+        JobClient { rights: &self.rights, database: self.database, protocol: self.protocol, room: &self.room }
     }
 
     /// Another job of the same client.
@@ -150,6 +166,11 @@ impl RedisJob {
         self.commands().iter().map(RedisCommand::size).sum()
     }
 
+    /// Whether it is a single command that can run on a snapshot.
+    pub fn is_read(&self) -> bool {
+        matches!(self, RedisJob::Single(command) if matches!(command.spec.kind, CommandKind::Reads(_)))
+    }
+
     pub fn may_write(&self) -> bool {
         self.commands().iter().any(|it| it.spec.writes() || it.is_script() && !it.spec.name.ends_with("_ro"))
     }
@@ -172,7 +193,7 @@ impl RedisJob {
         &self,
         transaction: &mut KeyTransaction<'_>,
         shared: &RedisShared,
-        JobClient { rights, database, protocol }: JobClient<'_>,
+        JobClient { rights, database, protocol, .. }: JobClient<'_>,
     ) -> JobOutcome {
         let effects = CallEffects::default();
         let mut call =

@@ -7,10 +7,7 @@ use super::call::CallEffects;
 use super::job::{ClientJob, JobOutcome};
 use super::reply::RedisReply;
 use super::shared::RedisShared;
-use crate::store::{Cause, KeyTransaction, PendingTransaction, StoreError, TransactionOrder};
-
-/// Maximum size of the replies to a pipeline.
-pub(super) const REPLIES_BYTES_MAX: usize = 256 << 20;
+use crate::store::{Cause, Detour, KeyTransaction, PendingTransaction, StoreError, TransactionOrder};
 
 /// Keeps jobs in order, and limits the size of their replies.
 pub(super) struct JobOrder {
@@ -24,20 +21,29 @@ impl JobOrder {
         JobOrder { order: TransactionOrder::default(), replies: Arc::default(), bytes_max }
     }
 
+    /// For the pipeline of a client of this node.
+    pub fn of_pipeline(shared: &RedisShared) -> JobOrder {
+        JobOrder::new(shared.store.byte_budget().pipeline_bytes_max())
+    }
+
     pub fn begin(&self, shared: &Arc<RedisShared>, job: Arc<ClientJob>) -> PendingTransaction<JobOutcome> {
         let (own, replies, bytes_max) = (Arc::clone(shared), Arc::clone(&self.replies), self.bytes_max);
         shared.store.begin(&self.order, job.job.size(), move |transaction: &mut KeyTransaction<'_>| {
             let outcome = job.run(transaction, &own);
             let size = outcome.reply.size() + outcome.effects.published_bytes;
-            if replies.fetch_add(size, Ordering::Relaxed) > bytes_max {
-                transaction.fail(too_many_replies(bytes_max));
-                return JobOutcome {
-                    reply: RedisReply::Null,
-                    effects: CallEffects::default(),
-                    database: job.database,
-                };
-            }
-            outcome
+            // Another node must not wait for a pop, which could outlast its call.
+            let may_wait = job.caller.is_none() && !transaction.has_failed();
+            let error = if replies.fetch_add(size, Ordering::Relaxed) > bytes_max {
+                too_many_replies(bytes_max)
+            } else if !job.room.try_reserve(size) && may_wait {
+                Detour::Room(size).into()
+            } else {
+                // A read is counted where it has begun.
+                job.room.add(if job.job.is_read() { 0 } else { size });
+                return outcome;
+            };
+            transaction.fail(error);
+            JobOutcome { reply: RedisReply::Null, effects: CallEffects::default(), database: job.database }
         })
     }
 

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{self, ConnectionBudget};
+use super::connection;
 use super::session::RedisService;
 use super::shared::RedisSettings;
 use crate::driver::tokio_world::Tls;
@@ -33,7 +33,6 @@ const KEEPALIVE: (Duration, Duration) = (Duration::from_secs(60), Duration::from
 /// The state that all connections share.
 struct RedisServer {
     service: RedisService,
-    budget: ConnectionBudget,
     tls: Option<Tls>,
     shutdown: CancellationToken,
 }
@@ -61,8 +60,7 @@ pub(crate) async fn accept_clients(
     connections_max: usize,
     shutdown: CancellationToken,
 ) {
-    let budget = ConnectionBudget::new(service.0.settings.memory.unwrap_or(usize::MAX));
-    let server = Arc::new(RedisServer { service: service.clone(), budget, tls, shutdown: shutdown.clone() });
+    let server = Arc::new(RedisServer { service: service.clone(), tls, shutdown: shutdown.clone() });
     // A new node stores its cluster level in its first turn, and the level decides what a key means. Clients get the errors
     // of the node themselves.
     let _ = service.0.store.member_table().await;
@@ -117,12 +115,12 @@ impl RedisServer {
         let own = crate::model::Address::new(&stream.local_addr()?.to_string()).ok();
         let session = self.service.connect_from(address.to_string()).reached_at(own);
         match &self.tls {
-            None => connection::serve(session, stream, &self.budget, &self.shutdown).await,
+            None => connection::serve(session, stream, &self.shutdown).await,
             Some(tls) => {
                 // Without the box, each plain connection would reserve the memory of this larger future.
                 Box::pin(async {
                     let stream = timeout(HANDSHAKE_TIMEOUT, tls.accept(stream)).await??;
-                    connection::serve(session, Box::new(stream), &self.budget, &self.shutdown).await
+                    connection::serve(session, Box::new(stream), &self.shutdown).await
                 })
                 .await
             }

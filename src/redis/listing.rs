@@ -12,7 +12,7 @@ use super::shared::RedisShared;
 use crate::model::Key;
 use crate::model::collection::CollectionKind;
 use crate::model::key_space::{self, OTHER_DATABASES};
-use crate::store::{Cause, KeyHead, KeyRow, KeySpan, StoreError, Visit};
+use crate::store::{Cause, KeyHead, KeyRow, KeySpan, ReplyRoom, StoreError, Visit};
 
 /// Maximum number of keys in the reply to `KEYS`.
 const KEYS_MAX: usize = 100_000;
@@ -112,7 +112,19 @@ impl DatabaseListing {
     }
 
     /// Runs the command outside a transaction.
-    pub async fn run(self, shared: &RedisShared) -> ReplyResult {
+    pub async fn run(self, shared: &RedisShared, room: &ReplyRoom) -> ReplyResult {
+        loop {
+            let reply = self.run_once(shared).await?;
+            let size = reply.size();
+            if room.admits_read(size) {
+                return Ok(reply);
+            }
+            drop(reply);
+            room.reserve(&shared.store, size).await?;
+        }
+    }
+
+    async fn run_once(&self, shared: &RedisShared) -> ReplyResult {
         let (store, listing) = (&shared.store, self.clone());
         let visit = move |found: &mut ListedKeys, row: KeyRow| match row.exists() || listing.skips(&row.key) {
             true => {

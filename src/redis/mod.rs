@@ -79,6 +79,8 @@ pub(crate) use shared::{RedisSettings, ScriptLimits};
 #[cfg(test)]
 mod connection_tests;
 #[cfg(test)]
+mod memory_tests;
+#[cfg(test)]
 mod serve_jobs_tests;
 #[cfg(all(test, feature = "lua"))]
 mod refusal_tests;

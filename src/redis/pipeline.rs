@@ -10,7 +10,7 @@ use super::call::CallEffects;
 use super::catalogue::CommandKind;
 use super::clients::{ClientCounters, ClientEvent};
 use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisJob};
-use super::job_order::{JobOrder, REPLIES_BYTES_MAX};
+use super::job_order::JobOrder;
 use super::reply::RedisReply;
 use super::shared::RedisShared;
 use super::strings::sum_reply;
@@ -95,7 +95,7 @@ impl<'a> Pipeline<'a> {
             };
             return self.pending.push_back(pending);
         }
-        let order = self.transactions.get_or_insert_with(|| JobOrder::new(REPLIES_BYTES_MAX));
+        let order = self.transactions.get_or_insert_with(|| JobOrder::of_pipeline(self.shared));
         let job = ClientJob::new(job, client);
         let transaction = order.begin(self.shared, Arc::clone(&job));
         self.pending.push_back(PendingJob::Transaction(job, transaction, permit));
@@ -110,7 +110,7 @@ impl<'a> Pipeline<'a> {
         let (store, job) = (&self.shared.store, ClientJob::new(job, client));
         let permit = store.reserve(1).await;
         let result =
-            store.commit(JobOrder::new(REPLIES_BYTES_MAX).begin(self.shared, Arc::clone(&job))).await;
+            store.commit(JobOrder::of_pipeline(self.shared).begin(self.shared, Arc::clone(&job))).await;
         drop(permit);
         let JobOutcome { reply, effects, database } = match result {
             Err(error) if error.is_put_off() => Box::pin(forward::run(self.shared, job, error)).await?,
@@ -129,11 +129,10 @@ impl<'a> Pipeline<'a> {
     ) -> Result<(RedisReply, u8), StoreError> {
         let (shared, is_timed) = (&**self.shared, job.commands()[0].spec.collection().is_some());
         let run = if is_timed { RedisJob::run_timed } else { RedisJob::run };
-        let outcome = match shared.store.view(|transaction| run(&job, transaction, shared, client)).await {
-            Err(error) if error.is_put_off() => {
-                Box::pin(split::read_elsewhere(self.shared, ClientJob::new(job, client), error)).await?
-            }
-            result => result?,
+        let read = shared.store.view_briefly(|transaction| run(&job, transaction, shared, client)).await;
+        let outcome = match read {
+            Ok(outcome) if client.room.admits_read(outcome.reply.size()) => outcome,
+            first => Box::pin(finish_read(self.shared, ClientJob::new(job, client), first)).await?,
         };
         self.apply(outcome.effects);
         Ok((outcome.reply, outcome.database))
@@ -223,5 +222,27 @@ impl<'a> Pipeline<'a> {
         {
             self.shared.store.sleep(std::time::Duration::from_millis(1)).await;
         }
+    }
+}
+
+/// Goes on with a read that is long, needs another node, or has found no room for its reply.
+async fn finish_read(shared: &Arc<RedisShared>, job: Arc<ClientJob>, mut result: JobResult) -> JobResult {
+    loop {
+        result = match result {
+            Ok(outcome) => {
+                let size = outcome.reply.size();
+                if job.room.admits_read(size) {
+                    return Ok(outcome);
+                }
+                drop(outcome);
+                job.room.reserve(&shared.store, size).await?;
+                job.view_at_length(shared).await
+            }
+            Err(error) if error.is_long_read() => job.view_at_length(shared).await,
+            Err(error) if error.is_put_off() => {
+                Ok(split::read_elsewhere(shared, Arc::clone(&job), error).await?)
+            }
+            Err(error) => return Err(error),
+        };
     }
 }

@@ -9,8 +9,8 @@ use super::reply::ReplyError;
 
 /// Maximum size of a request, in bytes. A value has up to 1 MiB.
 pub(super) const REQUEST_BYTES_MAX: usize = 4 << 20;
-/// Maximum size of a line, of a request before the client has authenticated, and of a request that needs no permit.
-pub(super) const SMALL_BYTES_MAX: usize = 64 << 10;
+/// Maximum size of a line, and of a request before the client has authenticated.
+const SMALL_BYTES_MAX: usize = 64 << 10;
 /// The size of an empty string in an array.
 const WORD_BYTES_MIN: usize = b"$0\r\n\r\n".len();
 
@@ -38,9 +38,14 @@ impl RequestReader {
         self.bytes + self.input.len()
     }
 
-    /// Makes room for the announced string and some more bytes. A buffer that doubles would take four times as much.
-    pub fn reserve_word(&mut self, more: usize) {
-        self.input.reserve((self.length.unwrap_or(0) + more).saturating_sub(self.input.len()));
+    /// The number of bytes that the announced string still lacks.
+    pub fn lacking_bytes(&self) -> usize {
+        self.length.unwrap_or(0).saturating_sub(self.input.len())
+    }
+
+    /// The memory that the received bytes take, together with the rest of the announced string.
+    pub fn needed_bytes(&self) -> usize {
+        self.buffered_bytes() + self.lacking_bytes() + self.words.len() * size_of::<Bytes>()
     }
 
     /// The next complete command. After an error, the connection cannot continue.

@@ -164,10 +164,10 @@ async fn the_compiler_and_each_long_function_look_at_the_clock() {
         "string.find(('a'):rep(1500), 'a*b')".into(),
     ];
     for script in scripts {
-        assert!(eval(&mut client, &script).await.contains("limit of 1 second"), "{script:.80}");
+        assert!(eval(&mut client, &script).await.contains("limit of 0 seconds"), "{script:.80}");
     }
     let arguments = format!("EVAL return 0{}", " a".repeat(2000));
-    assert!(say(&mut client, &arguments).await.contains("limit of 1 second"));
+    assert!(say(&mut client, &arguments).await.contains("limit of 0 seconds"));
 }
 
 #[tokio::test]

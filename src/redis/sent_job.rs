@@ -13,7 +13,7 @@ use super::rights::{ClientRights, SentRights};
 use super::shared::RedisShared;
 use crate::model::Key;
 use crate::model::key_space::DATABASES;
-use crate::store::{Cause, Detour, HeldMark, RemoteCaller, StoreError};
+use crate::store::{Cause, Detour, HeldMark, RemoteCaller, ReplyRoom, StoreError};
 
 /// Begins the name of an `EVAL` that has the id of its script in place of the source.
 const BY_ID: &str = "+";
@@ -75,6 +75,7 @@ impl SentJob {
             rights,
             database,
             protocol: self.protocol,
+            room: ReplyRoom::new(shared.store.byte_budget().hold()),
             caller: Some(Arc::clone(caller)),
         }))
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::catalogue::CommandKind;
 use super::job::{ClientJob, JobOutcome, JobResult, RedisJob};
 use super::job_order::JobOrder;
 use super::reply::count;
@@ -71,9 +70,13 @@ pub(super) async fn run_here(
 ) -> Vec<JobResult> {
     let store = &shared.store;
     if let [job] = jobs
-        && matches!(&job.job, RedisJob::Single(command) if matches!(command.spec.kind, CommandKind::Reads(_)))
+        && job.job.is_read()
     {
-        match store.view(|transaction| job.run(transaction, shared)).await {
+        let result = match store.view_briefly(|transaction| job.run(transaction, shared)).await {
+            Err(error) if error.is_long_read() => Box::pin(job.view_at_length(shared)).await,
+            result => result,
+        };
+        match result {
             // The turn may read a partition that snapshots may not.
             Err(error) if error.is_put_off() => {}
             result => return vec![result],

@@ -22,7 +22,7 @@ use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
 use super::{describe, info, relay, sentinel, serve_jobs, split};
 use crate::model::{Address, ClusterLevel, Instant, Key, Refusal};
-use crate::store::{AwaitedWrites, Cause, HeldMark, Store};
+use crate::store::{AwaitedWrites, Cause, HeldBytes, HeldMark, ReplyRoom, Store};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
 const QUEUED_BYTES_MAX: usize = 32 << 20;
@@ -66,7 +66,9 @@ impl RedisService {
         let identity = ClientIdentity::new(&self.0, address);
         let (shared, counters) = (Arc::clone(&self.0), Arc::clone(&identity.counters));
         let dismissal = shared.clients.lock().dismissal(identity.id);
-        RedisSession { shared, counters, state: SessionState { dismissal, ..SessionState::new(identity) } }
+        let state =
+            SessionState { dismissal, ..SessionState::new(identity, shared.store.byte_budget().hold()) };
+        RedisSession { shared, counters, state }
     }
 
     /// Delivers the messages of other nodes to the subscribers, until the store is closed.
@@ -134,6 +136,9 @@ struct SessionState {
     database: u8,
     /// Set between `MULTI` and `EXEC`.
     queue: Option<CommandQueue>,
+    /// The bytes of that queue, and of those that are running.
+    queued: HeldBytes,
+    room: Arc<ReplyRoom>,
     watched: BTreeMap<Key, HeldMark>,
     subscriptions: Option<Subscriptions>,
     /// The number of nodes for which `WAIT` waits, and its deadline.
@@ -164,8 +169,10 @@ impl RedisSession {
     pub async fn ask_all(&mut self, commands: Vec<Vec<Bytes>>) -> Vec<RedisReply> {
         let (mut commands, mut replies) = (commands.into_iter().map(Ok), Vec::new());
         while self.run(&mut commands, &mut replies).await && !self.is_closing() {
+            self.room().settle(0);
             self.unblock(&mut replies, std::future::pending()).await;
         }
+        self.room().settle(0);
         replies
     }
 
@@ -219,7 +226,18 @@ impl RedisSession {
             }
         };
         run.finish().await;
+        run.state.queued.set(run.state.queue.as_ref().map_or(0, |queue| queue.bytes));
         is_paused
+    }
+
+    /// The room for the client's replies.
+    pub(super) fn room(&self) -> &ReplyRoom {
+        &self.state.room
+    }
+
+    /// A further part of the byte budget for this client.
+    pub(super) fn hold_bytes(&self) -> HeldBytes {
+        self.state.queued.sibling()
     }
 
     /// Notes the address at which the client has reached this node.
@@ -291,6 +309,15 @@ impl RedisSession {
         }
     }
 
+    /// Waits for room for the waiting messages. Subscribers share a message until each gets its own copy.
+    pub(super) async fn reserve_for_messages(&mut self) {
+        let bytes = self.state.subscriptions.as_ref().map_or(0, |subscriptions| subscriptions.inbox.bytes());
+        if bytes > 0 && !self.state.room.try_reserve(bytes) {
+            // After the longest wait, they go without room: no message may be missing.
+            let _ = Box::pin(self.state.room.reserve(&self.shared.store, bytes)).await;
+        }
+    }
+
     pub(super) fn take_messages(&mut self, sink: &mut impl ReplySink) {
         self.state.take_messages(sink);
     }
@@ -315,13 +342,15 @@ impl fmt::Debug for RedisSession {
 }
 
 impl SessionState {
-    fn new(identity: ClientIdentity) -> SessionState {
+    fn new(identity: ClientIdentity, queued: HeldBytes) -> SessionState {
         let watched = BTreeMap::new();
         SessionState {
             identity,
             reached_at: None,
             database: 0,
             queue: None,
+            room: ReplyRoom::new(queued.sibling()),
+            queued,
             watched,
             subscriptions: None,
             waits_for: None,
@@ -343,7 +372,7 @@ impl SessionState {
 
     fn client(&self) -> JobClient<'_> {
         let rights = self.identity.rights.as_ref().expect("commands for keys need a token");
-        JobClient { rights, database: self.database, protocol: self.identity.protocol }
+        JobClient { rights, database: self.database, protocol: self.identity.protocol, room: &self.room }
     }
 
     /// Ends the session if a message is missing, or if the token was revoked.
@@ -401,10 +430,18 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let (name, state) = (command.spec.name, &*self.state);
         match command.spec.kind {
             CommandKind::Control => Box::pin(self.control(command)).await,
-            _ if state.queue.is_some() => match self.enqueue(command) {
-                Ok(()) => self.reply(Ok(simple("QUEUED"))),
-                Err(error) => self.refuse(error),
-            },
+            _ if state.queue.is_some() => {
+                let bytes = state.queued.bytes() + command.size();
+                if !state.queued.try_resize(bytes) {
+                    // Other clients must not wait for the permits of its pipeline meanwhile.
+                    self.finish().await;
+                    Box::pin(self.state.queued.resize(bytes)).await;
+                }
+                match self.enqueue(command) {
+                    Ok(()) => self.reply(Ok(simple("QUEUED"))),
+                    Err(error) => self.refuse(error),
+                }
+            }
             _ if command.may_block() => Box::pin(self.block(command)).await,
             CommandKind::Reads(_) if name == "ping" && state.is_listening() => {
                 let word = RedisReply::Bulk(command.words.get(1).cloned().unwrap_or_default());
@@ -466,7 +503,9 @@ impl<S: ReplySink> SessionRun<'_, S> {
     }
 
     /// Tries a blocking command on this node. Anything that takes longer happens while the connection is watched.
-    async fn block(&mut self, command: RedisCommand) {
+    async fn block(&mut self, mut command: RedisCommand) {
+        // The words share their buffer with earlier requests, which must not stay in memory during the wait.
+        command.words.iter_mut().for_each(|word| *word = Bytes::copy_from_slice(word));
         self.finish().await;
         let (began, job) =
             (self.shared.store.uptime(), ClientJob::new(RedisJob::Single(command), self.state.client()));
@@ -627,10 +666,11 @@ impl<S: ReplySink> SessionRun<'_, S> {
     async fn run_alone(&mut self, command: RedisCommand) {
         self.finish().await;
         if matches!(command.spec.kind, CommandKind::Listing) {
-            let JobClient { rights, database, .. } = self.state.client();
+            let JobClient { rights, database, room, .. } = self.state.client();
             let listing = DatabaseListing::read(self.shared, rights, database, &mut command.arguments());
             let (shared, began) = (self.shared, self.shared.store.uptime());
-            self.reply(async { listing?.run(shared).await }.await);
+            let reply = async { listing?.run(shared, room).await }.await;
+            self.reply(reply);
             let slow = SlowCommand::of(shared.store.uptime().since(began), &command.words);
             return self.pipeline.apply(CallEffects { slow, ..CallEffects::default() });
         }

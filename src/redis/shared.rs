@@ -29,8 +29,6 @@ pub(crate) struct RedisSettings {
     pub sentinel: SentinelSettings,
     /// Whether a transaction across nodes may run as one transaction for each node.
     pub splits_transactions: bool,
-    /// The setting `memory`, in bytes.
-    pub memory: Option<usize>,
     #[cfg_attr(not(feature = "lua"), allow(dead_code, reason = "only scripts have these limits"))]
     pub scripts: ScriptLimits,
 }
@@ -47,9 +45,17 @@ pub(crate) struct ScriptLimits {
     pub processor_time: Option<fn() -> Duration>,
 }
 
+impl ScriptLimits {
+    /// More than a second also allows more steps.
+    pub fn within(time_max: Duration) -> ScriptLimits {
+        let steps_max = 50_000 * time_max.as_millis().max(1000) as u64;
+        ScriptLimits { steps_max, time_max, processor_time: None }
+    }
+}
+
 impl Default for ScriptLimits {
     fn default() -> ScriptLimits {
-        ScriptLimits { steps_max: 50_000_000, time_max: Duration::from_secs(1), processor_time: None }
+        ScriptLimits::within(Duration::from_secs(1))
     }
 }
 

@@ -23,15 +23,7 @@ impl Client {
 
     pub fn at(service: &RedisService) -> Client {
         let ((client, stream), session) = (duplex(1 << 16), service.connect());
-        tokio::spawn(async move {
-            connection::serve(
-                session,
-                stream,
-                &connection::ConnectionBudget::new(usize::MAX),
-                &CancellationToken::new(),
-            )
-            .await
-        });
+        tokio::spawn(async move { connection::serve(session, stream, &CancellationToken::new()).await });
         Client(client)
     }
 

@@ -66,6 +66,7 @@ impl NodeProcess {
                 .map_err(|error| ServerError::start("find the own port", error))
         };
         let config = config.with_ports(port(&listener)?, redis_listener.as_ref().map(port).transpose()?);
+        let config = config.within_container();
         Ok((NodeProcess::start_on(&config, listener, redis_listener)?, config))
     }
 
@@ -119,7 +120,7 @@ impl NodeProcess {
             clock: Arc::new(clock),
             info: info(config, cluster),
             value_bytes_max: Version::VALUE_BYTES_MAX,
-            limits: request_limits(config.memory),
+            limits: RequestLimits::default(),
             notifier,
             connections: metrics.clone(),
             storage_metrics,
@@ -263,17 +264,6 @@ fn expect_seeds(config: &Config, store: &Store, peers: &Peers) {
 
 pub(super) fn has_seeds(config: &Config) -> bool {
     config.seed_nodes.iter().any(|seed| *seed != config.advertise_address)
-}
-
-/// Lowers the memory for bodies with the setting `memory`. The largest batch and its response still fit.
-fn request_limits(memory: usize) -> RequestLimits {
-    let defaults = RequestLimits::default();
-    RequestLimits {
-        request_memory_max: (memory.saturating_sub(128 << 20) / 3)
-            .clamp(17 << 20, defaults.request_memory_max),
-        response_memory_max: (memory / 2).clamp(64 << 20, defaults.response_memory_max),
-        ..defaults
-    }
 }
 
 /// Limits the number of client connections according to the maximum number of open files. At the limit, the server

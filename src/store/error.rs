@@ -32,6 +32,10 @@ pub(crate) enum Detour {
     UnknownScript,
     /// At the same node, once no bulk data lies between.
     Backlog,
+    /// Here, on a blocking thread.
+    LongRead,
+    /// Here, once the client has room for a reply of this size.
+    Room(usize),
 }
 
 /// The kinds of [`StoreError`] that a program treats differently.
@@ -134,6 +138,14 @@ impl StoreError {
         if let Detour::Keeper(key, _) = self.detour()? { Some(key) } else { None }
     }
 
+    pub(crate) fn is_long_read(&self) -> bool {
+        matches!(self.detour(), Some(Detour::LongRead))
+    }
+
+    pub(crate) fn needs_room(&self) -> bool {
+        matches!(self.detour(), Some(Detour::Room(_)))
+    }
+
     /// The error for a reply of the wrong kind, which is a bug.
     pub(crate) fn unexpected(reply: &Reply) -> StoreError {
         StoreError::new(Cause::Internal, format!("unexpected reply from the node: {reply:?}"))
@@ -199,7 +211,10 @@ impl From<Detour> for StoreError {
             }
             _ => "the node that holds these keys is busy; nothing was changed".to_owned(),
         };
-        let cause = Cause::Refused(Refusal::Mode(Mode::Syncing));
+        let cause = match detour {
+            Detour::Room(bytes) => Cause::Busy(bytes),
+            _ => Cause::Refused(Refusal::Mode(Mode::Syncing)),
+        };
         StoreError(Box::new(ErrorDetails { cause, text, detour: Some(detour) }))
     }
 }

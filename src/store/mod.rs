@@ -5,6 +5,7 @@
 //! tasks and threads come from the driver, so a simulated cluster runs this code, too.
 
 mod agreement;
+mod byte_budget;
 mod calls;
 mod cache_sizes;
 mod census;
@@ -33,6 +34,7 @@ mod lagging;
 mod level;
 mod level_watch;
 mod list;
+mod long_read;
 mod notices;
 mod options;
 mod orphans;
@@ -41,7 +43,9 @@ mod polls;
 mod prefix_delete;
 mod random_key;
 mod read;
+mod read_meter;
 mod remote_call;
+mod reply_room;
 mod row;
 mod scan;
 mod settings_look;
@@ -61,6 +65,7 @@ mod watch;
 mod write;
 
 pub(crate) use agreement::SharedSettings;
+pub(crate) use byte_budget::{ByteBudget, HeldBytes, UNCOUNTED_BYTES_MAX};
 pub use calls::Page;
 pub(crate) use census::KeyCensus;
 pub use cluster::{ClusterMember, NodeEvent, NodeEvents};
@@ -86,6 +91,7 @@ pub(crate) use orphans::OrphanPosition;
 pub(crate) use polls::OpenPoll;
 pub(crate) use read::{LiveValues, QuorumRead, READ_PATIENCE};
 pub(crate) use remote_call::RemoteError;
+pub(crate) use reply_room::ReplyRoom;
 pub(crate) use row::{KeyRow, LatestState};
 pub(crate) use scan::{ScannedPage, Visit};
 pub use span::prefix_range;

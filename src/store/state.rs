@@ -8,6 +8,7 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch};
 
+use super::byte_budget::ByteBudget;
 use super::client_pool::ClientPool;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
@@ -29,6 +30,8 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(30);
 const TRANSFER_LOOK_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of scans at once; further ones wait. A scan takes a thread and up to 32 MiB.
 const SCANS_MAX: usize = 4;
+/// Maximum number of threads for long reads of commands; further ones wait.
+const LONG_READS_MAX: usize = 4;
 /// Maximum number of prefixes that are being deleted at once.
 pub(super) const PREFIX_DELETES_MAX: u32 = 64;
 /// Maximum number of requests of batches, pipelines and embedding programs that wait for the node. The rest of its
@@ -96,6 +99,8 @@ pub(super) struct StoreState {
     pub holds: Arc<HoldTable>,
     key_turns: [Mutex<()>; KEY_TURNS],
     scans: Arc<Semaphore>,
+    pub long_reads: Arc<Semaphore>,
+    byte_budget: ByteBudget,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
@@ -158,6 +163,8 @@ impl StoreParts {
             holds: Arc::default(),
             key_turns: std::array::from_fn(|_| Mutex::new(())),
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
+            long_reads: Arc::new(Semaphore::new(LONG_READS_MAX)),
+            byte_budget: ByteBudget::default(),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
             lagging: LaggingCursors::default(),
@@ -177,6 +184,10 @@ impl fmt::Debug for Store {
 }
 
 impl Store {
+    pub(crate) fn byte_budget(&self) -> &ByteBudget {
+        &self.0.byte_budget
+    }
+
     pub(crate) fn redis_pool(&self) -> &ClientPool {
         &self.0.redis_pool
     }

@@ -26,6 +26,7 @@ pub(crate) use self::ranges::ElementRange;
 use super::disk;
 use super::error::{Cause, StoreError};
 use super::key_edit::{KeyEdit, LiveValue, NumberIncrement};
+use super::read_meter::ReadMeter;
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::{KeySpan, Position};
@@ -123,6 +124,7 @@ pub(crate) struct KeyTransaction<'a> {
     need: ElementNeed,
     /// A key of such a command, if the node refuses its writes.
     refused: Option<Key>,
+    meter: ReadMeter,
     read_bytes: usize,
     written_bytes: usize,
     listed_rows: usize,
@@ -152,6 +154,7 @@ impl<'a> KeyTransaction<'a> {
             may_write: false,
             need: ElementNeed::All,
             refused: None,
+            meter: ReadMeter::default(),
             read_bytes: 0,
             written_bytes: 0,
             listed_rows: 0,
@@ -181,6 +184,15 @@ impl<'a> KeyTransaction<'a> {
     /// Tells whether the next command may write. A node that takes no writes then refuses it, even if it would change nothing.
     pub fn begin_command(&mut self, may_write: bool, need: ElementNeed) {
         (self.may_write, self.need) = (may_write, need);
+    }
+
+    pub(super) fn set_meter(&mut self, meter: ReadMeter) {
+        self.meter = meter;
+    }
+
+    /// Counts work that brings this many bytes into memory. Fails if the code has to run elsewhere for that.
+    pub fn count_effort(&mut self, bytes: usize) -> Result<(), StoreError> {
+        self.meter.count(bytes).map_err(|error| self.fail(error))
     }
 
     /// Discards all writes, and makes this error the result. Returns it.
@@ -472,6 +484,7 @@ impl<'a> KeyTransaction<'a> {
     }
 
     fn count_read(&mut self, bytes: usize) -> Result<(), StoreError> {
+        self.count_effort(bytes)?;
         self.read_bytes += bytes;
         if self.read_bytes <= READ_BYTES_MAX {
             return Ok(());

@@ -58,6 +58,29 @@ fn a_pipeline_keeps_its_order_and_reads_its_forwarded_writes() {
 }
 
 #[test]
+fn clients_that_compete_for_memory_get_each_item_once_and_long_reads_whole() {
+    let item = "v".repeat(70_000);
+    for cluster in (0..2).flat_map(clusters) {
+        let members = Vec::from_iter((1000..3000).map(|number| number.to_string()));
+        ask(&cluster, 0, &format!("SADD s {}", members.join(" ")));
+        (10..22).for_each(|job| drop(ask(&cluster, 0, &format!("RPUSH q {job}{item}"))));
+        cluster.settle();
+        cluster.set_loss(0.03);
+        (0..3).for_each(|node| cluster.store(node).byte_budget().set_bytes_max(0));
+        let client = |number: usize| {
+            let line = ["LPOP q | LPOP q", "BLPOP q 0 | BLPOP q 0", "SMEMBERS s"][number / 3];
+            ask_store(cluster.store(number % 3), line)
+        };
+        let replies = cluster.run(futures_util::future::join_all((0..9).map(client)));
+        let words = replies[..6].iter().flat_map(|replies| replies.split(' '));
+        let jobs = BTreeSet::from_iter(words.filter_map(|word| word.strip_suffix(&item)));
+        assert_eq!((jobs.len(), ask(&cluster, 0, "LPOP q")), (12, "$-1".to_owned()));
+        assert!(replies[6..].iter().all(|reply| *reply == format!("*2000 $4 {}", members.join(" $4 "))));
+        assert!((0..3).all(|node| cluster.store(node).byte_budget().is_unused()));
+    }
+}
+
+#[test]
 fn calls_and_answers_can_exceed_a_message_and_cross_a_hub() {
     let (cluster, value) = (clusters(2).next().unwrap(), "v".repeat(700_000));
     cluster.links.cut([0, 2]);

@@ -3,6 +3,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -13,36 +14,81 @@ use bytes::Bytes;
 use futures_util::StreamExt;
 use http_body_util::BodyExt;
 use hyper::body::{Frame, Incoming, SizeHint};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
 use super::rejection::Rejection;
+use crate::store::{ByteBudget, HeldBytes};
 
 /// Maximum number of bytes of an unread request body that are read and dropped.
 const DRAIN_BYTES_MAX: usize = 8 << 20;
 /// Maximum time spent on draining an unread request body.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// A memory budget, shared by all connections. One permit stands for 1 KiB.
+/// The limit for one kind of body, within the byte budget of the node.
 #[derive(Clone, Debug)]
 pub struct MemoryBudget {
-    permits: Arc<Semaphore>,
-    /// The whole budget, in bytes.
-    pub bytes_max: usize,
+    whole: ByteBudget,
+    /// The bytes of all bodies of this kind.
+    used: Arc<AtomicUsize>,
+    bytes_max: usize,
+}
+
+/// The memory of one body, until this is dropped.
+#[derive(Debug)]
+pub struct BodyMemory {
+    held: HeldBytes,
+    used: Arc<AtomicUsize>,
+    bytes_max: usize,
 }
 
 impl MemoryBudget {
-    const UNIT: usize = 1 << 10;
-
-    /// A budget of `bytes_max` bytes.
-    pub fn new(bytes_max: usize) -> MemoryBudget {
-        MemoryBudget { permits: Arc::new(Semaphore::new(bytes_max / MemoryBudget::UNIT)), bytes_max }
+    /// A limit of `bytes_max` bytes.
+    pub fn new(whole: ByteBudget, bytes_max: usize) -> MemoryBudget {
+        MemoryBudget { whole, used: Arc::default(), bytes_max }
     }
 
-    /// Reserves `bytes`; `None` if they exceed what is left.
-    pub fn reserve(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
-        let units = u32::try_from(bytes.div_ceil(MemoryBudget::UNIT)).unwrap_or(u32::MAX);
-        Arc::clone(&self.permits).try_acquire_many_owned(units).ok()
+    /// The lower of its own limit and that of the node, in bytes.
+    pub fn bytes_max(&self) -> usize {
+        self.bytes_max.min(self.whole.bytes_max())
+    }
+
+    /// The memory of a body that is still empty.
+    pub fn empty(&self) -> BodyMemory {
+        BodyMemory { held: self.whole.hold(), used: Arc::clone(&self.used), bytes_max: self.bytes_max }
+    }
+
+    /// Reserves `bytes`; `None` if there is no room.
+    pub fn reserve(&self, bytes: usize) -> Option<BodyMemory> {
+        Some(self.empty()).filter(|memory| memory.try_grow(bytes))
+    }
+}
+
+impl BodyMemory {
+    /// The size of the body so far.
+    pub fn bytes(&self) -> usize {
+        self.held.bytes()
+    }
+
+    /// Adds bytes if there is room.
+    pub fn try_grow(&self, bytes: usize) -> bool {
+        let has_room = self.used.fetch_add(bytes, Relaxed) + bytes <= self.bytes_max
+            && self.held.try_resize(self.bytes() + bytes);
+        if !has_room {
+            self.used.fetch_sub(bytes, Relaxed);
+        }
+        has_room
+    }
+
+    /// Adds bytes that must not be dropped, also without room.
+    pub fn grow(&self, bytes: usize) {
+        self.used.fetch_add(bytes, Relaxed);
+        self.held.set(self.bytes() + bytes);
+    }
+}
+
+impl Drop for BodyMemory {
+    fn drop(&mut self) {
+        self.used.fetch_sub(self.bytes(), Relaxed);
     }
 }
 
@@ -55,13 +101,12 @@ pub async fn read_whole(
     mut body: Body,
     bytes_max: usize,
     budget: &MemoryBudget,
-) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Rejection> {
+) -> Result<(Bytes, BodyMemory), Rejection> {
     let too_large = Rejection::BodyTooLarge { bytes_max };
-    let budget_used_up = || Rejection::RequestMemoryFull { bytes_max: budget.bytes_max };
     if body.size_hint().lower() > bytes_max as u64 {
         return Err(too_large);
     }
-    let mut reserved: Option<OwnedSemaphorePermit> = None;
+    let reserved = budget.empty();
     let mut bytes = Vec::new();
     while let Some(frame) = body.frame().await {
         let frame = frame.map_err(|error| Rejection::BodyIncomplete(error.to_string()))?;
@@ -69,11 +114,9 @@ pub async fn read_whole(
         if bytes.len() + data.len() > bytes_max {
             return Err(too_large);
         }
-        let units = reserved.as_ref().map_or(0, OwnedSemaphorePermit::num_permits);
-        let missing = (bytes.len() + data.len()).saturating_sub(units * MemoryBudget::UNIT);
-        let mut more = budget.reserve(missing).ok_or_else(budget_used_up)?;
-        reserved.into_iter().for_each(|earlier| more.merge(earlier));
-        reserved = Some(more);
+        if !reserved.try_grow(data.len()) {
+            return Err(Rejection::RequestMemoryFull { bytes_max: budget.bytes_max() });
+        }
         bytes.extend_from_slice(&data);
         if body.is_end_stream() {
             break;
@@ -201,8 +244,9 @@ pub fn budgeted_stream(body: Body, budget: MemoryBudget) -> Body {
     Body::from_stream(body.into_data_stream().map(move |part| {
         let bytes = part?;
         let reserved = budget.reserve(bytes.len());
-        let _permit = reserved
-            .ok_or_else(|| axum::Error::new(Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max }))?;
+        let _permit = reserved.ok_or_else(|| {
+            axum::Error::new(Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max() })
+        })?;
         // The buffer of the part may be twice as large as the bytes that were counted.
         let bytes = Bytes::copy_from_slice(&bytes);
         Ok::<_, axum::Error>(Bytes::from_owner(PermitBytes { bytes, _permit }))

@@ -10,19 +10,20 @@ use axum::http::{Method, StatusCode};
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::body::{self, MemoryBudget, PermitBody};
+use super::body::{self, BodyMemory, MemoryBudget, PermitBody};
 use super::connection_slot::WatcherSlots;
 use super::handler::ConnectionClosing;
 use super::rejection::Rejection;
 use super::request_slots::{RequestSlots, Shed};
+use crate::store::{ByteBudget, UNCOUNTED_BYTES_MAX};
 
 /// Smaller responses are not counted against the memory for responses, because the number of connections limits their
 /// total size.
-pub(super) const COUNTED_RESPONSE_BYTES_MIN: u64 = 64 << 10;
+pub(super) const COUNTED_RESPONSE_BYTES_MIN: u64 = UNCOUNTED_BYTES_MAX as u64;
 /// Maximum size of a body that is read although all request slots are taken. Reading it keeps the connection usable
 /// after the request is shed.
 const SHED_BODY_BYTES_MAX: u64 = 64 << 10;
@@ -36,9 +37,9 @@ pub struct RequestLimits {
     pub requests_max: usize,
     /// Maximum time in which a request's body has to arrive.
     pub body_timeout: Duration,
-    /// Maximum memory for request bodies, in bytes.
+    /// Maximum memory for request bodies, in bytes. The node's budget for all protocols applies as well.
     pub request_memory_max: usize,
-    /// Maximum memory for large responses that clients have not read yet, in bytes.
+    /// Maximum memory for large responses that clients have not read yet, in bytes. That budget applies here, too.
     pub response_memory_max: usize,
 }
 
@@ -69,11 +70,18 @@ struct Limiter {
 impl RequestLimiter {
     /// All permits are free at first.
     pub fn new(limits: RequestLimits) -> RequestLimiter {
+        let budget = ByteBudget::default();
+        budget.set_bytes_max(usize::MAX);
+        RequestLimiter::within(limits, &budget)
+    }
+
+    /// Like [`RequestLimiter::new`]. Bodies also take their bytes from `budget`.
+    pub(crate) fn within(limits: RequestLimits, budget: &ByteBudget) -> RequestLimiter {
         RequestLimiter(Arc::new(Limiter {
             slots: Arc::new(RequestSlots::new(limits.requests_max)),
             watchers: WatcherSlots::new(),
-            request_memory: MemoryBudget::new(limits.request_memory_max),
-            response_memory: MemoryBudget::new(limits.response_memory_max),
+            request_memory: MemoryBudget::new(budget.clone(), limits.request_memory_max),
+            response_memory: MemoryBudget::new(budget.clone(), limits.response_memory_max),
             limits,
         }))
     }
@@ -136,7 +144,7 @@ impl RequestLimiter {
                 return limiter.shed();
             }
             match limiter.buffer_body(request.body_mut(), closing, body_bytes_max).await {
-                Ok(buffered) => (body, _memory) = buffered,
+                Ok((bytes, memory)) => (body, _memory) = (bytes, Some(memory)),
                 Err(rejection) => return rejection.into_response(),
             }
         }
@@ -144,8 +152,7 @@ impl RequestLimiter {
         let response = handler(request, body).await;
         drop(slot);
         limiter.slots.released();
-        // The response to a write is always sent: its client would repeat the write otherwise.
-        if is_safe { limiter.count_response(response) } else { response }
+        if is_safe { limiter.count_response(response) } else { limiter.count_write_response(response) }
     }
 
     /// Bounds the number of long-running requests, each counted until its response has been sent.
@@ -177,45 +184,31 @@ impl RequestLimiter {
         }))
     }
 
-    /// Memory for a response that its handler counts while it builds it.
+    /// Memory for a response while its handler builds it. The finished response is counted anew.
     pub(crate) fn response_memory(&self) -> ResponseMemory {
-        ResponseMemory { budget: self.0.response_memory.clone(), bytes: 0, counted: 0, permits: Vec::new() }
+        ResponseMemory { budget: self.0.response_memory.clone(), memory: self.0.response_memory.empty() }
     }
 }
 
 /// The part of the memory for responses that one response has.
 pub(crate) struct ResponseMemory {
     budget: MemoryBudget,
-    bytes: usize,
-    /// The bytes that `permits` stand for.
-    counted: usize,
-    permits: Vec<OwnedSemaphorePermit>,
+    memory: BodyMemory,
 }
 
 impl ResponseMemory {
     pub fn bytes(&self) -> usize {
-        self.bytes
+        self.memory.bytes()
     }
 
-    /// Adds bytes, unless the memory for responses is full.
+    /// Adds bytes, unless the memory for responses is full. A small response always has room.
     pub fn grow(&mut self, bytes: usize) -> Result<(), Rejection> {
-        let uncounted = self.bytes + bytes - self.counted;
-        if uncounted as u64 >= COUNTED_RESPONSE_BYTES_MIN {
-            let full = Rejection::ResponseMemoryFull { bytes_max: self.budget.bytes_max };
-            self.permits.push(self.budget.reserve(uncounted).ok_or(full)?);
-            self.counted += uncounted;
+        if self.bytes() + bytes < UNCOUNTED_BYTES_MAX {
+            self.memory.grow(bytes);
+        } else if !self.memory.try_grow(bytes) {
+            return Err(Rejection::ResponseMemoryFull { bytes_max: self.budget.bytes_max() });
         }
-        self.bytes += bytes;
         Ok(())
-    }
-
-    /// Keeps the memory until the client has read the response.
-    pub fn hold_for(self, response: Response) -> Response {
-        if self.permits.is_empty() {
-            response
-        } else {
-            response.map(|body| PermitBody::wrap(body, self.permits))
-        }
     }
 }
 
@@ -238,7 +231,7 @@ impl Limiter {
         body: &mut Body,
         closing: &CancellationToken,
         bytes_max: usize,
-    ) -> Result<(Bytes, Option<OwnedSemaphorePermit>), Rejection> {
+    ) -> Result<(Bytes, BodyMemory), Rejection> {
         tokio::select! {
             biased;
             read = body::read_whole(std::mem::take(body), bytes_max, &self.request_memory) => read,
@@ -258,6 +251,17 @@ impl Limiter {
         }
     }
 
+    /// Counts the response to a write. It is always sent: its client would repeat the write otherwise.
+    fn count_write_response(&self, response: Response) -> Response {
+        let bytes = HttpBody::size_hint(response.body()).lower();
+        if bytes < COUNTED_RESPONSE_BYTES_MIN {
+            return response;
+        }
+        let memory = self.response_memory.empty();
+        memory.grow(bytes as usize);
+        response.map(|body| PermitBody::wrap(body, memory))
+    }
+
     /// Counts a large or streamed response until the client has read it.
     fn count_response(&self, response: Response) -> Response {
         let budget = &self.response_memory;
@@ -265,7 +269,7 @@ impl Limiter {
             Some(bytes) if bytes < COUNTED_RESPONSE_BYTES_MIN => response,
             Some(bytes) => match budget.reserve(usize::try_from(bytes).unwrap_or(usize::MAX)) {
                 Some(reserved) => response.map(|body| PermitBody::wrap(body, reserved)),
-                None => Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max }.into_response(),
+                None => Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max() }.into_response(),
             },
             None => response.map(|body| body::budgeted_stream(body, budget.clone())),
         }

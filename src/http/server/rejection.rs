@@ -20,13 +20,13 @@ pub enum Rejection {
         streams_max: usize,
     },
     /// The memory for request bodies is used up.
-    #[error("request bodies already take {bytes_max} bytes of memory; nothing was changed")]
+    #[error("requests and replies of other clients fill {bytes_max} bytes of memory; nothing was changed")]
     RequestMemoryFull {
         /// The memory for request bodies.
         bytes_max: usize,
     },
     /// The memory for responses is used up.
-    #[error("responses that clients have not read yet take {bytes_max} bytes of memory")]
+    #[error("requests and unread responses of other clients fill {bytes_max} bytes of memory")]
     ResponseMemoryFull {
         /// The memory for responses.
         bytes_max: usize,

@@ -19,6 +19,9 @@ const WALL_TIME_MAX: Duration = Duration::from_secs(30);
 /// Maximum number of steps between two looks at the clock.
 const UNTIMED_STEPS_MAX: u64 = 1024;
 const MEMORY: &str = "64 MiB of memory";
+/// The limits whose amounts follow from a setting.
+const STEPS: &str = "million steps";
+const TIME: &str = "`redis_max_script_time`";
 
 #[derive(Default)]
 pub(super) struct ScriptBudget {
@@ -47,9 +50,16 @@ impl ScriptBudget {
     }
 
     /// The use so far, and the limit that was exceeded.
-    pub fn end(&self) -> (ScriptUse, Option<&'static str>) {
+    pub fn end(&self) -> (ScriptUse, Option<String>) {
         self.timer.take();
-        (ScriptUse { steps: self.steps.take(), ..self.before.get() }, self.exceeded.take())
+        let ScriptLimits { steps_max, time_max, .. } = self.limits.get();
+        let exceeded = self.exceeded.take().map(|limit| match limit {
+            STEPS => format!("{} {STEPS}", steps_max / 1_000_000),
+            TIME if time_max == Duration::from_secs(1) => format!("1 second ({TIME})"),
+            TIME => format!("{} seconds ({TIME})", time_max.as_secs_f64()),
+            other => other.to_owned(),
+        });
+        (ScriptUse { steps: self.steps.take(), ..self.before.get() }, exceeded)
     }
 
     /// Counts steps that take a short time each.
@@ -57,7 +67,7 @@ impl ScriptBudget {
         let before = self.steps.replace(self.steps.get().saturating_add(steps));
         match self.exceeded.get() {
             Some(limit) => Err(self.exceed(limit)),
-            None if self.steps.get() > self.limits.get().steps_max => Err(self.exceed("50 million steps")),
+            None if self.steps.get() > self.limits.get().steps_max => Err(self.exceed(STEPS)),
             None if before / UNTIMED_STEPS_MAX != self.steps.get() / UNTIMED_STEPS_MAX => self.check_time(),
             None => Ok(()),
         }
@@ -80,7 +90,7 @@ impl ScriptBudget {
         let used = limits.processor_time.map_or(passed, |read| read().saturating_sub(before.processor_began));
         *due = now + limits.time_max.saturating_sub(used);
         if used > limits.time_max {
-            return Err(self.exceed("1 second"));
+            return Err(self.exceed(TIME));
         }
         if passed > WALL_TIME_MAX { Err(self.exceed("30 seconds with all waits")) } else { Ok(()) }
     }

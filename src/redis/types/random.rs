@@ -40,6 +40,9 @@ pub(in crate::redis) fn pick(
     if with_values && number.abs() > i64::MAX / 2 {
         return Err("ERR value is out of range".into());
     }
+    // Repetitions take time and memory without any read.
+    call.transaction
+        .count_effort(number.min(0).unsigned_abs().min(PICKS_MAX) as usize * size_of::<Element>())?;
     let mut picks = RandomPicks::new(call, number > 0);
     let mut elements = picks.draw(&mut call.read(name, kind)?, number.unsigned_abs())?.into_iter();
     Ok(match kind {
