@@ -8,7 +8,7 @@ use rustls::pki_types::CertificateDer;
 
 use super::item::{LARGE_VALUE, RedisItem, RedisItems};
 use super::link::{RedisLink, failure, unexpected};
-use super::server_collection::ServerCollection;
+use super::server_collection::{PAGE_BYTES, ServerCollection};
 use super::url::RedisUrl;
 use crate::api::collection_json::parse_kind;
 use crate::cli::import::record::ImportError;
@@ -42,6 +42,7 @@ pub(super) fn items(
         selected: 0,
         cursor: "0".into(),
         found: VecDeque::new(),
+        strings: VecDeque::new(),
         open: Vec::new(),
     };
     scan.databases = match url.database {
@@ -62,6 +63,8 @@ struct RedisScan {
     selected: u32,
     cursor: Bytes,
     found: VecDeque<RedisItem>,
+    /// The unread strings of the last step, with their sizes.
+    strings: VecDeque<(Bytes, usize)>,
     /// The collections of the last step, the current one last.
     open: Vec<ServerCollection>,
 }
@@ -96,9 +99,10 @@ impl RedisScan {
     fn next(&mut self) -> Result<Option<RedisItem>, ImportError> {
         while self.found.is_empty() {
             match (self.open.last_mut(), self.databases.front()) {
+                _ if !self.strings.is_empty() => self.read_strings()?,
                 (Some(open), _) if !open.items.is_empty() => self.found.append(&mut open.items),
                 (Some(open), _) if open.is_complete() => _ = self.open.pop(),
-                (Some(open), _) => ServerCollection::read_pages(&mut self.link, std::slice::from_mut(open))?,
+                (Some(_), _) => ServerCollection::read_next(&mut self.link, &mut self.open)?,
                 (None, Some(&database)) => self.read_keys(database)?,
                 (None, None) => break,
             }
@@ -109,19 +113,25 @@ impl RedisScan {
     fn read_keys(&mut self, database: u32) -> Result<(), ImportError> {
         self.select(database)?.map_or(Ok(()), |refusal| Err(unexpected(&refusal)))?;
         let (names, mut collections) = (self.step()?, Vec::new());
-        let strings = self.keep_strings(names, &mut collections)?;
-        self.read(strings)?;
+        self.strings = self.keep_strings(names, &mut collections)?;
         if self.cursor == "0" {
             self.databases.pop_front();
         }
-        let commands = Vec::from_iter(collections.iter().map(|(name, _)| vec![&b"PTTL"[..], name]));
+        let commands = Vec::from_iter(
+            collections
+                .iter()
+                .flat_map(|(name, _)| [vec![&b"PTTL"[..], name], vec![b"MEMORY", b"USAGE", name]]),
+        );
         let (asked, replies) = ((self.now)(), self.link.try_ask(&commands)?);
-        for ((name, kind), reply) in collections.into_iter().zip(replies) {
-            let Frame::Integer(left) = reply else { return Err(unexpected(&reply)) };
+        for ((name, kind), [reply, usage]) in collections.into_iter().zip(replies.as_chunks().0) {
+            let &Frame::Integer(left) = reply else { return Err(unexpected(reply)) };
+            // A server may refuse to tell the size.
+            let bytes = if let Frame::Integer(bytes) = usage { usize::try_from(*bytes).ok() } else { None };
             let deadline = u64::try_from(left).ok().map(|left| asked.saturating_add(left));
-            self.open.extend((left != -2).then(|| ServerCollection::new(database, name, kind, deadline)));
+            self.open
+                .extend((left != -2).then(|| ServerCollection::new(database, name, kind, deadline, bytes)));
         }
-        ServerCollection::read_pages(&mut self.link, &mut self.open)
+        Ok(())
     }
 
     fn step(&mut self) -> Result<Vec<Bytes>, ImportError> {
@@ -145,8 +155,8 @@ impl RedisScan {
         &mut self,
         names: Vec<Bytes>,
         collections: &mut Vec<(Bytes, CollectionKind)>,
-    ) -> Result<Vec<Bytes>, ImportError> {
-        let (replies, mut strings) = (self.ask_each([b"TYPE", b"STRLEN"], &names)?, Vec::new());
+    ) -> Result<VecDeque<(Bytes, usize)>, ImportError> {
+        let (replies, mut strings) = (self.ask_each([b"TYPE", b"STRLEN"], &names)?, VecDeque::new());
         for (name, pair) in names.into_iter().zip(replies.as_chunks().0) {
             if let [Frame::SimpleString(kind), _] = pair
                 && let Ok(kind) = parse_kind(&String::from_utf8_lossy(kind))
@@ -158,8 +168,8 @@ impl RedisScan {
                 [Frame::SimpleString(kind), _] if kind == "none" => continue,
                 [Frame::SimpleString(kind), _] if kind != "string" => kind.escape_ascii().to_string(),
                 [_, Frame::Integer(bytes)] if *bytes > Version::VALUE_BYTES_MAX as i64 => LARGE_VALUE.into(),
-                [_, Frame::Integer(_)] => {
-                    strings.push(name);
+                [_, Frame::Integer(bytes)] => {
+                    strings.push_back((name, usize::try_from(*bytes).unwrap_or(0)));
                     continue;
                 }
                 [_, other] => reason(other)?,
@@ -168,7 +178,15 @@ impl RedisScan {
         Ok(strings)
     }
 
-    fn read(&mut self, names: Vec<Bytes>) -> Result<(), ImportError> {
+    /// Reads the next strings, until they fill a page.
+    fn read_strings(&mut self) -> Result<(), ImportError> {
+        let (mut names, mut bytes) = (Vec::new(), 0);
+        while bytes < PAGE_BYTES
+            && let Some((name, size)) = self.strings.pop_front()
+        {
+            names.push(name);
+            bytes += size;
+        }
         let (asked, replies) = ((self.now)(), self.ask_each([b"GET", b"PTTL"], &names)?);
         for (name, pair) in names.into_iter().zip(replies.as_chunks().0) {
             self.found.push_back(match pair {
@@ -196,3 +214,7 @@ fn reason(reply: &Frame) -> Result<String, ImportError> {
         other => Err(unexpected(other)),
     }
 }
+
+#[cfg(test)]
+#[path = "server_tests.rs"]
+mod tests;

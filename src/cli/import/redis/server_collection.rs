@@ -12,8 +12,14 @@ use crate::cli::import::record::ImportError;
 use crate::model::collection::CollectionKind;
 use crate::store::CollectionElement;
 
-/// The number of elements on a page.
-const PAGE_ELEMENTS: usize = 250;
+/// Maximum number of elements on a page.
+const PAGE_ELEMENTS_MAX: usize = 250;
+/// The replies of one round trip should have about this many bytes.
+pub(super) const PAGE_BYTES: usize = 4 << 20;
+/// The number of elements on a first page that fits however large they are.
+const CAUTIOUS_ELEMENTS: usize = 4;
+/// The beginning of the error with which Reknit refuses a page.
+const TOO_LARGE: &[u8] = b"ERR these elements have more than";
 
 pub(super) struct ServerCollection {
     name: Bytes,
@@ -22,23 +28,57 @@ pub(super) struct ServerCollection {
     start: Option<Bytes>,
     /// The number of elements so far.
     read: usize,
+    /// The number of elements on the next page, and their expected size.
+    count: usize,
+    bytes: usize,
     /// The items that nobody has taken yet.
     pub items: VecDeque<RedisItem>,
 }
 
 impl ServerCollection {
-    pub fn new(database: u32, name: Bytes, kind: CollectionKind, deadline: Option<u64>) -> ServerCollection {
+    /// `bytes` is the size of the whole collection, if the server has told it.
+    pub fn new(
+        database: u32,
+        name: Bytes,
+        kind: CollectionKind,
+        deadline: Option<u64>,
+        bytes: Option<usize>,
+    ) -> ServerCollection {
         let items = [RedisItem::Collection { database, name: name.clone(), kind, deadline }].into();
-        ServerCollection { name, kind, start: Some("0".into()), read: 0, items }
+        let (count, bytes) = match bytes {
+            Some(bytes) if bytes <= PAGE_BYTES => (PAGE_ELEMENTS_MAX, bytes),
+            Some(_) => (CAUTIOUS_ELEMENTS, PAGE_BYTES),
+            // Most collections are small, and a round trip for each would take long.
+            None => (CAUTIOUS_ELEMENTS, PAGE_BYTES / 16),
+        };
+        ServerCollection { name, kind, start: Some("0".into()), read: 0, count, bytes, items }
     }
 
     pub fn is_complete(&self) -> bool {
         self.start.is_none()
     }
 
+    /// Reads the next page of the last collection, and the first pages of as many before it as fit.
+    pub fn read_next(link: &mut RedisLink, all: &mut [ServerCollection]) -> Result<(), ImportError> {
+        let mut bytes = 0;
+        let fits = |it: &&ServerCollection| {
+            bytes += it.bytes;
+            bytes <= PAGE_BYTES && it.start.as_ref().is_some_and(|start| start == "0")
+        };
+        let first = all.len() - all.iter().rev().take_while(fits).count().max(1);
+        ServerCollection::read_pages(link, &mut all[first..])
+    }
+
     /// Reads the next page of each collection, in two round trips for all.
-    pub fn read_pages(link: &mut RedisLink, all: &mut [ServerCollection]) -> Result<(), ImportError> {
+    fn read_pages(link: &mut RedisLink, all: &mut [ServerCollection]) -> Result<(), ImportError> {
         let replies = ask(link, &Vec::from_iter(all.iter().map(Self::page_command)))?;
+        let is_too_large = |reply: &Frame| matches!(reply, Frame::Error(text) if text.starts_with(TOO_LARGE));
+        if let Some((it, _)) =
+            all.iter_mut().zip(&replies).find(|(it, reply)| it.count > 1 && is_too_large(reply))
+        {
+            (it.count, it.bytes) = (1, PAGE_BYTES);
+            return Ok(());
+        }
         let pages =
             all.iter_mut().zip(&replies).map(|(it, reply)| it.page(reply).ok_or_else(|| unexpected(reply)));
         let pages = pages.collect::<Result<Vec<_>, _>>()?;
@@ -57,7 +97,7 @@ impl ServerCollection {
     }
 
     fn page_command(&self) -> Vec<Bytes> {
-        let (count, last) = (PAGE_ELEMENTS.to_string(), (self.read + PAGE_ELEMENTS - 1).to_string());
+        let (count, last) = (self.count.to_string(), (self.read + self.count - 1).to_string());
         let (command, rest): (_, &[&str]) = match self.kind {
             CollectionKind::Hash => ("HSCAN", &["COUNT", &count]),
             CollectionKind::Set => ("SSCAN", &["COUNT", &count]),
@@ -72,7 +112,9 @@ impl ServerCollection {
     /// The elements in a reply. Moves the start past them.
     fn page(&mut self, reply: &Frame) -> Option<Vec<RedisItem>> {
         let parts = array(reply)?;
-        let is_full = parts.len() == PAGE_ELEMENTS;
+        let is_full = parts.len() == self.count;
+        let fitting = self.count * PAGE_BYTES / size(reply).max(1);
+        self.count = fitting.min(self.count * 4).clamp(1, PAGE_ELEMENTS_MAX);
         match (self.kind, parts) {
             (CollectionKind::List, _) => {
                 self.read += parts.len();
@@ -136,6 +178,14 @@ impl ServerCollection {
 
 fn ask(link: &mut RedisLink, commands: &[Vec<Bytes>]) -> Result<Vec<Frame>, ImportError> {
     link.try_ask(&Vec::from_iter(commands.iter().map(|words| words.iter().map(|word| &word[..]).collect())))
+}
+
+/// The bytes of all strings in a reply.
+fn size(frame: &Frame) -> usize {
+    match frame {
+        Frame::BulkString(Some(bytes)) => bytes.len(),
+        other => array(other).unwrap_or_default().iter().map(size).sum(),
+    }
 }
 
 fn array(frame: &Frame) -> Option<&[Frame]> {
