@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::collections;
 use crate::model::{Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Status};
-use crate::protocol::changes::{self, ChangeCursor, Look, StepBounds};
+use crate::protocol::changes::{self, ChangeCursor, FollowedKeys, Look, StepBounds};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
@@ -66,6 +66,17 @@ pub fn changes(
     after: &[u8],
     bounds: StepBounds,
 ) -> Result<PartitionChanges, StorageError> {
+    changes_of(store, partition, after, bounds, FollowedKeys::ALL)
+}
+
+/// Like [`changes()`], for some of the keys.
+pub(crate) fn changes_of(
+    store: &dyn Read,
+    partition: PartitionId,
+    after: &[u8],
+    bounds: StepBounds,
+    keys: FollowedKeys<'_>,
+) -> Result<PartitionChanges, StorageError> {
     let step = |cursor: &ChangeCursor, changes, is_whole| PartitionChanges {
         partition,
         cursor: Some(changes::encode(cursor).into()),
@@ -77,7 +88,7 @@ pub fn changes(
     }
     // An invalid cursor was not made by any node. Its client starts over.
     let cursor = if after.is_empty() { Some(ChangeCursor::default()) } else { changes::decode(after) };
-    let look = cursor.map(|cursor| changes::look(store, &cursor, bounds)).transpose()?;
+    let look = cursor.map(|cursor| changes::look_at(store, &cursor, bounds, keys)).transpose()?;
     Ok(match look {
         None | Some(Look::Behind | Look::Lost) => {
             let is_whole = look != Some(Look::Behind);

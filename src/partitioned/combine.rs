@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::PartitionedNode;
+use super::change_filter;
 use super::replies::{add_imported, add_synced, common_prefix, count_in, limit_changes, merge_records};
 use super::requests::is_read_part;
 use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH_PAUSE};
@@ -140,9 +141,10 @@ impl<S: Storage> PartitionedNode<S> {
                     Request::List { partitions, query: query.clone(), is_partial: false }
                 }
                 Request::Changes { after, keys_max, bytes_max, .. } => {
+                    let (after, prefix) = change_filter::split(after);
                     let after = after.iter().filter(|(partition, _)| partitions.contains(partition)).cloned();
                     Request::Changes {
-                        after: after.collect(),
+                        after: change_filter::with_prefix(after.collect(), prefix),
                         keys_max: *keys_max,
                         bytes_max: *bytes_max,
                         is_partial: false,
@@ -171,7 +173,9 @@ impl<S: Storage> PartitionedNode<S> {
     /// The partitions that a read of many keys concerns.
     fn partitions_of(&self, request: &Request) -> Vec<PartitionId> {
         match request {
-            Request::Changes { after, .. } => after.iter().map(|(partition, _)| *partition).collect(),
+            Request::Changes { after, .. } => {
+                change_filter::split(after).0.iter().map(|(partition, _)| *partition).collect()
+            }
             Request::CountCopies { writes } => {
                 writes.chunk_by(|one, other| one.0 == other.0).map(|writes| writes[0].0).collect()
             }
@@ -244,7 +248,8 @@ impl<S: Storage> PartitionedNode<S> {
                     Reply::Changes(changes) => Some(changes),
                     _ => None,
                 });
-                Reply::Changes(limit_changes(changes.flatten().collect(), &after, bounds))
+                let changes = change_filter::without_surplus(changes.flatten().collect());
+                Reply::Changes(limit_changes(changes, &after, bounds))
             }
             Request::Count { .. } | Request::CountLive { .. } => {
                 Reply::Count(replies.iter().map(count_in).sum())

@@ -10,6 +10,7 @@
 mod arrivals;
 mod boundary;
 mod bundles;
+pub(crate) mod change_filter;
 mod combine;
 mod copies;
 mod departure;

@@ -3,17 +3,19 @@
 use std::ops::Bound;
 
 use super::spreading::Recipient;
-use super::{PartitionedNode, replies};
+use super::{PartitionedNode, change_filter, replies};
 use crate::collections;
 use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
 use crate::node::{Node, scan};
-use crate::protocol::changes::StepBounds;
+use crate::protocol::changes::{FollowedKeys, StepBounds};
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::walk::{RecordNeed, count_live};
 use crate::storage::{Storage, StorageError, rows};
 
 /// Maximum number of rows that a count reads inside a turn.
 const COUNTED_ROWS_MAX: usize = 20_000;
+/// Maximum number of log entries of other keys that the changes of a prefix pass inside a turn.
+const PASSED_ENTRIES_MAX: usize = 8192;
 
 impl<S: Storage> PartitionedNode<S> {
     /// Carries out one part of a read of many keys.
@@ -124,6 +126,8 @@ impl<S: Storage> PartitionedNode<S> {
         bytes_max: usize,
     ) -> Result<Reply, StorageError> {
         let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
+        let (after, prefix) = change_filter::split(after);
+        let followed = FollowedKeys { prefix, passed_max: PASSED_ENTRIES_MAX.div_ceil(after.len().max(1)) };
         for (partition, after) in after {
             if keys_max > 0 && (keys == 0 || bytes == 0) {
                 all.push(replies::unread(*partition, after.clone()));
@@ -131,8 +135,8 @@ impl<S: Storage> PartitionedNode<S> {
             }
             self.save_state_of(*partition)?;
             let rows = PartitionReader::new(self.store(), *partition);
-            let step =
-                scan::changes(&rows, *partition, after, StepBounds { keys_max: keys, bytes_max: bytes })?;
+            let bounds = StepBounds { keys_max: keys, bytes_max: bytes };
+            let step = scan::changes_of(&rows, *partition, after, bounds, followed)?;
             let size: usize = step.changes.iter().map(replies::bytes_of).sum();
             if size > bytes && keys < keys_max {
                 // Only the first change of a reply may exceed its size.

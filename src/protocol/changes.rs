@@ -22,11 +22,13 @@
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
 mod late;
+mod prefix_log;
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use self::late::Untold;
+pub(crate) use self::prefix_log::FollowedKeys;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::replica::recalls;
@@ -153,6 +155,16 @@ pub struct ChangeStep {
 /// # Errors
 /// Only when the disk is broken.
 pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Result<Look, StorageError> {
+    look_at(store, cursor, bounds, FollowedKeys::ALL)
+}
+
+/// Like [`look`], for some of the keys. The cursor passes the changes of the others.
+pub(crate) fn look_at(
+    store: &dyn Read,
+    cursor: &ChangeCursor,
+    bounds: StepBounds,
+    keys: FollowedKeys<'_>,
+) -> Result<Look, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
     let untold =
@@ -204,12 +216,20 @@ pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Resu
     };
     let mut step = ChangeStep::default();
     let (mut shown, mut bytes) = (BTreeSet::new(), 0);
+    let (mut all, mut passed) = (keys.entries(store, at, log.end())?, 0);
     while !step.is_whole {
-        let page = rows::log_entries(store, at, PAGE)?;
-        step.is_whole = page.len() < PAGE;
+        if passed >= keys.passed_max {
+            step.cursor = after(at, known, false);
+            return Ok(Look::Step(step));
+        }
+        step.is_whole = all.is_some();
+        let page = all.take().map_or_else(|| rows::log_entries(store, at, PAGE), Ok)?;
+        step.is_whole |= page.len() < PAGE;
         for entry in page {
+            let is_followed = entry.key.as_bytes().starts_with(keys.prefix);
+            passed += usize::from(!is_followed);
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
-            if (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
+            if is_followed && (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
                 let record = rows::record(store, &entry.key)?;
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {

@@ -301,3 +301,66 @@ fn a_recall_makes_a_client_start_over_once() {
     assert_eq!(disk.step(&again, WIDE).changes, []);
     assert_eq!(disk.step(&now(&disk.store).unwrap(), WIDE).changes, []);
 }
+
+/// The keys of all steps from a cursor to the end, and the most rows that one step has read.
+fn follow(
+    disk: &Disk,
+    cursor: &mut ChangeCursor,
+    bounds: StepBounds,
+    keys: FollowedKeys<'_>,
+) -> (Vec<Key>, usize) {
+    let (mut found, mut rows_max) = (Vec::new(), 0);
+    loop {
+        let read = |disk: &dyn Read| look_at(disk, cursor, bounds, keys).unwrap();
+        let (Look::Step(step), rows) = crate::testing::counted_reads::count_rows(&disk.store, read) else {
+            panic!("the cursor is valid");
+        };
+        found.extend(step.changes.into_iter().map(|(key, _)| key));
+        (*cursor, rows_max) = (step.cursor, rows_max.max(rows));
+        if step.is_whole {
+            return (found, rows_max);
+        }
+    }
+}
+
+#[test]
+fn a_small_prefix_costs_its_own_keys_and_a_step_passes_a_bounded_number_of_others() {
+    let mut disk = Disk::new(1);
+    let start = now(&disk.store).unwrap();
+    for seq in 1..=2000 {
+        let prefix =
+            [(1000, "few"), (10, "many"), (1, "rest")].iter().find(|(every, _)| seq % every == 0).unwrap().1;
+        disk.take(&format!("{prefix}/{seq}"), seq, Dot { origin: Origin(1), seq });
+    }
+    let of = |prefix: &[u8], passed_max| {
+        let (keys, rows) = follow(&disk, &mut start.clone(), WIDE, FollowedKeys { prefix, passed_max });
+        (keys.len(), rows)
+    };
+    assert!(matches!(of(b"few/", 10_000), (2, ..40)), "{:?}", of(b"few/", 10_000));
+    assert!(matches!(of(b"many/", 100), (198, ..300)), "{:?}", of(b"many/", 100));
+}
+
+proptest! {
+    #![proptest_config(crate::testing::cases::of_property(256))]
+
+    #[test]
+    fn the_changes_of_a_prefix_are_those_of_all_keys_without_the_others(
+        rounds in prop::collection::vec(prop::collection::vec(0_u8..100, 0..90), 1..4),
+        keys_max in 1_usize..5,
+        passed_max in 1_usize..100,
+    ) {
+        let (mut disk, mut seq) = (Disk::new(1), 0);
+        let (mut own, mut all) = (ChangeCursor::default(), ChangeCursor::default());
+        for round in rounds {
+            for number in round {
+                seq += 1;
+                disk.take(&format!("k{number:02}"), seq, Dot { origin: Origin(1), seq });
+            }
+            let mut expected = follow(&disk, &mut all, WIDE, FollowedKeys::ALL).0;
+            expected.retain(|key| key.as_bytes().starts_with(b"k3"));
+            let keys = FollowedKeys { prefix: b"k3", passed_max };
+            prop_assert_eq!(follow(&disk, &mut own, StepBounds { keys_max, ..WIDE }, keys).0, expected);
+            prop_assert_eq!(&own, &all);
+        }
+    }
+}

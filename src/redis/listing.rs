@@ -141,10 +141,9 @@ impl DatabaseListing {
                 return Ok(ok());
             }
             ("dbsize", Some(database)) => return Ok(count(store.database_size(database).await?)),
-            ("randomkey", Some(database)) => {
-                let is_wanted = |key: &Key| key_space::split_database(key.as_bytes()).0 == database;
+            ("randomkey", database) => {
                 return Ok(store
-                    .random_key_of(shared.draw(), &is_wanted)
+                    .random_key_of(shared.draw(), database)
                     .await?
                     .map_or(RedisReply::Null, name));
             }

@@ -14,6 +14,8 @@ use super::row::KeyRow;
 use super::state::Store;
 use crate::model::{ClusterLevel, CursorId, Instant, PartitionChanges, PartitionId, Reply, Request};
 use crate::node::scan;
+use crate::partitioned::change_filter;
+use crate::protocol::changes::FollowedKeys;
 pub(crate) use crate::protocol::changes::StepBounds;
 
 /// Maximum number of keys in one step.
@@ -22,6 +24,8 @@ pub(crate) const KEYS_MAX: usize = 500;
 pub(crate) const SMALL_STEP: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 64 << 10 };
 /// Asks for a cursor only.
 pub(super) const NO_KEYS: StepBounds = StepBounds { keys_max: 0, bytes_max: 0 };
+/// Maximum number of log entries of other keys that one step passes on a snapshot.
+const PASSED_ENTRIES_MAX: usize = 65_536;
 /// Maximum interval between two reads of the disk, even if no notification about new data arrives.
 const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// Interval between two looks at partitions below cluster level 3. From that level on, it is the longest pause between two looks.
@@ -160,26 +164,30 @@ impl Store {
         self.sleep(PARTITIONS_INTERVAL).await;
     }
 
-    /// The changes of each partition after its cursor, and the hybrid time.
+    /// The changes of each partition after its cursor, and the hybrid time. Those of keys without the prefix may be left out.
     pub(super) async fn changes_after(
         &self,
+        prefix: &[u8],
         cursor: &FeedCursor,
         bounds: StepBounds,
         is_partial: bool,
     ) -> Result<(Vec<PartitionChanges>, u64), StoreError> {
         let after = cursor.0.clone();
         if !self.is_partitioned() {
+            let prefix = prefix.to_vec();
             let look = move |store: &Store| {
                 store.snapshot_of_keys(|disk, is_filling| {
                     if is_filling {
                         return Ok(Err(StoreError::filling()));
                     }
-                    let changes = scan::changes(disk, PartitionId::UNPLACED, &after[0].1, bounds)?;
+                    let keys = FollowedKeys { prefix: &prefix, passed_max: PASSED_ENTRIES_MAX };
+                    let changes = scan::changes_of(disk, PartitionId::UNPLACED, &after[0].1, bounds, keys)?;
                     Ok(Ok((vec![changes], disk::read_millis(disk, store.now())?)))
                 })?
             };
             return self.heavy(look).await;
         }
+        let after = change_filter::with_prefix(after, prefix);
         let small = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let (keys_max, bytes_max) = (small(bounds.keys_max), small(bounds.bytes_max));
         match self.ask(Request::Changes { after, keys_max, bytes_max, is_partial }, Duration::ZERO).await? {
@@ -207,7 +215,7 @@ impl Feed {
             }
             let began = self.store.uptime();
             let (parts, millis) =
-                self.store.changes_after(&self.cursor, self.bounds, self.is_stateless).await?;
+                self.store.changes_after(&self.prefix, &self.cursor, self.bounds, self.is_stateless).await?;
             self.next_look =
                 began + (self.store.uptime().since(began) * PAUSE_FACTOR).min(PARTITIONS_INTERVAL);
             // A client cannot go on while one partition is behind. Otherwise, it would never start over while the others
@@ -237,7 +245,7 @@ impl Feed {
     }
 
     async fn skip_to_now(&mut self) -> Result<(), StoreError> {
-        let (ends, _) = self.store.changes_after(&self.cursor, NO_KEYS, self.is_stateless).await?;
+        let (ends, _) = self.store.changes_after(b"", &self.cursor, NO_KEYS, self.is_stateless).await?;
         self.cursor.advance(&ends);
         Ok(())
     }

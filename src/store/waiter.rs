@@ -1,4 +1,4 @@
-//! Lets clients wait for the next change of a key or a prefix. One task follows the changes for all of them, so an idle
+//! Lets clients wait for the next change of a key or a prefix. A few tasks follow the changes for all of them, so an idle
 //! client costs nothing but its entry in a table.
 
 use std::time::Duration;
@@ -12,6 +12,8 @@ use super::waiter_table::KeySelection;
 
 /// Minimum interval between two looks at the end of the changes, so that a busy node reads several together.
 const PAUSE: Duration = Duration::from_millis(10);
+/// Maximum number of prefixes that are followed on their own, so that other keys cross no link. One further task follows all keys.
+const FOLLOWED_MAX: usize = 32;
 
 /// A client that waits for changes.
 pub(crate) struct Waiter {
@@ -26,27 +28,29 @@ impl Store {
     pub(crate) fn waiter(&self, selection: KeySelection) -> Waiter {
         let mut entries = self.0.waiters.entries();
         let changes = Some(entries.add(&selection));
-        let is_followed = std::mem::replace(&mut entries.is_followed, true);
-        drop(entries);
-        if !is_followed {
-            self.0.tasks.spawn(Box::pin(self.clone().follow_for_waiters()));
+        if !entries.followed.iter().any(|prefix| selection.start.starts_with(prefix)) {
+            let is_apart = self.is_partitioned() && entries.followed.len() < FOLLOWED_MAX;
+            let prefix = if is_apart { selection.start.clone() } else { Vec::new() };
+            entries.followed.insert(prefix.clone());
+            drop(entries);
+            self.0.tasks.spawn(Box::pin(self.clone().follow_for_waiters(prefix)));
         }
         Waiter { store: self.clone(), selection, changes }
     }
 
-    /// Wakes waiting clients until none is left. The first step is a reset, which wakes those that have read before it.
-    async fn follow_for_waiters(self) {
-        let mut feed = self.all_notifications(b"");
+    /// Wakes the clients below a prefix until none is left. The first step is a reset, which wakes those that have read before it.
+    async fn follow_for_waiters(self, prefix: Vec<u8>) {
+        let mut feed = self.all_notifications(&prefix);
         loop {
             let step = feed.look().await;
             {
                 let mut entries = self.0.waiters.entries();
-                if entries.is_empty() {
-                    entries.is_followed = false;
+                if !entries.has_below(&prefix) {
+                    entries.followed.remove(&prefix);
                     return;
                 }
                 match &step {
-                    Ok(Some(step)) if step.is_reset => entries.wake_all(),
+                    Ok(Some(step)) if step.is_reset => entries.wake_below(&prefix),
                     Ok(Some(step)) => step.rows.iter().for_each(|row| entries.wake(row.key.as_bytes())),
                     Ok(None) | Err(_) => {}
                 }

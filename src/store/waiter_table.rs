@@ -1,6 +1,7 @@
 //! The keys and prefixes for whose next change clients wait.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::sync::{Mutex, MutexGuard};
 
 use tokio::sync::{Semaphore, watch};
@@ -27,8 +28,8 @@ pub(super) struct WaiterTable {
 pub(super) struct WaiterEntries {
     keys: BTreeMap<Vec<u8>, watch::Sender<()>>,
     prefixes: BTreeMap<Vec<u8>, watch::Sender<()>>,
-    /// Whether a task follows the changes for these clients.
-    pub is_followed: bool,
+    /// The prefixes whose changes a task follows for these clients.
+    pub followed: BTreeSet<Vec<u8>>,
 }
 
 impl Default for WaiterTable {
@@ -60,8 +61,9 @@ impl WaiterEntries {
         if selection.is_prefix { &mut self.prefixes } else { &mut self.keys }
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.keys.is_empty() && self.prefixes.is_empty()
+    /// Whether a client waits for keys that all have this prefix.
+    pub fn has_below(&self, prefix: &[u8]) -> bool {
+        self.below(prefix).next().is_some()
     }
 
     /// Wakes the clients whose selection contains a key.
@@ -70,7 +72,14 @@ impl WaiterEntries {
         prefixes.chain(self.keys.get(key)).for_each(|sender| sender.send_replace(()));
     }
 
-    pub fn wake_all(&self) {
-        self.keys.values().chain(self.prefixes.values()).for_each(|sender| sender.send_replace(()));
+    pub fn wake_below(&self, prefix: &[u8]) {
+        self.below(prefix).for_each(|sender| sender.send_replace(()));
+    }
+
+    fn below<'a>(&'a self, prefix: &'a [u8]) -> impl Iterator<Item = &'a watch::Sender<()>> {
+        [&self.keys, &self.prefixes].into_iter().flat_map(move |entries| {
+            let later = entries.range::<[u8], _>((Bound::Included(prefix), Bound::Unbounded));
+            later.take_while(move |(start, _)| start.starts_with(prefix)).map(|(_, sender)| sender)
+        })
     }
 }

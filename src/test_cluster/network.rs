@@ -25,6 +25,8 @@ struct LinkTable {
     cut: BTreeSet<usize>,
     inboxes: BTreeMap<Address, FrameInbox>,
     last_frame: u64,
+    /// The size of all frames so far.
+    bytes: usize,
     /// The share of frames that are lost.
     loss: f64,
 }
@@ -64,6 +66,11 @@ impl VirtualLinks {
         lock(&self.0).cut = nodes.into();
     }
 
+    #[cfg(test)]
+    pub fn bytes(&self) -> usize {
+        lock(&self.0).bytes
+    }
+
     /// Connects a node that has just started. Frames for its earlier process are lost.
     pub fn connect(&self, executor: &Executor, node: usize, id: NodeId, address: Address) -> VirtualSocket {
         let added = Arc::new(Notify::new());
@@ -84,7 +91,7 @@ impl Drop for VirtualSocket {
 impl Network for VirtualSocket {
     fn send(&mut self, to: &Address, frame: Bytes) {
         let arrival = self.executor.now().mono + Duration::from_micros(100 + self.executor.random() % 1900);
-        let LinkTable { apart, cut, inboxes, last_frame, loss } = &mut *lock(&self.links.0);
+        let LinkTable { apart, cut, inboxes, last_frame, bytes, loss } = &mut *lock(&self.links.0);
         if *loss > 0.0 && ((self.executor.random() % 1_000_000) as f64) < *loss * 1e6 {
             return;
         }
@@ -97,6 +104,7 @@ impl Network for VirtualSocket {
         let last = inbox.last.entry(self.node).or_default();
         *last = arrival.max(*last);
         *last_frame += 1;
+        *bytes += frame.len();
         inbox.frames.insert((*last, *last_frame), (self.id.clone(), frame));
         inbox.added.notify_one();
     }

@@ -122,3 +122,37 @@ fn keys_with_one_tag_share_a_transaction_also_after_the_rules_were_added_and_ref
     let apart = cluster.run(ask_store(cluster.store(0), "MSETNX a 1 b 1 c 1 d 1 e 1 f 1 g 1 h 1"));
     assert!(apart.ends_with("cannot be changed atomically"), "{apart}");
 }
+
+#[test]
+fn the_followers_of_a_prefix_get_no_other_keys_over_the_links() {
+    let cluster = TestCluster::new(1, 2, &config(&[("placement", "=4x1")]));
+    let picture = "p".repeat(20_000);
+    let write = |flag: &str| {
+        let before = cluster.links.bytes();
+        let lines = String::from_iter((0..40).map(|number| format!("SET picture/{number} {picture} | ")));
+        cluster.run(ask_store(cluster.store(0), &format!("{lines}SET flags/{flag} on")));
+        cluster.advance(Duration::from_secs(1));
+        cluster.links.bytes() - before
+    };
+    let unwatched = write("a");
+    let (store, before) = (cluster.store(1), cluster.links.bytes());
+    let mut watch = store.watch("flags/");
+    let mut next_keys = || loop {
+        let changes = cluster.run(watch.next()).unwrap();
+        if !changes.keys.is_empty() {
+            return Vec::from_iter(changes.keys.iter().map(|(key, _)| key.to_string()));
+        }
+    };
+    assert_eq!(next_keys(), ["flags/a"]);
+    let mut waiters = [&b"flags/b"[..], b"other/"]
+        .map(|start| store.waiter(crate::store::KeySelection { start: start.to_vec(), is_prefix: true }));
+    waiters.iter_mut().for_each(|waiter| cluster.run(waiter.changed()).unwrap());
+    write("b");
+    cluster.run(waiters[0].changed()).unwrap();
+    assert_eq!(next_keys(), ["flags/b"]);
+    let watched = cluster.links.bytes() - before;
+    assert!(
+        unwatched > 100_000 && watched < unwatched + 100_000,
+        "{watched} bytes, {unwatched} without followers"
+    );
+}

@@ -11,6 +11,8 @@ pub(crate) mod cases;
 #[cfg(any(test, feature = "testing"))]
 pub mod cluster;
 mod copies;
+#[cfg(test)]
+pub(crate) mod counted_reads;
 #[doc(hidden)]
 pub mod golden;
 #[cfg(any(test, feature = "testing"))]

@@ -1,0 +1,35 @@
+//! Counts the rows that a read takes from a disk.
+
+use std::cell::Cell;
+
+use crate::storage::{Range, RawRow, Read, StorageError, Table};
+
+struct CountedReads<'a> {
+    disk: &'a dyn Read,
+    rows: Cell<usize>,
+}
+
+/// The result of `read`, and the number of its rows. A lookup without a result counts as one.
+pub(crate) fn count_rows<T>(disk: &dyn Read, read: impl FnOnce(&dyn Read) -> T) -> (T, usize) {
+    let counted = CountedReads { disk, rows: Cell::new(0) };
+    (read(&counted), counted.rows.get())
+}
+
+impl Read for CountedReads<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.rows.set(self.rows.get() + 1);
+        self.disk.get(table, key)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        range: Range<'_>,
+        limit: usize,
+        reverse: bool,
+    ) -> Result<Vec<RawRow>, StorageError> {
+        let rows = self.disk.scan(table, range, limit, reverse)?;
+        self.rows.set(self.rows.get() + rows.len().max(1));
+        Ok(rows)
+    }
+}
