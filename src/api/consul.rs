@@ -13,7 +13,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
-use super::consul_index::{IndexBuilder, modify_index};
+use super::consul_index::{IndexBuilder, dead_index, modify_index};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
@@ -306,6 +306,15 @@ impl ConsulRead {
                 Some(visit) => Ok(visit),
                 None => found.add(row, is_keys).map(|()| Visit::default()),
             };
+            if let Some(dead) = store.dead_versions(start, dead_index).await? {
+                let span = KeySpan::prefix(start).passing_dead();
+                let mut found = store.scan_all(span, SelectedValues::new(store), add).await?;
+                // The scan may have passed over a key that has died meanwhile.
+                if store.dead_versions(start, dead_index).await? == Some(dead) {
+                    found.index.add_dead(dead, store.millis()?);
+                    return Ok((found, seen));
+                }
+            }
             return Ok((
                 store.scan_all(KeySpan::prefix(start), SelectedValues::new(store), add).await?,
                 seen,

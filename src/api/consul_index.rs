@@ -8,7 +8,7 @@
 use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::model::{Dot, DotSet, Stamp, Version, WallTime};
-use crate::store::KeyRow;
+use crate::store::{DeadVersions, KeyRow};
 
 /// Low bits of an index: the counter of a timestamp. JavaScript can represent such numbers exactly.
 const COUNTER_BITS: u32 = 12;
@@ -24,14 +24,17 @@ pub fn stamp_index(stamp: Stamp) -> u64 {
     stamp.millis << COUNTER_BITS | u64::from(stamp.counter) & COUNTER_MAX
 }
 
+/// The index of a version that is deleted or has expired.
+pub(super) fn dead_index(version: &Version) -> u64 {
+    modify_index(version).max(version.expires_at.map_or(0, |at| at.0 << COUNTER_BITS))
+}
+
 /// Computes the index of some keys.
 #[derive(Default)]
 pub struct IndexBuilder {
     latest: u64,
-    versions: usize,
-    /// The last dot, as long as all versions have the same origin.
-    last_dot: Option<Dot>,
-    has_several_origins: bool,
+    /// The least and the greatest dot.
+    dots: Option<(Dot, Dot)>,
     digest: u64,
     /// The hybrid time of the read.
     millis: u64,
@@ -45,11 +48,8 @@ impl IndexBuilder {
         self.millis = row.millis;
         for version in row.versions() {
             let is_live = version.is_live_at(row.millis);
-            let expired = version.expires_at.filter(|_| !is_live).map_or(0, |at| at.0 << COUNTER_BITS);
-            self.latest = self.latest.max(modify_index(version)).max(expired);
-            self.versions += 1;
-            self.has_several_origins |= self.last_dot.is_some_and(|last| last.origin != version.dot.origin);
-            self.last_dot = self.last_dot.max(Some(version.dot));
+            let index = if is_live { modify_index(version) } else { dead_index(version) };
+            self.add_versions(index, Some((version.dot, version.dot)));
             if is_live {
                 let mut hasher = Xxh3Default::new();
                 hasher.update(&version.dot.origin.0.to_be_bytes());
@@ -61,6 +61,21 @@ impl IndexBuilder {
         }
     }
 
+    /// Adds the versions that a scan has passed over, at this hybrid time. They may include some that it has shown.
+    pub(super) fn add_dead(&mut self, dead: DeadVersions, millis: u64) {
+        self.millis = self.millis.max(millis);
+        self.add_versions(dead.greatest_rank, dead.dots);
+    }
+
+    fn add_versions(&mut self, index: u64, dots: Option<(Dot, Dot)>) {
+        self.latest = self.latest.max(index);
+        self.dots = self.dots.into_iter().chain(dots).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
+    }
+
+    fn has_several_versions(&self) -> bool {
+        self.dots.is_some_and(|(least, greatest)| least != greatest)
+    }
+
     /// A digest of the live values.
     pub fn digest(&self) -> u64 {
         self.digest
@@ -68,15 +83,16 @@ impl IndexBuilder {
 
     /// Whether further writes can have the same millisecond as the latest one. The index then has no digest yet.
     pub fn is_recent(&self) -> bool {
-        self.versions > 1 && self.latest >> COUNTER_BITS == self.millis
+        self.has_several_versions() && self.latest >> COUNTER_BITS == self.millis
     }
 
     /// The index, which is above zero. `seen` has the dots that the node had seen before the read.
     pub fn index(&self, seen: &DotSet) -> u64 {
         let has_all_earlier = |dot: Dot| seen.contains(dot) && !seen.has_hole(dot.origin);
-        let is_in_order = !self.has_several_origins && self.last_dot.is_some_and(has_all_earlier);
+        let is_in_order =
+            self.dots.is_some_and(|(least, last)| least.origin == last.origin && has_all_earlier(last));
         let room = COUNTER_MAX - (self.latest & COUNTER_MAX);
-        if self.versions <= 1 || is_in_order || self.is_recent() || room == 0 {
+        if !self.has_several_versions() || is_in_order || self.is_recent() || room == 0 {
             return self.latest.max(1);
         }
         self.latest + 1 + self.digest % room

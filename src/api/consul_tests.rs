@@ -162,3 +162,26 @@ async fn paths_with_repeated_slashes_are_redirected() {
         assert_eq!((answer.status.as_u16(), answer.header("location")), (301, &*format!("/v1/kv{plain}")));
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_tree_behind_deleted_keys_has_the_index_of_all_its_rows() {
+    use super::{IndexBuilder, KeyRow, KeySpan, Visit};
+    let bed = Bed::new();
+    let (store, keys) = (&bed.state.store, Vec::from_iter((1000..2500).map(|number| format!("t/{number}"))));
+    let fill = format!("MSET {} v | DEL {} | SET t/1500 v | SET t/2000 v", keys.join(" v "), keys.join(" "));
+    for (lines, count) in [(&*fill, 2), ("DEL t/2000", 1)] {
+        crate::redis::tests::ask_store(store, lines).await;
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        let add = |index: &mut IndexBuilder, row: KeyRow| {
+            index.add(&row);
+            Ok(Visit::default())
+        };
+        let all = store.scan_all(KeySpan::prefix(b"t/"), IndexBuilder::default(), add).await.unwrap();
+        let answer = bed.ask("GET /v1/kv/t/?keys").await;
+        assert_eq!(answer.json().as_array().unwrap().len(), count);
+        assert_eq!(
+            answer.header("x-consul-index"),
+            all.index(&store.seen_below(b"t/").await.unwrap()).to_string()
+        );
+    }
+}

@@ -251,7 +251,8 @@ impl TxnPlay<'_> {
             }
             check_bytes(*bytes).map(|()| Visit::default())
         };
-        for row in self.store.scan_all(KeySpan::prefix(prefix), (Vec::new(), 0), add).await?.0 {
+        for row in self.store.scan_all(KeySpan::prefix(prefix).passing_dead(), (Vec::new(), 0), add).await?.0
+        {
             self.load(row)?;
         }
         let below = self.keys.iter_mut().filter(|(key, _)| key.as_bytes().starts_with(prefix));

@@ -32,8 +32,13 @@ pub(crate) trait TurnReader {
     fn refuses_writes(&self, key: &Key) -> bool;
 
     /// The first rows of a range, at least one if there is one. A corrupt row has no versions, and a collection is its head. `None` if this node does
-    /// not have all keys.
-    fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>>;
+    /// not have all keys. Unless `with_dead`, deleted and expired keys may be left out.
+    fn rows(
+        &mut self,
+        from: Bound<Bytes>,
+        to: Bound<Bytes>,
+        with_dead: bool,
+    ) -> Option<Vec<(Key, Option<Vec<Version>>)>>;
 
     /// Whether this node serves a key, and no earlier request about its collection waits.
     fn serves(&self, key: &Key) -> bool;

@@ -138,12 +138,21 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
         self.rows.refuses_writes(key)
     }
 
-    fn rows(&mut self, from: Bound<Bytes>, to: Bound<Bytes>) -> Option<Vec<(Key, Option<Vec<Version>>)>> {
+    fn rows(
+        &mut self,
+        from: Bound<Bytes>,
+        to: Bound<Bytes>,
+        with_dead: bool,
+    ) -> Option<Vec<(Key, Option<Vec<Version>>)>> {
         let query = RecordQuery { from, to, limit: ROWS_AT_A_TIME, reverse: false };
         let found = scan::needed_records(
             self.rows.all_keys()?,
             &query,
-            RecordNeed { folds_at: Some(self.millis), ..RecordNeed::ALL },
+            RecordNeed {
+                live_at: (!with_dead).then_some(self.millis),
+                folds_at: Some(self.millis),
+                ..RecordNeed::ALL
+            },
         );
         let (records, _) = found.map_err(|error| self.failure.set(Some(error))).ok()?;
         Some(records.into_iter().map(|record| (record.key, record.versions)).collect())

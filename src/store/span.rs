@@ -15,6 +15,7 @@ pub(crate) struct KeySpan {
     to: Option<Vec<u8>>,
     is_reverse: bool,
     is_live: bool,
+    folds: bool,
     has_values: bool,
 }
 
@@ -34,6 +35,7 @@ impl KeySpan {
             to: successor(prefix),
             is_reverse: false,
             is_live: false,
+            folds: false,
             has_values: true,
         }
     }
@@ -54,8 +56,13 @@ impl KeySpan {
         self
     }
 
-    /// Lets a scan pass over keys without a value.
+    /// Lets a scan pass over keys without a value, and show each collection as one key.
     pub fn live(self) -> KeySpan {
+        KeySpan { folds: true, ..self.passing_dead() }
+    }
+
+    /// Lets a scan pass over keys without a value. A collection may appear as its rows or as its head.
+    pub fn passing_dead(self) -> KeySpan {
         KeySpan { is_live: true, ..self }
     }
 
@@ -67,7 +74,7 @@ impl KeySpan {
     pub(super) fn need(&self, millis: u64) -> RecordNeed {
         RecordNeed {
             live_at: self.is_live.then_some(millis),
-            folds_at: self.is_live.then_some(millis),
+            folds_at: self.folds.then_some(millis),
             has_values: self.has_values,
         }
     }

@@ -106,6 +106,7 @@ pub(super) struct StoreState {
     pub lagging: LaggingCursors,
     pub caches: super::eviction::CacheFigures,
     pub waiters: WaiterTable,
+    pub dead_sums: super::dead_versions::DeadSums,
     redis_pool: ClientPool,
     /// The last answer of the node to [`Request::AwaitChanges`].
     pub change_signal: watch::Sender<u64>,
@@ -171,6 +172,7 @@ impl StoreParts {
             caches: Default::default(),
             redis_pool: ClientPool::default(),
             waiters: WaiterTable::default(),
+            dead_sums: Default::default(),
             change_signal: watch::Sender::new(0),
             signal_turn: Mutex::new(()),
         }))

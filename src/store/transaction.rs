@@ -380,7 +380,7 @@ impl<'a> KeyTransaction<'a> {
     ) -> Result<(ListedTypes, Option<Position>), StoreError> {
         let query = span.query(0);
         let rows = match &mut self.source {
-            TransactionSource::Turn(reader) => reader.rows(query.from, query.to),
+            TransactionSource::Turn(reader) => reader.rows(query.from, query.to, with_expired),
             TransactionSource::Blind | TransactionSource::Disk { .. } => None,
         };
         let Some(rows) = rows else {

@@ -194,13 +194,13 @@ fn borrowed([from, to]: &[Bound<Vec<u8>>; 2]) -> Range<'_> {
 }
 
 /// A chunk with the start of the next one.
-struct ChunkSpan {
-    chunk: super::StoredChunk,
-    end: Option<Vec<u8>>,
+pub(crate) struct ChunkSpan {
+    pub chunk: super::StoredChunk,
+    pub end: Option<Vec<u8>>,
 }
 
 /// The first or last chunks that overlap a range. If one of their rows is corrupt, their bounds are in doubt, and there are none.
-fn chunk_spans(
+pub(crate) fn chunk_spans(
     store: &(impl Read + ?Sized),
     range: Range<'_>,
     limit: usize,

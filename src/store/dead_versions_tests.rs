@@ -1,0 +1,67 @@
+use std::time::Duration;
+
+use super::*;
+use crate::redis::tests::ask_store;
+use crate::store::{KeyRow, KeySpan, Visit};
+use crate::testing::counted_reads::count_rows;
+use crate::{Config, TestCluster};
+
+const RANK: DeadRank = |version| version.stamp.millis.max(version.expires_at.map_or(0, |at| at.0));
+
+/// A node with 2000 deleted keys below `t/`, and a few live ones among them.
+fn cluster() -> TestCluster {
+    let cluster = TestCluster::new(1, 1, &Config::from_settings([("node_id", "any")]).unwrap());
+    let keys = Vec::from_iter((1000..3000).map(|number| format!("t/{number}")));
+    let live = "SET t/1500 v | SET t/2000 v EX 60 | SADD t/2500 a b | SREM t/2500 a | SET u v | DEL u";
+    let lines = format!("MSET {} v | DEL {} | {live}", keys.join(" v "), keys.join(" "));
+    cluster.run(ask_store(cluster.store(0), &lines));
+    cluster.advance(Duration::from_secs(10));
+    cluster
+}
+
+fn by_scan(cluster: &TestCluster) -> DeadVersions {
+    let add = |all: &mut DeadVersions, row: KeyRow| {
+        for version in
+            row.versions().iter().filter(|it| !it.is_live_at(row.millis) && row.key.owner().is_none())
+        {
+            all.join(DeadVersions { greatest_rank: RANK(version), dots: Some((version.dot, version.dot)) });
+        }
+        Ok(Visit::default())
+    };
+    cluster.run(cluster.store(0).scan_all(KeySpan::prefix(b"t/"), DeadVersions::default(), add)).unwrap()
+}
+
+#[test]
+fn a_sum_follows_deletes_and_deadlines_and_reads_only_changed_chunks() {
+    let cluster = cluster();
+    let store = cluster.store(0);
+    let sum = || {
+        let now = store.millis().unwrap();
+        let read = |disk: &dyn Read| store.0.dead_sums.below(disk, b"t/", now, RANK).unwrap().unwrap();
+        store.snapshot(|disk| Ok(count_rows(disk, read))).unwrap()
+    };
+    let (mut last, first_rows) = sum();
+    assert!(last == by_scan(&cluster) && first_rows >= 2000);
+    for (change, seconds) in [("DEL t/1500", 0), ("PING", 60)] {
+        cluster.run(ask_store(store, change));
+        cluster.advance(Duration::from_secs(seconds));
+        let (dead, rows) = sum();
+        assert!(dead == by_scan(&cluster) && dead.greatest_rank > last.greatest_rank, "{change}");
+        assert!(rows < first_rows / 2, "{rows} rows after {change}");
+        last = dead;
+    }
+}
+
+#[test]
+fn listings_behind_deleted_keys_find_the_live_ones() {
+    let cluster = cluster();
+    let ask = |lines: &str| cluster.run(ask_store(cluster.store(0), lines));
+    assert_eq!(ask("MULTI | KEYS t/* | EXEC"), "+OK +QUEUED *1 *3 $6 t/1500 $6 t/2000 $6 t/2500");
+    let picks = std::collections::BTreeSet::from_iter(
+        (0..20_u64).map(|seed| seed.wrapping_mul(0x9E37_79B9_7F4A_7C15)).map(|random| {
+            cluster.run(cluster.store(0).random_key_of(random, Some(0))).unwrap().unwrap().to_string()
+        }),
+    );
+    assert_eq!(Vec::from_iter(picks), ["t/1500", "t/2000", "t/2500"]);
+    assert_eq!(ask("SELECT 1 | RANDOMKEY"), "+OK $-1");
+}
