@@ -192,9 +192,9 @@
   edits:
     - file: src/protocol/changes.rs
       find: |
-        late::hides_told_patch(store, &known.told, &seen)?
+        late::hides_told_patch(store, &known.told, seen)?
       replace: |
-        !IS_ON && late::hides_told_patch(store, &known.told, &seen)?
+        !IS_ON && late::hides_told_patch(store, &known.told, seen)?
 
 - id: copied-is-never-late
   class: hard

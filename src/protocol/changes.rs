@@ -169,16 +169,7 @@ pub(crate) fn look_at(
     let seen = rows::dot_set(store, Table::Seen)?;
     let untold =
         cursor.known.as_ref().map_or(Ok(Untold::default()), |known| Untold::load(store, &known.late))?;
-    let mut at = match &cursor.known {
-        _ if log.is_valid(cursor.position) => cursor.position.at,
-        Some(known) if late::hides_told_patch(store, &known.told, &seen)? => return Ok(Look::Behind),
-        Some(known) if seen.includes(&known.maybe) => {
-            let places = rows::checkpoints(store)?;
-            let start = checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?;
-            untold.place_before(store, start)?
-        }
-        _ => return Ok(Look::Behind),
-    };
+    let Some(mut at) = start(store, cursor, &log, &seen, &untold)? else { return Ok(Look::Behind) };
     // A node may know of collected dots that it has not seen yet. They count once it has.
     let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
     let may_have_missed = match &cursor.known {
@@ -255,6 +246,26 @@ pub(crate) fn look_at(
     }
     step.cursor = after(log.end(), known, true);
     Ok(Look::Step(step))
+}
+
+/// The place in this node's log after which a client continues. `None` if the node is behind the client.
+fn start(
+    store: &dyn Read,
+    cursor: &ChangeCursor,
+    log: &ChangeLog,
+    seen: &DotSet,
+    untold: &Untold,
+) -> Result<Option<u64>, StorageError> {
+    Ok(match &cursor.known {
+        _ if log.is_valid(cursor.position) => Some(cursor.position.at),
+        Some(known) if late::hides_told_patch(store, &known.told, seen)? => None,
+        Some(known) if seen.includes(&known.maybe) => {
+            let places = rows::checkpoints(store)?;
+            let start = checkpoints::start(store, places.into_iter().rev(), &known.told, 0)?;
+            Some(untold.place_before(store, start)?)
+        }
+        _ => None,
+    })
 }
 
 /// The dots of the versions in quarantine that this node has not seen again. `None` if there are too many records.
