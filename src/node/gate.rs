@@ -154,6 +154,8 @@ impl<S: Storage> Node<S> {
         let replica = &self.cx.replica;
         match usage {
             RowUse::Ignores => Ok(None),
+            // The transaction has computed its reply already, and its steps would remove the increments that arrive meanwhile.
+            _ if key.element().is_some() && record.is_sound() && replica.is_whole() => Ok(None),
             RowUse::Reads | RowUse::Builds
                 if record.is_sound() && replica.is_whole() && self.lag.is_behind =>
             {
