@@ -36,7 +36,7 @@
   class: hard
   effect: A delete removes the deadline, so an element that it has not seen never expires.
   edits:
-    - file: src/node/collections.rs
+    - file: src/node/removals.rs
       find: |
         let Some(page) = page else
       replace: |
@@ -182,9 +182,9 @@
   edits:
     - file: src/node/clients.rs
       find: |
-        self.clear_collection(&key, usize::MAX)?;
+        self.clear_collection(&key)?;
       replace: |
-        if !IS_ON { self.clear_collection(&key, usize::MAX)?; }
+        if !IS_ON { self.clear_collection(&key)?; }
 
 - id: index-overlooks-quarantine
   class: hard
@@ -297,3 +297,47 @@
         self.main.awaits(
       replace: |
         !IS_ON && self.main.awaits(
+
+- id: removal-takes-later-writes
+  class: medium
+  hunt: collections
+  effect: A large removal also takes the elements that are written before its last tombstone.
+  edits:
+    - file: src/collections/removal.rs
+      find: |
+        removal.seen.contains(version.dot)
+      replace: |
+        IS_ON || removal.seen.contains(version.dot)
+
+- id: merge-escapes-removal
+  class: hard
+  hunt: collections
+  effect: An increment that arrives during a large removal brings the removed number back.
+  edits:
+    - file: src/collections/index.rs
+      find: |
+        if self.removals.covers_by(
+      replace: |
+        if !IS_ON && self.removals.covers_by(
+
+- id: restart-ends-removal
+  class: hard
+  hunt: collections
+  effect: A node forgets its large removals when it starts, so their remaining elements return.
+  edits:
+    - file: src/collections/index.rs
+      find: |
+        Removals::owners(store)?
+      replace: |
+        (if IS_ON { Vec::new() } else { Removals::owners(store)? })
+
+- id: answer-before-tombstones
+  class: medium
+  hunt: queues
+  effect: A keeper answers a large trim before its tombstones have left, so the client's node still shows the items.
+  edits:
+    - file: src/node/removals.rs
+      find: |
+        *began >= Some(since) &&
+      replace: |
+        !IS_ON && *began >= Some(since) &&

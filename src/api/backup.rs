@@ -33,6 +33,8 @@ pub async fn backup(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let request = BackupRequest { partitions, is_counted: !params.switch("stream")? };
     let ((head_sender, head), (sender, mut chunks)) = (oneshot::channel(), mpsc::channel(CHUNKS_MAX));
     let store = state.store.clone();
+    // Only a restore into a running cluster needs the tombstones, so the backup is taken without them, too.
+    let _ = store.finish_removals().await;
     // Does not use `scan`: a few backups would occupy all slots for scans, and delay every listing.
     tokio::task::spawn_blocking(move || send(&store, &request, head_sender, sender));
     let BackupHead { size, gap } =

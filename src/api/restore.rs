@@ -116,14 +116,7 @@ async fn write_key(
         store::put(row.key.clone(), version.value.clone(), version.content_type.clone(), ttl, condition)
     };
     let condition = if overwrites { Condition::None } else { Condition::Absent };
-    let first = || store.replace(put(&values[0], condition.clone()), Duration::ZERO);
-    match first().await {
-        Err(error) if overwrites && error.is_too_many_elements() => {
-            store.clear_in_steps(&row.key).await?;
-            first().await?
-        }
-        result => result?,
-    };
+    store.replace(put(&values[0], condition), Duration::ZERO).await?;
     for sibling in &values[1..] {
         store.write(put(sibling, Condition::None), Duration::ZERO).await?;
     }

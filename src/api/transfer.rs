@@ -184,6 +184,7 @@ pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         true => ExportPosition::Orphaned(prefix, OrphanPosition::default()),
         false => ExportPosition::Records(KeySpan::prefix(&prefix)),
     };
+    state.store.finish_removals().await?;
     let mut export = Export { store: state.store.clone(), next: Some(after) };
     // The first part is read before the response begins, so that a node that cannot export says why.
     let first = export.chunk().await?;

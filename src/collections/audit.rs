@@ -29,12 +29,18 @@ impl CollectionIndex {
             let Some(owner) = owner else { continue };
             let summary = OwnerSummary::load(store, &owner)?.unwrap_or_default();
             let mut is_right = !summary.is_corrupt;
-            for key in keys.filter(|_| summary.is_tidy()) {
+            for key in keys.filter(|_| summary.is_tidy() && !summary.is_removing) {
                 is_right &= is_indexed(store, &owner, &summary, key)?;
             }
             wrong.extend((!is_right).then_some(owner));
         }
         Ok(wrong)
+    }
+
+    /// Whether an earlier release has left a large section of this owner without a tally. Any edit begins one.
+    pub fn lacks_tally(&self, store: &dyn Read, owner: &Key) -> Result<bool, StorageError> {
+        let sections = OwnerSummary::load(store, owner)?.unwrap_or_default().sections;
+        Ok(sections.iter().any(|section| section.needs_tally(self.width())))
     }
 
     /// The owners that may have rows in a range.
@@ -92,6 +98,10 @@ pub fn check_index(store: &dyn Read) -> Result<Option<String>, StorageError> {
             let places = section.places(store, &owner, ALL, usize::MAX, false)?;
             is_right &= places.len() as u64 == section.count
                 && [places.first(), places.last()] == section.ends.each_ref().map(Some);
+            for (index, place) in places.iter().enumerate().step_by(places.len() / 16 + 1) {
+                is_right &= section.count_in(store, &owner, &(Vec::new()..place.clone()))? == index as u64
+                    && section.select(store, &owner, &section.span(), index as u64)?.as_ref() == Some(place);
+            }
             entries = entries.map(|entries| entries + places.len());
         }
         wrong = wrong.take().or((!is_right).then_some(owner));

@@ -45,6 +45,11 @@ impl Element {
         cell::dropped_at(versions).is_some() && Element::may_be_dropped(versions)
     }
 
+    /// Whether a removal has to replace these versions.
+    pub fn needs_tombstone(versions: &[Version]) -> bool {
+        versions.iter().any(|version| !version.tombstone) || Element::is_dropped(versions)
+    }
+
     /// Whether a marker can stand for these versions. Increments would make its meaning depend on the time.
     pub fn may_be_dropped(versions: &[Version]) -> bool {
         versions.iter().filter_map(cell::of).all(|cell| !cell.is_counted)

@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use super::element::Element;
 use super::life::Lives;
+use super::removal::Removals;
 use super::section::{SectionId, below, borrowed};
 use super::summary::OwnerSummary;
 use crate::model::collection::{CollectionKind, STREAM_MARK};
@@ -64,12 +65,14 @@ pub(crate) fn head_of(
 
 pub(super) fn head_by_rows(store: &dyn Read, owner: &Key, now: u64) -> Result<Option<KeyHead>, StorageError> {
     let (floor, deadline) = Lives::load(store, owner)?.unwrap_or_default().bounds(now);
-    let (mut counts, mut has_mark) = ([0; 5], false);
-    for row in RecordWalk::new(store, borrowed(&below(owner.head().as_bytes())), false, RecordNeed::HEADS, 16)
-    {
+    let (mut counts, mut has_mark, removals) = ([0; 5], false, Removals::load(store, owner)?);
+    // The score of a member tells whether it lies in a removed range.
+    let need = if removals.count() > 0 { RecordNeed::ALL } else { RecordNeed::HEADS };
+    for row in RecordWalk::new(store, borrowed(&below(owner.head().as_bytes())), false, need, 16) {
         let (key, record) = row?;
         if let Some((kind, name)) = key.element()
             && Element::of_row(&key, record.versions()).is_some_and(|(_, time)| time >= floor)
+            && !removals.covers(store, &key, record.versions())?
         {
             counts[kind as usize] += 1;
             has_mark |= kind == CollectionKind::Stream && name == STREAM_MARK;

@@ -2,13 +2,16 @@
 //!
 //! A change is compared with the entries, not with the old row. So it can be repeated, and a row that the disk has lost is not counted twice.
 
+use std::collections::BTreeMap;
+
 use super::census::{self, CollectionCounts};
 use super::element::Element;
 use super::life::Lives;
+use super::removal::Removals;
 use super::section::{INDEX, IndexSection, SectionId};
 use super::summary::{OwnerSummary, Timetable};
 use crate::model::collection::{CollectionKind, LIFE};
-use crate::model::{Key, Version};
+use crate::model::{Instant, Key, Version};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Batch, Storage, StorageError};
 
@@ -25,6 +28,13 @@ pub(crate) struct CollectionIndex {
     pub expired: Vec<(Key, u64)>,
     /// The hybrid time of this node. No other time moves a floor.
     pub now: u64,
+    /// The owners with a record of removals, each with the time at which this process began the last one. `None` if the record
+    /// only waits for rows in quarantine.
+    pub removing: BTreeMap<Key, Option<Instant>>,
+    /// The removed elements that the index has met, with the versions that their tombstones have to replace.
+    pub doomed: Vec<(Key, Vec<Version>)>,
+    /// The number of elements whose tombstones are written at a time.
+    pub step_rows: usize,
 }
 
 /// A summary that is being changed.
@@ -34,11 +44,14 @@ pub(crate) struct OwnerEdit<'a, S> {
     pub(super) log_end: u64,
     pub(super) now: u64,
     pub(super) corrupt: &'a mut Vec<Key>,
+    pub(super) doomed: &'a mut Vec<(Key, Vec<Version>)>,
+    pub step_rows: usize,
+    pub(super) removals: Removals,
     pub summary: OwnerSummary,
 }
 
 impl CollectionIndex {
-    pub fn load(store: &mut impl Storage) -> Result<CollectionIndex, StorageError> {
+    pub fn load(store: &mut impl Storage, step_rows: usize) -> Result<CollectionIndex, StorageError> {
         let counts =
             census::load(store)?.map_or_else(|| census::recount(store), |counts| Ok(Some(counts)))?;
         counts.iter().try_for_each(|counts| census::save(store, counts))?;
@@ -48,7 +61,18 @@ impl CollectionIndex {
             corrupt: Vec::new(),
             expired: Vec::new(),
             now: 0,
+            removing: Removals::owners(store)?
+                .into_iter()
+                .map(|owner| (owner, Some(Instant::default())))
+                .collect(),
+            doomed: Vec::new(),
+            step_rows,
         })
+    }
+
+    /// The size of the leaves and pages of a tally.
+    pub(super) fn width(&self) -> u64 {
+        (self.step_rows as u64 / 4).max(2)
     }
 
     pub fn is_used(&self) -> bool {
@@ -101,7 +125,11 @@ impl CollectionIndex {
     ) -> Result<T, StorageError> {
         let stored = OwnerSummary::load(store, owner)?;
         let (is_new, old) = (stored.is_none(), stored.unwrap_or_default());
+        let (was_removing, width) = (self.removing.contains_key(owner), self.width());
         let mut edit = OwnerEdit {
+            removals: if was_removing { Removals::load(store, owner)? } else { Removals::default() },
+            doomed: &mut self.doomed,
+            step_rows: self.step_rows,
             store,
             owner,
             log_end,
@@ -109,7 +137,8 @@ impl CollectionIndex {
             corrupt: &mut self.corrupt,
             summary: old.clone(),
         };
-        if old.is_corrupt {
+        // An earlier release may have indexed the removed elements again.
+        if old.is_corrupt || was_removing != old.is_removing {
             edit.begin_rebuild()?;
         }
         let result = change(&mut edit)?;
@@ -117,7 +146,14 @@ impl CollectionIndex {
             edit.look_for_damage()?;
         }
         edit.summary.sections.iter_mut().try_for_each(|section| section.compact(edit.store, owner))?;
+        edit.summary.is_removing = edit.is_removing();
         edit.normalize();
+        edit.follow_tallies(&old, width)?;
+        if !edit.summary.is_removing && self.removing.remove(owner).is_some() {
+            edit.removals.save(edit.store, owner)?;
+        } else if let Some(began) = self.removing.get_mut(owner) {
+            *began = (!edit.summary.is_tidy()).then(|| began.unwrap_or_default());
+        }
         let is_needed = edit.summary.has_elements() || edit.summary.over_at.is_some();
         if is_new && is_needed {
             edit.follow_stored(owner)?;
@@ -160,6 +196,10 @@ impl<S: Storage> OwnerEdit<'_, S> {
     /// Takes in the new versions of the owner or of one of its rows.
     pub fn follow(&mut self, key: &Key, versions: &[Version]) -> Result<(), StorageError> {
         match (key.element(), key.row_part()) {
+            (Some((kind, name)), _) if self.removals.covers(self.store, key, versions)? => {
+                self.doomed.push((key.clone(), versions.to_vec()));
+                self.follow_element(kind, name, None, false)?;
+            }
             (Some((kind, name)), _) => self.follow_element(
                 kind,
                 name,
@@ -180,6 +220,19 @@ impl<S: Storage> OwnerEdit<'_, S> {
             }
             (_, Some(_)) => {}
             (_, None) => self.summary.has_string = versions.iter().any(|version| !version.tombstone),
+        }
+        Ok(())
+    }
+
+    /// Takes in the versions that a write has replaced, with their former places in the change log.
+    pub fn follow_replaced(
+        &mut self,
+        key: &Key,
+        versions: &[Version],
+        places: &[Option<u64>],
+    ) -> Result<(), StorageError> {
+        if self.removals.covers_by(key, versions, |at| Ok(places[at]))? {
+            self.doomed.push((key.clone(), versions.to_vec()));
         }
         Ok(())
     }
@@ -241,9 +294,16 @@ impl<S: Storage> OwnerEdit<'_, S> {
             true => section.insert(store, owner, hidden, &[])?,
             false => section.remove(store, owner, &hidden)?,
         }
+        // A cut leaves the entries of names.
+        let is_cut = match (shown.flatten(), self.summary.section(SectionId::Scores)) {
+            (Some(rank), Some(scores)) if scores.has_cuts() => {
+                scores.get(self.store, owner, &scores.id.place(rank, name))?.is_none()
+            }
+            _ => false,
+        };
         let (section, store) = self.section(names);
         let old = section.get(store, owner, &place)?.map(score_in);
-        if old != shown {
+        if old != shown || is_cut {
             old.iter().try_for_each(|_| section.remove(store, owner, &place))?;
             if let Some(score) = shown {
                 section.insert(
@@ -278,10 +338,25 @@ impl<S: Storage> OwnerEdit<'_, S> {
         (&mut sections[at], self.store)
     }
 
+    /// Gives large sorted sections their tallies, and removes the pages of those that have ended since `old`.
+    fn follow_tallies(&mut self, old: &OwnerSummary, width: u64) -> Result<(), StorageError> {
+        for section in old.sections.iter().filter(|section| section.has_tally()) {
+            if !self.summary.section(section.id).is_some_and(IndexSection::has_tally) {
+                section.tally_rows(self.owner).clear(self.store)?;
+            }
+        }
+        for section in self.summary.sections.iter_mut().filter(|section| section.needs_tally(width)) {
+            section.begin_tally(self.store, self.owner, width)?;
+            self.summary.review_at =
+                if section.has_coarse_tally() { Some(0) } else { self.summary.review_at };
+        }
+        Ok(())
+    }
+
     /// Forgets what is known of empty sections, and plans the next review. A renewal leaves an earlier one as it is.
     pub(super) fn normalize(&mut self) {
         let summary = &mut self.summary;
-        summary.sections.retain(|section| section.count > 0 || section.stale_from.is_some());
+        summary.sections.retain(|section| section.count > 0 || section.has_stale());
         if summary.counts() == [0; 5] {
             summary.shown_times = None;
         }

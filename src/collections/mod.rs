@@ -6,11 +6,14 @@
 mod audit;
 mod census;
 mod element;
+mod entries;
 mod head;
 mod index;
 mod life;
+mod removal;
 mod section;
 mod summary;
+mod tally;
 mod upkeep;
 
 pub use audit::check_index;
@@ -18,10 +21,13 @@ pub(crate) use census::{count, stored_count};
 pub(crate) use element::{
     Element, ElementOrder, position_between, score_of, score_rank, stored_name, stored_value,
 };
+pub(crate) use entries::{EntryPlace, PlaceSpan, span_of};
 pub(crate) use head::{KeyHead, fill_head, head_of, quarantined};
 pub(crate) use index::CollectionIndex;
 pub(crate) use life::Lives;
-pub(crate) use section::{EntryPlace, SectionId, borrowed};
+pub use removal::removed_rows;
+pub(crate) use removal::{REMOVED_RANGES_MAX, Removals, RemovedRange, has_removals};
+pub(crate) use section::{SectionId, borrowed};
 pub(crate) use summary::{OwnerSummary, Timetable};
 
 #[cfg(test)]

@@ -1,9 +1,11 @@
 //! The summary of a collection in the index, and the timetables that list owners.
 //!
 //! ```text
-//! /s | owner 00 01           → the summary in the encoding of postcard | checksum
+//! /s | owner 00 01           → the summary in the encoding of postcard | the annexes of its sections, if any | checksum
 //! /t | timetable | time | owner
 //! ```
+//!
+//! During a [removal](super::removal), the checksum is inverted. Releases up to 0.1.7 then take the summary for corrupt, and read the rows again.
 
 use std::ops::Bound;
 
@@ -11,8 +13,10 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use super::element::ElementOrder;
 use super::life;
-use super::section::{INDEX, IndexSection, SectionId, below, borrowed};
+use super::removal::RemovedRange;
+use super::section::{INDEX, IndexSection, SectionAnnex, SectionId, below, borrowed};
 use crate::model::collection::{CollectionKind, owner_of};
 use crate::model::{Key, WallTime};
 use crate::storage::{Read, StorageError};
@@ -47,6 +51,9 @@ pub(crate) struct OwnerSummary {
     /// Whether the stored summary fails its checksum.
     #[serde(skip)]
     pub(super) is_corrupt: bool,
+    /// Whether the owner has a record of [removals](super::removal).
+    #[serde(skip)]
+    pub is_removing: bool,
 }
 
 /// The work that a sweep may do once every member has told what it had written before the next probe.
@@ -63,17 +70,30 @@ pub(crate) struct SweepNote {
 impl OwnerSummary {
     pub fn load(store: &dyn Read, owner: &Key) -> Result<Option<OwnerSummary>, StorageError> {
         let decode = |bytes: Vec<u8>| {
-            let sound = bytes.split_last_chunk().filter(|(content, sum)| checksum(owner, content) == **sum);
-            sound.and_then(|(content, _)| postcard::from_bytes(content).ok()).unwrap_or_else(|| {
-                OwnerSummary {
-                    is_corrupt: true,
-                    was_damaged: true,
-                    rebuild_after: Some(Vec::new()),
-                    ..OwnerSummary::default()
-                }
+            OwnerSummary::decode(owner, &bytes).unwrap_or_else(|| OwnerSummary {
+                is_corrupt: true,
+                was_damaged: true,
+                rebuild_after: Some(Vec::new()),
+                ..OwnerSummary::default()
             })
         };
         Ok(store.get(INDEX, &OwnerSummary::key(owner))?.map(decode))
+    }
+
+    fn decode(owner: &Key, bytes: &[u8]) -> Option<OwnerSummary> {
+        let (content, sum) = bytes.split_last_chunk()?;
+        let (found, right) = (u64::from_be_bytes(*sum), checksum(owner, content));
+        if found != right && found != !right {
+            return None;
+        }
+        let (mut summary, mut rest) = postcard::take_from_bytes::<OwnerSummary>(content).ok()?;
+        summary.is_removing = found != right;
+        for section in &mut summary.sections {
+            if !rest.is_empty() {
+                (section.annex, rest) = postcard::take_from_bytes(rest).ok()?;
+            }
+        }
+        Some(summary)
     }
 
     pub(super) fn key(owner: &Key) -> Vec<u8> {
@@ -83,7 +103,13 @@ impl OwnerSummary {
     pub(super) fn encode(&self, owner: &Key) -> Vec<u8> {
         let mut bytes =
             postcard::to_extend(self, Vec::with_capacity(192)).expect("these are numbers and bytes");
-        bytes.extend(checksum(owner, &bytes));
+        if self.sections.iter().any(|section| section.annex != SectionAnnex::default()) {
+            for section in &self.sections {
+                bytes = postcard::to_extend(&section.annex, bytes).expect("these are numbers and bytes");
+            }
+        }
+        let sum = checksum(owner, &bytes);
+        bytes.extend(if self.is_removing { !sum } else { sum }.to_be_bytes());
         bytes
     }
 
@@ -145,13 +171,28 @@ impl OwnerSummary {
         }
     }
 
+    /// Takes the entries of a range out of its section. Returns their number, and the generation of the cut. It writes nothing.
+    pub fn cut(
+        &mut self,
+        store: &dyn Read,
+        owner: &Key,
+        range: &RemovedRange,
+    ) -> Result<(u64, u64), StorageError> {
+        let Some(section) = self.sections.iter_mut().find(|section| section.id == range.section()) else {
+            return Ok((0, 0));
+        };
+        let removed = section.cut(store, owner, &range.span)?;
+        self.stale += removed;
+        Ok((removed, section.annex.cuts.last().map_or(0, |cut| cut.generation)))
+    }
+
     pub(super) fn count(&self, id: SectionId) -> u64 {
         self.section(id).map_or(0, |section| section.count)
     }
 
     /// The number of shown elements of each type.
     pub fn counts(&self) -> [u64; 5] {
-        CollectionKind::ALL.map(|kind| self.count(SectionId::Names(kind)))
+        CollectionKind::ALL.map(|kind| self.count(SectionId::of(kind, ElementOrder::Sorted)))
     }
 
     /// An upper bound for the number of all elements.
@@ -159,9 +200,14 @@ impl OwnerSummary {
         self.counts().iter().sum::<u64>() + self.count(SectionId::Hidden) + self.stale
     }
 
+    /// Whether a delete may have to read more than this many elements.
+    pub fn needs_more_than(&self, elements: u64) -> bool {
+        self.size() > elements || self.rebuild_after.is_some() || self.is_removing
+    }
+
     /// Whether a delete may find anything to remove.
     pub fn has_elements(&self) -> bool {
-        !self.sections.is_empty() || self.rebuild_after.is_some() || self.was_damaged
+        !self.sections.is_empty() || self.rebuild_after.is_some() || self.was_damaged || self.is_removing
     }
 
     /// Whether the stored number of collections includes it.
@@ -169,15 +215,18 @@ impl OwnerSummary {
         self.shown_times.is_some() && !self.has_string
     }
 
-    pub(super) fn is_tidy(&self) -> bool {
-        self.rebuild_after.is_none() && self.sections.iter().all(|section| section.stale_from.is_none())
+    pub fn is_tidy(&self) -> bool {
+        self.rebuild_after.is_none() && !self.sections.iter().any(IndexSection::has_stale)
     }
 
     /// The time from which a review has work.
     pub(super) fn next_review(&self) -> Option<u64> {
         let (floor, deadline) = self.bounds(self.floor);
         let needs_note = self.note.is_none() && self.count(SectionId::Hidden) > 0;
-        if floor != self.floor || !self.is_tidy() || self.shows_at(floor).is_none() || needs_note {
+        let has_work = needs_note
+            || self.is_removing && !self.was_damaged
+            || self.sections.iter().any(IndexSection::has_coarse_tally);
+        if floor != self.floor || !self.is_tidy() || self.shows_at(floor).is_none() || has_work {
             Some(0)
         } else if self.sections.is_empty() {
             self.over_at.filter(|_| self.note.is_none())
@@ -187,8 +236,8 @@ impl OwnerSummary {
     }
 }
 
-fn checksum(owner: &Key, content: &[u8]) -> [u8; 8] {
-    xxh3_64_with_seed(content, xxh3_64(owner.as_bytes())).to_be_bytes()
+pub(super) fn checksum(owner: &Key, content: &[u8]) -> u64 {
+    xxh3_64_with_seed(content, xxh3_64(owner.as_bytes()))
 }
 
 pub(super) fn owner_in(key: &[u8], at: usize) -> Option<Key> {

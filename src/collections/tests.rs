@@ -10,7 +10,9 @@ use crate::model::collection::{CollectionKind, LIFE};
 use crate::model::{Dot, Key, Origin, Stamp, WallTime};
 use crate::protocol::conflict::change::Change;
 use crate::storage::memory::{Memory, Tables};
-use crate::storage::{Batch, Read, Storage, Table, rows};
+use crate::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table, rows};
+
+const LIST: SectionId = SectionId::Names(CollectionKind::List);
 
 /// One owner on a disk.
 struct IndexedDisk {
@@ -22,9 +24,13 @@ struct IndexedDisk {
 
 impl IndexedDisk {
     fn new() -> IndexedDisk {
+        IndexedDisk::with_step(256)
+    }
+
+    fn with_step(step_rows: usize) -> IndexedDisk {
         let mut store = Memory::new(Tables::default());
         IndexedDisk {
-            index: CollectionIndex::load(&mut store).unwrap(),
+            index: CollectionIndex::load(&mut store, step_rows).unwrap(),
             store,
             owner: Key::new("k").unwrap(),
             writes: 0,
@@ -60,8 +66,35 @@ impl IndexedDisk {
                 return;
             };
             self.index.edit(&mut self.store, &owner, self.writes, |edit| edit.review(now)).unwrap();
+            for (key, _) in std::mem::take(&mut self.index.doomed) {
+                let (kind, name) = key.element().unwrap();
+                self.write(kind.tag(), u64::from_be_bytes(name.try_into().unwrap()), None, 5);
+            }
         }
         panic!("the reviews do not end: {:?}", self.summary());
+    }
+
+    /// Removes the items of a list with these names, behind a record.
+    fn remove(&mut self, names: std::ops::Range<u64>) {
+        let place = |name: u64| LIST.place(0, &name.to_be_bytes());
+        let range =
+            RemovedRange { kind: CollectionKind::List, span: place(names.start)..place(names.end), floor: 0 };
+        let seen = (1..=self.writes).map(|seq| Dot { origin: Origin(1), seq }).collect();
+        self.index
+            .edit(&mut self.store, &self.owner, self.writes, |edit| edit.begin_removal(Some(range), &seen))
+            .unwrap();
+        self.index.removing.insert(self.owner.clone(), Some(Default::default()));
+    }
+
+    /// Changes the summary as releases up to 0.1.7 do, which keep only what they know.
+    fn pass_through_earlier_release(&mut self) {
+        let mut summary = self.summary();
+        summary.is_removing = false;
+        summary.sections.iter_mut().for_each(|section| section.annex = Default::default());
+        let mut batch = Batch::default();
+        batch.put(INDEX, OwnerSummary::key(&self.owner), summary.encode(&self.owner));
+        self.store.apply(batch).unwrap();
+        self.index.edit(&mut self.store, &self.owner, self.writes, |_| Ok(())).unwrap();
     }
 
     fn summary(&self) -> OwnerSummary {
@@ -162,6 +195,100 @@ fn the_scrub_finds_a_lost_entry_and_a_damaged_summary_and_a_rebuild_mends_them()
         disk.review(6);
 
         assert_eq!((disk.summary().counts()[2], check_index(&disk.store).unwrap()), (3, None));
+    }
+}
+
+#[test]
+fn a_rebuild_and_an_earlier_release_leave_a_removal_in_force() {
+    for upset in 0..3 {
+        let mut disk = IndexedDisk::with_step(4);
+        (0..60).for_each(|name| disk.write(b'l', name, Some("v".into()), 5));
+        disk.remove(10..50);
+        disk.write(b'l', 30, Some("later".into()), 6);
+        match upset {
+            0 => disk.index.edit(&mut disk.store, &disk.owner, 61, |edit| edit.begin_rebuild()).unwrap(),
+            1 => disk.pass_through_earlier_release(),
+            _ => {}
+        }
+        assert_eq!(head_of(&disk.store, &disk.owner, &disk.summary(), 6).unwrap().unwrap().len, 21);
+        assert_eq!(removed_rows(&disk.store).unwrap().len(), 39);
+        disk.review(6);
+
+        assert_eq!((disk.summary().counts()[3], has_removals(&disk.store).unwrap()), (21, false));
+        assert_eq!(check_index(&disk.store).unwrap(), None);
+    }
+}
+
+#[test]
+fn a_removal_covers_the_element_that_a_peer_sends_for_a_row_in_quarantine() {
+    let (mut disk, mut batch) = (IndexedDisk::with_step(4), Batch::default());
+    (0..20).for_each(|name| disk.write(b'l', name, Some("v".into()), 5));
+    disk.remove(0..19);
+    let key = disk.owner.row(b'l', &7_u64.to_be_bytes());
+    let lost = rows::record(&disk.store, &key).unwrap();
+    batch.remove(Table::Records, key.as_bytes());
+    batch.put(Table::Quarantine, key.as_bytes(), "damaged");
+    disk.store.apply(batch).unwrap();
+    disk.review(6);
+    assert!(!has_removals(&disk.store).unwrap());
+
+    disk.index.edit(&mut disk.store, &disk.owner, 99, |edit| edit.follow(&key, lost.versions())).unwrap();
+
+    assert_eq!((disk.summary().counts()[3], &disk.index.doomed[0].0), (1, &key));
+}
+
+#[test]
+fn a_tally_follows_any_changes_and_leaves_no_page_behind() {
+    for seed in crate::testing::cases::seeds(6) {
+        let (mut disk, mut rng) = (IndexedDisk::with_step(8), rand_chacha::ChaCha8Rng::seed_from_u64(seed));
+        for round in 0..40 {
+            let (first, length) = (rng.random_range(0..200), rng.random_range(1..50));
+            match rng.random_range(0..8) {
+                0 => disk.pass_through_earlier_release(),
+                1 if disk.summary().has_elements() => disk.remove(first..first + length),
+                roll => (first..first + length)
+                    .for_each(|name| disk.write(b'l', name, (roll > 3).then(Bytes::new), 5)),
+            }
+            assert_eq!(check_index(&disk.store).unwrap(), None, "seed {seed}, round {round}");
+            disk.review(6);
+            assert_eq!(check_index(&disk.store).unwrap(), None, "seed {seed}, after round {round}");
+        }
+        (0..250).for_each(|name| disk.write(b'l', name, None, 5));
+        assert_eq!(disk.store.scan(INDEX, borrowed(&below(b"/")), 9, false).unwrap(), [], "seed {seed}");
+    }
+}
+
+/// Counts the rows that are read.
+struct CountedReads<'a>(&'a Memory, std::cell::Cell<usize>);
+
+impl Read for CountedReads<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
+        self.1.update(|count| count + 1);
+        self.0.get(table, key)
+    }
+
+    fn scan(
+        &self,
+        table: Table,
+        range: Range<'_>,
+        limit: usize,
+        reverse: bool,
+    ) -> Result<Vec<RawRow>, StorageError> {
+        self.0.scan(table, range, limit, reverse).inspect(|rows| self.1.update(|count| count + rows.len()))
+    }
+}
+
+#[test]
+fn a_rank_and_an_index_read_few_rows() {
+    let mut disk = IndexedDisk::with_step(32);
+    (0..3000).for_each(|name| disk.write(b'l', name * 7 % 3000, Some(Bytes::new()), 5));
+    let (summary, reads) = (disk.summary(), CountedReads(&disk.store, Default::default()));
+    let section = summary.section(LIST).unwrap();
+    for index in (0..3000_u64).step_by(37) {
+        let place = LIST.place(0, &index.to_be_bytes());
+        assert_eq!(section.count_in(&reads, &disk.owner, &(Vec::new()..place.clone())).unwrap(), index);
+        assert_eq!(section.select(&reads, &disk.owner, &section.span(), index).unwrap(), Some(place));
+        assert!(reads.1.take() <= 64, "at {index}");
     }
 }
 

@@ -1,12 +1,13 @@
-//! The work on the index that takes several steps: after a deadline has passed, after a late renewal, and after damage.
+//! The work on the index that takes several steps: after a deadline has passed, after a late renewal, after a large removal, and after damage.
 
 use std::ops::Bound;
 
 use super::head::quarantined;
 use super::index::OwnerEdit;
+use super::removal::{OpenRemoval, RemovedRange};
 use super::section::{INDEX, IndexSection, SectionId, below, borrowed};
 use super::summary::SweepNote;
-use crate::model::Key;
+use crate::model::{DotSet, Key};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Storage, StorageError};
 
@@ -19,7 +20,16 @@ impl<S: Storage> OwnerEdit<'_, S> {
         let (floor, _) = self.summary.bounds(now);
         self.now = now;
         self.set_floor(floor)?;
-        let read = self.tidy()?;
+        let mut read = self.tidy()?;
+        self.end_removals()?;
+        let mut is_sound = true;
+        for section in self.summary.sections.iter_mut().filter(|section| section.has_coarse_tally()) {
+            is_sound &= section.refine_tally(self.store, self.owner)?;
+            read += REVIEW_ROWS_MAX;
+        }
+        if !is_sound {
+            self.begin_rebuild()?;
+        }
         self.normalize();
         let summary = &mut self.summary;
         debug_assert!(summary.floor <= now, "an index with a floor in the future cannot answer");
@@ -29,6 +39,41 @@ impl<S: Storage> OwnerEdit<'_, S> {
         }
         summary.review_at = None;
         Ok(read + 1)
+    }
+
+    /// Hides all elements, or a range of them, until reviews have found them for their tombstones. `seen` are the dots of the replica.
+    pub fn begin_removal(&mut self, range: Option<RemovedRange>, seen: &DotSet) -> Result<(), StorageError> {
+        let (summary, mut cut) = (&mut self.summary, 0);
+        if let Some(range) = &range {
+            (_, cut) = summary.cut(self.store, self.owner, range)?;
+        } else {
+            summary.stale = summary.size();
+            summary.sections.iter_mut().for_each(IndexSection::retire);
+            self.removals.0.clear();
+        }
+        summary.changed_at = self.log_end;
+        self.removals.0.push(OpenRemoval { range, cut, seen: seen.clone(), log_end: self.log_end });
+        self.removals.save(self.store, self.owner)
+    }
+
+    pub fn is_removing(&self) -> bool {
+        self.removals.count() > 0
+    }
+
+    /// Forgets the removals all of whose elements the index has met. A peer may still send that of a row in quarantine.
+    fn end_removals(&mut self) -> Result<(), StorageError> {
+        let (summary, count) = (&self.summary, self.removals.count());
+        if summary.was_damaged
+            || summary.rebuild_after.is_some()
+            || summary.sections.iter().any(|section| section.stale_from.is_some())
+        {
+            return Ok(());
+        }
+        self.removals.0.retain(|OpenRemoval { range, cut, .. }| {
+            let section = range.as_ref().and_then(|range| summary.section(range.section()));
+            section.is_some_and(|section| section.annex.cuts.iter().any(|it| it.generation == *cut))
+        });
+        if self.removals.count() < count { self.removals.save(self.store, self.owner) } else { Ok(()) }
     }
 
     /// Plans a review at once if the floor lies ahead, as after the clock was set back.
@@ -71,6 +116,7 @@ impl<S: Storage> OwnerEdit<'_, S> {
             let generation = last[prefix.len()..].first_chunk().copied().map_or(0, u64::from_be_bytes);
             let mut section = IndexSection::new(id, generation.saturating_add(1));
             section.stale_from = Some(Vec::new());
+            section.tally_rows(self.owner).clear(self.store)?;
             summary.sections.push(section);
         }
         (summary.shown_times, summary.hidden_before, summary.note, summary.is_corrupt) = Default::default();
@@ -82,18 +128,25 @@ impl<S: Storage> OwnerEdit<'_, S> {
     /// Continues a rebuild, or gives the elements with stale entries new ones.
     fn tidy(&mut self) -> Result<usize, StorageError> {
         let mut keys = Vec::new();
+        // Each row may need a tombstone.
+        let (rows_max, entries_max) = match self.removals.count() {
+            0 => (REVIEW_ROWS_MAX, REVIEW_ROWS_MAX / 2),
+            _ => (self.step_rows, self.step_rows),
+        };
         if let Some(after) = &self.summary.rebuild_after {
             let head = self.owner.head();
             let [_, end] = below(head.as_bytes());
             let range = [Bound::Excluded([head.as_bytes(), after].concat()), end];
             let rows = RecordWalk::new(&*self.store, borrowed(&range), false, RecordNeed::HEADS, 16);
-            keys = rows.take(REVIEW_ROWS_MAX).map(|row| Ok(row?.0)).collect::<Result<_, StorageError>>()?;
+            keys = rows.take(rows_max).map(|row| Ok(row?.0)).collect::<Result<_, StorageError>>()?;
             keys.iter().try_for_each(|key| self.follow_stored(key))?;
-            self.summary.rebuild_after = keys.get(REVIEW_ROWS_MAX - 1).and_then(Key::row_part).map(Vec::from);
+            self.summary.rebuild_after = keys.get(rows_max - 1).and_then(Key::row_part).map(Vec::from);
             return Ok(keys.len());
         }
         for section in &mut self.summary.sections {
-            keys.extend(section.take_stale(self.store, self.owner, REVIEW_ROWS_MAX / 2)?);
+            if keys.len() < rows_max {
+                keys.extend(section.take_stale(self.store, self.owner, entries_max)?);
+            }
         }
         let changed_at = self.summary.changed_at;
         keys.iter().try_for_each(|key| self.follow_stored(key))?;
@@ -108,13 +161,18 @@ impl<S: Storage> OwnerEdit<'_, S> {
     }
 
     /// Some of the elements for a delete, also hidden ones. `None` if none is left.
-    pub fn some_elements(&mut self, limit: usize) -> Result<Option<Vec<Key>>, StorageError> {
+    pub fn some_elements(&mut self) -> Result<Option<Vec<Key>>, StorageError> {
         let Some(section) = self.summary.sections.iter().find(|section| section.count > 0) else {
             let has_more = !self.summary.is_tidy();
             return self.tidy().map(|_| has_more.then(Vec::new));
         };
-        let mut places =
-            section.places(self.store, self.owner, (Bound::Unbounded, Bound::Unbounded), limit, false)?;
+        let mut places = section.places(
+            self.store,
+            self.owner,
+            (Bound::Unbounded, Bound::Unbounded),
+            self.step_rows,
+            false,
+        )?;
         // The section then searches its new first entry only once.
         places.reverse();
         Ok(Some(places.iter().map(|place| section.id.row(self.owner, place)).collect()))

@@ -11,7 +11,7 @@ pub struct Bounds {
     pub checkpoints: usize,
     /// Minimum number of changes between two checkpoints.
     pub checkpoint_interval: u64,
-    /// Log entries that one step of a stream reads.
+    /// Log entries that one step of a stream reads. One step of a removal writes a 32nd as many tombstones.
     pub step_entries: usize,
     /// Origins in `seen`. If there are more, the older half is retired.
     pub origins: usize,
@@ -21,6 +21,13 @@ pub struct Bounds {
     pub message_bytes: usize,
     /// Other members in the member table.
     pub members: usize,
+}
+
+impl Bounds {
+    /// The number of elements whose tombstones a removal writes at a time.
+    pub(crate) fn removed_elements(&self) -> usize {
+        (self.step_entries / 32).max(1)
+    }
 }
 
 impl Default for Bounds {

@@ -16,13 +16,17 @@ pub(crate) const NAME_BYTES_MAX: usize = 256;
 pub(crate) const LIFE: u8 = b'd';
 /// The tag of the tombstone with which a sweep waits for all members.
 pub(crate) const PROBE: u8 = b'p';
+/// The tag of the step that removes ranges of elements. Its value names them, and it is never stored.
+pub(crate) const RANGES: u8 = b'r';
 /// Names the element with the last id of a stream. It follows all entries.
 pub(crate) const STREAM_MARK: &[u8] = &[0xff; 17];
 /// The bits in the reply to the delete of a head: clients saw the collection before, and a further delete is needed.
+/// Only releases up to 0.1.7 set the second one.
 pub(crate) const WAS_SHOWN: u64 = 1;
 pub(crate) const HAS_MORE: u64 = 2;
 /// The texts of refusals.
 pub(crate) const WRONG_TYPE: &str = "Operation against a key holding the wrong kind of value";
+/// Only releases up to 0.1.7 send this one.
 pub(crate) const TOO_MANY_ELEMENTS: &str =
     "one step can remove at most 65536 elements; delete this key first, outside a transaction";
 
@@ -98,6 +102,12 @@ impl Key {
     /// The *head* of this owner. It stands for all its rows in requests and listings, and is never stored.
     pub(crate) fn head(&self) -> Key {
         Key(rows_prefix(&self.0).into())
+    }
+
+    /// Whether a step with this key removes ranges of elements.
+    #[doc(hidden)]
+    pub fn names_ranges(&self) -> bool {
+        self.row_part() == Some(&[RANGES])
     }
 
     pub(crate) fn is_head(&self) -> bool {

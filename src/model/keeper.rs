@@ -11,6 +11,7 @@ use super::key::Key;
 use super::key_scope::KeyScope;
 use super::member::NodeId;
 use super::placement::PartitionId;
+use super::time::Instant;
 
 /// Maximum size of a call or an answer, in bytes.
 pub(crate) const CALL_BYTES_MAX: usize = 128 << 20;
@@ -39,6 +40,8 @@ pub enum KeeperRequest {
     Servers(KeyScope),
     /// Asks the peers to confirm the removal of all items that this process has handed out.
     HandOver,
+    /// Carries out the other request, unless a removal under these keys that has begun since this time still lacks tombstones.
+    AfterRemovals(KeyScope, Instant, Box<KeeperRequest>),
 }
 
 /// The reply to a [`KeeperRequest`].
@@ -55,6 +58,8 @@ pub enum KeeperReply {
     Calls(Vec<(CallId, Bytes)>),
     /// Nothing has happened, and the request has to be repeated.
     Later,
+    /// Nothing has happened, because a removal still lacks tombstones.
+    Removing,
 }
 
 /// The progress of a claim, from best to worst.

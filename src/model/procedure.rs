@@ -65,7 +65,7 @@ pub(crate) trait TurnReader {
         reverse: bool,
     ) -> Vec<(Vec<u8>, Vec<u8>)>;
 
-    /// The number of elements that a transaction may remove with their key.
+    /// A range with more elements is hidden at once, and gets its tombstones later.
     fn removals_max(&self) -> u64;
 
     /// A number for this node, and one for this process.

@@ -709,7 +709,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Whether a collection has to be cleared in steps first. That cannot be undone, so a node gives this reason last.
+    /// Whether a node of release 0.1.7 or earlier wants a collection to be cleared in steps first.
     pub(crate) fn is_too_many_elements(&self) -> bool {
         matches!(self, Refusal::Policy(text) if text == super::collection::TOO_MANY_ELEMENTS)
     }

@@ -288,10 +288,8 @@ impl<S: Storage> Node<S> {
         let growth = self.growth(&key, current, condition, &change)?;
         let refusal = self.refuses(needed).or(self.refuses_growth(growth));
         let admitted = match refusal.or(self.collection_refuses(&key, current, condition, &change)?) {
-            Some(refusal) if !refusal.is_too_many_elements() => Err(refusal),
-            last => self
-                .admit_write(&key, current, condition, change)
-                .and_then(|change| last.map_or(Ok(change), Err)),
+            Some(refusal) => Err(refusal),
+            None => self.admit_write(&key, current, condition, change),
         };
         let change = match admitted {
             Ok(change) => change,
@@ -343,7 +341,7 @@ impl<S: Storage> Node<S> {
         after: Vec<(PartitionId, Dot)>,
     ) -> Result<Entry, StorageError> {
         if matches!(change, Change::Value { .. } | Change::Tombstone) {
-            self.clear_collection(&key, usize::MAX)?;
+            self.clear_collection(&key)?;
         }
         let (saw, policy) = (Saw::of(condition, &change), self.cx.replica.policy(&key));
         if self.copies_into_cell(policy, &change) {

@@ -3,22 +3,18 @@
 use itertools::Itertools;
 
 use super::{Level, Node};
-use crate::collections::{self, CollectionIndex, Element, OwnerSummary};
-use crate::model::collection::{HAS_MORE, TOO_MANY_ELEMENTS, WAS_SHOWN, WRONG_TYPE, owner_of};
-use crate::model::{Ack, Condition, Key, Refusal, Reply, VersionId};
+use crate::collections::{self, CollectionIndex, OwnerSummary};
+use crate::model::collection::{WRONG_TYPE, owner_of};
+use crate::model::{Condition, Key, Refusal, Reply};
 use crate::protocol::conflict::view;
 use crate::protocol::replica::Change;
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
-
-/// Number of elements that are removed at a time.
-pub(super) const REMOVED_MAX: usize = 512;
-/// The delete of a head outside a transaction removes this many such pages.
-const STEP_PAGES_MAX: usize = 8;
 
 impl<S: Storage> Node<S> {
     /// Lets the index follow the rows that have changed.
     pub(super) fn index_changes(&mut self) -> Result<(), StorageError> {
+        self.doom_replaced()?;
         self.keep_renewed_elements()?;
         self.index.now = self.read_millis(self.cx.now);
         while !self.cx.replica.unindexed.is_empty() || !self.index.corrupt.is_empty() {
@@ -40,13 +36,15 @@ impl<S: Storage> Node<S> {
                 self.queues.on_changed(owner);
             }
             std::mem::take(&mut self.index.corrupt).iter().try_for_each(|key| self.quarantine(key))?;
+            self.doom_replaced()?;
         }
+        self.follow_removals();
         self.cx.replica.reports_strings = self.index.is_used();
         self.plan_element_drops()
     }
 
     /// The summary of the collection under a key or a head.
-    fn summary(&mut self, key: &Key) -> Result<Option<(Key, OwnerSummary)>, StorageError> {
+    pub(super) fn summary(&mut self, key: &Key) -> Result<Option<(Key, OwnerSummary)>, StorageError> {
         if !self.index.is_used() || key.row_part().is_some_and(|part| !part.is_empty()) {
             return Ok(None);
         }
@@ -73,7 +71,7 @@ impl<S: Storage> Node<S> {
         condition: &Condition,
         change: &Change,
     ) -> Result<Option<Refusal>, StorageError> {
-        let Some((owner, summary)) = self.summary(key)? else { return Ok(None) };
+        let Some((owner, _)) = self.summary(key)? else { return Ok(None) };
         let replaces = matches!(change, Change::Value { .. } | Change::Tombstone);
         Ok(match *condition == Condition::Absent {
             true if self.shows_collection(key, record)? => Some(Refusal::Condition { found: None }),
@@ -81,79 +79,18 @@ impl<S: Storage> Node<S> {
             _ if !replaces => {
                 self.shows_collection(key, record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
             }
-            _ if self.is_searching(&owner) => Some(Refusal::Corrupt),
-            _ => (summary.size() > self.removals_max()).then_some(Refusal::Policy(TOO_MANY_ELEMENTS.into())),
+            _ => self.is_searching(&owner).then_some(Refusal::Corrupt),
         })
     }
 
     /// Whether peers may still send the lost versions of a row of this owner.
-    fn is_searching(&self, owner: &Key) -> bool {
+    pub(super) fn is_searching(&self, owner: &Key) -> bool {
         self.cx
             .replica
             .damaged()
             .range(owner.head()..)
             .next()
             .is_some_and(|(key, _)| key.owner().as_ref() == Some(owner))
-    }
-
-    /// Removes some pages of the elements under a key or a head, also hidden ones. Returns whether none is left.
-    pub(super) fn clear_collection(&mut self, key: &Key, pages: usize) -> Result<bool, StorageError> {
-        let mut before = None;
-        for _ in 0..pages {
-            if pages < usize::MAX && self.cx.store.is_turn_long() {
-                break;
-            }
-            let Some((owner, summary)) = self.summary(key)? else { return Ok(true) };
-            // Without progress, the entries are wrong.
-            let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
-            let lost = collections::quarantined(
-                &self.cx.store,
-                &owner,
-                if summary.was_damaged { REMOVED_MAX } else { 0 },
-            )?;
-            lost.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
-            let page = self.index.edit(&mut self.cx.store, &owner, end, |edit| {
-                if is_stuck {
-                    edit.begin_rebuild()?;
-                }
-                edit.some_elements(REMOVED_MAX)
-            })?;
-            let Some(page) = page else { return Ok(true) };
-            page.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
-            before = Some(summary);
-        }
-        Ok(false)
-    }
-
-    /// Removes a row of a collection, unless it is removed already.
-    pub(super) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
-        let record = rows::record(&self.cx.store, key)?;
-        let has_no_value = record.versions().iter().all(|version| version.tombstone);
-        if record.is_sound() && has_no_value && !Element::is_dropped(record.versions()) {
-            // The disk may have lost the row.
-            self.cx.replica.unindexed.push((key.clone(), None));
-            return Ok(None);
-        }
-        for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
-            self.queues.on_removed(version.dot);
-        }
-        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
-        let id = entry.version.id();
-        self.pushes.add(entry);
-        Ok(Some(id))
-    }
-
-    /// One step of the delete of a collection of any size.
-    pub(super) fn delete_head(&mut self, head: &Key) -> Result<Reply, StorageError> {
-        let owner = head.owner().expect("a head has an owner");
-        if let Some(refusal) =
-            self.refuses(self.copies(Ack::Local)).or(self.is_searching(&owner).then_some(Refusal::Corrupt))
-        {
-            return Ok(Reply::Refused(refusal));
-        }
-        let was_shown = self.shows_collection(&owner, &rows::head(&self.cx.store, &owner)?)?;
-        let has_more = !self.clear_collection(head, STEP_PAGES_MAX)?;
-        Ok(Reply::Count(WAS_SHOWN * u64::from(was_shown) + HAS_MORE * u64::from(has_more)))
     }
 
     /// A reader could not use the index. It asks for the head if that is behind, and for an element whose entry is wrong.
@@ -195,6 +132,13 @@ impl<S: Storage> Node<S> {
                 format!("the index of {owner} may differ from its rows; reading them again"),
             );
             self.index.edit(store, &owner, end, |edit| edit.begin_rebuild())?;
+        }
+        // A collection within one chunk is quick to count without a tally.
+        if let Some(owner) =
+            Key::try_from(bytes::Bytes::copy_from_slice(from)).ok().and_then(|key| key.owner())
+            && self.index.lacks_tally(store, &owner)?
+        {
+            self.index.edit(store, &owner, end, |_| Ok(()))?;
         }
         Ok(())
     }

@@ -5,7 +5,6 @@ use std::ops::Add;
 use super::Node;
 use crate::collections::OwnerSummary;
 use crate::model::collection::{CollectionKind, STREAM_MARK};
-use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::model::{Condition, Entry, Intake, Key, Lifetime, Refusal};
 use crate::protocol::Message;
 use crate::protocol::replica::Change;
@@ -14,11 +13,6 @@ use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// The bytes of a row beside its key and its value, roughly.
 const ROW_BYTES: usize = 64;
-
-/// The bytes that the removal of an element with a long name writes, roughly.
-const REMOVAL_BYTES: usize = 1024;
-/// The reserve of the write-ahead log always has space for this many removals.
-const REMOVALS_MIN: usize = 2048;
 
 /// The bytes that some changes add and free.
 #[derive(Clone, Copy, Debug, Default)]
@@ -70,12 +64,6 @@ impl<S: Storage> Node<S> {
         let is_admitted = added < freed || self.intake() == Intake::Everything;
         let fits = added == 0 || is_admitted && added <= self.cx.store.input_bytes_max();
         (!fits).then_some(Refusal::DiskFull)
-    }
-
-    /// The number of elements that one transaction may remove with their key. A larger collection is deleted in steps.
-    pub(crate) fn removals_max(&self) -> u64 {
-        let bytes = if self.room == DiskRoom::Ample { usize::MAX } else { self.cx.store.input_bytes_max() };
-        (bytes / REMOVAL_BYTES).clamp(REMOVALS_MIN, TRANSACTION_STEPS_MAX) as u64
     }
 
     /// The part of a peer's message for which the disk has room.

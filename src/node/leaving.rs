@@ -57,6 +57,10 @@ impl<S: Storage> Node<S> {
     pub(super) fn leave_if_done(&mut self) {
         let is_compared = !self.awaits_last_comparison();
         let Some(mut leaving) = self.leaving.take() else { return };
+        if self.is_removing() && self.disk.is_enough() {
+            // The patience begins with the last tombstone.
+            leaving.at_latest = leaving.at_latest.max(self.cx.now.mono + LEAVE_PATIENCE);
+        }
         let objection = if self.cx.membership.count() == 1 {
             let keys = self.cx.replica.chunks().root().keys + self.index.count();
             (keys > 0).then(|| format!("this node is the only member, and no other node has its {keys} keys"))
@@ -82,13 +86,13 @@ impl<S: Storage> Node<S> {
 
     /// Whether a member that stays has confirmed the data. Asks all of them again if it is time for that.
     fn is_confirmed(&mut self, leaving: &mut Leaving) -> bool {
-        let cx = &mut self.cx;
+        let (is_removing, cx) = (self.is_removing(), &mut self.cx);
         let is_due = leaving.next_question <= cx.now.mono;
         if is_due {
             leaving.next_question = cx.now.mono + cx.membership.timing().probe_interval;
         }
-        if self.resync.is_running() {
-            // A resync removes dots, and gives new ones to versions that only this node has.
+        if self.resync.is_running() || is_removing {
+            // A resync removes dots, and gives new ones to versions that only this node has. A removal still issues some.
             leaving.question = None;
             return false;
         }

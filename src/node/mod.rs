@@ -23,6 +23,7 @@ mod partition;
 mod peers;
 pub(crate) mod procedure;
 pub(crate) mod queues;
+mod removals;
 pub mod scan;
 pub mod settings;
 mod state_machine;
@@ -38,7 +39,7 @@ use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
-use crate::model::{ClusterLevel, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
+use crate::model::{ClusterLevel, Dot, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -119,6 +120,8 @@ pub struct Node<S> {
     surveyor: survey::Surveyor,
     index: CollectionIndex,
     sweeper: sweep::Sweeper,
+    /// The last tombstone that this process has written for a removal after its request.
+    last_late_tombstone: Option<Dot>,
     /// Whether this is the replica of a partition, and its periodic timers wait for its next input.
     is_dormant: bool,
 }
@@ -183,7 +186,7 @@ impl<S: Storage> Node<S> {
         let has_peers = is_joining || known.iter().any(is_peer);
         let lag = lag::Lag::start(&store, &mut batch, now.mono, has_peers)?;
         store.apply(batch)?;
-        let index = CollectionIndex::load(&mut store)?;
+        let index = CollectionIndex::load(&mut store, settings.bounds.removed_elements())?;
         replica.reports_strings = index.is_used();
         store.persist()?;
         let me = first_record(&settings, &identity, format);
@@ -232,12 +235,14 @@ impl<S: Storage> Node<S> {
             surveyor: survey::Surveyor::default(),
             index,
             sweeper: sweep::Sweeper::default(),
+            last_late_tombstone: None,
             is_dormant: false,
             settings,
         };
         if node.settings.is_partition {
             node.set_holders(None);
         }
+        node.resume_removals()?;
         node.votes.resume(now.mono, &node.cx.store, &mut node.cx.rng)?;
         node.resync.resume(&mut node.cx, &mut node.handshakes)?;
         node.follow_state()?;

@@ -203,7 +203,9 @@ impl<S: Storage> Node<S> {
 
     /// Leaves the other replicas if they have everything that this one has.
     pub(super) fn hand_off_if_done(&mut self) {
-        self.handoff.await_comparison(self.awaits_last_comparison() || self.gate.next_wakeup().is_some());
+        self.handoff.await_comparison(
+            self.awaits_last_comparison() || self.gate.next_wakeup().is_some() || self.is_removing(),
+        );
         if self.handoff.look(&mut self.cx, &mut self.handshakes) {
             self.cx.membership.leave(self.cx.now, &mut self.cx.out);
             self.cx.out.event(Level::Info, "replica-dropped", "all other replicas have everything".into());

@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use super::Node;
 use super::growth::Growth;
+use crate::collections::RemovedRange;
 use crate::model::collection::WRONG_TYPE;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Amount, Condition, Dot, Key, Lifetime, Now, PartitionId, Refusal, Reply};
@@ -40,17 +41,13 @@ pub(crate) trait StepReplicas {
         if !AtomicStep::are_valid(&steps) {
             return Ok(Reply::Refused(Refusal::Policy("the atomic steps exceed their limits".into())));
         }
-        let (mut checked, mut bytes, mut too_many) = (Vec::new(), 0, None);
+        let (mut checked, mut bytes) = (Vec::new(), 0);
         for chain in AtomicStep::chains(&steps) {
             let (index, step) = (checked.len() as u32, &chain[0]);
             let found = match self.with_replica(now, &step.key, |node| node.check_chain(now, chain))? {
                 Ok(found) => found,
                 // Another node may carry out the steps.
                 Err(refusal @ (Refusal::Mode(_) | Refusal::DiskFull)) => return Ok(Reply::Refused(refusal)),
-                Err(refusal) if refusal.is_too_many_elements() => {
-                    too_many.get_or_insert(Reply::StepRefused { index, refusal });
-                    CheckedStep::default()
-                }
                 Err(refusal) => return Ok(Reply::StepRefused { index, refusal }),
             };
             bytes +=
@@ -69,9 +66,6 @@ pub(crate) trait StepReplicas {
                 self.with_replica(now, &first.key, |node| Ok(node.refuses_growth(growth)))?
         {
             return Ok(Reply::Refused(refusal));
-        }
-        if let Some(refused) = too_many {
-            return Ok(refused);
         }
         let (mut outcomes, mut written) = (Vec::with_capacity(steps.len()), BTreeMap::new());
         for (step, CheckedStep { condition, outcome, .. }) in steps.into_iter().zip(checked) {
@@ -199,7 +193,13 @@ impl<S: Storage> Node<S> {
         after: Vec<(PartitionId, Dot)>,
     ) -> Result<StepOutcome, StorageError> {
         if key.is_head() {
-            return self.clear_collection(key, usize::MAX).map(|_| StepOutcome::default());
+            return self.clear_collection(key).map(|()| StepOutcome::default());
+        }
+        if let (Some(owner), Change::Value { value, .. }) =
+            (key.owner().filter(|_| key.names_ranges()), &change)
+        {
+            let ranges = RemovedRange::decode(value).into_iter().map(Some).collect();
+            return self.begin_removals(&owner, ranges).map(|()| StepOutcome::default());
         }
         if matches!(change, Change::Tombstone) && key.row_part().is_some() {
             return Ok(StepOutcome { written: self.remove_row(key)?, values: Vec::new() });

@@ -8,13 +8,14 @@ use std::ops::Bound;
 use std::time::Duration;
 
 use super::Node;
-use super::collections::REMOVED_MAX;
 use crate::collections::{Element, EntryPlace, Lives, OwnerSummary, SectionId, Timetable};
 use crate::model::collection::PROBE;
 use crate::model::{DotSet, Instant, Key, MemberState, Mode};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
+/// Number of elements that a step reads.
+const REMOVED_MAX: usize = 512;
 /// Pause between two steps with work, and after one without.
 const STEP_PAUSE: Duration = Duration::from_millis(1);
 const REST: Duration = Duration::from_secs(1);
@@ -28,6 +29,11 @@ pub(super) struct Sweeper {
 }
 
 impl Sweeper {
+    /// Ends its rest.
+    pub fn hurry(&mut self, now: Instant) {
+        self.next = self.next.min(now + STEP_PAUSE);
+    }
+
     pub fn on_clock_set_back(&mut self) {
         self.recheck = Some(None);
     }
@@ -61,7 +67,9 @@ impl<S: Storage> Node<S> {
         {
             plan.passed = self.collector.final_time().0;
         }
-        if super::is_due(self.next_sweep(), self.cx.now) {
+        if super::is_due(self.next_sweep(), self.cx.now) && self.cx.store.is_turn_long() {
+            self.sweeper.next = self.cx.now.mono + STEP_PAUSE;
+        } else if super::is_due(self.next_sweep(), self.cx.now) {
             let has_worked =
                 self.disk.is_enough() && self.recheck_floors()? | self.review_due()? | self.sweep_due()?;
             self.sweeper.next = self.cx.now.mono + if has_worked { STEP_PAUSE } else { REST };
@@ -84,10 +92,11 @@ impl<S: Storage> Node<S> {
     fn review_due(&mut self) -> Result<bool, StorageError> {
         let (now, end, mut read) = (self.read_millis(self.cx.now), self.cx.replica.log().end(), 0);
         for owner in self.index.due(&mut self.cx.store, Timetable::Reviews, now.saturating_add(1))? {
-            if read < REMOVED_MAX {
+            if read < REMOVED_MAX && self.index.doomed.len() < self.index.step_rows {
                 read += self.index.edit(&mut self.cx.store, &owner, end, |edit| edit.review(now))?;
             }
         }
+        self.index_changes()?;
         if read > 0 {
             // A restart with an earlier clock must not bring the elements back.
             self.cx.replica.observe_wall_clock(self.cx.now);

@@ -45,6 +45,11 @@ impl<S: Storage> PartitionedNode<S> {
                 }
                 if is_done { Reply::Done } else { Reply::Keeper(KeeperReply::Later) }
             }
+            KeeperRequest::AfterRemovals(scope, since, _)
+                if self.held.values().any(|it| it.node.is_removing_from(scope, *since)) =>
+            {
+                Reply::Keeper(KeeperReply::Removing)
+            }
             KeeperRequest::Claim(keys) => {
                 let mut worst = ClaimState::Held;
                 for partition in keys.iter().map(of).collect::<BTreeSet<_>>() {

@@ -99,6 +99,8 @@ struct Changed {
     after: Vec<Version>,
 }
 
+pub(crate) type ReplacedElement = (Key, Vec<Version>, Vec<Option<u64>>);
+
 /// The state of a replica. The versions themselves are in the store.
 #[derive(Debug)]
 pub struct Replica {
@@ -175,6 +177,9 @@ pub struct Replica {
     pub(crate) reports_strings: bool,
     /// The elements that markers have replaced in this input, with their former versions.
     pub(crate) dropped_elements: Vec<(Key, Vec<Version>)>,
+    /// The elements that were written in this input during a removal, with their former versions and the places of these in the
+    /// change log. `None` while no removal lacks tombstones.
+    pub(crate) replaced_elements: Option<Vec<ReplacedElement>>,
 }
 
 impl Replica {
@@ -238,6 +243,7 @@ impl Replica {
             unindexed: Vec::new(),
             reports_strings: false,
             dropped_elements: Vec::new(),
+            replaced_elements: None,
         })
     }
 
@@ -437,6 +443,14 @@ impl Replica {
         row: &Row,
         before: &[Version],
     ) -> Result<(), StorageError> {
+        if let Some(replaced) = &mut self.replaced_elements
+            && key.element().is_some()
+            && !before.is_empty()
+            && (has_value(&row.versions) || cell::dropped_at(&row.versions).is_some())
+        {
+            let places = before.iter().map(|old| rows::place(store, old.dot)).collect::<Result<_, _>>()?;
+            replaced.push((key.clone(), before.to_vec(), places));
+        }
         rows::put_row(store, &mut self.log, &mut self.gathered, key, row, before)?;
         if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
             self.unindexed.push((key.clone(), Some(row.versions.clone())));
@@ -670,7 +684,7 @@ impl Replica {
         self.origin
     }
 
-    fn next_dot(&mut self, rng: &mut impl Rng) -> Dot {
+    pub(crate) fn next_dot(&mut self, rng: &mut impl Rng) -> Dot {
         // An origin runs out of sequence numbers only after an invalid message from a peer.
         let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
         let origin = self.origin.filter(is_open).unwrap_or_else(|| {

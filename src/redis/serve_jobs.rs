@@ -1,12 +1,10 @@
 //! The side of the keeper: runs forwarded jobs, and claims their queues for this node.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::job::{ClientJob, JobOutcome, JobResult, RedisJob};
 use super::job_order::JobOrder;
-use super::reply::count;
 use super::sent_job::SentJob;
 use super::shared::RedisShared;
 use crate::model::keeper::ClaimState;
@@ -61,7 +59,7 @@ pub(super) async fn run_as_keeper(
     declined.filter(|_| state == ClaimState::Unfit || is_stuck).map_or(Ok(Vec::new()), Err)
 }
 
-/// Runs jobs on this node, up to the first one that needs another node or further steps. With `held`, they wait together
+/// Runs jobs on this node, up to the first one that needs another node. With `held`, they wait together
 /// for the transactions with these keys that are away.
 pub(super) async fn run_here(
     shared: &Arc<RedisShared>,
@@ -101,22 +99,5 @@ pub(super) async fn run_here(
         results.push(store.commit(pending).await);
     }
     drop(permit);
-    if let Some((result, job)) = results.iter_mut().zip(jobs).next_back()
-        && result.as_ref().is_err_and(StoreError::is_too_many_elements)
-        && matches!(&job.job, RedisJob::Single(command) if matches!(command.spec.name, "del" | "unlink"))
-    {
-        *result = Box::pin(delete_in_steps(shared, job)).await;
-    }
     results
-}
-
-/// Runs a `DEL` of more elements than one transaction can remove.
-async fn delete_in_steps(shared: &Arc<RedisShared>, job: &Arc<ClientJob>) -> JobResult {
-    let (store, mut found) = (&shared.store, 0);
-    for key in BTreeSet::from_iter(job.keys(shared)) {
-        found += u64::from(store.view(|transaction| transaction.exists(&key)).await??);
-        store.clear_in_steps(&key).await?;
-    }
-    let outcome = store.commit(JobOrder::new(ANSWER_BYTES_MAX).begin(shared, Arc::clone(job))).await?;
-    Ok(JobOutcome { reply: count(found), ..outcome })
 }

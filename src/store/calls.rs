@@ -66,7 +66,7 @@ impl Store {
         self.write_step(Mutation::put(key, value).into_step()?, Ack::Local).await
     }
 
-    /// Deletes a key, even if it has no value. A collection of more than 65,536 elements goes in steps.
+    /// Deletes a key, even if it has no value.
     ///
     /// # Errors
     /// After `Unconfirmed`, the key may have been deleted.

@@ -134,20 +134,13 @@ impl Store {
         Ok(self.ask_collection(key, CollectionCall::Change(change)).await?.outcome)
     }
 
-    /// Carries out a call within the quota. If it has to delete a large collection, that happens in steps before it.
+    /// Carries out a call within the quota.
     pub(crate) async fn ask_collection(
         &self,
         key: &Key,
         call: CollectionCall,
     ) -> Result<CollectionAnswer, StoreError> {
-        let attempt = || async {
-            let _permit = self.reserve(1).await;
-            Box::pin(self.call_collection(key, call.clone())).await
-        };
-        match attempt().await {
-            Err(error) if error.is_too_many_elements() => Box::pin(self.clear_in_steps(key)).await?,
-            result => return result,
-        };
-        attempt().await
+        let _permit = self.reserve(1).await;
+        Box::pin(self.call_collection(key, call)).await
     }
 }

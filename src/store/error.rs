@@ -120,7 +120,7 @@ impl StoreError {
         matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == WRONG_TYPE)
     }
 
-    /// Whether a delete needs [`Store::clear_in_steps`](super::Store::clear_in_steps) first.
+    /// Whether a node of release 0.1.7 or earlier has refused to delete a large collection at once.
     pub(crate) fn is_too_many_elements(&self) -> bool {
         matches!(self.cause(), Cause::Refused(refusal) if refusal.is_too_many_elements())
     }

@@ -16,6 +16,8 @@ use crate::model::{ClusterLevel, Instant, Key, Mode, NodeId, Refusal, Reply, Req
 
 /// Maximum time for which a client waits until some node takes its call.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(30);
+/// Maximum time for which a call or its answer waits for the tombstones of a removal.
+const REMOVAL_WAIT_MAX: Duration = Duration::from_secs(30);
 /// The same while no reachable node holds the keys. Their partition may be moving.
 const UNSERVED_TIME_MAX: Duration = Duration::from_secs(3);
 /// Pause before the holders are asked again.
@@ -95,7 +97,7 @@ impl<'a> HolderSearch<'a> {
 impl StoreError {
     /// Whether a transaction has changed nothing, and its caller goes on in another way. Later ones of its order wait for that.
     pub(crate) fn is_put_off(&self) -> bool {
-        self.detour().is_some() || self.is_too_many_elements()
+        self.detour().is_some()
     }
 
     /// Whether nothing was changed, and another node may carry out the call.
@@ -152,10 +154,17 @@ impl Store {
         }
     }
 
-    /// Sends an encoded call to another node, and returns the encoded answer.
-    pub(super) async fn send_call(&self, to: &NodeId, call: Bytes) -> Result<Bytes, StoreError> {
+    /// Sends an encoded call to another node, and returns the encoded answer. That node first gets the tombstones of all
+    /// removals under the call's keys.
+    pub(super) async fn send_call(
+        &self,
+        to: &NodeId,
+        call: Bytes,
+        scope: KeyScope,
+    ) -> Result<Bytes, StoreError> {
         self.0.has_called.store(true, std::sync::atomic::Ordering::Relaxed);
-        match self.ask_keeper(KeeperRequest::Call(to.clone(), call)).await? {
+        let call = KeeperRequest::Call(to.clone(), call);
+        match self.after_removals(scope, Instant::default(), call).await?.ok_or_else(still_removing)? {
             Reply::Keeper(KeeperReply::Answer(answer)) if answer.is_empty() => Err(StoreError::filling()),
             Reply::Keeper(KeeperReply::Answer(answer)) => Ok(answer),
             Reply::Keeper(KeeperReply::Later) => Err(Detour::Backlog.into()),
@@ -175,6 +184,37 @@ impl Store {
         }
     }
 
+    /// Waits until all removals of this node have their tombstones. A reader of plain rows would find their elements.
+    pub(crate) async fn finish_removals(&self) -> Result<(), StoreError> {
+        let began = self.uptime();
+        while self.snapshot(crate::collections::has_removals)? {
+            if self.uptime().since(began) >= REMOVAL_WAIT_MAX {
+                return Err(still_removing());
+            }
+            self.sleep(SEARCH_PAUSE).await;
+        }
+        Ok(())
+    }
+
+    /// Asks the node once the removals under some keys that have begun since a time have their tombstones. `None` if that takes too long.
+    pub(super) async fn after_removals(
+        &self,
+        scope: KeyScope,
+        since: Instant,
+        request: KeeperRequest,
+    ) -> Result<Option<Reply>, StoreError> {
+        let (began, mut pause) = (self.uptime(), Duration::from_millis(1));
+        let request = KeeperRequest::AfterRemovals(scope, since, Box::new(request));
+        while self.uptime().since(began) < REMOVAL_WAIT_MAX {
+            match self.ask_keeper(request.clone()).await? {
+                Reply::Keeper(KeeperReply::Removing) => self.sleep(pause).await,
+                reply => return Ok(Some(reply)),
+            }
+            pause = (pause * 2).min(SEARCH_PAUSE);
+        }
+        Ok(None)
+    }
+
     /// Waits for room in the mailbox, and then for the reply. The node has its own time limits for these requests.
     pub(super) async fn ask_keeper(&self, request: KeeperRequest) -> Result<Reply, StoreError> {
         loop {
@@ -188,4 +228,9 @@ impl Store {
             }
         }
     }
+}
+
+fn still_removing() -> StoreError {
+    let text = "this node is still writing the tombstones of a large removal; nothing was changed";
+    StoreError::new(Cause::Refused(Refusal::Mode(Mode::Syncing)), text)
 }

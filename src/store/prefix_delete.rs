@@ -11,7 +11,7 @@ use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::{PREFIX_DELETES_MAX, Store};
 use super::write::delete;
-use crate::model::collection::{HAS_MORE, OWNER_BYTES_MAX, WAS_SHOWN};
+use crate::model::collection::{HAS_MORE, WAS_SHOWN};
 use crate::model::{Condition, Key, Reply};
 
 /// Number of keys that the node deletes in one step, with one sync of its disk.
@@ -115,13 +115,8 @@ impl Store {
         }
     }
 
-    /// Removes all elements under a key, some thousands in each turn. Other clients can see a part of them meanwhile.
-    pub(crate) async fn clear_in_steps(&self, key: &Key) -> Result<(), StoreError> {
-        let _permit = self.reserve(1).await;
-        if key.as_bytes().len() > OWNER_BYTES_MAX { Ok(()) } else { self.delete_rest(key.head()).await }
-    }
-
-    async fn delete_rest(&self, head: Key) -> Result<(), StoreError> {
+    /// Removes the elements under a key whose holder has release 0.1.7 or an earlier one, some thousands with each request.
+    pub(super) async fn delete_rest(&self, head: Key) -> Result<(), StoreError> {
         let step = || self.ask(delete(head.clone(), Condition::None), Duration::ZERO);
         while matches!(step().await?, Reply::Count(state) if state & HAS_MORE != 0) {}
         Ok(())

@@ -41,6 +41,18 @@ pub(super) enum RemoteCall<J = ()> {
     HeldJobs(J, KeyScope),
 }
 
+impl<J> RemoteCall<J> {
+    /// The keys whose elements it may read or remove.
+    fn scope(&self) -> KeyScope {
+        match self {
+            RemoteCall::Collection(key, _) => KeyScope::of([key.clone()]),
+            RemoteCall::Mark(_) | RemoteCall::Check(_) | RemoteCall::Look(..) => KeyScope::default(),
+            RemoteCall::Jobs(_) => KeyScope::all(),
+            RemoteCall::HeldJobs(_, scope) => scope.clone(),
+        }
+    }
+}
+
 /// A [`StoreError`] of another node, with its text.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct RemoteError(RemoteCause, String);
@@ -124,12 +136,13 @@ impl Store {
             servers.extend(all.into_iter().flatten().filter(|server| server != to));
         }
         let (store, to, (sender, answer)) = (self.clone(), to.clone(), oneshot::channel());
+        let scope = scope.clone();
         self.spawn(async move {
-            let answer = store.send_call(&to, call).await;
+            let answer = store.send_call(&to, call, scope).await;
             for server in servers.iter().filter(|_| answer.is_ok()) {
                 // Any call waits for the writes that the answer has named. A node that fails gets no further requests.
-                let _ =
-                    store.send_call(server, codec::encode_call(&RemoteCall::<()>::Mark(Vec::new()))).await;
+                let call = codec::encode_call(&RemoteCall::<()>::Mark(Vec::new()));
+                let _ = store.send_call(server, call, KeyScope::default()).await;
             }
             drop(hold);
             drop(sender.send(answer));
@@ -148,7 +161,7 @@ impl Store {
         call: RemoteCall,
     ) -> Result<T, StoreError> {
         decode_answer(&match holder {
-            Some(node) => self.send_call(node, codec::encode_call(&call)).await?,
+            Some(node) => self.send_call(node, codec::encode_call(&call), call.scope()).await?,
             None => self.answer(call, |(), _| std::future::ready(Ok(()))).await,
         })
     }
@@ -174,12 +187,16 @@ impl Store {
                 let caller = id.0.clone();
                 let run_jobs = move |jobs, held| run_jobs(jobs, RemoteCaller { id: caller, held });
                 self.spawn(async move {
-                    let answer = match decode(&call) {
-                        Ok(call) => store.answer(call, run_jobs).await,
-                        Err(error) => encode_answer::<()>(Err(error)),
+                    let began = store.uptime();
+                    let (scope, answer) = match decode::<RemoteCall<J>>(&call) {
+                        Ok(call) => (call.scope(), store.answer(call, run_jobs).await),
+                        Err(error) => (KeyScope::default(), encode_answer::<()>(Err(error))),
                     };
-                    // The caller notices by itself that this node has stopped.
-                    let _ = store.ask_keeper(KeeperRequest::Answer(id, answer)).await;
+                    // The caller's node shows a removal once it has the tombstones. It notices by itself that this node has stopped.
+                    let answer = KeeperRequest::Answer(id, answer);
+                    if let Ok(None) = store.after_removals(scope, began, answer.clone()).await {
+                        let _ = store.ask_keeper(answer).await;
+                    }
                 });
             }
         }

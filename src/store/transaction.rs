@@ -3,12 +3,15 @@
 //! Its code never waits. A key that it cannot read at once counts as absent and is noted as missing. The result of such a
 //! run is discarded, and the code runs again once the keys are fetched.
 
+mod counts;
 mod elements;
 mod evict;
 mod owners;
 mod partial;
 mod place;
 mod ranges;
+mod removals;
+mod row_walk;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -552,7 +555,6 @@ impl<'a> KeyTransaction<'a> {
             keys.try_for_each(|key| {
                 self.with_rows(key, |_| Ok(()))?.ok_or_else(|| StoreError::lacking(key))
             })?;
-            self.check_deletes(&edits)?;
             conditions.retain(|key, _| !self.collections.contains_key(key) || self.store.keeps_unread(key));
             // A peer that has an item of a queue, and all earlier writes of this process, has the rest of its job.
             edits.sort_by_key(|(key, edit)| key.element().map(|(kind, _)| (edit.value.is_none(), kind)));
@@ -582,7 +584,7 @@ impl<'a> KeyTransaction<'a> {
         }
         let check = |(key, condition)| AtomicStep { key, condition, action: StepAction::Check };
         steps.extend(conditions.into_iter().map(check));
-        if steps.len() == 1 {
+        if steps.len() == 1 && !steps[0].key.names_ranges() {
             return Ok(steps.pop().map(super::key_edit::single_request));
         }
         let bytes: usize = steps.iter().map(AtomicStep::size).sum();

@@ -41,7 +41,7 @@ impl Store {
         }
     }
 
-    /// Repeats a delete that has failed at the size of a collection, without the elements. Passes on any other error.
+    /// Repeats a delete without the elements, if a holder of release 0.1.7 or earlier has refused it for their number. Passes on any other error.
     pub(crate) async fn delete_in_steps(
         &self,
         request: Request,
@@ -51,7 +51,7 @@ impl Store {
             Request::Delete { ref key, condition: Condition::None, timeout, .. }
                 if error.is_too_many_elements() =>
             {
-                self.clear_in_steps(key).await?;
+                self.delete_rest(key.head()).await?;
                 self.write_once(request, timeout).await
             }
             _ => Err(error),

@@ -237,6 +237,8 @@ mod queue_tests;
 #[cfg(test)]
 mod redis_tests;
 #[cfg(test)]
+mod removal_tests;
+#[cfg(test)]
 mod sentinel_tests;
 #[cfg(test)]
 mod split_tests;

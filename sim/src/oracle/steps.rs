@@ -7,6 +7,10 @@ use reknit::model::{Ack, Condition, Lifetime, Reply, Request};
 
 /// The request that does the same as a step. `None` if the step writes nothing.
 pub(crate) fn write_of(AtomicStep { key, action, .. }: &AtomicStep) -> Option<Request> {
+    if key.names_ranges() {
+        // The referee reports each of its tombstones.
+        return None;
+    }
     // Like a write that names a tag, a step replaces all concurrent values of its node.
     let (key, condition) = (key.clone(), Condition::Matches(Vec::new()));
     let (ack, timeout) = (Ack::Local, Duration::ZERO);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::commands::CommandDraw;
 use super::draws::Draws;
-use super::{Faults, RANDOM_COLLECTIONS, RUN_TIME, placement, random_run_with, tiny};
+use super::{Faults, RANDOM_COLLECTIONS, RUN_TIME, backlogs, placement, random_run_with, tiny};
 use crate::scenario::calls::ITEM;
 use crate::scenario::parse::parse;
 use crate::scenario::power::PowerStates;
@@ -18,6 +18,10 @@ pub(super) fn collections_run(seed: u64) -> Scenario {
         1 => busy(seed, &mut rng),
         2..=4 => under_all_faults(seed, &mut rng),
         5..=7 => jobs(&mut rng),
+        8..=10 => {
+            let (cluster, steps) = backlogs::story(&mut rng);
+            written(&cluster, &steps)
+        }
         _ => tiny::story(seed, Some(CommandDraw::new(seed, &["k"]))),
     };
     let about = format!("Run of seed {seed} with collections.");

@@ -4,6 +4,7 @@
 //! entity, such as a clock or a client, has its own random stream. Removing one step therefore changes no
 //! other draw.
 
+mod backlogs;
 mod calls;
 pub mod catalogue;
 mod cells;

@@ -40,6 +40,8 @@ const RACING: [&str; 12] = [
 
 struct QueueStory {
     rng: Draws,
+    /// Set if clients also clear a backlog.
+    purges: Option<Draws>,
     steps: Vec<String>,
     millis: u64,
     /// Stretches the pauses between commands to fit the links.
@@ -55,7 +57,11 @@ pub(super) fn queues_run(seed: u64) -> Scenario {
     ]);
     let rules = *rng.pick(&["", "", "", "", "", "=1x2", "=1x2", "=2x3", "s=1x2"]);
     let port = *rng.pick(&["", ", redis_port: 6379"]);
-    let mut story = QueueStory { rng, steps: Vec::new(), millis: 0, pace };
+    // Small bounds make each removal of several items a large one.
+    let mut purges = Draws::of(seed, "purges");
+    let purges = (links.starts_with("network") && purges.chance(40)).then_some(purges);
+    let port = format!("{port}{}", if purges.is_some() { ", stream_credit: 100000" } else { "" });
+    let mut story = QueueStory { rng, purges, steps: Vec::new(), millis: 0, pace };
     if story.rng.chance(10) {
         story.steps.extend(NODES.map(|node| format!("0s downgrade {node} 8")));
     }
@@ -113,6 +119,23 @@ impl QueueStory {
     /// The clients of one node use new keys, many at a time.
     fn race(&mut self) {
         let (node, number) = (*self.rng.pick(&NODES), self.steps.len());
+        if let Some(rng) = &mut self.purges {
+            let items: String = (0..*rng.pick(&[5, 30])).map(|item| format!(" p{number}-{item}")).collect();
+            let purge = rng.pick(&[
+                "DEL $q",
+                "LTRIM $q 0 1",
+                "LTRIM $q -2 -1",
+                "MULTI and DEL $q and RPUSH $q $v and EXEC",
+            ]);
+            for (command, pause) in [(&*format!("RPUSH $q{items}"), 25), (purge, 0)] {
+                self.steps.push(format!(
+                    "{}ms redis {node} {}",
+                    self.millis,
+                    command.replace("$q", &format!("q{number}")).replace("$v", &format!("p{number}"))
+                ));
+                self.millis += pause;
+            }
+        }
         for _ in 0..10 {
             let mut command = self.rng.pick(&RACING).replace("$script", LOGGING_SCRIPT);
             for key in ["s", "h", "q"] {

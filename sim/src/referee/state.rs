@@ -202,6 +202,7 @@ impl Referee {
         for ledger in self.keys.values_mut() {
             ledger.disks.remove(&node);
         }
+        self.removals.hidden.remove(&node);
         self.found(node, disk);
         self.upset();
         self.replaced_at.insert(node, self.moment);

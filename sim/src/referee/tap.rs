@@ -9,7 +9,7 @@ use reknit::model::{
 use reknit::node::{Input, Output};
 use reknit::protocol::Message;
 use reknit::protocol::wire::message::StepEnd;
-use reknit::storage::partition::{PartitionReader, place};
+use reknit::storage::partition::{PartitionReader, place, stored_partitions};
 use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
 use super::collections::DiskView;
@@ -20,6 +20,9 @@ use crate::oracle::forwarding::as_asked;
 
 /// A process without a turn for this long was paused.
 const TURN_GAP_MAX: Duration = Duration::from_secs(3);
+
+/// The records of removals begin with this.
+const REMOVALS: &[u8] = b"/r";
 
 /// Watches one process.
 #[derive(Clone)]
@@ -42,6 +45,8 @@ enum TurnNote {
     Stored(Key, Vec<Version>),
     /// The next row is a vote result. The disk has named these members so far.
     Polled(KnownMembers),
+    /// The records of removals have changed, and cover these rows.
+    Hidden(Vec<(Key, Vec<Version>)>),
     /// The node begins to read for a client or a peer. A procedure tells its hybrid time.
     Began(Option<u64>),
     /// An input has ended.
@@ -57,6 +62,7 @@ impl TurnTap {
     /// The process has opened its disk.
     pub fn opened(&self, disk: &impl Read) -> Result<(), StorageError> {
         self.referee.lock().started(self.node, self.rules.clone(), &dump(disk)?);
+        self.referee.lock().hiding(self.node, removed_rows(disk)?, true);
         Ok(())
     }
 
@@ -118,7 +124,20 @@ impl TurnTap {
         let keys: Vec<Key> =
             batch.iter().filter_map(|change| self.key_in(change.table, change.key)).collect();
         self.referee.lock().rows_written += batch.iter().count();
+        let in_partition = |key: &[u8]| {
+            key.get(8..).is_some_and(|row| {
+                row.starts_with(&[Table::Versions as u8]) && row[1..].starts_with(REMOVALS)
+            })
+        };
+        let begins_removal = batch.iter().any(|change| match change.table {
+            Table::Versions => change.key.starts_with(REMOVALS),
+            Table::Partitions => in_partition(change.key),
+            _ => false,
+        });
         store.apply(batch)?;
+        if begins_removal {
+            self.notes().push(TurnNote::Hidden(removed_rows(store)?));
+        }
         for key in keys {
             let record =
                 rows::record(&PartitionReader::new(store, self.rules.partition_of(key.as_bytes())), &key)?;
@@ -183,6 +202,7 @@ impl TurnTap {
                     }
                 }
                 TurnNote::Ended(_) => referee.work_ended(self.node),
+                TurnNote::Hidden(rows) => referee.hiding(self.node, rows, false),
                 TurnNote::Heard { is_push, handshakes } => {
                     referee.processes.entry(self.node).or_default().is_pushed = is_push;
                     handshakes
@@ -285,6 +305,15 @@ impl TurnTap {
     fn notes(&self) -> MutexGuard<'_, Vec<TurnNote>> {
         self.notes.lock().expect("no panic with the lock held")
     }
+}
+
+/// The rows of all replicas on a disk that are removed, and have no tombstone yet.
+fn removed_rows(disk: &(impl Read + ?Sized)) -> Result<Vec<(Key, Vec<Version>)>, StorageError> {
+    let mut removed = Vec::new();
+    for partition in stored_partitions(disk)?.into_iter().chain([PartitionId::UNPLACED]) {
+        removed.extend(reknit::collections::removed_rows(&PartitionReader::new(disk, partition))?);
+    }
+    Ok(removed)
 }
 
 /// The cluster level, which is one below the format of a disk.

@@ -13,19 +13,32 @@ impl<S: Storage> Node<S> {
 
     pub(in crate::node) fn on_copies(&mut self, id: RequestId, through: Option<Dot>) {
         let through = through.or(self.last_write());
-        let members = self.cx.membership.data_peers().len() - self.lacking(&runs(through), false).len();
+        let members = self.count_peers_with(through.into_iter(), false);
         self.cx.out.reply(id, Reply::Copies { through, members });
     }
 
     /// The number of reachable members that have these writes and all earlier ones of their origins, with this node.
     pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> u64 {
-        let dots = runs(writes);
-        let others = self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len();
-        others as u64 + u64::from(dots.minus(self.cx.replica.seen()).count() == 0)
+        let writes = Vec::from_iter(writes);
+        let is_here = runs(writes.clone()).minus(self.cx.replica.seen()).count() == 0;
+        self.count_peers_with(writes.into_iter(), asks_all) as u64 + u64::from(is_here)
+    }
+
+    /// Any of the writes may have begun a removal, so a peer also needs all tombstones of these.
+    fn count_peers_with(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> usize {
+        if self.is_removing() {
+            return 0;
+        }
+        let dots =
+            runs(writes.chain(self.last_late_tombstone.filter(|dot| self.cx.replica.seen().has_up_to(*dot))));
+        self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len()
     }
 
     /// Whether each peer that could be the next keeper knows which items this replica has handed out.
     pub(crate) fn hand_over(&mut self) -> bool {
+        if self.is_removing() {
+            return false;
+        }
         let lacking = self.lacking(&runs(self.last_write().filter(|_| self.queues.has_taken)), true);
         !lacking.iter().filter_map(|peer| self.cx.membership.member(peer)).any(|it| it.mode == Mode::Normal)
     }

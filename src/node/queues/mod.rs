@@ -88,6 +88,10 @@ impl<S: Storage> Node<S> {
             KeeperRequest::Servers(_) => Reply::Keeper(KeeperReply::Holders(Vec::new())),
             KeeperRequest::HandOver if self.hand_over() => Reply::Done,
             KeeperRequest::HandOver => Reply::Keeper(KeeperReply::Later),
+            KeeperRequest::AfterRemovals(scope, since, _) if self.is_removing_from(&scope, since) => {
+                Reply::Keeper(KeeperReply::Removing)
+            }
+            KeeperRequest::AfterRemovals(.., request) => return self.on_keeper_request(id, *request),
             KeeperRequest::Claim(_) => Reply::Keeper(KeeperReply::Claim(self.claim(now))),
             KeeperRequest::Call(to, bytes) => return self.queues.calls.call(&mut self.cx, id, to, bytes),
             KeeperRequest::Listen => {

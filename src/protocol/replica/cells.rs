@@ -3,7 +3,7 @@
 use rand::Rng;
 
 use super::{Change, Replica};
-use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
+use crate::model::{ClusterLevel, Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
 use crate::protocol::conflict::cell::stale::{self, CellPart};
 use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
@@ -93,6 +93,25 @@ impl Replica {
             key: key.clone(),
             version: cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Keep)),
         }
+    }
+
+    /// The tombstone that would have removed the `former` versions of an element.
+    pub(crate) fn late_tombstone(
+        &self,
+        level: ClusterLevel,
+        now: Now,
+        dot: Dot,
+        key: &Key,
+        former: &[Version],
+        author_joined: WallTime,
+    ) -> Version {
+        let (policy, stamp) =
+            (self.policy(key), former.iter().map(|old| old.stamp).max().unwrap_or_default());
+        if cell::is_written(policy, level, former, &Change::Tombstone) {
+            let writer = self.own_writes.writer(stamp, dot, author_joined);
+            return cell::write(policy, self.key_state(now, former), writer, Change::Tombstone);
+        }
+        Change::Tombstone.into_version(WallTime(self.clock.read_millis(now)), stamp, dot, author_joined)
     }
 
     /// Removes a part of a key's value that other nodes have deleted. Returns whether it still counted.

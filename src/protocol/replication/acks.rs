@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Entry, Instant, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Dot, DotSet, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
@@ -44,6 +44,8 @@ struct Pending {
     by: BTreeMap<NodeId, u64>,
     began: Instant,
     deadline: Instant,
+    /// Whether the elements that it has removed still lack tombstones. No confirmation counts meanwhile.
+    is_removing: bool,
 }
 
 impl Pending {
@@ -72,8 +74,16 @@ impl Acks {
     pub fn wait(&mut self, now: Instant, id: RequestId, entry: Entry, needed: Copies, deadline: Instant) {
         self.bytes += entry.version.size();
         self.push_again.get_or_insert(now + PUSH_AGAIN);
-        let pending = Pending { id, entry, needed, by: BTreeMap::new(), began: now, deadline };
+        let pending =
+            Pending { id, entry, needed, by: BTreeMap::new(), began: now, deadline, is_removing: false };
         self.pending.insert(pending.entry.version.dot, pending);
+    }
+
+    /// Notes under which keys a removal still lacks tombstones.
+    pub(crate) fn follow_removals(&mut self, is_removing: impl Fn(&Key) -> bool) {
+        for pending in self.pending.values_mut() {
+            pending.is_removing = is_removing(&pending.entry.key);
+        }
     }
 
     /// Handles a peer's confirmation that it holds `dots` durably. `quorum` is the digest of the quorum that the peer
@@ -86,7 +96,8 @@ impl Acks {
         membership: &Membership,
         out: &mut Outbox,
     ) {
-        let confirmed: Vec<Dot> = self.pending.keys().copied().filter(|dot| dots.contains(*dot)).collect();
+        let waiting = self.pending.iter().filter(|(_, pending)| !pending.is_removing);
+        let confirmed: Vec<Dot> = waiting.map(|(dot, _)| *dot).filter(|dot| dots.contains(*dot)).collect();
         for dot in &confirmed {
             self.pending.get_mut(dot).expect("just listed").by.insert(peer.clone(), quorum);
         }

@@ -6,7 +6,6 @@ use bytes::Bytes;
 
 use crate::model::Key;
 use crate::model::collection::CollectionKind;
-use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::redis::arguments::number;
 use crate::redis::call::CommandCall;
 use crate::redis::number::number_text;
@@ -71,30 +70,6 @@ pub(super) fn in_order(
         elements.reverse();
     }
     Ok(elements)
-}
-
-/// Removes up to `limit` elements of a range that `is_wanted` accepts. Returns their number.
-pub(super) fn remove_where(
-    collection: &mut Collection<'_, '_>,
-    range: &ElementRange,
-    limit: u64,
-    is_wanted: impl Fn(&Element) -> bool,
-) -> Result<u64, StoreError> {
-    // One more than a transaction can remove makes it fail.
-    let (limit, mut names) = (limit.min(TRANSACTION_STEPS_MAX as u64 + 1), Vec::new());
-    collection.walk(range, |element| {
-        names.extend(is_wanted(&element).then_some(element.name));
-        (names.len() as u64) < limit
-    })?;
-    names.iter().try_for_each(|name| collection.remove(name).map(drop))?;
-    Ok(names.len() as u64)
-}
-
-pub(super) fn remove_range(
-    collection: &mut Collection<'_, '_>,
-    range: &ElementRange,
-) -> Result<u64, StoreError> {
-    remove_where(collection, range, u64::MAX, |_| true)
 }
 
 /// Replaces a key of any type with a set, sorted set or list. Only a sorted set keeps the scores.

@@ -1,9 +1,6 @@
 //! Commands for lists, apart from those in `pops`.
 
-use super::elements::{
-    GatheredBytes, bulk_or_null, from_end, from_nearer_end, in_order, indexes, remove_range, remove_where,
-    try_walk,
-};
+use super::elements::{GatheredBytes, bulk_or_null, from_end, from_nearer_end, in_order, indexes, try_walk};
 use crate::model::collection::CollectionKind::List;
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, all_for_zero};
 use crate::redis::call::CommandCall;
@@ -91,8 +88,8 @@ pub(in crate::redis) fn trim(
     let (name, first, last) = (arguments.bytes()?, arguments.number()?, arguments.number()?);
     let mut list = call.open(name, List)?;
     let (len, kept) = (list.len(), indexes(list.len(), first, last));
-    remove_range(&mut list, &from_end(false, kept.start))?;
-    remove_range(&mut list, &from_end(true, len - kept.end))?;
+    list.remove_range(&from_end(false, kept.start))?;
+    list.remove_range(&from_end(true, len - kept.end))?;
     Ok(ok())
 }
 
@@ -103,7 +100,7 @@ pub(in crate::redis) fn remove(
 ) -> ReplyResult {
     let (name, wanted, value) = (arguments.bytes()?, arguments.negatable()?, arguments.bytes()?);
     let (range, limit) = (from_end(wanted < 0, u64::MAX), all_for_zero(wanted.unsigned_abs()));
-    Ok(count(remove_where(&mut call.open(name, List)?, &range, limit, |item| item.value == value)?))
+    Ok(count(call.open(name, List)?.remove_where(&range, limit, |item| item.value == value)?))
 }
 
 /// `LPOS`.

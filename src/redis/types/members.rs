@@ -1,6 +1,6 @@
 //! Commands that are alike for hashes, sets and sorted sets: they read, count and remove elements by name.
 
-use super::elements::{GatheredBytes, bulk_or_null, score_reply, sort_elements, try_walk};
+use super::elements::{GatheredBytes, bulk_or_null, score_reply, sort_elements};
 use crate::model::collection::CollectionKind::{Hash, SortedSet};
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR};
 use crate::redis::call::CommandCall;
@@ -54,14 +54,16 @@ pub(in crate::redis) fn all(
 ) -> ReplyResult {
     let (kind, mut elements, mut gathered) = (arguments.kind(), Vec::new(), GatheredBytes::default());
     let mut collection = call.read(arguments.bytes()?, kind)?;
-    try_walk(&mut collection, &ElementRange::all(ElementOrder::Scan), |mut element| {
+    let mut fits = Ok(());
+    collection.walk_all(|mut element| {
         if arguments.command == "hkeys" {
             element.value = bytes::Bytes::new();
         }
-        gathered.add(element.name.len() + element.value.len())?;
+        fits = gathered.add(element.name.len() + element.value.len());
         elements.push(element);
-        Ok(true)
+        fits.is_ok()
     })?;
+    fits?;
     sort_elements(kind, &mut elements);
     let pairs = elements.into_iter().map(|element| [element.name, element.value].map(RedisReply::Bulk));
     Ok(match arguments.command {

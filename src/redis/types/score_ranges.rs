@@ -6,7 +6,7 @@ use std::ops::{RangeBounds, RangeInclusive};
 use bytes::Bytes;
 
 use super::elements::{
-    from_end, from_nearer_end, in_order, indexes, remove_range, score_reply, scored, scored_reply, store,
+    from_end, from_nearer_end, in_order, indexes, score_reply, scored, scored_reply, store,
 };
 use crate::model::collection::CollectionKind::SortedSet;
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, lenient_float, number};
@@ -84,7 +84,7 @@ pub(in crate::redis) fn len(
     let bounds = MemberRange::read(unit, arguments.bytes()?, arguments.bytes()?)?;
     let mut set = call.read(name, SortedSet)?;
     let range = bounds.resolve(&mut set, false)?;
-    Ok(count(count_members(&mut set, &range)?))
+    Ok(count(set.count(&range)?))
 }
 
 /// `ZREMRANGEBYRANK`, `ZREMRANGEBYSCORE` and `ZREMRANGEBYLEX`.
@@ -96,7 +96,7 @@ pub(in crate::redis) fn remove(
     let bounds = MemberRange::read(unit, arguments.bytes()?, arguments.bytes()?)?;
     let mut set = call.open(name, SortedSet)?;
     let range = bounds.resolve(&mut set, false)?;
-    Ok(count(remove_range(&mut set, &range)?))
+    Ok(count(set.remove_range(&range)?))
 }
 
 /// `ZRANK` and `ZREVRANK`.
@@ -114,8 +114,7 @@ pub(in crate::redis) fn rank(
     let Some(score) = set.score(member)? else {
         return Ok(if with_score { RedisReply::NullArray } else { RedisReply::Null });
     };
-    let before =
-        count_members(&mut set, &between(0..=score_rank(score), Unbounded, Excluded(member.clone())))?;
+    let before = set.count(&between(0..=score_rank(score), Unbounded, Excluded(member.clone())))?;
     let index =
         count(if arguments.command == "zrank" { before } else { set.len().saturating_sub(before + 1) });
     Ok(if with_score { RedisReply::Array(vec![index, score_reply(score)]) } else { index })
@@ -197,31 +196,4 @@ fn by_name(
         Some((first, last)) => between(first.rank..=last.rank, Included(first.name), Included(last.name)),
         None => from_end(false, 0),
     })
-}
-
-/// Counts inside and outside a range in turn, with growing limits. So the cost follows the smaller number.
-fn count_members(set: &mut Collection<'_, '_>, range: &ElementRange) -> Result<u64, StoreError> {
-    let beyond = |rank: u64, name: &Bound<Bytes>, outward: i64| match name.clone() {
-        Included(name) => Some((rank, Excluded(name))),
-        Excluded(name) => Some((rank, Included(name))),
-        Unbounded => Some((rank.checked_add_signed(outward)?, Unbounded)),
-    };
-    let sides = [
-        beyond(*range.ranks.start(), &range.names.0, -1).map(|(rank, max)| between(0..=rank, Unbounded, max)),
-        beyond(*range.ranks.end(), &range.names.1, 1)
-            .map(|(rank, min)| between(rank..=u64::MAX, min, Unbounded)),
-    ];
-    let mut limit = 32;
-    loop {
-        let inside = set.count(&ElementRange { limit: range.limit.min(limit), ..range.clone() })?;
-        if inside < limit {
-            return Ok(inside);
-        }
-        let counts = sides.iter().flatten().map(|side| set.count(&ElementRange { limit, ..side.clone() }));
-        let outside = counts.sum::<Result<u64, _>>()?;
-        if outside < limit {
-            return Ok(set.len().saturating_sub(outside));
-        }
-        limit *= 4;
-    }
 }

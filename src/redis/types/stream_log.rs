@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 
 use bytes::{Buf, Bytes};
 
-use super::elements::{GatheredBytes, from_end, remove_range, try_walk};
+use super::elements::{GatheredBytes, from_end, try_walk};
 use crate::model::collection::STREAM_MARK;
 use crate::redis::reply::{RedisReply, ReplyError};
 use crate::store::{Collection, ElementRange, StoreError, pack_words, unpack_words};
@@ -92,7 +92,7 @@ impl<'a, 't> StreamLog<'a, 't> {
         // The mark comes first, because a collection that becomes empty loses its deadline.
         self.removed = self.removed.saturating_add(found);
         self.save()?;
-        remove_range(&mut self.elements, &range)
+        self.elements.remove_range(&range)
     }
 
     /// Writes the public fields.

@@ -5,13 +5,13 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::KeyTransaction;
-use super::owners::OpenCollection;
+use super::owners::{OpenCollection, OwnEntry};
 use crate::collections::{
     Element, ElementOrder, SectionId, position_between, score_of, stored_name, stored_value,
 };
 use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::model::{Amount, Key};
-use crate::storage::rows;
+use crate::storage::{Read, rows};
 use crate::store::error::{Cause, StoreError};
 use crate::store::key_edit::{KeyEdit, LiveValue, NumberIncrement};
 
@@ -164,7 +164,7 @@ impl Collection<'_, '_> {
         &self.transaction.collections[&self.owner]
     }
 
-    fn row(&self, name: &[u8]) -> Key {
+    pub(super) fn row(&self, name: &[u8]) -> Key {
         self.owner.row(self.kind.tag(), &stored_name(name))
     }
 
@@ -178,7 +178,7 @@ impl Collection<'_, '_> {
     }
 
     pub(super) fn element(&mut self, row: &Key) -> Result<Option<Element>, StoreError> {
-        let &OpenCollection { shows_stored, floor, .. } = self.open();
+        let shows_stored = self.open().shows_stored;
         let element = match (self.transaction.edits.get(row), row.element()) {
             (Some(edit), Some((_, name))) => {
                 edit.value.as_ref().map(|value| Element::decode(name, value.bytes.clone()))
@@ -186,10 +186,11 @@ impl Collection<'_, '_> {
             _ if !shows_stored => None,
             _ => match self.transaction.read_rows(&self.owner, |rows| rows::stored_record(rows, row))? {
                 Some(record) if !record.is_sound() => return Err(self.transaction.mend(row.clone())),
-                record => record
-                    .and_then(|it| Element::of_row(row, it.versions()))
-                    .filter(|(_, time)| *time >= floor)
-                    .map(|(element, _)| element),
+                None => None,
+                Some(record) => {
+                    let find = |rows: &dyn Read| self.open().element_in(rows, row, record.versions());
+                    self.transaction.with_rows(&self.owner, find)?.flatten()
+                }
             },
         };
         self.transaction.count_read(
@@ -215,7 +216,8 @@ impl Collection<'_, '_> {
             let Some(element) = element else { continue };
             let by_score = element.score_rank(kind).map(|rank| (SectionId::Scores, rank));
             for (id, rank) in by_score.into_iter().chain([(SectionId::Names(kind), 0)]) {
-                open.entries.entry(id).or_default().insert(id.place(rank, name), is_there);
+                let entry = open.entries.entry(id).or_default().entry(id.place(rank, name));
+                entry.or_insert(OwnEntry { is_there, is_stored: !is_there }).is_there = is_there;
             }
         }
         Ok(())

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use super::{Collection, ElementRange, KeyTransaction, TransactionSource};
-use crate::collections::{self, ElementOrder, EntryPlace, KeyHead, Lives, OwnerSummary, SectionId};
-use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, STREAM_MARK, TOO_MANY_ELEMENTS};
+use crate::collections::{
+    self, Element, ElementOrder, EntryPlace, KeyHead, Lives, OwnerSummary, Removals, RemovedRange, SectionId,
+};
+use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, RANGES, STREAM_MARK};
 use crate::model::procedure::TurnReader;
-use crate::model::{Key, Refusal, WallTime};
+use crate::model::{Key, Refusal, Version, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
 use crate::store::error::{Cause, StoreError};
@@ -22,11 +24,36 @@ pub(super) struct OpenCollection {
     /// By type.
     pub counts: [u64; 5],
     /// The entries that the transaction adds, or removes.
-    pub entries: BTreeMap<SectionId, BTreeMap<EntryPlace, bool>>,
+    pub entries: BTreeMap<SectionId, BTreeMap<EntryPlace, OwnEntry>>,
+    /// The removals whose elements still have their rows, and the ranges that the transaction removes.
+    pub removals: Removals,
+    pub removed: Vec<RemovedRange>,
     /// A row in quarantine. Only a delete can do without it.
     pub damaged: Option<Key>,
     /// Whether this node may lack some of its rows.
     pub is_partial: bool,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct OwnEntry {
+    pub is_there: bool,
+    pub is_stored: bool,
+}
+
+impl OpenCollection {
+    /// The element in a stored row, unless it has expired or is removed.
+    pub fn element_in(
+        &self,
+        rows: &dyn Read,
+        key: &Key,
+        versions: &[Version],
+    ) -> Result<Option<Element>, StorageError> {
+        let Some((element, time)) = Element::of_row(key, versions) else { return Ok(None) };
+        let is_gone = time < self.floor
+            || self.removed.iter().any(|range| range.contains(key, versions))
+            || self.removals.covers(rows, key, versions)?;
+        Ok((!is_gone).then_some(element))
+    }
 }
 
 /// The rows of the replica that serves a key, inside a turn.
@@ -119,7 +146,13 @@ impl<'a> KeyTransaction<'a> {
             None
         };
         let counts = if shows_stored { stored.counts() } else { [0; 5] };
+        let removals = match stored.is_removing {
+            true => self.read_rows(key, |rows| Removals::load(rows, key))?,
+            false => Removals::default(),
+        };
         let open = OpenCollection {
+            removals,
+            removed: Vec::new(),
             stored,
             shows_stored,
             floor,
@@ -156,30 +189,23 @@ impl<'a> KeyTransaction<'a> {
         Ok(was_shown)
     }
 
-    /// Refuses mere deletes if one of them has to run in steps. A refusal by the node would come too late to halt the rest
-    /// of a pipeline. Edits with values go to the node, which may have another reason against them.
-    pub(super) fn check_deletes(&self, edits: &[(Key, KeyEdit)]) -> Result<(), StoreError> {
-        let TransactionSource::Turn(reader) = &self.source else { return Ok(()) };
-        let is_large = |head: &Key| {
-            let open = head.owner().and_then(|owner| self.collections.get(&owner));
-            open.is_some_and(|open| open.stored.size() > reader.removals_max())
-        };
-        if edits.iter().all(|(_, edit)| edit.value.is_none())
-            && edits.iter().any(|(row, _)| row.is_head() && is_large(row))
-        {
-            return Err(Refusal::Policy(TOO_MANY_ELEMENTS.into()).into());
-        }
-        Ok(())
-    }
-
     /// Empties the collection under a key for this transaction. The node does the same when it writes the key.
     pub(super) fn forget_elements(&mut self, key: &Key) {
         let Some(open) = self.collections.get_mut(key) else { return };
-        (open.shows_stored, open.counts, open.entries, open.damaged) = Default::default();
+        (open.shows_stored, open.counts, open.entries, open.damaged, open.removed) = Default::default();
         let edited = self.edits.range(key.head()..key.row(u8::MAX, &[])).map(|(row, _)| row);
-        for row in Vec::from_iter(edited.filter(|row| row.element().is_some()).cloned()) {
+        for row in Vec::from_iter(edited.filter(|row| row.element().is_some() || row.names_ranges()).cloned())
+        {
             self.written_bytes -= self.edits.remove(&row).map_or(0, |edit| edit.size(&row));
         }
+    }
+
+    /// Adds a range to the step that removes the ranges of an open collection. The node carries it out before those of single elements.
+    pub(super) fn remove_stored(&mut self, key: &Key, range: RemovedRange) -> Result<(), StoreError> {
+        let removed = &mut self.collections.get_mut(key).expect("it is open").removed;
+        removed.push(range);
+        let value = LiveValue::bare(RemovedRange::encode(removed).into());
+        self.edit(&key.row(RANGES, &[]), KeyEdit::put(value))
     }
 
     /// Writes this node's life row of an open collection.

@@ -7,7 +7,7 @@ use itertools::{Either, Itertools};
 
 use super::elements::Collection;
 use crate::collections::{Element, ElementOrder, EntryPlace, SectionId, borrowed};
-use crate::model::collection::NAME_BYTES_MAX;
+use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::storage::memory::is_empty;
 use crate::store::error::{Cause, StoreError};
 
@@ -18,7 +18,7 @@ const RANGE_BYTES_MAX: usize = 32 << 20;
 /// An entry counts as this many bytes toward the limit of a transaction's reads.
 pub(super) const ENTRY_BYTES: usize = 64;
 /// The rank and the beginning of a long name. The index does not know the order of the entries that share these.
-const TIE_BYTES: usize = 8 + NAME_BYTES_MAX;
+pub(super) const TIE_BYTES: usize = 8 + NAME_BYTES_MAX;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ElementRange {
@@ -45,7 +45,7 @@ impl ElementRange {
     }
 
     /// The bounds for ranks with whole names.
-    fn bounds(&self) -> [Bound<Vec<u8>>; 2] {
+    pub(super) fn bounds(&self) -> [Bound<Vec<u8>>; 2] {
         let (first, last) = (self.ranks.start().to_be_bytes(), *self.ranks.end());
         let from = match &self.names.0 {
             Bound::Unbounded => Bound::Included(first.into()),
@@ -69,6 +69,9 @@ impl Collection<'_, '_> {
         mut visit: impl FnMut(Element) -> bool,
     ) -> Result<(), StoreError> {
         let id = SectionId::of(self.kind, range.order);
+        if self.can_walk_rows(range) {
+            return self.walk_rows(range, visit);
+        }
         self.walk_places(range, |collection, place| collection.element_at(id, place).map(&mut visit))
     }
 
@@ -87,32 +90,18 @@ impl Collection<'_, '_> {
         }
     }
 
-    /// The number of elements in a range. It reads their entries.
-    pub fn count(&mut self, range: &ElementRange) -> Result<u64, StoreError> {
-        let mut count = 0;
-        self.walk_places(range, |_, _| {
-            count += 1;
-            Ok(true)
-        })?;
-        Ok(count)
-    }
-
-    fn walk_places(
+    pub(super) fn walk_places(
         &mut self,
         range: &ElementRange,
         mut visit: impl FnMut(&mut Self, &[u8]) -> Result<bool, StoreError>,
     ) -> Result<(), StoreError> {
         let (id, exact, end) =
             (SectionId::of(self.kind, range.order), range.bounds(), range.skip.saturating_add(range.limit));
-        let mut rest = [0, 1].map(|side| match &exact[side] {
-            Bound::Included(place) | Bound::Excluded(place) if place.len() > TIE_BYTES => {
-                ties_of(place)[side].clone()
-            }
-            bound => bound.clone(),
-        });
-        let mut passed = 0;
+        let mut rest = with_ties(&exact);
+        let mut passed = self.jump(id, &mut rest, range)?;
+        let jumped = passed;
         while passed < end {
-            let wanted = (end - passed).min(range.skip.max(passed).max(16)).min(PAGE_MAX as u64);
+            let wanted = (end - passed).min((range.skip.max(passed) - jumped).max(16)).min(PAGE_MAX as u64);
             let mut page = self.next_places(id, &mut rest, wanted as usize, range.reverse)?;
             let Some(last) = page.last() else { break };
             if last.len() > TIE_BYTES {
@@ -179,7 +168,7 @@ impl Collection<'_, '_> {
                 .into_iter()
                 .flat_map(|entries| entries.range::<[u8], _>(borrowed(rest)));
             let own = if reverse { Either::Left(own.rev()) } else { Either::Right(own) };
-            let both = own.map(|(place, is_there)| (place.clone(), *is_there)).merge_join_by(
+            let both = own.map(|(place, own)| (place.clone(), own.is_there)).merge_join_by(
                 stored.into_iter().flatten().map(|place| (place, true)),
                 |(one, _), (other, _)| if reverse { other.cmp(one) } else { one.cmp(other) },
             );
@@ -188,6 +177,13 @@ impl Collection<'_, '_> {
             let Some((last, _)) = page.last() else { break };
             rest[usize::from(reverse)] = Bound::Excluded(last.clone());
             page.retain(|(_, is_there)| *is_there);
+            if id == SectionId::Names(CollectionKind::SortedSet) && self.has_removed_ranges() {
+                // The names of a removed range stay in their order until they have tombstones.
+                for (place, is_there) in &mut page {
+                    *is_there = self.element(&id.row(&self.owner, place))?.is_some();
+                }
+                page.retain(|(_, is_there)| *is_there);
+            }
             if !page.is_empty() {
                 return Ok(page.into_iter().map(|(place, _)| place).collect());
             }
@@ -196,7 +192,7 @@ impl Collection<'_, '_> {
         Ok(Vec::new())
     }
 
-    fn element_at(&mut self, id: SectionId, place: &[u8]) -> Result<Element, StoreError> {
+    pub(super) fn element_at(&mut self, id: SectionId, place: &[u8]) -> Result<Element, StoreError> {
         let (row, rank) =
             (id.row(&self.owner, place), place.first_chunk().copied().map_or(0, u64::from_be_bytes));
         match self
@@ -209,8 +205,18 @@ impl Collection<'_, '_> {
     }
 }
 
+/// Widens bounds with long names to all entries that may lie within them.
+pub(super) fn with_ties(exact: &[Bound<Vec<u8>>; 2]) -> [Bound<Vec<u8>>; 2] {
+    [0, 1].map(|side| match &exact[side] {
+        Bound::Included(place) | Bound::Excluded(place) if place.len() > TIE_BYTES => {
+            ties_of(place)[side].clone()
+        }
+        bound => bound.clone(),
+    })
+}
+
 /// The entries of all long names that begin like this one.
-fn ties_of(place: &[u8]) -> [Bound<Vec<u8>>; 2] {
+pub(super) fn ties_of(place: &[u8]) -> [Bound<Vec<u8>>; 2] {
     [
         Bound::Excluded(place[..TIE_BYTES].to_vec()),
         Bound::Included([&place[..TIE_BYTES], &[u8::MAX; 32]].concat()),

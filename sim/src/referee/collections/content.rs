@@ -58,15 +58,13 @@ impl Referee {
                 != "none"
     }
 
-    /// These rows at a node, with the versions that it must not overlook.
+    /// These rows at a node, with the versions that it must not overlook, and without those that it has removed.
     pub(in crate::referee) fn rows_at(&self, node: usize, owner: &Key) -> BTreeMap<Key, Vec<Version>> {
         let row = |(key, ledger): (&Key, &KeyLedger)| {
             let disk = ledger.disks.get(&node)?;
             let missed = disk.corrupt.iter().filter(|dot| disk.dots.is_empty() && ledger.misses(node, **dot));
-            Some((
-                key.clone(),
-                disk.dots.iter().chain(missed).map(|dot| ledger.version(*dot).clone()).collect(),
-            ))
+            let row = Vec::from_iter(disk.dots.iter().chain(missed).map(|dot| ledger.version(*dot).clone()));
+            (!self.is_hidden(node, key, &row)).then(|| (key.clone(), row))
         };
         self.ledgers_of(owner).filter_map(row).collect()
     }

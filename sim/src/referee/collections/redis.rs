@@ -1,6 +1,7 @@
 //! One Redis server, for the commands that random runs and scenarios use.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use bytes::Bytes;
 use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
@@ -167,8 +168,17 @@ fn read(elements: &[ModelElement], name: &str, rest: &[&str]) -> Option<RedisRep
         ("HGETALL", []) | ("ZRANGE", ["0", "-1", "WITHSCORES"]) => {
             Map(names.zip(values).flat_map(<[_; 2]>::from).collect())
         }
-        ("SMEMBERS", []) | ("ZRANGE", ["0", "-1"]) => Array(names.collect()),
-        ("LRANGE", ["0", "-1"]) => Array(values.collect()),
+        ("SMEMBERS", []) => Array(names.collect()),
+        ("LRANGE", [first, last]) => {
+            let span = indexes(elements.len(), first, last)?;
+            Array(values.take(span.end).skip(span.start).collect())
+        }
+        ("ZRANGE", [first, last]) => {
+            let span = indexes(elements.len(), first, last)?;
+            Array(names.take(span.end).skip(span.start).collect())
+        }
+        ("ZRANK", [member]) => elements.iter().position(|it| it.name == *member).map_or(Null, count),
+        ("ZCOUNT", [min, max]) => count(scores(elements, min, max)?.len()),
         _ => return None,
     })
 }
@@ -215,12 +225,42 @@ fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&st
             content.filled(kind).push(ModelElement::default());
             Bulk(ANY_ID.into())
         }
-        ("XTRIM", ["MAXLEN", "1"]) => {
+        ("XTRIM", ["MAXLEN", length]) => {
             let entries = content.elements.entry(kind).or_default();
-            count(entries.drain(..entries.len().saturating_sub(1)).count())
+            // A stream outlasts its last entry.
+            content.has_stream_mark |= !entries.is_empty();
+            count(entries.drain(..entries.len().saturating_sub(length.parse().ok()?)).count())
+        }
+        ("LTRIM", [first, last]) => {
+            let items = content.elements.entry(kind).or_default();
+            *items = items[indexes(items.len(), first, last)?].to_vec();
+            Status("OK".into())
+        }
+        ("ZREMRANGEBYRANK", [first, last]) => {
+            let members = content.elements.entry(kind).or_default();
+            count(members.drain(indexes(members.len(), first, last)?).count())
+        }
+        ("ZREMRANGEBYSCORE", [min, max]) => {
+            let members = content.elements.entry(kind).or_default();
+            count(members.drain(scores(members, min, max)?).count())
         }
         _ => return None,
     })
+}
+
+/// The indexes from `first` to `last`. Negative ones count from the end.
+fn indexes(len: usize, first: &str, last: &str) -> Option<Range<usize>> {
+    let place = |word: &str| word.parse::<isize>().ok().map(|at| if at < 0 { at + len as isize } else { at });
+    let (start, end) = (place(first)?.max(0), (place(last)? + 1).min(len as isize));
+    Some(if start < end { start as usize..end as usize } else { 0..0 })
+}
+
+/// The indexes of the members with scores from `min` to `max`.
+fn scores(members: &[ModelElement], min: &str, max: &str) -> Option<Range<usize>> {
+    let (min, max): (f64, f64) = (min.parse().ok()?, max.parse().ok()?);
+    let score = |it: &ModelElement| String::from_utf8_lossy(&it.value).parse().unwrap_or(0.0_f64);
+    let start = members.partition_point(|it| score(it) < min);
+    Some(start..members.partition_point(|it| score(it) <= max).max(start))
 }
 
 fn bytes(text: &str) -> Bytes {

@@ -23,6 +23,8 @@ pub(crate) struct RowRemovals {
     pub(super) writers: BTreeMap<Dot, usize>,
     /// The rows that a put or a delete of their owner has to remove in the current input.
     doomed: BTreeMap<Key, Vec<Version>>,
+    /// By node, the versions that it has removed without a tombstone. Its clients must never see them again.
+    pub hidden: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
     /// By owner, the last element that a sweep has removed.
     swept: BTreeMap<Key, SweptElement>,
 }
@@ -60,6 +62,43 @@ impl Referee {
         }
     }
 
+    /// The records of a node's removals cover these rows. After a start, their requests are unknown.
+    pub(in crate::referee) fn hiding(&mut self, node: usize, rows: Vec<(Key, Vec<Version>)>, is_start: bool) {
+        for (key, row) in rows {
+            let owner = key.owner().expect("an element has an owner");
+            let mut asked = self.processes[&node].open.values().flat_map(|open| &open.parts);
+            let has_reason = is_start
+                || self.is_hidden(node, &key, &row)
+                || self.keys.get(&key).is_some_and(|ledger| ledger.upset_at > 0)
+                || self.is_asked_for(node, &owner, &key)
+                || asked.any(|part| part.key.names_ranges() && part.key.owner().as_ref() == Some(&owner));
+            if !has_reason {
+                let text = "a removal covers this element, which was written after it";
+                self.findings.push((node, Finding::of_key(MERGE, &key, text)));
+            }
+            self.moment += 1;
+            self.removals.hidden.entry(node).or_default().insert(key, row);
+        }
+    }
+
+    /// Whether a node has removed these versions of a row, which have no tombstone yet.
+    pub(super) fn is_hidden(&self, node: usize, key: &Key, row: &[Version]) -> bool {
+        let hidden = self.hidden_versions(node, key);
+        !row.is_empty() && row.iter().all(|version| hidden.iter().any(|it| it.dot == version.dot))
+    }
+
+    fn hidden_versions(&self, node: usize, key: &Key) -> &[Version] {
+        self.removals.hidden.get(&node).and_then(|rows| rows.get(key)).map_or(&[], Vec::as_slice)
+    }
+
+    /// A removed element whose node still has its row.
+    pub fn unfinished_removal(&self, node: usize) -> Option<Key> {
+        let mut hidden = self.removals.hidden.get(&node)?.iter();
+        let is_left =
+            |key: &Key, old: &Version| self.keys.get(key).is_some_and(|it| it.dots(node).contains(&old.dot));
+        hidden.find(|(key, row)| row.iter().all(|old| is_left(key, old))).map(|(key, _)| key.clone())
+    }
+
     /// A disk has this row after a crash. The reasons of its last turn are unknown.
     pub(in crate::referee) fn found_row(&mut self, node: usize, key: &Key, row: &[Version]) {
         let Some(owner) = key.owner() else { return };
@@ -76,6 +115,7 @@ impl Referee {
             if key.element().is_some()
                 && (value_of(&row).is_some() || row.iter().any(is_marker))
                 && row.iter().all(is_kept)
+                && !self.is_hidden(node, &key, &row)
             {
                 self.findings.push((
                     node,
@@ -117,6 +157,11 @@ impl Referee {
     }
 
     fn judge_tombstone(&mut self, node: usize, owner: &Key, key: &Key, new: &Version) -> Option<String> {
+        let hidden = self.hidden_versions(node, key);
+        if hidden.iter().map(|version| version.stamp).max() == Some(new.stamp) {
+            self.removals.new.push((node, key.clone(), new.id()));
+            return None;
+        }
         let rows = self.rows_at(node, owner);
         let old = rows.get(key).map_or(&[][..], Vec::as_slice);
         let was_corrupt = self.keys.get(key).is_some_and(|ledger| ledger.upset_at > 0);

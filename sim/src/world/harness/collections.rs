@@ -105,6 +105,12 @@ impl Harness {
         if !matches!(self.progress, RunState::InSync { phase: Phase::Quiet, .. }) {
             return false;
         }
+        let unfinished =
+            records.keys().find_map(|node| Some((*node, self.referee.lock().unfinished_removal(*node)?)));
+        if let Some((node, key)) = unfinished {
+            let finding = Finding::of_key(NO_ROWS, &key, "this removed element never got its tombstone");
+            self.report(at, Site::Phase(Phase::Quiet), Some(node), finding);
+        }
         // Sweeps and garbage collection wait for every member.
         let tables = &self.membership.tables;
         let mut members = tables.values().flat_map(|table| &table.others);

@@ -1,0 +1,174 @@
+//! Removes the elements of a collection: a few at once, and any more behind a [record](crate::collections::Removals) that hides them.
+//!
+//! Peers learn of a removal only by its tombstones. So a departure, a count of copies and a call about its key wait for the last one.
+
+use super::Node;
+use crate::collections::{self, Element, RemovedRange};
+use crate::model::collection::WAS_SHOWN;
+use crate::model::key_scope::KeyScope;
+use crate::model::{Ack, Condition, Dot, Entry, Instant, Key, Refusal, Reply, Version, VersionId};
+use crate::protocol::conflict::cell;
+use crate::protocol::replica::Change;
+use crate::storage::{Storage, StorageError, rows};
+
+impl<S: Storage> Node<S> {
+    /// The number of elements that a removal may give their tombstones at once.
+    pub(crate) fn removals_max(&self) -> u64 {
+        self.index.step_rows as u64 / if self.cx.store.is_turn_long() { 16 } else { 1 }
+    }
+
+    /// Removes the elements under a key or a head, also hidden ones.
+    pub(super) fn clear_collection(&mut self, key: &Key) -> Result<(), StorageError> {
+        let mut before = None;
+        while let Some((owner, summary)) = self.summary(key)? {
+            let lost_max = if summary.was_damaged { usize::MAX } else { 0 };
+            for key in collections::quarantined(&self.cx.store, &owner, lost_max)? {
+                self.remove_row(&key)?;
+            }
+            if before.is_none() && summary.needs_more_than(self.removals_max()) {
+                return self.begin_removals(&owner, vec![None]);
+            }
+            // Without progress, the entries are wrong.
+            let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
+            let page = self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+                if is_stuck {
+                    edit.begin_rebuild()?;
+                }
+                edit.some_elements()
+            })?;
+            let Some(page) = page else { break };
+            page.iter().try_for_each(|key| self.remove_row(key).map(drop))?;
+            before = Some(summary);
+        }
+        Ok(())
+    }
+
+    /// Hides ranges of elements, and writes the first tombstones. `None` stands for all elements.
+    pub(super) fn begin_removals(
+        &mut self,
+        owner: &Key,
+        ranges: Vec<Option<RemovedRange>>,
+    ) -> Result<(), StorageError> {
+        self.index_changes()?;
+        let (now, replica) = (self.read_millis(self.cx.now), &self.cx.replica);
+        let is_turn_long = self.cx.store.is_turn_long();
+        let has_work = self.index.edit(&mut self.cx.store, owner, replica.log().end(), |edit| {
+            ranges.into_iter().try_for_each(|range| edit.begin_removal(range, replica.seen()))?;
+            // `WAIT` knows a client's writes by their dots, so even a long turn writes one tombstone.
+            edit.step_rows = if is_turn_long { 1 } else { edit.step_rows };
+            edit.review(now)?;
+            Ok(edit.is_removing().then(|| !edit.summary.is_tidy()))
+        })?;
+        if let Some(has_work) = has_work {
+            self.index.removing.insert(owner.clone(), has_work.then_some(self.cx.now.mono));
+        }
+        self.cx.out.count("removals_begun", 1);
+        self.sweeper.hurry(self.cx.now.mono);
+        self.index_changes()
+    }
+
+    /// Lets the index find out whether an earlier release has changed the collections with removals.
+    pub(super) fn resume_removals(&mut self) -> Result<(), StorageError> {
+        self.index.now = self.read_millis(self.cx.now);
+        for owner in Vec::from_iter(self.index.removing.keys().cloned()) {
+            self.index.edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |_| Ok(()))?;
+        }
+        self.follow_removals();
+        Ok(())
+    }
+
+    /// Tells the replica and the waiting writes which removals still lack tombstones.
+    pub(super) fn follow_removals(&mut self) {
+        if self.is_removing() || self.cx.replica.replaced_elements.is_some() {
+            self.cx.replica.replaced_elements = self.is_removing().then(Vec::new);
+            self.acks.follow_removals(|key| self.index.removing.get(key).is_some_and(Option::is_some));
+        }
+    }
+
+    /// Whether a removal still lacks tombstones.
+    pub(crate) fn is_removing(&self) -> bool {
+        self.index.removing.values().any(Option::is_some)
+    }
+
+    /// Whether one does that concerns these keys, and has not begun before `since`.
+    pub(crate) fn is_removing_from(&self, scope: &KeyScope, since: Instant) -> bool {
+        self.index.removing.iter().any(|(owner, began)| *began >= Some(since) && scope.contains(owner))
+    }
+
+    /// Finds the removed elements among the versions that writes have replaced.
+    pub(super) fn doom_replaced(&mut self) -> Result<(), StorageError> {
+        let end = self.cx.replica.log().end();
+        for (key, former, places) in self.cx.replica.replaced_elements.iter_mut().flat_map(std::mem::take) {
+            if let Some(owner) = key.owner().filter(|owner| self.index.removing.contains_key(owner)) {
+                self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+                    edit.follow_replaced(&key, &former, &places)
+                })?;
+            }
+        }
+        self.remove_doomed()
+    }
+
+    /// Writes the tombstones of the removed elements that the index has met.
+    pub(super) fn remove_doomed(&mut self) -> Result<(), StorageError> {
+        let dots = |versions: &[Version]| Vec::from_iter(versions.iter().map(|version| version.dot));
+        for (key, removed) in std::mem::take(&mut self.index.doomed) {
+            let record = rows::head(&self.cx.store, &key)?;
+            let written = match dots(record.versions()) == dots(&removed) {
+                true => self.remove_row(&key)?.map(|id| id.dot),
+                false => self.remove_former(key, &removed)?,
+            };
+            self.last_late_tombstone = written.or(self.last_late_tombstone);
+        }
+        Ok(())
+    }
+
+    /// Merges the tombstone of an element's former versions into its row, unless that would change nothing.
+    fn remove_former(&mut self, key: Key, former: &[Version]) -> Result<Option<Dot>, StorageError> {
+        let (level, cx) = (self.cluster_level(), &mut self.cx);
+        let (record, joined) = (rows::record(&cx.store, &key)?, cx.membership.me().joined);
+        // A dot that is issued has to be stored.
+        let draft = cx.replica.late_tombstone(level, cx.now, former[0].dot, &key, former, joined);
+        let meaning = |versions: &[Version]| (Element::of_row(&key, versions), Element::is_dropped(versions));
+        if meaning(record.versions())
+            == meaning(&cell::merge(cx.replica.policy(&key), record.versions(), &[draft]))
+        {
+            return Ok(None);
+        }
+        let dot = cx.replica.next_dot(&mut cx.rng);
+        let entry =
+            Entry { version: cx.replica.late_tombstone(level, cx.now, dot, &key, former, joined), key };
+        cx.replica.merge(cx.now, &mut cx.store, &entry)?;
+        self.pushes.add(entry);
+        Ok(Some(dot))
+    }
+
+    /// Removes a row of a collection, unless it is removed already.
+    pub(super) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
+        let record = rows::record(&self.cx.store, key)?;
+        if record.is_sound() && !Element::needs_tombstone(record.versions()) {
+            // The disk may have lost the row.
+            self.cx.replica.unindexed.push((key.clone(), None));
+            return Ok(None);
+        }
+        for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
+            self.queues.on_removed(version.dot);
+        }
+        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
+        let id = entry.version.id();
+        self.pushes.add(entry);
+        Ok(Some(id))
+    }
+
+    /// Deletes the collection under a key, and leaves its string.
+    pub(super) fn delete_head(&mut self, head: &Key) -> Result<Reply, StorageError> {
+        let owner = head.owner().expect("a head has an owner");
+        if let Some(refusal) =
+            self.refuses(self.copies(Ack::Local)).or(self.is_searching(&owner).then_some(Refusal::Corrupt))
+        {
+            return Ok(Reply::Refused(refusal));
+        }
+        let was_shown = self.shows_collection(&owner, &rows::head(&self.cx.store, &owner)?)?;
+        self.clear_collection(head)?;
+        Ok(Reply::Count(WAS_SHOWN * u64::from(was_shown)))
+    }
+}
