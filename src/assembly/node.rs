@@ -1,7 +1,10 @@
 //! The node on a disk: with or without placement rules.
 
+use std::sync::Arc;
+
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{Instant, NodeId, Now, Placement};
-use crate::node::{Flushed, Input, Node, Settings, StateMachine};
+use crate::node::{Flushed, Input, Node, Pulse, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
 use crate::protocol::link::{LinkView, Switch};
 use crate::storage::split::apply_rules;
@@ -91,6 +94,18 @@ impl<S: Storage> StateMachine for AssembledNode<S> {
 
     fn prefetch(&self, inputs: &[Input]) {
         either!(self, node => node.prefetch(inputs));
+    }
+
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        either!(self, node => node.budget())
+    }
+
+    fn is_turn_long(&self) -> bool {
+        either!(self, node => node.is_turn_long())
+    }
+
+    fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
+        either!(self, node => node.pulse(switch))
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {

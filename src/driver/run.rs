@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 
 use super::{Clock, LoopEnd, Network, RequestEnvelope};
 use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
-use crate::node::{Event, Input, Level, Output, StateMachine};
+use crate::node::{Event, Input, Level, Output, Pulse, RequestQueue, StateMachine};
 use crate::protocol::link::{LinkFrame, Notary, Switch};
 use crate::protocol::wire::codec::{self, Assembler, WireError};
 use crate::storage::StorageError;
@@ -32,6 +32,10 @@ pub trait TurnObserver: Send {
     fn before_outputs(&mut self, _now: Now, _outputs: &[Output]) -> Option<usize> {
         None
     }
+
+    /// The node's current pulse. The observer sends it while a turn takes long.
+    #[doc(hidden)]
+    fn set_pulse(&mut self, _pulse: Pulse) {}
 
     /// A peer sent an invalid frame.
     fn invalid_frame(&mut self, _from: &NodeId, _error: &WireError) {}
@@ -81,20 +85,6 @@ pub async fn run_observed(
     parts::run(&mut DrivenNode::new(node, observer), clock, network, mailbox).await
 }
 
-/// Runs one turn of the node.
-fn turn(
-    node: &mut impl StateMachine,
-    now: Now,
-    inputs: Vec<Input>,
-) -> Result<crate::node::Flushed, StorageError> {
-    inputs.into_iter().try_for_each(|input| node.handle(now, input))?;
-    // An input may have set a timer to the current time. It fires in the same turn.
-    if node.next_wakeup().is_some_and(|at| at <= now.mono) {
-        node.handle(now, Input::Tick)?;
-    }
-    node.flush(now)
-}
-
 /// A node with its observer and the state of its connections.
 struct DrivenNode<'a, N> {
     node: &'a mut N,
@@ -107,6 +97,9 @@ struct DrivenNode<'a, N> {
     switch: Option<Switch>,
     /// The frames of this turn that are for the switch.
     packets: Vec<(NodeId, Bytes)>,
+    requests: RequestQueue,
+    /// The time from which the observer's pulse is outdated.
+    pulse_ends: Instant,
 }
 
 #[derive(Default)]
@@ -128,6 +121,18 @@ impl<'a, N: StateMachine> DrivenNode<'a, N> {
             frames: 0,
             switch,
             packets: Vec::new(),
+            requests: RequestQueue::default(),
+            pulse_ends: Instant::default(),
+        }
+    }
+
+    /// Lets the pulse follow the members and the links.
+    fn renew_pulse(&mut self, now: Instant) {
+        if self.pulse_ends <= now
+            && let Some(pulse) = self.node.pulse(self.switch.as_ref())
+        {
+            self.pulse_ends = now + pulse.interval;
+            self.observer.set_pulse(pulse);
         }
     }
 
@@ -228,13 +233,23 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
 
     fn turn(&mut self, now: Now, mut inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
         self.run_switch(now, &mut inputs);
+        self.renew_pulse(now.mono);
         self.observer.turn(now, &inputs);
-        let flushed = turn(self.node, now, inputs)?;
+        self.requests.run_turn(self.node, now, inputs)?;
+        let flushed = self.node.flush(now)?;
         debug_assert!(
             flushed.outputs.contains(&Output::Stop) || self.node.next_wakeup().is_none_or(|at| at > now.mono),
             "every timer that was due has fired"
         );
         Ok((flushed.persist_takes, flushed.outputs))
+    }
+
+    fn has_requests_left(&self) -> bool {
+        !self.requests.is_empty()
+    }
+
+    fn takes_requests(&self) -> bool {
+        self.requests.has_room()
     }
 
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {

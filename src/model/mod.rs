@@ -37,6 +37,8 @@ pub mod range_digest;
 pub mod steps;
 pub mod time;
 pub mod timing;
+#[doc(hidden)]
+pub mod turn_budget;
 pub mod version;
 
 pub use amount::Amount;

@@ -10,6 +10,7 @@ use bytes::Bytes;
 
 use super::key::Key;
 use super::member::NodeId;
+use super::turn_budget::TurnBudget;
 use super::version::Version;
 
 /// The part of a record that a reader needs.
@@ -24,6 +25,9 @@ pub(crate) enum RecordPart {
 pub(crate) trait TurnReader {
     /// The hybrid time, in milliseconds. Deadlines are checked against it, and times to live count from it.
     fn millis(&self) -> u64;
+
+    /// The budget of the turn. The rows that this reader returns are counted already.
+    fn budget(&self) -> Option<&Arc<TurnBudget>>;
 
     /// The stored versions of a key. `None` if only another node can tell.
     fn versions(&mut self, key: &Key, part: RecordPart) -> Option<Vec<Version>>;
@@ -79,6 +83,8 @@ pub struct Procedure<R> {
     plan: Arc<PlanFunction<R>>,
     /// The size of its arguments.
     bytes: usize,
+    /// Equal for the procedures that must keep their order. Any other request may overtake them.
+    pipeline: Option<usize>,
 }
 
 // Requests and messages have these traits, and a procedure may be part of either. A panic in it ends the node's turn.
@@ -90,7 +96,16 @@ impl<R> Procedure<R> {
         bytes: usize,
         plan: impl Fn(&mut dyn TurnReader) -> Option<R> + Send + Sync + 'static,
     ) -> Procedure<R> {
-        Procedure { plan: Arc::new(plan), bytes }
+        Procedure { plan: Arc::new(plan), bytes, pipeline: None }
+    }
+
+    /// Makes it part of a pipeline. No other pipeline may have this number while the procedure lives.
+    pub(crate) fn in_pipeline(self, pipeline: usize) -> Procedure<R> {
+        Procedure { pipeline: Some(pipeline), ..self }
+    }
+
+    pub(crate) fn pipeline(&self) -> Option<usize> {
+        self.pipeline
     }
 
     /// The same procedure, which also shows `observe` each request that it plans. The simulator judges writes by them.
@@ -99,7 +114,8 @@ impl<R> Procedure<R> {
     where
         R: 'static,
     {
-        Procedure::new(self.bytes, move |reader| self.plan(reader).inspect(&observe))
+        let plan = self.plan;
+        Procedure { plan: Arc::new(move |reader| plan(reader).inspect(&observe)), ..self }
     }
 
     /// The same procedure, which first shows `observe` the hybrid time of each run.
@@ -108,10 +124,12 @@ impl<R> Procedure<R> {
     where
         R: 'static,
     {
-        Procedure::new(self.bytes, move |reader| {
+        let plan = self.plan;
+        let timed = move |reader: &mut dyn TurnReader| {
             observe(reader.millis());
-            self.plan(reader)
-        })
+            plan(reader)
+        };
+        Procedure { plan: Arc::new(timed), ..self }
     }
 
     /// The request to carry out next, if there is one.
@@ -126,7 +144,7 @@ impl<R> Procedure<R> {
 
 impl<R> Clone for Procedure<R> {
     fn clone(&self) -> Procedure<R> {
-        Procedure { plan: Arc::clone(&self.plan), bytes: self.bytes }
+        Procedure { plan: Arc::clone(&self.plan), ..*self }
     }
 }
 

@@ -22,8 +22,10 @@ mod level;
 mod partition;
 mod peers;
 pub(crate) mod procedure;
+mod pulse;
 pub(crate) mod queues;
 mod removals;
+mod request_queue;
 pub mod scan;
 pub mod settings;
 mod state_machine;
@@ -34,11 +36,14 @@ mod sync;
 mod timers;
 mod voting;
 
+use std::sync::Arc;
+
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{ClusterLevel, Dot, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
@@ -69,6 +74,10 @@ use crate::storage::sync_watch::SyncWatch;
 use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use leaving::LEAVE_PATIENCE;
+#[doc(hidden)]
+pub use pulse::Pulse;
+#[doc(hidden)]
+pub use request_queue::RequestQueue;
 pub use settings::Settings;
 pub use state_machine::{Flushed, Input, Output, StateMachine};
 pub(crate) use sync::SCRUB_BYTES_MAX;
@@ -142,6 +151,18 @@ impl<S: Storage> StateMachine for Node<S> {
 
     fn set_links(&mut self, links: LinkView) {
         self.cx.out.links = links;
+    }
+
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.cx.store.budget()
+    }
+
+    fn is_turn_long(&self) -> bool {
+        self.cx.store.is_turn_long()
+    }
+
+    fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
+        Some(Pulse::new(&self.cx, &self.settings.timing, switch))
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
@@ -466,7 +487,8 @@ impl<S: Storage> Node<S> {
     /// Adds the changed state of the protocol state machines to the turn's storage transaction.
     fn save(&mut self) -> Result<(), StorageError> {
         self.index_changes()?;
-        debug_assert_eq!(self.cx.replica.chunks().first_wrong(&self.cx.store)?, None);
+        let recount = || self.cx.replica.chunks().first_wrong(&self.cx.store);
+        debug_assert_eq!(TurnBudget::uncounted(self.cx.store.budget(), recount)?, None);
         let mut batch = Batch::default();
         self.cx.replica.save(&mut batch);
         let is_standalone = || self.settings.seeds.is_empty() && self.cx.membership.count() == 1;

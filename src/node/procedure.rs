@@ -3,11 +3,13 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ops::Bound;
+use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, RecordPart, TurnReader};
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{Ack, Key, NodeId, Now, Origin, PartitionId, RecordQuery, Request, Version};
 use crate::protocol::gate::known_part;
 use crate::protocol::link::LinkView;
@@ -44,6 +46,8 @@ pub(crate) trait ProcedureRows {
 
     /// See [`TurnReader::keeps`]. Adds the writes to other partitions that an item needs.
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
+
+    fn turn_budget(&self) -> Option<&Arc<TurnBudget>>;
 
     fn link_view(&self) -> &LinkView;
 
@@ -96,6 +100,10 @@ impl<S: Storage> ProcedureRows for Node<S> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
     }
 
+    fn turn_budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.cx.store.budget()
+    }
+
     fn link_view(&self) -> &LinkView {
         self.links()
     }
@@ -127,6 +135,10 @@ struct FallibleReader<'a, R: ?Sized> {
 impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
     fn millis(&self) -> u64 {
         self.millis
+    }
+
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.rows.turn_budget()
     }
 
     fn versions(&mut self, key: &Key, part: RecordPart) -> Option<Vec<Version>> {

@@ -1,7 +1,10 @@
 //! The interface between a node and its driver: inputs, outputs and turns.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::pulse::Pulse;
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
@@ -26,6 +29,24 @@ pub trait StateMachine {
 
     /// Nothing calls this. It keeps the implementations of earlier releases compiling.
     fn prefetch(&self, _inputs: &[Input]) {}
+
+    /// See [`Storage::budget`](crate::storage::Storage::budget).
+    #[doc(hidden)]
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        None
+    }
+
+    /// See [`Storage::is_turn_long`](crate::storage::Storage::is_turn_long).
+    #[doc(hidden)]
+    fn is_turn_long(&self) -> bool {
+        false
+    }
+
+    /// The frames that tell the peers that this node lives while one input takes long.
+    #[doc(hidden)]
+    fn pulse(&self, _switch: Option<&Switch>) -> Option<Pulse> {
+        None
+    }
 
     /// Handles one input.
     ///

@@ -31,14 +31,16 @@ mod watcher_table;
 mod watchers;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 pub(crate) use self::replies::common_prefix;
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
     ReplicaState, Reply,
 };
 use crate::node::queues::jobs::JobCopies;
-use crate::node::{Event, Flushed, Input, Level, Node, Output, Settings, StateMachine};
+use crate::node::{Event, Flushed, Input, Level, Node, Output, Pulse, Settings, StateMachine};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::wire::message::PartitionMessage;
@@ -440,6 +442,18 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
 
     fn set_links(&mut self, links: LinkView) {
         self.main.set_links(links);
+    }
+
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.store().budget()
+    }
+
+    fn is_turn_long(&self) -> bool {
+        self.store().is_turn_long()
+    }
+
+    fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
+        self.main.pulse(switch)
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {

@@ -2,10 +2,12 @@
 //! all of theirs, and a kept cursor is on one node.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::PartitionedNode;
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction};
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{
     Ack, ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
     Request,
@@ -156,6 +158,10 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
 
     fn is_cut_off(&self, key: &Key) -> bool {
         self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.is_cut_off(key))
+    }
+
+    fn turn_budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.store().budget()
     }
 
     fn link_view(&self) -> &LinkView {

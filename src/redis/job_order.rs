@@ -47,6 +47,11 @@ impl JobOrder {
         })
     }
 
+    /// Ends a hold once the jobs that have begun have run.
+    pub fn release(&self, shared: &RedisShared, hold: crate::store::KeyHold) {
+        shared.store.release_in_turn(&self.order, hold);
+    }
+
     /// Whether a job has not run, and will not unless it is committed.
     pub fn has_skipped(&self, job: &PendingTransaction<JobOutcome>) -> bool {
         self.order.has_skipped(job)

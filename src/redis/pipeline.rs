@@ -22,6 +22,8 @@ use crate::store::{Cause, PendingTransaction, StoreError};
 
 /// Maximum number of commands that are on their way.
 const PIPELINED_MAX: usize = 512;
+/// A longer write runs as a transaction, because other clients can overtake only those.
+const BLIND_WORDS_MAX: usize = 64;
 
 pub(super) struct Pipeline<'a> {
     shared: &'a Arc<RedisShared>,
@@ -84,6 +86,7 @@ impl<'a> Pipeline<'a> {
         // A blind write would overtake a transaction that has to run again.
         if let (RedisJob::Single(command), None) = (&job, &self.transactions)
             && matches!(command.spec.kind, CommandKind::Blind(_))
+            && command.words.len() <= BLIND_WORDS_MAX
             && let Some((outcome, request)) =
                 store.plan_blind(|transaction| job.run(transaction, self.shared, client))
         {

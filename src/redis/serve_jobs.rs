@@ -88,7 +88,7 @@ pub(super) async fn run_here(
     };
     let begun: Vec<_> = jobs.iter().map(|job| order.begin(shared, Arc::clone(job))).collect();
     if let Some(hold) = hold {
-        store.release_in_turn(hold);
+        order.release(shared, hold);
     }
     for pending in begun {
         if results.last().is_some_and(|last: &JobResult| last.as_ref().is_err_and(StoreError::is_put_off))

@@ -56,6 +56,7 @@ use arc_swap::ArcSwapOption;
 pub use super::format1::ConversionProgress;
 use super::memory::is_empty;
 use super::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
+use crate::model::turn_budget::TurnBudget;
 use compaction::OwnedPlace;
 use errors::{broken, caught, quietly};
 pub use flush::{Flush, FreeSpace};
@@ -76,6 +77,7 @@ pub struct Engine {
     // Fields are dropped in this order: transactions end before the file is closed, and the directory is
     // unlocked last.
     turn: Turn,
+    budget: Arc<TurnBudget>,
     /// `None` while a store is created or restored. Each turn is then one transaction of redb.
     write_ahead: Option<WriteAhead>,
     store: Arc<DurableState>,
@@ -208,6 +210,7 @@ impl Read for Engine {
             Some(change) => Ok(change.value.map(Vec::from)),
             None => Snapshot::new(&engine.store).get(table, key),
         })
+        .inspect(|value| self.budget.spend(1, value.as_ref().map_or(0, Vec::len)))
     }
 
     fn scan(
@@ -226,12 +229,16 @@ impl Read for Engine {
             let add_lane = |rows, lane| overlay(engine.turn.range(lane, range, reverse), rows, reverse);
             lane::of_range(table, range).fold(durable, add_lane).take(limit).collect()
         })
+        .inspect(|rows: &Vec<RawRow>| {
+            self.budget.spend(rows.len().max(1), rows.iter().map(|(_, value)| value.len()).sum())
+        })
     }
 }
 
 impl Storage for Engine {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
         self.guard(|_| Ok(()))?;
+        self.budget.spend(batch.iter().count(), batch.as_bytes().len());
         self.turn.apply(&batch);
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(()) };
         caught(|| write_ahead.reserve(&self.store, self.turn.bytes())).inspect_err(|_| self.broken.set(true))
@@ -240,6 +247,7 @@ impl Storage for Engine {
     fn persist(&mut self) -> Result<Duration, StorageError> {
         self.guard(|_| Ok(()))?;
         let result = caught(|| self.write_turn());
+        self.budget.renew();
         self.broken.set(result.is_err());
         result
     }
@@ -252,8 +260,12 @@ impl Storage for Engine {
         self.write_ahead.as_ref().map_or(DiskRoom::Ample, WriteAhead::room)
     }
 
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        Some(&self.budget)
+    }
+
     fn is_turn_long(&self) -> bool {
-        self.write_ahead.as_ref().is_some_and(WriteAhead::is_turn_long)
+        self.budget.is_spent() || self.write_ahead.as_ref().is_some_and(WriteAhead::is_turn_long)
     }
 
     fn input_bytes_max(&self) -> usize {

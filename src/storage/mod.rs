@@ -22,9 +22,11 @@ pub(crate) mod sync_watch;
 mod table;
 
 use std::ops::Bound;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::model::PlacementError;
+use crate::model::turn_budget::TurnBudget;
 pub use batch::{Batch, RowChange};
 #[cfg(feature = "server")]
 pub(crate) use durable_names::sync_parent;
@@ -126,7 +128,13 @@ pub trait Storage: Read {
         DiskRoom::Ample
     }
 
-    /// Whether the open turn is large for the free space. Work that can wait for the next turn should.
+    /// The budget in which the store counts the rows that it reads and writes. `persist` renews it.
+    #[doc(hidden)]
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        None
+    }
+
+    /// Whether the open turn has spent its budget of rows, or is large for the free space. Work that can wait for the next turn should.
     fn is_turn_long(&self) -> bool {
         false
     }

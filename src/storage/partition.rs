@@ -1,12 +1,14 @@
 //! The rows of one partition. They are a part of the node's store, and look like a store of their own.
 
 use std::ops::Bound;
+use std::sync::Arc;
 use std::time::Duration;
 
 use smallvec::SmallVec;
 
 use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
 use crate::model::PartitionId;
+use crate::model::turn_budget::TurnBudget;
 
 /// The partition and the table come before each key.
 const HEAD_BYTES: usize = 9;
@@ -131,6 +133,10 @@ impl<S: Storage> Storage for PartitionStore<S> {
             PartitionId::UNPLACED => self.whole_mut().persist(),
             _ => Ok(Duration::ZERO),
         }
+    }
+
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.whole().budget()
     }
 
     fn is_turn_long(&self) -> bool {

@@ -100,13 +100,14 @@ impl Store {
         Ok(())
     }
 
-    /// Ends a hold once the node has run all transactions that it has been given.
-    pub(crate) fn release_in_turn(&self, hold: KeyHold) {
-        let hold = Mutex::new(Some(hold));
-        drop(self.send(Request::Procedure(Procedure::new(0, move |_| {
-            drop(hold.lock().ok()?.take());
+    /// Ends a hold once the node has run all transactions of this order that it has been given.
+    pub(crate) fn release_in_turn(&self, order: &TransactionOrder, hold: KeyHold) {
+        let (pipeline, held) = (order.pipeline(), Mutex::new(Some((hold, order.clone()))));
+        let release = Procedure::new(0, move |_| {
+            drop(held.lock().ok()?.take());
             None
-        }))));
+        });
+        drop(self.send(Request::Procedure(release.in_pipeline(pipeline))));
     }
 
     /// Runs code without any keys. Returns its result and the request for [`Store::start`], unless it needs the node's turn.
@@ -198,14 +199,17 @@ impl Store {
         work: &Arc<TransactionWork<T>>,
         order: TransactionOrder,
     ) -> Result<PendingReply, StoreError> {
-        let (store, work, bytes) = (self.clone(), Arc::clone(work), work.bytes);
+        let (store, work, bytes, pipeline) = (self.clone(), Arc::clone(work), work.bytes, order.pipeline());
         let plan = move |reader: &mut dyn TurnReader| {
             if order.0.load(Ordering::Relaxed) {
                 return None;
             }
-            let fetched = std::mem::take(&mut work.state().fetched);
+            let (fetched, began) = (std::mem::take(&mut work.state().fetched), store.uptime());
             let (result, mut end) =
                 store.run_code(TransactionSource::Turn(reader), &fetched, &store.0.holds.away(), &work.code);
+            if let Some(budget) = reader.budget() {
+                budget.spend_time(store.uptime().since(began));
+            }
             let request = if let TransactionEnd::Planned(request) = &mut end { request.take() } else { None };
             // Steps on several keys may be forwarded, and find other values there.
             let may_conflict = store.is_partitioned()
@@ -217,7 +221,7 @@ impl Store {
             order.0.store(halts, Ordering::Release);
             request
         };
-        self.send(Request::Procedure(Procedure::new(bytes, plan)))
+        self.send(Request::Procedure(Procedure::new(bytes, plan).in_pipeline(pipeline)))
     }
 
     fn run_code<'a, T>(
@@ -278,6 +282,11 @@ impl Store {
 }
 
 impl TransactionOrder {
+    /// A number that no other order has while this one lives.
+    fn pipeline(&self) -> usize {
+        Arc::as_ptr(&self.0).addr()
+    }
+
     /// Whether the node has skipped one of these transactions, or will.
     pub fn has_skipped<T>(&self, pending: &PendingTransaction<T>) -> bool {
         self.0.load(Ordering::Acquire) && pending.work.state().ended.is_none()

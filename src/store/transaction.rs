@@ -41,6 +41,7 @@ use crate::model::procedure::{RecordPart, TurnReader};
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
+use crate::model::turn_budget::TurnBudget;
 use crate::model::{ClusterLevel, Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
 use crate::protocol::gate::known_part;
 use crate::storage::Read;
@@ -48,6 +49,8 @@ use crate::storage::rows::Record;
 
 /// Maximum number of bytes that a transaction reads. The node does nothing else meanwhile.
 const READ_BYTES_MAX: usize = 1 << 30;
+/// A transaction counts one row for each so many bytes that it reads.
+const PROGRESS_BYTES: usize = 64 << 10;
 /// Maximum number of rows that the listings of a transaction read.
 const LISTED_ROWS_MAX: usize = 200_000;
 
@@ -177,6 +180,11 @@ impl<'a> KeyTransaction<'a> {
         })
     }
 
+    /// The budget of the turn in which the code runs.
+    pub fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        if let TransactionSource::Turn(reader) = &self.source { reader.budget() } else { None }
+    }
+
     /// Makes the code run in the node's turn. Only there is a deadline exact to the millisecond.
     pub fn require_turn(&mut self) {
         if matches!(self.source, TransactionSource::Blind) {
@@ -201,6 +209,11 @@ impl<'a> KeyTransaction<'a> {
     /// Discards all writes, and makes this error the result. Returns it.
     pub fn fail(&mut self, error: StoreError) -> StoreError {
         self.failure.get_or_insert(error).clone()
+    }
+
+    /// Fails at once if a command that will make at least this many changes would fail at their end.
+    pub fn expect_changes(&mut self, count: u64) -> Result<(), StoreError> {
+        if count > TRANSACTION_STEPS_MAX as u64 { Err(self.fail(too_large())) } else { Ok(()) }
     }
 
     /// Whether nothing that the code still does can count.
@@ -436,6 +449,7 @@ impl<'a> KeyTransaction<'a> {
             && matches!(&self.source, TransactionSource::Turn(reader) if reader.refuses_writes(key))
         {
             self.refused = Some(key.clone());
+            return Err(self.fail(StoreError::new(Cause::Internal, "this node takes no writes now")));
         }
         let values = match (self.local_row(key, part)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
@@ -490,6 +504,10 @@ impl<'a> KeyTransaction<'a> {
         self.count_effort(bytes)?;
         self.read_bytes += bytes;
         if self.read_bytes <= READ_BYTES_MAX {
+            // Reads of the transaction's own writes reach no store, but the node must show that it works.
+            if self.read_bytes % PROGRESS_BYTES < bytes {
+                self.budget().inspect(|budget| budget.spend(1, 0));
+            }
             return Ok(());
         }
         let text = "a command, transaction or script can read at most 1 GiB; nothing was changed";

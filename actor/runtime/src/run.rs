@@ -75,6 +75,16 @@ pub trait Turns {
         inputs: Vec<Self::Input>,
     ) -> Result<(Duration, Vec<Self::Output>), Self::Error>;
 
+    /// Whether the actor has left requests of earlier turns for later ones. The loop does not end before they are done.
+    fn has_requests_left(&self) -> bool {
+        false
+    }
+
+    /// Whether the next turn may bring further requests.
+    fn takes_requests(&self) -> bool {
+        true
+    }
+
     /// The outputs come next. `Some(n)` simulates a power failure after `n` of them.
     fn before_outputs(&mut self, _now: Now, _outputs: &[Self::Output]) -> Option<usize> {
         None
@@ -120,7 +130,7 @@ pub async fn run<T: Turns>(
     let mut pause = Duration::ZERO;
     let mut has_network = true;
     loop {
-        ready.fill(network, mailbox, requests_after(pause));
+        ready.fill(network, mailbox, if actor.takes_requests() { requests_after(pause) } else { 0 });
         let closed = ready.closed;
         let now = clock.now();
         let inputs = pending.inputs(actor, ready);
@@ -138,10 +148,12 @@ pub async fn run<T: Turns>(
         if stop {
             return Ok(LoopEnd::Left);
         }
-        if closed {
+        let has_requests = actor.has_requests_left();
+        if closed && !has_requests {
             return Ok(LoopEnd::NoClients);
         }
-        let deadline = actor.next_wakeup().map(|at| at.max(now.mono + SLEEP_MIN));
+        let wakeup = if has_requests { Some(now.mono) } else { actor.next_wakeup() };
+        let deadline = wakeup.map(|at| at.max(now.mono + SLEEP_MIN));
         ready = wait(clock, deadline, network, mailbox, has_network).await;
         has_network &= !ready.network_ended;
     }

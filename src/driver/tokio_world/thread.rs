@@ -5,17 +5,17 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use reknit_actor::parts::transport::PeerCounter;
+use reknit_actor::parts::transport::{PeerCounter, send};
 use tokio::sync::{mpsc, oneshot};
 
-use super::SystemClock;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
+use super::{SystemClock, pulse};
 use crate::driver::ballast::{self, Ballast};
 use crate::driver::storage_metrics::StorageMetrics;
 use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use crate::model::{Address, NodeId, Now};
-use crate::node::{Output, StateMachine};
+use crate::node::{Output, Pulse, StateMachine};
 use crate::protocol::link::Notary;
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
@@ -134,7 +134,7 @@ async fn run_reopening<N: StateMachine>(
     notifier: DurableNotifier,
     mut reopen: impl FnMut() -> Result<N, StorageError>,
 ) -> Result<LoopEnd, StorageError> {
-    let mut observer = TurnReporter { peers: network.context().clone(), notifier };
+    let mut observer = TurnReporter { peers: network.context().clone(), notifier, pulses: None };
     let mut reopened: Option<Instant> = None;
     let mut node = Some(node);
     let mut full_disk: Option<FullDisk> = None;
@@ -157,6 +157,7 @@ async fn run_reopening<N: StateMachine>(
             let now = clock.now();
             running.start_disk_full(now, now.mono + full_disk.pause);
         }
+        observer.start_pulse(&running);
         let result = run_observed(&mut running, &clock, &mut network, &mut mailbox, &mut observer).await;
         let error = match result {
             Ok(ended) => return Ok(ended),
@@ -200,13 +201,36 @@ impl FullDisk {
     }
 }
 
-/// Counts invalid frames and reports durable turns.
+/// Counts invalid frames, reports durable turns, and passes the pulse on.
 struct TurnReporter {
     peers: Arc<PeerContext>,
     notifier: DurableNotifier,
+    pulses: Option<std::sync::mpsc::Sender<Pulse>>,
+}
+
+impl TurnReporter {
+    /// Watches the work of a node that has just been opened.
+    fn start_pulse(&mut self, node: &impl StateMachine) {
+        let Some(budget) = node.budget() else { return };
+        let peers = Arc::clone(&self.peers);
+        // A full queue has frames enough for the peer.
+        let spawned = pulse::spawn(Arc::clone(budget), move |to, frame| _ = send(&peers, to, frame));
+        self.pulses = spawned
+            .inspect_err(|error| {
+                tracing::error!(event = "pulse-not-started", "cannot start a thread: {error}")
+            })
+            .ok();
+    }
 }
 
 impl TurnObserver for TurnReporter {
+    fn set_pulse(&mut self, pulse: Pulse) {
+        if let Some(pulses) = &self.pulses {
+            // The thread ends only with this sender.
+            let _ = pulses.send(pulse);
+        }
+    }
+
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
         self.notifier.turn_persisted(now, outputs);
         None

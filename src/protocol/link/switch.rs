@@ -155,15 +155,26 @@ impl Switch {
         self.transmit(id, Segment { from, to, address, ..Segment::default() }, path);
     }
 
+    /// A segment for each neighbour that neither carries, confirms nor asks for anything. It may be sent at any later time.
+    pub(crate) fn empty_segments(&self) -> Vec<(Address, Bytes)> {
+        let frame = |remote: &Remote| {
+            let pipe = &remote.talk.pipe;
+            let segment = Segment { from: pipe.mine, to: pipe.theirs?, ..Segment::default() };
+            let packet = Packet::Direct(self.described(remote, segment));
+            Some((remote.address.clone()?, LinkFrame::Packet.around(&packet)))
+        };
+        self.remotes.values().filter(|it| it.is_neighbour()).filter_map(frame).collect()
+    }
+
+    /// Adds what each segment tells about its sender.
+    fn described(&self, remote: &Remote, segment: Segment) -> Segment {
+        let stall_ms = u16::try_from(self.stall.as_millis()).unwrap_or(u16::MAX);
+        Segment { stall_ms, is_thin: remote.talk.pipe.pace.is_thin, is_metered: self.is_metered, ..segment }
+    }
+
     fn transmit(&mut self, id: &NodeId, segment: Segment, path: &Path) {
         let remote = &self.remotes[id];
-        let stall_ms = u16::try_from(self.stall.as_millis()).unwrap_or(u16::MAX);
-        let segment = Segment {
-            stall_ms,
-            is_thin: remote.talk.pipe.pace.is_thin,
-            is_metered: self.is_metered,
-            ..segment
-        };
+        let segment = self.described(remote, segment);
         let is_dear = remote.is_far(self.is_metered) || segment.lanes[DATA].at < remote.talk.step_end;
         let (next, packet) = match path {
             Path::Direct => (id, Packet::Direct(segment)),

@@ -1,11 +1,13 @@
 //! The limits of a script. The node does nothing else while a script runs.
 
 use std::cell::{Cell, RefCell};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mlua::{Lua, Value};
 
 use crate::model::Instant;
+use crate::model::turn_budget::TurnBudget;
 use crate::redis::call::ScriptUse;
 use crate::redis::shared::ScriptLimits;
 use crate::store::Store;
@@ -16,6 +18,8 @@ pub(super) const MEMORY_BYTES_MAX: usize = 64 << 20;
 pub(super) const DEPTH_MAX: usize = 100;
 /// Maximum time of a script, with its waits for a processor or the disk.
 const WALL_TIME_MAX: Duration = Duration::from_secs(30);
+/// Number of steps that count as one row of a turn.
+const ROW_STEPS: u64 = 64;
 /// Maximum number of steps between two looks at the clock.
 const UNTIMED_STEPS_MAX: u64 = 1024;
 const MEMORY: &str = "64 MiB of memory";
@@ -30,6 +34,8 @@ pub(super) struct ScriptBudget {
     before: Cell<ScriptUse>,
     /// The clock, and the earliest moment at which the time can be used up, while a script runs.
     timer: RefCell<Option<(Store, Instant)>>,
+    /// The steps count as rows of this turn, which shows that the node works.
+    pub turn: RefCell<Option<Arc<TurnBudget>>>,
     /// The limit that was exceeded. Every later step fails, so that `pcall` cannot go on.
     exceeded: Cell<Option<&'static str>>,
 }
@@ -65,6 +71,9 @@ impl ScriptBudget {
     /// Counts steps that take a short time each.
     pub fn spend(&self, steps: u64) -> mlua::Result<()> {
         let before = self.steps.replace(self.steps.get().saturating_add(steps));
+        if before / ROW_STEPS != self.steps.get() / ROW_STEPS {
+            self.turn.borrow().iter().for_each(|turn| turn.spend(1, 0));
+        }
         match self.exceeded.get() {
             Some(limit) => Err(self.exceed(limit)),
             None if self.steps.get() > self.limits.get().steps_max => Err(self.exceed(STEPS)),

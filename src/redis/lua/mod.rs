@@ -95,6 +95,7 @@ fn within_limits<T>(
         Some(interpreter) => interpreter,
         None => Interpreter::new().map_err(|error| ReplyError(format!("ERR cannot start Lua: {error}")))?,
     };
+    interpreter.budget.turn.replace(call.transaction.budget().cloned());
     interpreter.budget.begin(call.shared.store.clone(), call.shared.settings.scripts, call.script_use);
     let result = work(&mut interpreter, call);
     let (used, exceeded) = interpreter.budget.end();

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::elements::{GatheredBytes, member_order, scored_reply, store};
 use crate::model::Key;
 use crate::model::collection::CollectionKind::{self, Set, SortedSet};
+use crate::model::steps::TRANSACTION_STEPS_MAX;
 use crate::redis::arguments::{CommandArguments, NO_KEYS, SYNTAX_ERROR, float};
 use crate::redis::call::CommandCall;
 use crate::redis::reply::{RedisReply, ReplyError, ReplyResult, count};
@@ -49,6 +50,9 @@ pub(in crate::redis) fn combine(
         })?;
         return Ok(count(found));
     }
+    if target.is_some() {
+        call.transaction.expect_changes(combination.len_min())?;
+    }
     let (mut members, mut gathered) = (BTreeMap::new(), GatheredBytes::default());
     combination.run(call.transaction, |name, score| {
         if let Some(old) = members.get_mut(&name) {
@@ -57,7 +61,7 @@ pub(in crate::redis) fn combine(
             gathered.add(name.len())?;
             members.insert(name, score);
         }
-        Ok(true)
+        Ok(target.is_none() || members.len() <= TRANSACTION_STEPS_MAX)
     })?;
     if let Some(target) = target {
         return store(call, &target, kind, members);
@@ -123,6 +127,17 @@ impl Combination {
             }
         }
         Ok(())
+    }
+
+    /// The least number of members in the result.
+    fn len_min(&self) -> u64 {
+        let lens = self.operands.iter().map(|operand| operand.len);
+        match self.command {
+            command if command.contains("union") => lens.max(),
+            command if command.contains("diff") => lens.reduce(u64::saturating_sub),
+            _ => None,
+        }
+        .unwrap_or(0)
     }
 
     /// Shows `visit` the members of the result until it returns `false`. A union shows a member once for each input.

@@ -79,9 +79,11 @@ pub(super) fn store(
     kind: CollectionKind,
     items: impl IntoIterator<Item = (Bytes, f64)>,
 ) -> ReplyResult {
+    let mut items = items.into_iter();
+    call.transaction.expect_changes(items.size_hint().0 as u64)?;
     call.transaction.delete(key)?;
     let stored = call.transaction.collection(key, kind).and_then(|mut target| {
-        items.into_iter().try_for_each(|(item, score)| match kind {
+        items.try_for_each(|(item, score)| match kind {
             CollectionKind::List => target.push(false, item).map(drop),
             CollectionKind::SortedSet => target.put_score(&item, score).map(drop),
             _ => target.put(&item, Bytes::new()).map(drop),

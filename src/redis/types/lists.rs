@@ -17,6 +17,7 @@ pub(in crate::redis) fn push(
 ) -> ReplyResult {
     let mut list = call.open(arguments.bytes()?, List)?;
     if list.len() > 0 || !arguments.command.ends_with('x') {
+        list.expect_changes(arguments.len() as u64)?;
         for value in arguments.rest() {
             list.push(arguments.command.starts_with('l'), value.clone())?;
         }

@@ -105,6 +105,7 @@ fn take(
     from_back: bool,
     wanted: u64,
 ) -> Result<Vec<Element>, StoreError> {
+    collection.expect_changes(wanted.min(collection.len()))?;
     let taken = collection.range(&from_end(from_back, wanted))?;
     taken.iter().try_for_each(|element| collection.remove(&element.name).map(drop))?;
     Ok(taken)

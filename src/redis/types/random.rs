@@ -64,6 +64,7 @@ pub(in crate::redis) fn pop(
     let wanted = (arguments.len() == 1).then(|| arguments.at_least(0, NOT_POSITIVE)).transpose()?;
     arguments.end()?;
     let (mut picks, mut set) = (RandomPicks::new(call, true), call.open(name, Set)?);
+    set.expect_changes(wanted.unwrap_or(1).min(set.len()))?;
     let mut members = picks.draw(&mut set, wanted.unwrap_or(1))?;
     members.iter().try_for_each(|member| set.remove(&member.name).map(drop))?;
     sort_elements(Set, &mut members);

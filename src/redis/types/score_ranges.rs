@@ -68,6 +68,11 @@ pub(in crate::redis) fn range(
         range.skip = u64::try_from(offset).unwrap_or(0);
         range.limit = if offset < 0 { 0 } else { range.limit.min(u64::try_from(limit).unwrap_or(u64::MAX)) };
     }
+    if target.is_some() {
+        // Only indexes tell the number beforehand. Otherwise, one member more than a transaction can store makes it fail.
+        set.expect_changes(if unit == RangeUnit::Index { range.limit } else { 0 })?;
+        range.limit = range.limit.min(crate::model::steps::TRANSACTION_STEPS_MAX as u64 + 1);
+    }
     let members = in_order(&mut set, &range, reverse)?.into_iter().map(scored);
     match target {
         Some(target) => store(call, &target, SortedSet, members),

@@ -82,6 +82,9 @@ impl<'a> SortOptions<'a> {
         let mut source = call.transaction.collection(key, kind)?;
         let len = source.len();
         let (start, end) = (self.skip.min(len), (self.skip + self.limit.unwrap_or(len)).min(len));
+        if self.target.is_some() {
+            source.expect_changes((end - start) * self.gets.len().max(1) as u64)?;
+        }
         if self.keeps_order && kind != Set {
             let range = from_nearer_end(len, start..end, self.is_descending);
             return Ok(in_order(&mut source, &range, self.is_descending)?.into_iter().map(item).collect());

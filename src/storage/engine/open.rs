@@ -292,6 +292,7 @@ fn engine_of(database: OpenDatabase, held: Option<HeldWrites>) -> Result<Engine,
     })?);
     Ok(Engine {
         turn: Turn::default(),
+        budget: Arc::default(),
         write_ahead: None,
         reader: Reader { store: Arc::new(Some(store.clone()).into()) },
         store,

@@ -30,6 +30,11 @@ impl Collection<'_, '_> {
         self.open().counts[self.kind as usize]
     }
 
+    /// See [`KeyTransaction::expect_changes`].
+    pub fn expect_changes(&mut self, count: u64) -> Result<(), StoreError> {
+        self.transaction.expect_changes(count)
+    }
+
     /// A number that no other process has.
     pub fn writer(&self) -> u64 {
         self.transaction.writer_numbers().1

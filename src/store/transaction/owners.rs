@@ -94,9 +94,7 @@ impl<'a> KeyTransaction<'a> {
             return self.get(from)?.map_or(Ok(()), |value| self.put(to, value));
         };
         let mut source = self.collection(from, kind)?;
-        if source.len() > super::TRANSACTION_STEPS_MAX as u64 {
-            return Err(self.fail(super::too_large()));
-        }
+        source.expect_changes(source.len())?;
         let elements = source.range(&ElementRange::all(ElementOrder::Scan))?;
         self.delete(to)?;
         let mut target = self.collection(to, kind)?;
