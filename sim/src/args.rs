@@ -260,6 +260,7 @@ Words, in any order, also as --word value or --word=value:
                      random-service: one small disk, or a new node that is cut off while it copies
                      random-collections: hashes, sets, sorted sets, lists and streams
                      random-queues: workers at all nodes, and racing transactions at one
+                     random-turns: long pipelines and transactions beside other clients
                      random-sites: shops and hubs on links that stay slow
                      random-mixed: all features, drawn independently, with bad states that last
                      (default: a random run)

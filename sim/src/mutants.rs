@@ -19,7 +19,7 @@ use crate::plan;
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 13] = [
+const FILES: [(&str, &str); 14] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
@@ -33,6 +33,7 @@ const FILES: [(&str, &str); 13] = [
     ("partitions.yaml", include_str!("../mutants/partitions.yaml")),
     ("collections.yaml", include_str!("../mutants/collections.yaml")),
     ("queues.yaml", include_str!("../mutants/queues.yaml")),
+    ("turns.yaml", include_str!("../mutants/turns.yaml")),
 ];
 
 /// All mutants, in the order in which their patches are applied.
@@ -111,6 +112,8 @@ pub enum HuntingGround {
     Service,
     /// Runs of queues, likewise.
     Queues,
+    /// Runs of long work, likewise.
+    Turns,
 }
 
 impl HuntingGround {
@@ -121,6 +124,7 @@ impl HuntingGround {
             HuntingGround::Sites => Some(plan::RANDOM_SITES),
             HuntingGround::Collections => Some(plan::RANDOM_COLLECTIONS),
             HuntingGround::Mixed => Some(plan::RANDOM_MIXED),
+            HuntingGround::Turns => Some(plan::turns::NAME),
             HuntingGround::Service => Some(plan::service::NAME),
             HuntingGround::Queues => Some(plan::queues::NAME),
             HuntingGround::Runs

@@ -26,6 +26,7 @@ pub(crate) mod service;
 mod sites;
 mod surroundings;
 mod tiny;
+pub(crate) mod turns;
 
 use std::time::Duration;
 
@@ -66,6 +67,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         RANDOM_COLLECTIONS => Some(collections::collections_run),
         costs::NAME => Some(costs::costs_run),
         queues::NAME => Some(queues::queues_run),
+        turns::NAME => Some(turns::turns_run),
         service::NAME => Some(service::service_run),
         RANDOM_SITES => Some(sites::sites_run),
         RANDOM_MIXED => Some(mixed::mixed_run),

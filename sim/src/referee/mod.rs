@@ -21,6 +21,7 @@ mod sides;
 mod state;
 pub(crate) mod tap;
 mod votes;
+pub(crate) mod work;
 
 pub(crate) use state::SharedReferee;
 

@@ -21,6 +21,8 @@ pub(crate) struct SharedReferee(Arc<Mutex<Referee>>);
 
 #[derive(Debug, Default)]
 pub(crate) struct Referee {
+    /// The work of the last turn of each node.
+    pub work: BTreeMap<usize, super::work::TurnWork>,
     pub(super) policies: Policies,
     pub(super) keys: BTreeMap<Key, KeyLedger>,
     /// The last process of each node that has run.

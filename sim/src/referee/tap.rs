@@ -15,6 +15,7 @@ use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 use super::collections::DiskView;
 use super::members::KnownMembers;
 use super::state::{Referee, RequestName, SharedReferee};
+use super::work::TurnWork;
 use crate::check::dump::dump;
 use crate::oracle::forwarding::as_asked;
 
@@ -31,6 +32,7 @@ pub(crate) struct TurnTap {
     node: usize,
     rules: Placement,
     pub disk_size: Option<u32>,
+    pub turn_rows: Option<u32>,
     has_collections: bool,
     notes: Arc<Mutex<Vec<TurnNote>>>,
 }
@@ -56,7 +58,7 @@ enum TurnNote {
 impl TurnTap {
     pub fn new(referee: SharedReferee, node: usize, rules: Placement, disk_size: Option<u32>) -> TurnTap {
         let has_collections = referee.lock().calls.are_used;
-        TurnTap { referee, node, has_collections, rules, disk_size, notes: Arc::default() }
+        TurnTap { referee, node, has_collections, rules, disk_size, turn_rows: None, notes: Arc::default() }
     }
 
     /// The process has opened its disk.
@@ -68,6 +70,10 @@ impl TurnTap {
 
     pub fn report(&self, finding: crate::check::Finding) {
         self.referee.lock().findings.push((self.node, finding));
+    }
+
+    pub fn worked(&self, work: TurnWork) {
+        self.referee.lock().work.insert(self.node, work);
     }
 
     pub fn found_disk_full(&self) {

@@ -130,6 +130,13 @@ pub const FIELDS: &[Field] = &[
     field("config", "small_disk", "b", "all nodes", "the only node whose disk has `disk_size`"),
     field(
         "config",
+        "turn_rows",
+        "256",
+        "16384",
+        "rows in the budget of a turn, which take 32 ms together; with it, DELAY judges waits",
+    ),
+    field(
+        "config",
         "buggify",
         "hold-push drop-pull",
         "none",

@@ -22,6 +22,11 @@ pub fn bytes(text: &str) -> Result<u32, String> {
         .ok_or_else(|| format!("'{text}' is not a positive number of bytes such as 2048"))
 }
 
+/// Parses a positive number of rows.
+pub(super) fn rows(text: &str) -> Result<u32, String> {
+    bytes(text).map_err(|_| format!("'{text}' is not a positive number of rows such as 256"))
+}
+
 /// Formats a value for [`bandwidth`].
 pub fn show_bandwidth(bandwidth: Option<u64>) -> String {
     bandwidth.map_or_else(|| "unlimited".to_owned(), |bytes| bytes.to_string())

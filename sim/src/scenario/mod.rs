@@ -97,6 +97,8 @@ pub struct NodeConfig {
     pub stream_credit: Option<u32>,
     /// `disk_size`: the bytes of rows that each disk can hold.
     pub disk_size: Option<u32>,
+    /// `turn_rows`: the budget of a turn. The smaller it is, the longer each row takes.
+    pub turn_rows: Option<u32>,
     /// `small_disk`: the only node whose disk has that size.
     pub small_disk: Option<String>,
     /// `buggify`, such as `hold-push drop-pull`: rare behavior that nodes show in a quarter of the cases

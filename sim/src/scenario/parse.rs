@@ -19,7 +19,7 @@ use reknit::text::printable;
 use serde_saphyr::{Location, Spanned};
 
 use super::fields::names_of;
-use super::figures::{bandwidth, buggify, bytes, draw, duration, interval, rate, share, signed_millis};
+use super::figures::{bandwidth, buggify, bytes, draw, duration, interval, rate, rows, share, signed_millis};
 use super::lexer::{SyntaxError, words};
 use super::process::{NAMED_KEYS, checked_value};
 use super::tree::{self, Tree};
@@ -377,6 +377,10 @@ impl SourceText<'_> {
                 }
                 "disk_size" => {
                     config.disk_size = Some(self.figure(value, bytes)?);
+                    continue;
+                }
+                "turn_rows" => {
+                    config.turn_rows = Some(self.figure(value, rows)?);
                     continue;
                 }
                 "small_disk" => {

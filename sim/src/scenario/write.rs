@@ -64,6 +64,7 @@ fn config(config: &NodeConfig) -> String {
         set += &format!("    collision: {}\n", rule.word());
     }
     set.extend(config.disk_size.map(|size| format!("    disk_size: {size}\n")));
+    set.extend(config.turn_rows.map(|rows| format!("    turn_rows: {rows}\n")));
     set.extend(config.small_disk.as_ref().map(|node| format!("    small_disk: {node}\n")));
     if let Some(credit) = config.stream_credit {
         set += &format!("    stream_credit: {credit}\n");

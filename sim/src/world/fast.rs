@@ -139,7 +139,7 @@ impl FastWorld {
             match event {
                 NextEvent::FrameArrives((to, frame)) => self.arrive(harness, to, frame),
                 NextEvent::MachineActs(node) if self.machines[node].busy.is_some() => {
-                    self.end_turn(harness, node);
+                    self.continue_turn(harness, node);
                 }
                 NextEvent::MachineActs(node) => self.take_turn(harness, node),
             }
@@ -233,7 +233,7 @@ impl FastWorld {
                 Err(_) => harness.frame_rejected(self.at, from, node),
             }
         }
-        for _ in 0..machine.requests.len().min(TURN_REQUESTS_MAX) {
+        for _ in 0..machine.requests.len().min(if machine.queue.has_room() { TURN_REQUESTS_MAX } else { 0 }) {
             let (id, request) = machine.requests.pop_front().expect("counted");
             if let (Request::Drain, Some(switch)) = (&request, &mut machine.switch) {
                 switch.drain();
@@ -241,6 +241,16 @@ impl FastWorld {
             inputs.push(Input::Request { id, request });
         }
         inputs
+    }
+
+    /// Sends the pulse of a turn that is still at work, or else ends the turn.
+    fn continue_turn(&mut self, harness: &mut Harness, node: usize) {
+        let machine = &mut self.machines[node];
+        let busy = machine.busy.as_mut().expect("the node is in a turn");
+        let Some(due) = busy.pulse.take() else { return self.end_turn(harness, node) };
+        let frames = if machine.is_paused { Vec::new() } else { due.pulse.frames.clone() };
+        busy.pulse = due.next();
+        frames.into_iter().for_each(|(to, frame)| self.send(harness, node, &to, frame));
     }
 
     /// Ends a turn after the disk has persisted: emits the outputs, then takes the next turn if there are inputs.
@@ -282,7 +292,8 @@ impl FastWorld {
         self.run_switch(harness, node);
         self.corrupt_records(harness, node);
         let machine = &self.machines[node];
-        let has_input = !machine.frames.is_empty() || !machine.requests.is_empty();
+        let has_input =
+            !machine.frames.is_empty() || !machine.requests.is_empty() || !machine.queue.is_empty();
         if has_input && !machine.is_paused {
             self.take_turn(harness, node);
         }

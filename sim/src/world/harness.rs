@@ -8,6 +8,7 @@ mod clients;
 mod clock_bounds;
 mod collections;
 mod copies;
+mod delays;
 mod details;
 mod expectations;
 mod identities;
@@ -96,6 +97,7 @@ pub struct Harness {
     refused_steps: refused_steps::RefusedSteps,
     event_counts: expectations::EventCounts,
     outages: outages::Outages,
+    delays: delays::DelayMonitor,
     histories: NodeHistories,
     version_names: VersionNames,
     /// Violations found by the harness itself.
@@ -164,6 +166,7 @@ impl Harness {
             refused_steps: refused_steps::RefusedSteps::of(scenario),
             event_counts: expectations::EventCounts::default(),
             outages: outages::Outages::default(),
+            delays: delays::DelayMonitor::of(scenario),
             histories: NodeHistories::of(scenario),
             has_collections,
             has_standing_tasks: scenario.sets("cache_limits") || scenario.sets("redis_port"),

@@ -2,11 +2,13 @@
 
 use std::any::Any;
 use std::marker::PhantomData;
+use std::sync::Arc;
 use std::time::Duration;
 
 use reknit::assembly::AssembledNode;
+use reknit::model::turn_budget::TurnBudget;
 use reknit::model::{Instant, NodeId, Now};
-use reknit::node::{Flushed, Input, StateMachine};
+use reknit::node::{Flushed, Input, Pulse, StateMachine};
 use reknit::partitioned::PlacementSettings;
 use reknit::protocol::link::{LinkView, Switch};
 use reknit::storage::memory::Memory;
@@ -16,6 +18,7 @@ use super::harness::NodeStart;
 use crate::disks::SimEngine;
 use crate::referee::costs::CostMeter;
 use crate::referee::tap::TurnTap;
+use crate::referee::work::WorkMeter;
 
 /// A store that knows whether all its writes are durable.
 pub(crate) trait SimStore: Storage + Any + Send {
@@ -35,11 +38,18 @@ impl SimStore for SimEngine {
 }
 
 /// The store of either world. With one type for both, the compiler builds the generic node half as often.
-struct AnyStore(Box<dyn SimStore>, Option<TurnTap>, CostMeter);
+struct AnyStore(Box<dyn SimStore>, Option<TurnTap>, CostMeter, WorkMeter);
+
+impl AnyStore {
+    fn count_read(&self, value: &[u8]) {
+        self.2.read(value.len());
+        self.3.budget.spend(1, value.len());
+    }
+}
 
 impl Read for AnyStore {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        self.0.get(table, key).inspect(|value| self.2.read(value.as_ref().map_or(0, Vec::len)))
+        self.0.get(table, key).inspect(|value| self.count_read(value.as_deref().unwrap_or_default()))
     }
 
     fn scan(
@@ -51,7 +61,7 @@ impl Read for AnyStore {
     ) -> Result<Vec<RawRow>, StorageError> {
         self.0
             .scan(table, range, limit, reverse)
-            .inspect(|rows| rows.iter().for_each(|(_, value)| self.2.read(value.len())))
+            .inspect(|rows| rows.iter().for_each(|(_, value)| self.count_read(value)))
     }
 }
 
@@ -59,6 +69,7 @@ impl Read for AnyStore {
 impl Storage for AnyStore {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
         self.2.write(&*self.0, &batch)?;
+        batch.iter().for_each(|row| self.3.budget.spend(1, row.value.map_or(0, <[u8]>::len)));
         match &self.1 {
             Some(tap) => tap.apply(&mut *self.0, batch),
             None => self.0.apply(batch),
@@ -66,6 +77,7 @@ impl Storage for AnyStore {
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
+        self.3.budget.renew();
         self.0.persist()
     }
 
@@ -85,8 +97,12 @@ impl Storage for AnyStore {
         room
     }
 
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        Some(&self.3.budget)
+    }
+
     fn is_turn_long(&self) -> bool {
-        self.0.is_turn_long()
+        self.3.budget.is_spent() || self.0.is_turn_long()
     }
 
     fn input_bytes_max(&self) -> usize {
@@ -118,7 +134,12 @@ impl<S: SimStore> AnyNode<S> {
     ) -> Result<AnyNode<S>, StorageError> {
         let NodeStart { settings, rng, .. } = start;
         let meter = CostMeter::new(&store, tap.as_ref().and_then(|tap| tap.disk_size))?;
-        let store = AnyStore(Box::new(store), None, meter);
+        let store = AnyStore(
+            Box::new(store),
+            None,
+            meter,
+            WorkMeter::new(tap.as_ref().and_then(|tap| tap.turn_rows)),
+        );
         let mut node = AssembledNode::open(store, settings, placement, rng, now)?;
         if let AssembledNode::Partitioned(node) = &mut node {
             node.report_all_events();
@@ -126,6 +147,9 @@ impl<S: SimStore> AnyNode<S> {
         let store = node.store_mut();
         tap.iter().try_for_each(|tap| tap.opened(store))?;
         store.1 = tap;
+        // A start takes no time.
+        store.3.end_turn();
+        store.3.budget.renew();
         Ok(AnyNode(node, PhantomData))
     }
 
@@ -172,13 +196,29 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
         self.0.prefetch(inputs);
     }
 
+    fn budget(&self) -> Option<&Arc<TurnBudget>> {
+        self.0.budget()
+    }
+
+    fn is_turn_long(&self) -> bool {
+        self.0.is_turn_long()
+    }
+
+    fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
+        self.0.pulse(switch)
+    }
+
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
         let input = match self.tap() {
             Some(tap) => tap.input(input),
             None => input,
         };
         let allowed = self.meter().begin(&input);
+        let began = matches!(input, Input::Request { .. }).then(|| self.0.store().3.budget.spent());
         self.0.handle(now, input)?;
+        if let Some(began) = began {
+            self.0.store_mut().3.request_ended(began);
+        }
         self.tap()
             .zip(self.meter().judge(allowed))
             .into_iter()
@@ -190,9 +230,13 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
     }
 
     fn flush(&mut self, now: Now) -> Result<Flushed, StorageError> {
-        let flushed = self.0.flush(now)?;
+        let mut flushed = self.0.flush(now)?;
+        let (work, finding) = self.0.store_mut().3.end_turn();
+        flushed.persist_takes += work.time;
         assert!(!self.store().has_unpersisted(), "a turn is durable before its outputs leave");
         if let Some(tap) = self.tap() {
+            tap.worked(work);
+            finding.into_iter().for_each(|finding| tap.report(finding));
             tap.handled(now, self.store(), 0)?;
             tap.flushed(now, self.store(), &flushed.outputs);
         }

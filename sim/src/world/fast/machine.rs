@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use reknit::model::{Request, RequestId};
-use reknit::node::{Input, Output, StateMachine};
+use reknit::node::{Input, Output, Pulse, RequestQueue, StateMachine};
 use reknit::protocol::link::Switch;
 use reknit::protocol::wire::codec::Assembler;
 use reknit::storage::memory::{Fails, Memory, Tables};
@@ -33,6 +33,8 @@ pub(super) struct FastMachine {
     pub switch: Option<Switch>,
     pub frames: VecDeque<ReceivedFrame>,
     pub requests: VecDeque<(RequestId, Request)>,
+    /// The requests that the node has taken, and left for later turns.
+    pub queue: RequestQueue,
     /// The turn whose outputs wait for the disk.
     pub busy: Option<BusyTurn>,
     /// Virtual time at which the node's next timer fires.
@@ -61,6 +63,22 @@ pub(super) struct BusyTurn {
     pub until: Duration,
     pub outputs: Vec<Output>,
     pub crash: Option<CrashInTurn>,
+    pub pulse: Option<DuePulse>,
+}
+
+/// The pulse of a node that is still working.
+pub(super) struct DuePulse {
+    pub pulse: Pulse,
+    pub at: Duration,
+    /// The end of the work. The node then waits for its disk.
+    pub until: Duration,
+}
+
+impl DuePulse {
+    /// The next repeat, if the work lasts so long.
+    pub fn next(self) -> Option<DuePulse> {
+        Some(DuePulse { at: self.at + self.pulse.interval, ..self }).filter(|next| next.at < next.until)
+    }
 }
 
 /// A power failure during the outputs of a turn.
@@ -82,7 +100,7 @@ impl FastMachine {
     /// Virtual time at which the machine acts next if no input arrives before.
     pub fn acts_at(&self) -> Option<Duration> {
         match &self.busy {
-            Some(busy) => Some(busy.until),
+            Some(busy) => Some(busy.pulse.as_ref().map_or(busy.until, |pulse| pulse.at)),
             None if self.is_paused => None,
             None => self.wakeup,
         }
@@ -105,12 +123,7 @@ impl FastMachine {
         };
         node.store_mut().set_fails(fails);
         self.switch.iter_mut().for_each(|switch| node.set_links(switch.view(now.mono)));
-        for input in inputs {
-            node.handle(now, input)?;
-        }
-        if node.next_wakeup().is_some_and(|wakeup| wakeup <= now.mono) {
-            node.handle(now, Input::Tick)?;
-        }
+        self.queue.run_turn(node, now, inputs)?;
         let writes = node.store().is_dirty();
         self.has_new_records |= writes;
         if writes && self.armed == Boundary::BeforePersist {
@@ -129,7 +142,10 @@ impl FastMachine {
         };
         let crash = outputs_emitted.map(|outputs| CrashInTurn { boundary: self.armed, outputs });
         harness.turn_lasts(number, until);
-        self.busy = Some(BusyTurn { until, outputs, crash });
+        let work = harness.work_time(number);
+        let pulse = (!work.is_zero()).then(|| node.pulse(self.switch.as_ref())).flatten();
+        let pulse = pulse.and_then(|pulse| DuePulse { pulse, at, until: at + work }.next());
+        self.busy = Some(BusyTurn { until, outputs, crash, pulse });
         Ok(TurnOutcome::Persists)
     }
 
@@ -141,6 +157,7 @@ impl FastMachine {
         self.armed = Boundary::BetweenTurns;
         self.frames.clear();
         self.requests.clear();
+        self.queue = RequestQueue::default();
         self.assemblers.clear();
         match self.node.take() {
             Some(node) => node.into_store().power_loss(),

@@ -6,11 +6,11 @@ use std::pin::pin;
 
 use reknit::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
 use reknit::model::{NodeId, Now, RequestId};
-use reknit::node::{Input, Output};
+use reknit::node::{Input, Output, Pulse};
 use reknit::protocol::link::Notary;
 use reknit::protocol::wire::codec::WireError;
 use reknit::storage::{Storage, StorageError};
-use reknit_actor_sim::parts::hosts::{NodeClock, NodeNetwork, SimNetwork, until_panic};
+use reknit_actor_sim::parts::hosts::{NodeClock, NodeNetwork, SimNetwork, sleep_until, spawn, until_panic};
 use tokio::sync::mpsc;
 
 use super::shared::{MailboxClient, SharedWorld};
@@ -53,8 +53,8 @@ impl Process {
     }
 
     async fn drive(self, world: &SharedWorld) -> Result<LoopEnd, StorageError> {
-        let Process { node, mut start, disk, mut envelopes, client, network } = self;
-        let mut network = NodeNetwork::connect(node, network).await;
+        let Process { node, mut start, disk, mut envelopes, client, network: links } = self;
+        let mut network = NodeNetwork::connect(node, links.clone()).await;
         let clock = NodeClock { world: world.clone(), node };
         let persist_duration = {
             let world = world.clone();
@@ -75,7 +75,8 @@ impl Process {
         let placement = world.state().harness.placement_of(node);
         let tap = world.state().harness.tap(node);
         let mut running = AnyNode::open(store, start, placement, tap, clock.now())?;
-        let mut observer = OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new() };
+        let mut observer =
+            OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new(), links, pulse: None };
         run_observed(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
     }
 }
@@ -87,10 +88,35 @@ struct OutputReporter {
     client: MailboxClient,
     /// The harness's ids of the requests that the driver has taken.
     ids: BTreeMap<RequestId, u64>,
+    links: SimNetwork<SharedWorld>,
+    /// Only runs with `turn_rows` have one. Its tasks would change the schedule of the others.
+    pulse: Option<Pulse>,
+}
+
+impl OutputReporter {
+    /// Sends the pulse while the turn that begins now is at work. The task runs once the node has computed that turn.
+    fn spawn_pulse(&self) {
+        let Some(pulse) = self.pulse.clone() else { return };
+        let (world, node, links, began) =
+            (self.world.clone(), self.node, self.links.clone(), self.world.at());
+        spawn(async move {
+            let (until, mut at) = (began + world.state().harness.work_time(node), began + pulse.interval);
+            while at < until {
+                sleep_until(at).await;
+                pulse.frames.iter().for_each(|(to, frame)| links.send(node, to, frame.clone()));
+                at = world.at() + pulse.interval;
+            }
+        });
+    }
 }
 
 impl TurnObserver for OutputReporter {
+    fn set_pulse(&mut self, pulse: Pulse) {
+        self.pulse = self.world.state().harness.has_small_turns().then_some(pulse);
+    }
+
     fn turn(&mut self, _now: Now, inputs: &[Input]) {
+        self.spawn_pulse();
         for input in inputs {
             if let Input::Request { id, .. } = input {
                 self.ids.insert(*id, self.client.next_id());

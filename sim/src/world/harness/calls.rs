@@ -63,6 +63,12 @@ struct StoreRequest {
     parts: Vec<usize>,
 }
 
+impl StoreCalls {
+    pub fn open_count(&self) -> usize {
+        self.open.len()
+    }
+}
+
 impl fmt::Debug for StoreCalls {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("StoreCalls").field("open", &self.open.len()).finish_non_exhaustive()

@@ -62,6 +62,7 @@ impl Harness {
             self.clients
                 .pending
                 .insert(id, PendingRequest { node, key, is_read: verb == "get", expected, removes, wall });
+            self.begin_wait(at, id, &request);
             self.orders.push_back(Order::Request { node, id, request });
             return;
         }
@@ -121,6 +122,7 @@ impl Harness {
         self.refused_steps.replied(id, reply);
         self.pass_reply(at, id, reply);
         let Some(pending) = self.clients.pending.remove(&id) else { return };
+        self.judge_wait(at, id, pending.node);
         if let Some(key) = pending.key.as_ref().filter(|_| pending.is_read) {
             if let Some(context) = requests::context_of(reply) {
                 self.clients.contexts.insert(key.as_bytes().to_vec(), context);

@@ -23,6 +23,7 @@ impl Harness {
     /// changed since the last call.
     pub fn turn_ended(&mut self, at: Duration, node: usize) -> bool {
         self.wake_watches(at, node);
+        self.follow_waits(node);
         let Some(details) = &self.details else { return false };
         let wants_records = details.next_dump[node] <= at;
         let wall = self.now(node, at).wall.0 as i64;

@@ -241,6 +241,7 @@ impl Harness {
         self.follow_member(at, node, event);
         self.note_outage_in(at, node, event);
         self.judge_names(at, node, event);
+        self.judge_suspicion(at, node, event);
         self.follow_move(at, node, event);
         self.follow_level(at, node, event, self.member_in(event));
         self.record_event(at, node, PartitionId::UNPLACED, event);

@@ -26,7 +26,9 @@ impl Harness {
         let size = config
             .disk_size
             .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
-        self.nodes[node].copy.is_none().then(|| TurnTap::new(self.referee.clone(), node, rules, size))
+        let mut tap = TurnTap::new(self.referee.clone(), node, rules, size);
+        tap.turn_rows = config.turn_rows;
+        self.nodes[node].copy.is_none().then_some(tap)
     }
 
     /// A record was corrupted on a disk that names these members.

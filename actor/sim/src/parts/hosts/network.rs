@@ -57,6 +57,14 @@ impl<W: Surroundings> SimNetwork<W> {
     }
 
     /// Passes a frame to madsim so that it arrives in time.
+    /// Sends a frame of a node, from any of its tasks.
+    pub fn send(&self, from: usize, to: &Address, frame: Bytes) {
+        let Some((to, arrivals)) = self.world.transmit(now(), from, to, frame) else { return };
+        for arrival in arrivals.into_iter().flatten() {
+            self.carry(from, to, arrival);
+        }
+    }
+
     fn carry(&self, from: usize, to: usize, arrival: FrameCopy) {
         let mut packet = BytesMut::with_capacity(SENDER_BYTES + arrival.frame.len());
         packet.put_u32_le(from as u32);
@@ -116,10 +124,7 @@ async fn receive<W: Surroundings>(
 #[async_trait]
 impl<W: Surroundings> Network for NodeNetwork<W> {
     fn send(&mut self, to: &Address, frame: Bytes) {
-        let Some((to, arrivals)) = self.network.world.transmit(now(), self.node, to, frame) else { return };
-        for arrival in arrivals.into_iter().flatten() {
-            self.network.carry(self.node, to, arrival);
-        }
+        self.network.send(self.node, to, frame);
     }
 
     async fn recv(&mut self) -> Option<(NodeId, Bytes)> {
