@@ -78,6 +78,8 @@ pub(crate) use shared::{RedisSettings, ScriptLimits};
 
 #[cfg(test)]
 mod connection_tests;
+#[cfg(all(test, feature = "lua"))]
+mod cost_tests;
 #[cfg(test)]
 mod memory_tests;
 #[cfg(test)]
