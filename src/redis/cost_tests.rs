@@ -24,7 +24,7 @@ type RowsMax = fn(u64) -> u64;
 ///
 /// The keys are a hash `h`, a list `l`, a set `s`, a stream `x`, a sorted set `z`, one with equal scores `y`, and a string `v`. The
 /// elements have numbers as names, and `$m` is the middle one. `t` and `u` do not exist.
-const COSTS: [(RowsMax, &str); 9] = [
+const COSTS: [(RowsMax, &str); 10] = [
     (
         |_| 0,
         "AUTH a | CLIENT ID | COMMAND COUNT | CONFIG GET save | DISCARD | ECHO a | EXEC | HELLO | INFO server | MULTI | PING \
@@ -56,7 +56,7 @@ const COSTS: [(RowsMax, &str); 9] = [
     // A listing reads a part of a page for each collection.
     (|_| 700, "DBSIZE | KEYS * | RANDOMKEY | SCAN 0"),
     (
-        |len| 2 * len,
+        |_| 150,
         "LINDEX l $m | LRANGE l $m $m | LSET l $m 0 | ZCOUNT z $m +inf | ZLEXCOUNT y [$m + | ZRANGE z $m $m | ZRANK z $m \
          | ZREVRANGE z $m $m | ZREVRANK z $m",
     ),
@@ -75,10 +75,11 @@ const COSTS: [(RowsMax, &str); 9] = [
          | ZRANGESTORE t z 0 -1 | ZUNIONSTORE t 2 z u | SORT l STORE t | MOVE s 1 | RENAME s t | RENAMENX s t",
     ),
     (
-        |len| 60 * len,
+        |_| 2000,
         "DEL h | UNLINK s | SET h 1 | EXPIRE s 0 | LTRIM l 0 0 | XTRIM x MAXLEN 1 | ZREMRANGEBYLEX y - (9 | ZREMRANGEBYRANK z 1 -1 \
-         | ZREMRANGEBYSCORE z 1 +inf | FLUSHDB | FLUSHALL",
+         | ZREMRANGEBYSCORE z 1 +inf",
     ),
+    (|_| 5000, "FLUSHDB | FLUSHALL"),
 ];
 
 /// One node, with the budget of its turns.
@@ -92,6 +93,8 @@ impl CountedNode {
         let config = Config::from_settings([("node_id", "any"), ("placement", rules)]).unwrap();
         let mut settings = config.settings();
         settings.timing.scrub_interval = None;
+        // A step of a removal then has 16 elements.
+        settings.bounds.step_entries = 512;
         let (cluster, found) =
             (TestCluster::with_settings(1, 1, settings, &config), Arc::new(OnceLock::new()));
         let place = Arc::clone(&found);
