@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{DotSet, Instant, Intake, NodeId};
+use crate::model::{DotSet, Entry, Instant, Intake, NodeId};
 use crate::protocol::completeness::Completeness;
 use crate::storage::rows::catch_ups;
 use crate::storage::{Batch, Read, Storage, StorageError};
@@ -69,6 +69,15 @@ impl Lag {
 
     pub fn on_met(&mut self, now: Instant, peer: &NodeId, seen: &DotSet) {
         self.owed.insert(peer.clone(), Owed::Unknown { met: now, seen_then: seen.clone() });
+    }
+
+    /// Versions that their authors have pushed are no part of a catch-up.
+    pub fn on_pushed(&mut self, entries: &[Entry]) {
+        for owed in self.owed.values_mut() {
+            if let Owed::Unknown { seen_then, .. } = owed {
+                entries.iter().for_each(|entry| _ = seen_then.insert(entry.version.dot));
+            }
+        }
     }
 
     pub fn next_wakeup(&self) -> Option<Instant> {

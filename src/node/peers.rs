@@ -192,6 +192,7 @@ impl<S: Storage> Node<S> {
     }
 
     fn on_push(&mut self, from: &NodeId, mut entries: &[Entry]) -> Result<(), StorageError> {
+        self.lag.on_pushed(entries);
         let cx = &mut self.cx;
         if let Some(early) = items::first_early(cx.replica.seen(), entries) {
             entries = &entries[..early];
