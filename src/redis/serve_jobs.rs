@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::job::{ClientJob, JobOutcome, JobResult, RedisJob};
+use super::job::{ClientJob, JobOutcome, JobResult};
 use super::job_order::JobOrder;
 use super::sent_job::SentJob;
 use super::shared::RedisShared;

@@ -502,6 +502,11 @@ impl<'a> KeyTransaction<'a> {
 
     fn count_read(&mut self, bytes: usize) -> Result<(), StoreError> {
         self.count_effort(bytes)?;
+        self.count_bytes(bytes)
+    }
+
+    /// Counts bytes whose effort is counted already.
+    fn count_bytes(&mut self, bytes: usize) -> Result<(), StoreError> {
         self.read_bytes += bytes;
         if self.read_bytes <= READ_BYTES_MAX {
             // Reads of the transaction's own writes reach no store, but the node must show that it works.

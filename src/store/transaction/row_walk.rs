@@ -119,6 +119,7 @@ impl Collection<'_, '_> {
         patience: u64,
         mut visit: impl FnMut(Element) -> bool,
     ) -> Result<WalkEnd, StoreError> {
+        let (mut meter, mut metered) = (std::mem::take(&mut self.transaction.meter), Ok(()));
         let (open, mut bytes, mut credit) = (self.open(), 0, REMOVED_ROWS_MAX + patience);
         let bytes_max = super::READ_BYTES_MAX.saturating_sub(self.transaction.read_bytes);
         let page_rows = if limit <= PAGE_ROWS_MAX { limit as usize } else { 16 };
@@ -136,7 +137,8 @@ impl Collection<'_, '_> {
                 };
                 bytes += element.name.len() + element.value.len();
                 (limit, credit) = (limit - 1, credit + 1);
-                if !visit(element) || bytes > bytes_max {
+                metered = meter.count(ENTRY_BYTES + element.name.len() + element.value.len());
+                if metered.is_err() || !visit(element) || bytes > bytes_max {
                     return Ok(WalkEnd::Declined);
                 }
                 if limit == 0 {
@@ -145,8 +147,11 @@ impl Collection<'_, '_> {
             }
             Ok(WalkEnd::Complete)
         };
-        let end = self.transaction.with_rows(&self.owner, walk)?.unwrap_or(WalkEnd::Complete);
-        self.transaction.count_read(bytes)?;
+        let end = self.transaction.with_rows(&self.owner, walk);
+        self.transaction.meter = meter;
+        metered.map_err(|error| self.transaction.fail(error))?;
+        let end = end?.unwrap_or(WalkEnd::Complete);
+        self.transaction.count_bytes(bytes)?;
         Ok(end)
     }
 }
