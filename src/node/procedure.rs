@@ -35,6 +35,11 @@ pub(crate) trait ProcedureRows {
     /// The store, if it has all keys of the cluster.
     fn all_keys(&self) -> Option<&dyn Read>;
 
+    /// Whether a listing of these may pass over chunks by their stored outlooks.
+    fn has_current_outlooks(&self) -> bool {
+        false
+    }
+
     /// The store, and the partition of a key.
     fn place_of(&self, key: &Key) -> (&dyn Read, PartitionId);
 
@@ -82,6 +87,10 @@ impl<S: Storage> ProcedureRows for Node<S> {
 
     fn all_keys(&self) -> Option<&dyn Read> {
         (!self.state().may_lack_keys()).then_some(&self.cx.store as &dyn Read)
+    }
+
+    fn has_current_outlooks(&self) -> bool {
+        self.cx.replica.chunks().is_saved()
     }
 
     fn place_of(&self, _key: &Key) -> (&dyn Read, PartitionId) {
@@ -161,7 +170,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             self.rows.all_keys()?,
             &query,
             RecordNeed {
-                live_at: (!with_dead).then_some(self.millis),
+                live_at: (!with_dead && self.rows.has_current_outlooks()).then_some(self.millis),
                 folds_at: Some(self.millis),
                 ..RecordNeed::ALL
             },

@@ -65,3 +65,11 @@ fn listings_behind_deleted_keys_find_the_live_ones() {
     assert_eq!(Vec::from_iter(picks), ["t/1500", "t/2000", "t/2500"]);
     assert_eq!(ask("SELECT 1 | RANDOMKEY"), "+OK $-1");
 }
+
+#[test]
+fn a_listing_in_a_transaction_finds_a_key_that_its_turn_has_revived() {
+    let cluster = cluster();
+    let reply =
+        cluster.run(ask_store(cluster.store(0), "MULTI | SET t/2250 1 | EXEC | MULTI | KEYS t/22* | EXEC"));
+    assert!(reply.ends_with("*1 *1 $6 t/2250"), "{reply}");
+}

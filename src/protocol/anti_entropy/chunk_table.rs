@@ -129,6 +129,11 @@ impl ChunkTable {
         has_changed
     }
 
+    /// Whether the disk has all changes.
+    pub(crate) fn is_saved(&self) -> bool {
+        self.unsaved.is_empty()
+    }
+
     /// Records that the disk has all changes.
     pub fn mark_saved(&mut self) {
         let rows = self.unsaved.len();

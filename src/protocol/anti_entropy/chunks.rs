@@ -197,6 +197,11 @@ impl Chunks {
         }
     }
 
+    /// Whether the stored chunks describe all rows. They follow these only at the end of a turn.
+    pub(crate) fn is_saved(&self) -> bool {
+        self.by_start.is_saved()
+    }
+
     /// The digest of the whole store.
     pub fn root(&self) -> &RangeDigest {
         &self.total
