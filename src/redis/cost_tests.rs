@@ -90,7 +90,8 @@ struct CountedNode {
 
 impl CountedNode {
     fn new(rules: &str) -> CountedNode {
-        let config = Config::from_settings([("node_id", "any"), ("placement", rules)]).unwrap();
+        let config =
+            Config::from_settings([("node_id", "any"), ("placement", rules)]).expect("these are valid");
         let mut settings = config.settings();
         settings.timing.scrub_interval = None;
         // A step of a removal then has 16 elements.
@@ -99,11 +100,11 @@ impl CountedNode {
             (TestCluster::with_settings(1, 1, settings, &config), Arc::new(OnceLock::new()));
         let place = Arc::clone(&found);
         let find = Procedure::new(0, move |reader| {
-            place.set(reader.budget()?.clone()).unwrap();
+            place.set(reader.budget()?.clone()).expect("it runs once");
             None
         });
-        cluster.run(cluster.store(0).ask(Request::Procedure(find), Duration::ZERO)).unwrap();
-        CountedNode { cluster, budget: Arc::clone(found.get().unwrap()) }
+        cluster.run(cluster.store(0).ask(Request::Procedure(find), Duration::ZERO)).expect("the node runs");
+        CountedNode { cluster, budget: Arc::clone(found.get().expect("the procedure has run")) }
     }
 
     fn ask(&self, lines: &str) -> String {
@@ -124,6 +125,8 @@ impl CountedNode {
         if !self.ask(&format!("{count} {key}"))[1..].parse().is_ok_and(|has: u64| has * 4 > len * 3) {
             let elements = (0..len).map(|number| element.replace("$i", &number.to_string())).join(" ");
             self.ask(&format!("DEL {key} | {add} {elements}{}", if key == "x" { " | EXEC" } else { "" }));
+            // The tally of a new collection follows in steps.
+            self.cluster.advance(Duration::from_secs(3));
         }
     }
 
@@ -139,7 +142,7 @@ impl CountedNode {
 }
 
 fn name_of(line: &str) -> String {
-    line.split(' ').next().unwrap().to_lowercase()
+    line.split(' ').next().unwrap_or_default().to_lowercase()
 }
 
 fn costs() -> impl Iterator<Item = (RowsMax, &'static str)> {

@@ -177,24 +177,7 @@ impl TurnTap {
     /// A turn is durable.
     pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
-        let is_first = referee.processes.entry(self.node).or_default().clock.0 == WallTime(0);
-        referee.losses.turn_began(self.node, now.wall, is_first);
-        let (shown, start) = &mut referee.processes.entry(self.node).or_default().clock;
-        *shown = now.wall.max(*shown);
-        start.0 = start.0.max(now.wall.0.saturating_sub(now.mono.0.as_millis() as u64));
-        // After a step back, a node goes by the time that its clock would have reached.
-        let reached = if now.wall < *shown { start.after(now.mono.0) } else { now.wall };
-        referee.latest = referee.latest.max(reached);
-        let process = referee.processes.entry(self.node).or_default();
-        let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
-        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard { .. })) {
-            process.alone_since = now.mono;
-        }
-        if let [TurnNote::Asked(_, Request::Import { .. }), TurnNote::Stored(..), ..] = notes[..] {
-            // Other nodes know these versions, but they came from a client.
-            process.is_copy.get_or_insert(false);
-        }
-        process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
+        self.turn_began(&mut referee, now, &notes);
         let mut changed = Vec::new();
         let mut notes = notes.into_iter();
         while let Some(note) = notes.next() {
@@ -266,6 +249,28 @@ impl TurnTap {
                 Output::Event(_) | Output::Stop => {}
             }
         }
+    }
+
+    /// Notes the clocks of a turn, and what its inputs tell about the process.
+    fn turn_began(&self, referee: &mut Referee, now: Now, notes: &[TurnNote]) {
+        let is_first = referee.processes.entry(self.node).or_default().clock.0 == WallTime(0);
+        referee.losses.turn_began(self.node, now.wall, is_first);
+        let (shown, start) = &mut referee.processes.entry(self.node).or_default().clock;
+        *shown = now.wall.max(*shown);
+        start.0 = start.0.max(now.wall.0.saturating_sub(now.mono.0.as_millis() as u64));
+        // After a step back, a node goes by the time that its clock would have reached.
+        let reached = if now.wall < *shown { start.after(now.mono.0) } else { now.wall };
+        referee.latest = referee.latest.max(reached);
+        let process = referee.processes.entry(self.node).or_default();
+        let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
+        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard { .. })) {
+            process.alone_since = now.mono;
+        }
+        if let [TurnNote::Asked(_, Request::Import { .. }), TurnNote::Stored(..), ..] = notes[..] {
+            // Other nodes know these versions, but they came from a client.
+            process.is_copy.get_or_insert(false);
+        }
+        process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
     }
 
     fn answered(&self, referee: &mut Referee, disk: &impl Read, name: RequestName, reply: &Reply) {

@@ -72,7 +72,7 @@ impl WorkMeter {
 mod tests {
     use super::*;
 
-    fn turn(requests: &[usize]) -> (Duration, bool) {
+    fn turn(requests: &[usize]) -> (Duration, Option<&'static str>) {
         let mut meter = WorkMeter::new(Some(32));
         for rows in requests {
             let began = meter.budget.spent();
@@ -80,13 +80,13 @@ mod tests {
             meter.request_ended(began);
         }
         let (work, finding) = meter.end_turn();
-        (work.time, finding.is_some())
+        (work.time, finding.map(|finding| finding.code))
     }
 
     #[test]
     fn rows_take_time_and_a_third_long_request_is_found() {
-        assert_eq!(turn(&[3, 5]), (Duration::ZERO, false));
-        assert_eq!(turn(&[31, 100, 31, 100]), (Duration::from_millis(254), false));
-        assert_eq!(turn(&[100, 100, 100]), (Duration::from_millis(292), true));
+        assert_eq!(turn(&[3, 5]), (Duration::ZERO, None));
+        assert_eq!(turn(&[31, 100, 31, 100]), (Duration::from_millis(254), None));
+        assert_eq!(turn(&[100, 100, 100]), (Duration::from_millis(292), Some("DELAY")));
     }
 }
