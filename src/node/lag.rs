@@ -7,8 +7,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{DotSet, Entry, Instant, Intake, NodeId};
+use crate::model::{DotSet, Instant, Intake, NodeId};
 use crate::protocol::completeness::Completeness;
+use crate::protocol::context::Context;
+use crate::protocol::replication::pull::Pulls;
 use crate::storage::rows::catch_ups;
 use crate::storage::{Batch, Read, Storage, StorageError};
 
@@ -29,8 +31,9 @@ pub(super) struct Lag {
 
 #[derive(Debug)]
 enum Owed {
-    /// The peer has sent no handshake since it was met. An older one can still open their streams.
-    Unknown { met: Instant, seen_then: DotSet },
+    /// The peer has sent no handshake since it was met. An older one can still open their streams, which have
+    /// brought these dots meanwhile.
+    Unknown { met: Instant, streamed: DotSet },
     /// The dots that the peer had and this replica lacked.
     Dots(DotSet),
 }
@@ -67,17 +70,8 @@ impl Lag {
         }
     }
 
-    pub fn on_met(&mut self, now: Instant, peer: &NodeId, seen: &DotSet) {
-        self.owed.insert(peer.clone(), Owed::Unknown { met: now, seen_then: seen.clone() });
-    }
-
-    /// Versions that their authors have pushed are no part of a catch-up.
-    pub fn on_pushed(&mut self, entries: &[Entry]) {
-        for owed in self.owed.values_mut() {
-            if let Owed::Unknown { seen_then, .. } = owed {
-                entries.iter().for_each(|entry| _ = seen_then.insert(entry.version.dot));
-            }
-        }
+    pub fn on_met(&mut self, now: Instant, peer: &NodeId) {
+        self.owed.insert(peer.clone(), Owed::Unknown { met: now, streamed: DotSet::default() });
     }
 
     pub fn next_wakeup(&self) -> Option<Instant> {
@@ -93,13 +87,15 @@ impl<S: Storage> Node<S> {
     pub(super) fn note_lag(&mut self, peer: &NodeId) {
         let Some(theirs) = self.handshakes.seen_by(peer) else { return };
         let is_complete = self.cx.replica.state() == Completeness::Complete;
-        let own = match self.lag.owed.get(peer) {
-            Some(Owed::Unknown { met, seen_then }) if self.handshakes.has_told_since(peer, *met) => seen_then,
+        let mut news = match self.lag.owed.get(peer) {
+            Some(Owed::Unknown { met, streamed }) if self.handshakes.has_told_since(peer, *met) => {
+                streamed.intersection(theirs)
+            }
             Some(Owed::Unknown { .. }) => return,
-            _ if self.lag.next_wakeup().is_some() || !is_complete => self.cx.replica.seen(),
+            _ if self.lag.next_wakeup().is_some() || !is_complete => DotSet::default(),
             _ => return,
         };
-        let news = theirs.minus(own);
+        news.union(&theirs.minus(self.cx.replica.seen()));
         self.cx.replica.hearsay.add(news.clone());
         self.lag.owed.insert(peer.clone(), Owed::Dots(news));
         // The stored table may still call the peer down. Another handshake follows when it is back.
@@ -109,6 +105,21 @@ impl<S: Storage> Node<S> {
         if self.lag.is_behind {
             self.gate.ask_also(peer, &mut self.cx.out);
         }
+    }
+
+    /// Lets `take` handle a part of a stream. Its dots belong to the catch-ups whose handshake is still to come.
+    pub(super) fn take_streamed<T>(&mut self, take: impl FnOnce(&mut Pulls, &mut Context<S>) -> T) -> T {
+        let is_unknown = self.lag.owed.values().any(|owed| matches!(owed, Owed::Unknown { .. }));
+        let before = is_unknown.then(|| self.cx.replica.seen().clone());
+        let result = take(&mut self.pulls, &mut self.cx);
+        if let Some(new) = before.map(|before| self.cx.replica.seen().minus(&before)) {
+            for owed in self.lag.owed.values_mut() {
+                if let Owed::Unknown { streamed, .. } = owed {
+                    streamed.union(&new);
+                }
+            }
+        }
+        result
     }
 
     /// Finds out whether the replica is behind, and stores that.

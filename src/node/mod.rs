@@ -379,7 +379,7 @@ impl<S: Storage> Node<S> {
         // Sends membership changes in the same turn in which they happened.
         self.tick_membership();
         for peer in self.cx.membership.take_met() {
-            self.lag.on_met(self.cx.now.mono, &peer, self.cx.replica.seen());
+            self.lag.on_met(self.cx.now.mono, &peer);
             self.handshakes.on_met(&mut self.cx, &peer);
         }
         self.retirement.look(&mut self.cx, &mut self.handshakes)?;

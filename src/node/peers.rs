@@ -33,11 +33,11 @@ impl<S: Storage> Node<S> {
             Message::DurableRequest(dots) => self.on_durable_request(from, dots),
             Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
             Message::Pull(pull) => self.on_pull(from, quorum, &pull)?,
-            Message::Step(step) => self.pulls.on_step(cx, from, step)?,
+            Message::Step(step) => self.take_streamed(|pulls, cx| pulls.on_step(cx, from, step))?,
             Message::RetiredRanges(part) => self.pulls.on_retired_ranges(cx, from, part)?,
             Message::StepEnd(end) => {
                 self.pulls.on_testimony(from, &end, told);
-                self.pulls.on_step_end(cx, from, end);
+                self.take_streamed(|pulls, cx| pulls.on_step_end(cx, from, end));
             }
             Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
             Message::Offer(note) => self.on_offer_note(from, *note, Burden::None),
@@ -192,7 +192,6 @@ impl<S: Storage> Node<S> {
     }
 
     fn on_push(&mut self, from: &NodeId, mut entries: &[Entry]) -> Result<(), StorageError> {
-        self.lag.on_pushed(entries);
         let cx = &mut self.cx;
         if let Some(early) = items::first_early(cx.replica.seen(), entries) {
             entries = &entries[..early];
