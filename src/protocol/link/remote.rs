@@ -29,6 +29,8 @@ const FAR_SILENCE_MAX: Duration = Duration::from_secs(10);
 /// The first and the longest pause before a probe or a greeting is repeated.
 pub(super) const REPEAT_MIN: Duration = Duration::from_millis(250);
 const REPEAT_MAX: Duration = Duration::from_secs(60);
+/// An unanswered segment is followed by a probe after at most this many pauses.
+const PAUSES_MAX: u32 = 4;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Path {
@@ -163,7 +165,10 @@ impl Remote {
         }
         if is_opening || !pipe.is_answered() || pipe.backlog() > 0 {
             let pause = (REPEAT_MIN + pipe.pace.usual * 2) * (1 << self.probes.saturating_sub(1).min(8));
-            return Some(self.asked_at.max(pipe.moved_at) + pause.min(REPEAT_MAX));
+            let pause = pause.min(REPEAT_MAX);
+            let at = self.asked_at.max(pipe.moved_at) + pause;
+            // The bytes of the peer move the pipe, too. They must not put off the question whether ours were lost.
+            return Some(if pipe.is_answered() { at } else { at.min(self.asked_at + pause * PAUSES_MAX) });
         }
         let idle = if is_metered || self.is_metered { METERED_IDLE_MAX } else { IDLE_MAX };
         // One probe serves both ends, so one of them waits longer.

@@ -1,0 +1,430 @@
+about: >
+  A short outage loses the bytes that fill the window of a link. The peer then sends without a pause, which put off
+  the node's probe for ever. So one direction stayed silent.
+seed: 12
+
+cluster:
+  nodes: [a, b, c]
+  config:
+    probe_interval: 200ms
+    suspect_timeout: 1s
+    gossip_interval_min: 1s
+    gossip_interval_max: 2s
+    sync_interval: 2s
+    catchup_interval: 1s
+    tombstone_grace: 1s
+    policies: c/=counter cell/c/=counter
+    buggify: hold-push compare-always
+
+network: { delay: 1ms..5ms, loss: 0%, duplicate: 0%, corrupt: 0%, late: 0%, burst: 1, bandwidth: unlimited }
+clocks:
+  skew: +0s
+  granularity: 1ms
+  drift: 0ppm
+  a: { skew: +0s, granularity: 1ms, drift: -378ppm }
+  b: { skew: +111ms, granularity: 1ms, drift: 219ppm }
+  c: { skew: +29.848s, granularity: 1ms, drift: -87ppm }
+disks: { persist: 1ms..3.9ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 0 }
+sites:
+  links:
+    - a <-> b rate=1000000kbit rtt=2ms
+    - a <-> c rate=1000000kbit rtt=2ms
+    - b <-> a rate=1000000kbit rtt=2ms
+    - b <-> c rate=1000000kbit rtt=2ms
+    - c <-> a rate=1000000kbit rtt=2ms
+    - c <-> b rate=1000000kbit rtt=2ms
+  metered: []
+  private: []
+  away: []
+
+timeline:
+  - 0s place h/=1x2
+  - 0s label a site=x zone=1
+  - 0s label b site=x
+  - 543.8ms put b h/2 v0.1
+  - 788.5ms put c h/2 v1.1 ack=2
+  - 892.9ms delete b h/3
+  - 943.8ms put c c/1 +1
+  - 1.3169s get a h/2
+  - 1.6922s put c h/1 v4.1
+  - 2.0394s get b h/2 read=majority
+  - 2.2422s get b h/1 read=majority
+  - 2.3641s get b h/1 read=2
+  - 2.4243s put a c/3 100
+  - 2.7536s list a t/
+  - 2.9393s put b h/3 v8.1
+  - 2.9394s put c h/3 v8.2-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx
+  - 3.081s redis c WATCH u/2 and MULTI and SET u/2 call38 and DEL u/4 and EXEC
+  - 3.3994s get c h/2 read=2
+  - 3.7257s delete b h/3 ack=2
+  - 4.0575s cut a -> b
+  - 4.0684s heal
+  - 4.1146s expire b cell/mixed never
+  - 4.1274s get c h/2 read=majority
+  - 4.1474s expire a cell/mixed never
+  - 4.2415s add b cell/mixed 4 ttl=520.2ms
+  - 4.2549s expire c cell/mixed never
+  - 4.5943s delete a h/2 ack=2
+  - 4.5944s delete c h/2
+  - 5.0374s delete a h/3
+  - 5.4939s get b h/2
+  - 5.67s put b c/2 +6
+  - 5.7957s get b h/2
+  - 5.806s delete a h/3
+  - 5.873s read a u/2
+  - 5.884s apply a put t/21 call21 and put t/22 call22 and put u/2 call20 ttl=6.6835s if=absent
+  - 5.9221s apply c put t/1 call1 size=280000
+  - 5.9274s put c h/2 v16.1
+  - 6.1286s list c "" limit=7
+  - 6.3812s get a h/2 read=majority
+  - 6.5953s delete a h/3
+  - 6.6105s delete b h/3
+  - 6.8591s crash a after-sync
+  - 7.2543s delete c h/1 ack=majority
+  - 7.4257s get c h/1
+  - 7.796s read c c/3
+  - 7.815s put c f/21 v21.1 ack=majority
+  - 8.4915s delete c h/1
+  - 8.5061s delete b h/1
+  - 8.6694s put c c/3 +3
+  - 8.7163s put a c/1 +3
+  - 8.9756s restart a
+  - 8.9968s delete b h/2
+  - 9.2633s delete a h/1
+  - 9.4438s put a h/3 v25.1
+  - 9.4456s delete b h/3
+  - 9.4531s read a c/1
+  - 9.506s delete b f/21
+  - 9.8707s expire a cell/c/session never
+  - 9.8732s delete c cell/c/session
+  - 10.0212s get a h/1
+  - 10.5016s delete b h/1 ack=majority
+  - 10.5017s put a h/1 v27.1 ack=2
+  - 11.0082s get a h/2 read=majority
+  - 11.15s expire a cell/c/renewed 14.368s
+  - 11.1945s delete c h/3
+  - 11.5526s expire a cell/c/renewed 449ms
+  - 11.7534s redis a MULTI and GETSET u/2 call44 and SET u/4 call45 NX and EXEC
+  - 11.7779s put c h/1 v30.1
+  - 11.778s delete b h/1
+  - 11.9669s add b cell/c/renewed 2
+  - 11.9729s add a cell/c/renewed 4
+  - 12.5836s delete c h/2
+  - 12.584s delete a h/2
+  - 12.9209s freeze a
+  - 13.0788s watch a ""
+  - 13.1274s expire b cell/c/session 14.0115s
+  - 13.1875s expire c cell/c/session never
+  - 13.1936s delete a h/1 ack=2
+  - 13.1936s put b h/1 v32.1 ack=majority
+  - 13.3088s redis a WATCH u/3 and MULTI and SET u/3 call32 and DEL u/4 and EXEC
+  - 13.3284s expire c cell/c/session never
+  - 13.3874s delete b h/1 ack=2
+  - 13.5541s put c cell/c/session 5497558138880
+  - 13.6414s expire b cell/c/session 373.5ms
+  - 13.7049s apply c put t/15 call15 and put t/16 call16 and put t/17 call17
+  - 14.1089s get b h/3
+  - 14.2082s put a cell/c/session 10995116277760
+  - 14.22s put a cell/c/session 12094627905536
+  - 14.2784s put c f/34 v34.1
+  - 14.2967s redis c EVAL "return redis.call('SET',KEYS[1],ARGV[1],'NX')or(redis.call('DEL',KEYS[1]))" 1 u/2 call40
+  - 14.5175s thaw a
+  - 14.5668s get a h/2
+  - 14.7804s delete a h/1
+  - 14.7804s delete b h/1
+  - 14.7804s delete b h/1 ack=majority
+  - 15.1223s freeze b
+  - 15.139s put b h/3 v29.1 ack=2
+  - 15.3501s thaw b
+  - 15.4069s read a c/3
+  - 15.7092s delete c h/3 ack=2
+  - 15.7211s delete a h/3 ack=2
+  - 16.3536s delete a h/2
+  - 16.3667s put c h/2 v38.1
+  - 16.8448s watch b ""
+  - 16.9737s get b h/1
+  - 17.078s redis c WATCH u/2 and MULTI and SET u/2 call36 and DEL u/4 and EXEC
+  - 17.2757s get b h/2
+  - 17.6301s get c f/34
+  - 17.7407s put a h/3 v42.1 ack=2
+  - 17.7407s put b h/3 v42.2-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx ack=2
+  - 18.2844s put a c/1 +8
+  - 18.2873s put b f/43 v43.1 ack=2
+  - 18.3571s read a u/3
+  - 18.4347s apply c put t/9 call9 and put t/10 call10 and delete u/3 if=read
+  - 18.7707s put c f/43 v43.1 ack=2
+  - 18.8891s put c h/2 v44.1 ack=majority
+  - 18.8939s put b h/2 v44.2 ack=majority
+  - 19.1407s expire b cell/mixed never
+  - 19.3311s put b h/2 v44.1 ack=majority
+  - 19.7461s get b h/2
+  - 19.8911s expire b cell/mixed never
+  - 19.9343s watch c h/ limit=18
+  - 19.9547s add a cell/mixed 262144
+  - 20.2263s delete b h/3 ack=majority
+  - 20.2694s apply b put t/11 call11 and put t/12 call12 and put t/13 call13
+  - 20.4998s expire b cell/limit 1.7906s
+  - 20.7672s freeze a
+  - 20.8393s delete b h/2 ack=majority
+  - 21.1846s put b h/1 v48.1
+  - 21.1957s put c h/1 v48.2
+  - 21.2145s apply c put t/5 call5 size=280000
+  - 21.4948s crash b on partition-lost
+  - 21.7669s thaw a
+  - 21.9101s put a h/3 v49.1-xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx ack=majority
+  - 21.9549s put c c/1 +5
+  - 22.1414s put c h/3 v46.1
+  - 22.3211s get a h/3
+  - 22.5137s get a h/1
+  - 22.5697s delete a h/2
+  - 22.8627s delete a h/1 ack=2
+  - 22.8628s put c h/1 v52.1 ack=2
+  - 23.0219s delete c h/1 ack=2
+  - 23.495s apply c put t/6 call6 and put t/7 call7 and put t/8 call8
+  - 23.6192s delete c h/2
+  - 23.6193s delete a h/2
+  - 23.6944s restart b
+  - 23.8744s put c c/1 +4
+  - 24.3459s put c h/3 v54.1
+  - 24.3567s list b t/ limit=7 reverse
+  - 24.6121s get c h/2
+  - 24.6216s expire b cell/mixed never
+  - 24.6332s put b cell/c/session 6597069766656 ttl=887.2ms
+  - 24.7754s expire c cell/c/session 1.227s
+  - 24.7892s put c h/3 v56.1
+  - 24.7893s put a h/3 v56.2 ack=majority
+  - 24.9055s put a cell/c/session 8796093022208
+  - 25.1199s add a cell/mixed 512 ttl=1.1237s
+  - 25.1231s delete b cell/mixed
+  - 25.2929s delete c h/1 ack=2
+  - 25.293s put b h/1 v57.1
+  - 25.3386s add a cell/mixed 2048 ttl=5.67s
+  - 25.5316s freeze a
+  - 25.7982s put b c/1 +3
+  - 26.1608s put c f/58 v58.1
+  - 26.3268s put a f/58 v58.1
+  - 26.4838s capacity b 4
+  - 26.4838s crash b
+  - 26.4838s restart b
+  - 26.5745s delete a h/3
+  - 26.5745s put b h/3 v59.1 ack=majority
+  - 26.813s put c c/1 +3
+  - 26.8276s isolate b
+  - 27.1142s delete b f/34
+  - 27.3112s redis a EVAL "return redis.call('SET',KEYS[1],ARGV[1],'NX')or(redis.call('DEL',KEYS[1]))" 1 u/1 call42
+  - 27.7351s get c h/2 read=majority
+  - 27.7458s heal
+  - 28.1824s delete b h/1 ack=majority
+  - 28.2571s put a cell/mixed 5497558138880
+  - 28.2762s put a cell/mixed 6597069766656 ttl=361.9ms
+  - 28.4913s delete c h/1
+  - 28.7017s get b h/3
+  - 28.9433s capacity b 64
+  - 28.9433s crash b
+  - 28.9433s restart b
+  - 29.0076s thaw a
+  - 29.0137s delete a f/58
+  - 29.2861s get a h/2
+  - 29.4586s redis b MULTI and GETSET u/3 call34 and SET u/4 call35 NX and EXEC
+  - 29.5455s delete b f/34 ack=majority
+  - 29.5474s delete c f/34
+  - 30.2783s put a h/1 v67.1
+  - 30.2799s delete b h/1 ack=majority
+  - 30.3686s list a ""
+  - 30.8338s put a f/34 v60.1 ack=majority
+  - 30.9224s delete a h/3
+  - 31.1252s put c h/1 v67.1
+  - 31.1783s delete a h/2
+  - 31.1786s delete c h/2
+  - 31.3726s isolate c on partition-lost
+  - 31.6385s expire b cell/limit 450.1ms
+  - 31.6504s heal
+  - 31.6717s expire a cell/limit 2.0254s
+  - 31.6731s expire a cell/limit 6.3098s
+  - 31.6885s add c cell/limit 128
+  - 31.6905s redis c WATCH u/1 and MULTI and SET u/1 call50 and DEL u/4 and EXEC
+  - 31.8661s put c f/70 v70.1
+  - 32.1145s put b f/70 v70.1
+  - 32.3777s add b cell/limit 2
+  - 32.4279s delete c h/2
+  - 32.5789s add b cell/limit 4
+  - 32.7166s get a h/2
+  - 32.8252s expire b cell/limit 6.5522s
+  - 33.1516s get a h/2 read=majority
+  - 33.3949s delete a h/1
+  - 33.4083s put b h/1 v74.1 ack=2
+  - 33.511s capacity b 4
+  - 33.511s crash b
+  - 33.511s restart b
+  - 33.6337s put c c/2 +3
+  - 33.6421s add c cell/c/renewed 16
+  - 33.6494s add b cell/c/renewed 32 ttl=3.0273s
+  - 33.9112s get a h/3
+  - 34.3456s delete b h/2
+  - 34.356s put c h/2 v76.1
+  - 34.5752s apply a put t/3 call3 size=280000
+  - 34.6402s add a cell/c/renewed 64 ttl=253.1ms
+  - 34.8942s delete a h/2
+  - 35.4048s get a h/3
+  - 35.8723s put c h/3 v79.1
+  - 35.9123s partition c | a b
+  - 35.9249s heal
+  - 36.0413s expire b cell/mixed 125.8ms
+  - 36.0638s put c c/2 +5
+  - 36.0688s delete b h/2
+  - 36.0927s partition b | a c
+  - 36.1126s heal
+  - 36.1137s add a cell/mixed 128 ttl=5.3781s
+  - 36.1363s delete a cell/c/session
+  - 36.358s delete a h/2
+  - 36.4647s delete a f/58 ack=2
+  - 36.4648s delete b f/58
+  - 36.5996s purge b f/1
+  - 37.3379s put a h/2 v83.1 ack=2
+  - 37.3388s put b h/2 v83.2 ack=2
+  - 37.693s delete a h/1 ack=2
+  - 37.6948s put c h/1 v84.1 ack=majority
+  - 37.8252s watch c ""
+  - 37.8289s put c h/2 v77.1
+  - 38.484s delete b h/2
+  - 39.1512s put b h/3 v86.1
+  - 39.3968s delete c h/2
+  - 39.5208s put a c/3 +6
+  - 39.5749s redis a WATCH u/1 and MULTI and SET u/1 call46 and DEL u/4 and EXEC
+  - 39.6129s delete a h/3
+  - 39.9223s delete c h/2
+  - 40.215s put b h/2 v88.1
+  - 40.3959s redis a EVAL "return redis.call('SET',KEYS[1],ARGV[1],'NX')or(redis.call('DEL',KEYS[1]))" 1 u/3 call48
+  - 40.4612s put a c/2 +2
+  - 40.57s put c h/3 v89.1
+  - 40.57s put a h/3 v89.1
+  - 40.57s delete a h/3 ack=majority
+  - 40.9233s put b c/1 +6
+  - 41.2752s list b h/ limit=30 reverse
+  - 41.2997s delete b h/2
+  - 41.793s delete a h/2
+  - 42.1331s read b u/3
+  - 42.2071s put c c/1 +1
+  - 42.253s get a h/2
+  - 42.4987s put a h/3 v92.1
+  - 42.779s watch c ""
+  - 43.0198s list b "" limit=7
+  - 43.1985s put c h/2 v93.1 ack=majority
+  - 43.2367s delete c h/2 ack=majority
+  - 43.3477s delete b h/3
+  - 43.3478s delete c h/3 ack=majority
+  - 43.3878s delete c h/3
+  - 43.4233s delete c h/3
+  - 44.0501s apply b put t/19 call19 and put u/3 call18 ttl=47.2169s if=absent
+  - 44.075s put b h/3 v95.1
+  - 44.1475s put c c/2 +7
+  - 44.4839s delete a f/58
+  - 44.6281s list a "" limit=30
+  - 44.9033s put b c/2 +8
+  - 45.1182s put b f/58 v96.1 ack=majority
+  - 45.1418s put b h/1 v97.1 ack=2
+  - 45.1418s put a h/1 v97.1 ack=2
+  - 45.5574s export b ""
+  - 45.8036s import b
+  - 45.8113s delete b h/1
+  - 45.8357s watch a h/ limit=18
+  - 46.1389s put b h/1 v99.1 ack=majority
+  - 46.3365s put a h/1 v99.1 ack=majority
+  - 46.4953s add a cell/limit 1 ttl=12.4077s
+  - 46.7131s watch c ""
+  - 46.7419s get c h/3
+  - 46.8891s get c f/70
+  - 47.1582s delete a h/3 ack=2
+  - 47.4717s put c h/3 v103.1
+  - 47.4842s delete b h/3
+  - 47.5402s capacity c 64
+  - 47.5402s crash c
+  - 47.5402s restart c
+  - 47.6085s put a h/3 v95.2 ack=majority
+  - 47.6263s apply a put t/14 call14 and add c/2 3
+  - 47.6865s put a h/3 v103.1
+  - 47.9555s watch c ""
+  - 48.0834s expire c cell/c/session 7.127s
+  - 48.2495s isolate b on forwarded-reply
+  - 48.3829s put a h/1 v104.1
+  - 48.5915s capacity b 1
+  - 48.5915s crash b
+  - 48.5915s restart b
+  - 48.6948s delete b h/3 ack=majority
+  - 48.7072s delete a h/3
+  - 49.1118s apply c put t/2 call2 size=280000
+  - 49.635s put b f/106 v106.1
+  - 49.7159s delete b h/3
+  - 49.7256s put a h/3 v107.1
+  - 49.8018s delete a h/3 ack=majority
+  - 50.2495s heal
+  - 50.4661s get b h/2 read=majority
+  - 50.6142s cut a -> b
+  - 50.6142s cut c -> b
+  - 50.7054s read b c/1
+  - 50.8561s get b h/1
+  - 50.8699s heal
+  - 51.0693s delete a f/70
+  - 51.0719s delete c f/70 ack=majority
+  - 51.6837s delete b h/2 ack=2
+  - 51.6838s delete a h/2
+  - 51.8302s apply b put t/4 call4 size=280000
+  - 52.1623s pause b
+  - 52.2325s delete c h/3
+  - 52.3738s delete c h/2 ack=2
+  - 52.3738s delete a h/2 ack=2
+  - 53.1382s put c h/1 v114.1
+  - 53.1382s delete a h/1
+  - 53.71s resume b
+  - 53.8165s delete c h/1
+  - 53.8166s put b h/1 v115.1
+  - 53.8471s read b u/3
+  - 54.1725s freeze a
+  - 54.3414s crash a
+  - 54.4028s restart a
+  - 54.536s get b f/34 read=majority
+  - 54.537s put a h/1 v114.1
+  - 54.5678s list c t/ limit=30
+  - 54.5916s add a cell/c/reset 1
+  - 54.6695s apply a put t/23 call23 and put t/24 call24 and put t/25 call25
+  - 54.6889s crash a
+  - 54.8259s delete b f/43 ack=2
+  - 54.8295s delete c f/43 ack=majority
+  - 54.8439s thaw a
+  - 54.8472s restart a
+  - 55.3095s apply b check u/3 if=read
+  - 55.3349s add c cell/mixed 4096
+  - 55.3412s add c cell/mixed 8192 ttl=888.5ms
+  - 55.363s apply a put t/26 call26 and put t/27 call27 and put t/28 call28
+  - 55.3654s crash a mid-send
+  - 55.4149s restart a
+  - 55.5061s put c f/118 v118.1 ack=majority
+  - 55.5061s delete b f/118
+  - 55.853s put b cell/mixed 16492674416640 ttl=19.946s
+  - 55.9089s add b cell/mixed 32768 ttl=288.1ms
+  - 55.9502s apply a put t/29 call29 and put t/30 call30 and put t/31 call31
+  - 55.9511s crash a on probe-request
+  - 55.9654s restart a
+  - 55.9853s crash a on repair
+  - 56.0076s restart a
+  - 56.0647s delete c h/2
+  - 56.0648s put b h/2 v119.1 ack=majority
+  - 56.7339s put c h/1 v120.1
+  - 56.9434s delete a h/2 ack=majority
+  - 56.9435s delete c h/2 ack=2
+  - 57.373s put c h/2 v122.1 ack=majority
+  - 57.592s put b c/3 +6
+  - 57.8568s watch b h/ limit=18
+  - 57.9932s freeze a
+  - 58.1499s delete c h/3
+  - 58.1638s list a h/ limit=30
+  - 58.2478s delete b h/2
+  - 58.2479s put a h/2 v124.1
+  - 58.448s thaw a
+  - 58.4764s isolate a
+  - 58.6895s watch c ""
+  - 58.7074s put b h/2 v122.2
+  - 58.9845s get a f/118
+  - 59.2842s put b f/126 v126.1 ack=majority
+  - 59.4711s delete b f/58
+  - 60s put c f/58 v127.1
