@@ -54,6 +54,10 @@ impl Referee {
         };
         let is_copy = self.processes.entry(node).or_default().is_copy == Some(true);
         let parts = parts.into_iter().map(|(key, condition, write)| {
+            if key.names_ranges() || key.element().is_none() && matches!(write, Some(Request::Delete { .. }))
+            {
+                self.removals.cleared.insert((node, key.owner().unwrap_or_else(|| key.clone())));
+            }
             let row = self.keys.entry(key.clone()).or_default().moment(node, is_copy);
             let meets_collection = condition == Condition::Absent && self.has_collection(node, key, now.wall);
             RequestPart { key: key.clone(), condition, write, rows: vec![row], meets_collection }

@@ -34,6 +34,8 @@ pub(crate) struct Losses {
     /// Whether the clock of the current turn is wrong, and the keys that clients have written in such turns.
     is_clock_wrong: bool,
     mistimed: BTreeSet<Key>,
+    /// Whether the node of such a turn is the only member that it knows.
+    is_alone: bool,
     /// The true time of each key's last eviction. Its deadline then lies in the past.
     evicted: BTreeMap<Key, WallTime>,
     /// The unasked tombstones, with the value that each has replaced at its writer.
@@ -66,6 +68,11 @@ impl Losses {
             self.ahead.insert(node);
             self.started_ahead.extend(is_first.then_some(node));
         }
+    }
+
+    /// Counts the members of the turn's node, if its clock is wrong.
+    pub(super) fn count_members(&mut self, count: impl FnOnce() -> Option<usize>) {
+        self.is_alone = self.is_clock_wrong && count() == Some(1);
     }
 }
 
@@ -210,7 +217,8 @@ impl Referee {
         // Resyncs and moves also remove rows.
         let is_final = !is_local || is_only_copy && !self.has_resynced && self.upset_at <= born;
         // Wrong clocks confirm each other, and a process without a peer has only its own.
-        let could_know = losses.ahead.len() < 2 && !(is_only_copy && losses.started_ahead.contains(&node));
+        let could_know = losses.ahead.len() < 2
+            && !((is_only_copy || losses.is_alone) && losses.started_ahead.contains(&node));
         let left = Duration::from_millis(held.end.saturating_sub(losses.true_time.0));
         let is_early = losses.is_clock_wrong
             && held.end != NEVER

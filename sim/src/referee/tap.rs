@@ -178,6 +178,7 @@ impl TurnTap {
     pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
         self.turn_began(&mut referee, now, &notes);
+        referee.losses.count_members(|| Some(KnownMembers::read(disk, PartitionId::UNPLACED)?.all.len()));
         let mut changed = Vec::new();
         let mut notes = notes.into_iter();
         while let Some(note) = notes.next() {

@@ -1,6 +1,6 @@
 //! MERGE and QUEUE for single rows: a tombstone needs a client's request or a final expiry, and each item has its own row.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use reknit::model::collection::CollectionKind;
 use reknit::model::{Causality, Dot, Key, Request, Version, VersionId};
@@ -25,6 +25,8 @@ pub(crate) struct RowRemovals {
     doomed: BTreeMap<Key, Vec<Version>>,
     /// By node, the versions that it has removed without a tombstone. Its clients must never see them again.
     pub hidden: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
+    /// The collections that a client has asked a node to clear or trim. The record of a removal does not show corrupt rows.
+    pub(in crate::referee) cleared: BTreeSet<(usize, Key)>,
     /// By owner, the last element that a sweep has removed.
     swept: BTreeMap<Key, SweptElement>,
 }
@@ -174,6 +176,10 @@ impl Referee {
             None => Some("wrote a tombstone for a row that it does not have".into()),
             Some((_, time)) => {
                 let fault = if is_asked_for { None } else { self.judge_sweep(owner, key, time, &rows) };
+                let is_repaired_and_removed = was_corrupt
+                    && old.iter().all(|version| version.stamp == new.stamp)
+                    && self.removals.cleared.contains(&(node, owner.clone()));
+                let fault = fault.filter(|_| !is_repaired_and_removed);
                 // The oracle judges the deletes that a repair or a resync repeats.
                 if fault.is_some() && (was_corrupt || new.causality != Causality::None && self.has_resynced) {
                     return None;
