@@ -1,7 +1,7 @@
 about: >
   A short outage loses the bytes that fill the window of a link. The peer then sends without a pause, which put off
   the node's probe for ever. So one direction stayed silent.
-seed: 12
+seed: 4
 
 cluster:
   nodes: [a, b, c]
