@@ -248,7 +248,7 @@ impl BedSetup {
             reader = SharedReader::new(engines[0].reader());
             let pair = placed::NodePair::start(engines, self.settings, &placement, holds_data);
             clock = WallTestClock::new(placed::START_TIME);
-            other = Some(pair.spawn(&clock, envelopes, observer));
+            other = Some(pair.spawn(&clock, self.value_bytes_max, envelopes, observer));
         } else {
             clock = WallTestClock::new(Duration::ZERO);
             reader = SharedReader::new(self.engine.reader());

@@ -117,6 +117,7 @@ impl NodePair {
     pub fn spawn(
         self,
         clock: &Arc<WallTestClock>,
+        value_bytes_max: usize,
         mut envelopes: Receiver<RequestEnvelope>,
         mut observer: NotifyingObserver,
     ) -> (Store, tokio::task::AbortHandle) {
@@ -138,6 +139,7 @@ impl NodePair {
             Arc::new(TokioTasks),
         );
         (parts.policies, parts.placement) = rules;
+        parts.value_bytes_max = value_bytes_max;
         let store = parts.into_store();
         let serving = store.clone();
         let task = tokio::spawn(async move { serving.serve_calls(|(), _| async { Ok(()) }).await });
