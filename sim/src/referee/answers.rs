@@ -54,8 +54,12 @@ impl Referee {
         };
         let is_copy = self.processes.entry(node).or_default().is_copy == Some(true);
         let parts = parts.into_iter().map(|(key, condition, write)| {
-            if key.names_ranges() || key.element().is_none() && matches!(write, Some(Request::Delete { .. }))
-            {
+            let clears = match write {
+                Some(Request::Delete { .. }) => key.element().is_none(),
+                Some(Request::Put { .. }) => key.owner().is_none(),
+                _ => false,
+            };
+            if clears || key.names_ranges() {
                 self.removals.cleared.insert((node, key.owner().unwrap_or_else(|| key.clone())));
             }
             let row = self.keys.entry(key.clone()).or_default().moment(node, is_copy);

@@ -25,7 +25,7 @@ pub(crate) struct RowRemovals {
     doomed: BTreeMap<Key, Vec<Version>>,
     /// By node, the versions that it has removed without a tombstone. Its clients must never see them again.
     pub hidden: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
-    /// The collections that a client has asked a node to clear or trim. The record of a removal does not show corrupt rows.
+    /// The collections that a client has asked a node to clear, replace or trim. The record of a removal does not show corrupt rows.
     pub(in crate::referee) cleared: BTreeSet<(usize, Key)>,
     /// By owner, the last element that a sweep has removed.
     swept: BTreeMap<Key, SweptElement>,
