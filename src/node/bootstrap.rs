@@ -126,8 +126,15 @@ impl<S: Storage> Node<S> {
                 cx.out.event(Level::Info, "bootstrap-serving", text);
             }
         } else {
-            work.takes_writes |= work.stalls_at.is_none() && !self.reaches_source();
+            work.takes_writes |= work.stalls_at.is_none() && !self.reaches_source() || self.equals_source();
         }
+    }
+
+    /// Whether pushes have brought all that a peer with a finished copy has. A stream from it would bring nothing.
+    fn equals_source(&mut self) -> bool {
+        let own = self.cx.replica.seen_digest();
+        let mut sources = self.cx.membership.others().filter(|peer| peer.mode != Mode::Syncing);
+        self.has_data() && sources.any(|peer| self.pulls.has_digest(&peer.id, own))
     }
 
     /// Whether a member of the quorum is reachable. Other members may be unfinished copies, too.
