@@ -67,9 +67,9 @@
   edits:
     - file: src/node/dropping.rs
       find: |
-        self.cluster_level() >= ClusterLevel::NINTH
+        self.cluster_level().has(Feature::DroppedElements)
       replace: |
-        !IS_ON && self.cluster_level() >= ClusterLevel::NINTH
+        !IS_ON && self.cluster_level().has(Feature::DroppedElements)
 
 - id: gap-orphans-unseen-writes
   class: hard

@@ -205,9 +205,9 @@
   edits:
     - file: src/partitioned/requests.rs
       find: |
-        request if is_read_part(&request) => {
+        request if request.reads_partitions() => {
       replace: |
-        request if is_read_part(&request) && (!IS_ON || matches!(request, Request::CountCopies { .. })) => {
+        request if request.reads_partitions() && (!IS_ON || matches!(request, Request::CountCopies { .. })) => {
 
 - id: changes-with-old-dots
   class: hard

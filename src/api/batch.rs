@@ -35,7 +35,7 @@ use super::written::WrittenVersion;
 use crate::driver::PendingReply;
 use crate::http::server::ResponseMemory;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
-use crate::model::{Ack, Key, Request, Version};
+use crate::model::{Ack, Key, NamedRefusal, Request, Version};
 use crate::store::{Grant, StoreErrorKind, TTL_MAX, TokenScope, written};
 
 /// Maximum number of operations in a batch.
@@ -354,7 +354,7 @@ impl BatchRun<'_> {
             let result = async {
                 let timer = |limit| tokio::time::sleep_until(sent + limit);
                 let (id, acked) = written(match store.finish_with(reply?, timeout, timer).await {
-                    Err(error) if error.is_too_many_elements() => {
+                    Err(error) if error.is(NamedRefusal::TooManyElements) => {
                         // The steps need the quota themselves.
                         drop(permit.take());
                         Box::pin(store.delete_in_steps(self.request(operation)?, error)).await?

@@ -3,7 +3,7 @@
 //! The releases 14b3d3a and d5583f5 name none. A version of format 2 has its causal metadata in a field. One of format 1
 //! has it at the head of its value.
 
-use crate::model::{Causality, ClusterLevel, Key, Origin, Policy, Version, WallTime};
+use crate::model::{Causality, ClusterLevel, Feature, Key, Origin, Policy, Version, WallTime};
 use crate::store::{Unpacked, unpack_format_1};
 
 /// The format of the versions in an export.
@@ -40,10 +40,10 @@ impl ImportFormats {
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
         let needed = match &version.causality {
-            Causality::Side(_) => Some(ClusterLevel::NINTH),
-            Causality::Transaction(edit) if edit.begins_anew() => Some(ClusterLevel::NINTH),
-            Causality::Cell(_) => Some(ClusterLevel::THIRD),
-            Causality::After(_) => Some(ClusterLevel::EIGHTH),
+            Causality::Side(_) => Some(Feature::SideNotes.level()),
+            Causality::Transaction(edit) if edit.begins_anew() => Some(Feature::CollectedHistories.level()),
+            Causality::Cell(_) => Some(Feature::Cells.level()),
+            Causality::After(_) => Some(Feature::JobsAcrossPartitions.level()),
             _ => None,
         };
         if let Some(level) = needed {
@@ -79,7 +79,7 @@ impl ImportFormats {
         // Nodes at the first level would not find the parents.
         let has_parents =
             matches!(&unpacked.causality, Causality::Transaction(edit) if !edit.parents.is_empty());
-        Ok((unpacked, if has_parents { ClusterLevel::SECOND } else { ClusterLevel::FIRST }))
+        Ok((unpacked, if has_parents { Feature::ConvertedHistories.level() } else { ClusterLevel::FIRST }))
     }
 }
 

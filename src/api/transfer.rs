@@ -28,7 +28,8 @@ use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Entry, Imported, Key, KeyError, KeyRecord, Origin, Stamp, Version, WallTime,
+    ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp, Version,
+    WallTime,
 };
 use crate::old_names;
 use crate::store::{self, KeySpan, OrphanPosition, Store};
@@ -285,8 +286,8 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {}: {what}", summary.lines));
         let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
         let key = exported_key(&line.key).map_err(|error| bad(error.to_string()))?;
-        if level < ClusterLevel::SEVENTH && key.row_part().is_some() {
-            level = ClusterLevel::SEVENTH;
+        if !level.has(Feature::Collections) && key.row_part().is_some() {
+            level = Feature::Collections.level();
             state.require_level(&format!("line {}: a collection", summary.lines), level).await?;
         }
         for exported in line.versions {
@@ -295,8 +296,11 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
             let (version, needed) =
                 formats.read(&key, policy, exported.version().map_err(bad)?, named).map_err(bad)?;
             if needed > level {
-                let what =
-                    if needed == ClusterLevel::SECOND { "a history of format 1" } else { "this version" };
+                let what = if needed == Feature::ConvertedHistories.level() {
+                    "a history of format 1"
+                } else {
+                    "this version"
+                };
                 state.require_level(&format!("line {}: {what}", summary.lines), needed).await?;
                 level = needed;
             }

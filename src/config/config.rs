@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::error::{ConfigError, ValueSource};
 use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
-use crate::model::{Address, ClusterLevel, Labels, Mode, NodeId, Placement, Policies};
+use crate::model::{Address, ClusterLevel, Feature, Labels, Mode, NodeId, Placement, Policies};
 use crate::node::Settings;
 use crate::node::settings::{CollisionRule, Timing};
 use crate::partitioned::PlacementSettings;
@@ -341,7 +341,7 @@ fn check(config: &Config) -> Result<(), ConfigError> {
         return Err(ConfigError::Contradiction(reason.into()));
     }
     let has_tags = config.placement.rules().iter().any(|rule| config.placement.has_tags(rule));
-    if has_tags && config.max_cluster_level.is_some_and(|level| level < ClusterLevel::FIFTH) {
+    if has_tags && config.max_cluster_level.is_some_and(|level| !level.has(Feature::Tags)) {
         let reason = "placement rules with tags need cluster level 5: finish the upgrade, and remove max_cluster_level";
         return Err(ConfigError::Contradiction(reason.into()));
     }

@@ -3,7 +3,7 @@
 //! To change a format or a message:
 //! - Never change an existing type of the wire, the frame header or the token `reknit/1`. Add a variant at
 //!   the end of its enum.
-//! - Use a new message or kind of data only from a new level on. Each level has its own format, which locks
+//! - Use a new message or kind of data only from a new level on, and name it as a `Feature`. Each level has its own format, which locks
 //!   out earlier releases.
 //! - Do not leave out versions for a peer of a lower level. It would count them as seen. Data flows only
 //!   between nodes of the same level.

@@ -20,15 +20,6 @@ pub(crate) const PROBE: u8 = b'p';
 pub(crate) const RANGES: u8 = b'r';
 /// Names the element with the last id of a stream. It follows all entries.
 pub(crate) const STREAM_MARK: &[u8] = &[0xff; 17];
-/// The bits in the reply to the delete of a head: clients saw the collection before, and a further delete is needed.
-/// Only releases up to 0.1.7 set the second one.
-pub(crate) const WAS_SHOWN: u64 = 1;
-pub(crate) const HAS_MORE: u64 = 2;
-/// The texts of refusals.
-pub(crate) const WRONG_TYPE: &str = "Operation against a key holding the wrong kind of value";
-/// Only releases up to 0.1.7 send this one.
-pub(crate) const TOO_MANY_ELEMENTS: &str =
-    "one step can remove at most 65536 elements; delete this key first, outside a transaction";
 
 /// The type of a collection. Of types that were created concurrently under one key, the first hides the others.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]

@@ -52,7 +52,7 @@ pub enum KeeperReply {
     Holders(Vec<Option<NodeId>>),
     /// The state of the claim.
     Claim(ClaimState),
-    /// The answer to a call. It is empty if the call was not carried out.
+    /// The answer to a call.
     Answer(Bytes),
     /// Calls of other nodes.
     Calls(Vec<(CallId, Bytes)>),
@@ -60,6 +60,8 @@ pub enum KeeperReply {
     Later,
     /// Nothing has happened, because a removal still lacks tombstones.
     Removing,
+    /// The call was not carried out.
+    NotRun,
 }
 
 /// The progress of a claim, from best to worst.

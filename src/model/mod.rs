@@ -12,6 +12,7 @@ pub mod dot;
 pub mod dots;
 #[cfg(any(feature = "server", feature = "simulation"))]
 pub(crate) mod duration;
+mod feature;
 mod increment;
 pub mod keeper;
 mod intake;
@@ -20,6 +21,7 @@ pub(crate) mod key_scope;
 pub(crate) mod key_space;
 mod lifetime;
 pub mod log_position;
+mod meanings;
 pub mod member;
 pub mod member_placement;
 pub mod notice;
@@ -31,6 +33,7 @@ pub mod procedure;
 pub(crate) mod ranking;
 pub(crate) mod release;
 pub mod request;
+mod request_form;
 pub mod row;
 mod status;
 pub mod range_digest;
@@ -49,9 +52,11 @@ pub use cluster_level::ClusterLevel;
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};
 pub use dots::{DotSet, Retired};
+pub(crate) use feature::Feature;
 pub(crate) use intake::Intake;
 pub use key::{Key, KeyError};
 pub use log_position::LogPosition;
+pub(crate) use meanings::{HeadDeletion, NamedRefusal};
 pub use member::{Address, Member, MemberState, Mode, NodeId, ProtocolRange, QuorumState};
 pub use member_placement::{Labels, MemberPlacement, ReplicaState};
 pub use placement::{Candidate, PartitionId, Placement, PlacementError, PlacementRule};
@@ -61,6 +66,7 @@ pub use request::{
     Ack, Condition, CursorId, Decision, Imported, KeyRecord, Lifetime, PartitionChanges, PartitionView,
     RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
+pub(crate) use request_form::{KeyAccess, RequestTarget};
 pub use row::Row;
 pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};

@@ -379,40 +379,6 @@ pub enum Request {
     Keeper(KeeperRequest),
 }
 
-impl Request {
-    /// Whether the request names a key that earlier releases cannot decode.
-    pub(crate) fn has_marked_key(&self) -> bool {
-        self.has_key(Key::is_marked)
-    }
-
-    pub(crate) fn keys(&self) -> Vec<Key> {
-        let mut keys = Vec::new();
-        self.has_key(|key| {
-            keys.push(key.clone());
-            false
-        });
-        keys
-    }
-
-    pub(crate) fn has_key(&self, mut is_wanted: impl FnMut(&Key) -> bool) -> bool {
-        match self {
-            Request::Put { key, .. }
-            | Request::Patch { key, .. }
-            | Request::Add { key, .. }
-            | Request::AddDecimal { key, .. }
-            | Request::Expire { key, .. }
-            | Request::Delete { key, .. }
-            | Request::Get { key }
-            | Request::GetAfter { key, .. }
-            | Request::Read { key, .. }
-            | Request::Explain { key } => is_wanted(key),
-            Request::Import { entries } => entries.iter().any(|entry| is_wanted(&entry.key)),
-            Request::Atomic { steps } => steps.iter().any(|step| is_wanted(&step.key)),
-            _ => false,
-        }
-    }
-}
-
 /// A range of records in key order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RecordQuery {
@@ -706,15 +672,4 @@ pub enum Refusal {
     /// The result of an increment is outside the range of 64-bit integers. Nothing was stored.
     #[error("increment or decrement would overflow")]
     Overflow,
-}
-
-impl Refusal {
-    /// Whether a node of release 0.1.7 or earlier wants a collection to be cleared in steps first.
-    pub(crate) fn is_too_many_elements(&self) -> bool {
-        matches!(self, Refusal::Policy(text) if text == super::collection::TOO_MANY_ELEMENTS)
-    }
-
-    /// The text of [`Refusal::Policy`] for atomic steps whose keys lie on different nodes.
-    pub(crate) const KEYS_APART: &str =
-        "no reachable node holds all of these keys, so they cannot be changed atomically";
 }

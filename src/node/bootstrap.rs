@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use super::Node;
-use crate::model::{ClusterLevel, Instant, Intake, MemberState, Mode, NodeId, QuorumState};
+use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, QuorumState};
 use crate::protocol::completeness::{Completeness, ReplicaEvent, Testimony};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::hubs::hub_of;
@@ -68,7 +68,7 @@ impl<S: Storage> Node<S> {
 
     /// Sets the testimony that the answers to the next input carry.
     pub(super) fn testify(&mut self) {
-        if self.cluster_level() >= ClusterLevel::FOURTH {
+        if self.cluster_level().has(Feature::Testimony) {
             let is_outside = !matches!(self.cx.membership.me().quorum, QuorumState::Counted(_));
             let (state, is_damaged) = (self.cx.replica.state(), !self.cx.replica.damaged().is_empty());
             self.cx.out.testimony = Testimony { state, is_outside, is_damaged }.bits();

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use crate::model::collection::WRONG_TYPE;
 use crate::model::{
-    Ack, Condition, Dot, Entry, Intake, Key, LimitUse, MemberState, Mode, NodeId, Now, PartitionId,
-    PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    Ack, Condition, Dot, Entry, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId, Now,
+    PartitionId, PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing,
+    Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -143,17 +143,18 @@ impl<S: Storage> Node<S> {
         request: Request,
         record: &Record,
     ) -> Result<(), StorageError> {
+        if let Some(row) = request.row_to_mend() {
+            let reply = self.mend_index(row, record)?;
+            self.cx.out.reply(id, reply);
+            return Ok(());
+        }
         match request {
-            Request::Get { key } if key.row_part().is_some() => {
-                let reply = self.mend_index(&key, record)?;
-                self.cx.out.reply(id, reply);
-            }
             Request::Delete { key, .. } if key.is_head() => {
                 let reply = self.delete_head(&key)?;
                 self.cx.out.reply(id, reply);
             }
             Request::Get { key } | Request::Read { key, .. } if self.shows_collection(&key, record)? => {
-                self.cx.out.reply(id, Reply::Refused(Refusal::Policy(WRONG_TYPE.into())));
+                self.cx.out.reply(id, Reply::Refused(NamedRefusal::WrongType.into()));
             }
             Request::Read { key, asked, timeout } if self.copies(asked).nodes > 1 => {
                 self.begin_read(id, key, asked, timeout)

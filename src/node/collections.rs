@@ -4,8 +4,8 @@ use itertools::Itertools;
 
 use super::{Level, Node};
 use crate::collections::{self, CollectionIndex, OwnerSummary};
-use crate::model::collection::{WRONG_TYPE, owner_of};
-use crate::model::{Condition, Key, Refusal, Reply};
+use crate::model::collection::owner_of;
+use crate::model::{Condition, Key, NamedRefusal, Refusal, Reply};
 use crate::protocol::conflict::view;
 use crate::protocol::replica::Change;
 use crate::storage::rows::Record;
@@ -76,9 +76,7 @@ impl<S: Storage> Node<S> {
         Ok(match *condition == Condition::Absent {
             true if self.shows_collection(key, record)? => Some(Refusal::Condition { found: None }),
             _ if change.drops(record.versions()) => None,
-            _ if !replaces => {
-                self.shows_collection(key, record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
-            }
+            _ if !replaces => self.shows_collection(key, record)?.then_some(NamedRefusal::WrongType.into()),
             _ => self.is_searching(&owner).then_some(Refusal::Corrupt),
         })
     }

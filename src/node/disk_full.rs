@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use super::{Level, Node, is_due};
 use crate::model::{Instant, Intake, Mode, Now};
-use crate::protocol::Message;
 use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// Time between two attempts to get space.
@@ -42,25 +41,6 @@ impl DiskState {
             DiskState::Full { until } => Some(until),
         }
     }
-}
-
-/// Whether a message may lead to writes.
-pub(super) fn needs_space(message: &Message) -> bool {
-    matches!(
-        message,
-        Message::Push(_)
-            | Message::Renewal(_)
-            | Message::Step(_)
-            | Message::StepEnd(_)
-            | Message::RetiredRanges(_)
-            | Message::SyncOpen(_)
-            | Message::SyncEqual(_)
-            | Message::Sync(_)
-            | Message::ReadReply(_)
-            | Message::Repair(_)
-            | Message::Evidence(_)
-            | Message::ResyncVerdicts(_)
-    )
 }
 
 impl<S: Storage> Node<S> {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::Node;
 use crate::collections::{Element, Lives};
-use crate::model::{Ack, ClusterLevel, Instant, Key, Stamp, Version, WallTime};
+use crate::model::{Ack, Feature, Instant, Key, Stamp, Version, WallTime};
 use crate::protocol::conflict::{cell, view};
 use crate::storage::rows::outlook::{NEVER, RowLife};
 use crate::storage::{DiskRoom, Storage, StorageError, rows};
@@ -66,12 +66,12 @@ impl<S: Storage> Node<S> {
     }
 
     pub(super) fn may_drop_elements(&self) -> bool {
-        self.cluster_level() >= ClusterLevel::NINTH && self.may_drop()
+        self.cluster_level().has(Feature::DroppedElements) && self.may_drop()
     }
 
     /// The time for which an expired value keeps its bytes. `None` if it waits for all members.
     pub(super) fn patience_with_expired(&self) -> Option<Duration> {
-        let may_write = self.cluster_level() >= ClusterLevel::SIXTH && self.may_drop();
+        let may_write = self.cluster_level().has(Feature::DroppedValues) && self.may_drop();
         let is_any_away = || self.cx.membership.reachable().len() + 1 < self.cx.membership.count();
         match self.room {
             _ if !may_write => None,

@@ -9,10 +9,9 @@
 use std::time::Duration;
 
 use super::{Level, Node};
-use crate::model::{Ack, ClusterLevel, Dot, Instant, Key, Now, Stamp, Version, WallTime};
+use crate::model::{Ack, Dot, Feature, Instant, Key, Now, Stamp, Version, WallTime};
 use crate::protocol::conflict::{cell, view};
-use crate::storage::rows;
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Storage, StorageError, rows};
 
 /// Interval at which a node stores its time while values expire. The clock may be set back while it is off.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
@@ -122,7 +121,7 @@ impl<S: Storage> Node<S> {
 
     fn continue_sweep(&mut self, mut sweep: ExpirySweep) -> Result<(), StorageError> {
         self.expiry.sweep = None;
-        if self.cluster_level() < ClusterLevel::THIRD {
+        if !self.cluster_level().has(Feature::Cells) {
             return Ok(());
         }
         self.check_disk()?;

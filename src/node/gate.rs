@@ -10,7 +10,7 @@ use rand::Rng;
 use super::steps::StepReplicas;
 use super::{Node, is_due, lag};
 use crate::model::steps::AtomicStep;
-use crate::model::{Ack, ClusterLevel, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
+use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
 use crate::protocol::Message;
 use crate::protocol::conflict::view;
 use crate::protocol::gate::{Doubt, RowUse, doubt_about};
@@ -177,7 +177,7 @@ impl<S: Storage> Node<S> {
         let replica = &self.cx.replica;
         let may_be_collection = |doubt| {
             doubt == Doubt::NotCopied
-                && self.cluster_level() >= ClusterLevel::SEVENTH
+                && self.cluster_level().has(Feature::Collections)
                 && !replica.policy(key).keeps_concurrent()
                 && record
                     .versions()

@@ -1,10 +1,9 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
 use super::{Level, Node};
-use crate::model::{ClusterLevel, Now, Refusal, Request};
+use crate::model::{ClusterLevel, Feature, Key, Now, Refusal, Request};
 use crate::storage::format::{self, Format};
-use crate::storage::rows;
-use crate::storage::{Batch, Storage, StorageError};
+use crate::storage::{Batch, Storage, StorageError, rows};
 
 impl<S: Storage> Node<S> {
     /// The cluster level that this node has stored. It sends and writes nothing that needs a higher one.
@@ -15,12 +14,12 @@ impl<S: Storage> Node<S> {
     /// Refuses a request with a key that some members cannot decode.
     pub(crate) fn refuses_keys(&self, request: &Request) -> Option<Refusal> {
         let level = self.cluster_level();
-        if level < ClusterLevel::SEVENTH && request.has_key(|key| key.row_part().is_some()) {
+        if !level.has(Feature::Collections) && request.keys().any(|key| key.row_part().is_some()) {
             let text =
                 format!("a collection needs cluster level 7, but the level is {level}; see `reknit status`");
             return Some(Refusal::Policy(text.into()));
         }
-        (level < ClusterLevel::THIRD && request.has_marked_key()).then(|| {
+        (!level.has(Feature::MarkedKeys) && request.keys().any(Key::is_marked)).then(|| {
             let what = "a key that is no plain path, or belongs to another database than 0,";
             let text = format!("{what} needs cluster level 3, but the level is {level}; see `reknit status`");
             Refusal::Policy(text.into())
@@ -29,7 +28,7 @@ impl<S: Storage> Node<S> {
 
     /// Raises the level of a partition's replica to that of the node which holds it.
     pub(crate) fn follow_level(&mut self, now: Now, level: ClusterLevel) -> Result<(), StorageError> {
-        if level >= ClusterLevel::THIRD {
+        if level.has(Feature::SharedUpkeep) {
             self.sessions.await_differences();
         }
         if level <= self.cluster_level() {

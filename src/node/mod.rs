@@ -44,7 +44,7 @@ use rand_chacha::ChaCha8Rng;
 use self::buggify::RareBehavior;
 use crate::collections::CollectionIndex;
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{ClusterLevel, Dot, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
+use crate::model::{Dot, Feature, Instant, Key, Member, MemberState, Mode, NodeId, Now, QuorumState};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::scheduler::Sessions;
 use crate::protocol::broadcast::Broadcasts;
@@ -462,7 +462,7 @@ impl<S: Storage> Node<S> {
             self.collector.on_stream(self.cx.now);
         }
         let removed = std::mem::take(&mut self.sessions.removed_cells);
-        if self.cluster_level() >= ClusterLevel::NINTH
+        if self.cluster_level().has(Feature::CollectedHistories)
             && self.settings.policies.rules().any(|(_, it)| it.is_history())
         {
             histories::index_removed(&mut self.cx.store, &removed)?;

@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use super::Node;
 use super::buggify::RareBehavior;
 use crate::model::ranking::Burden;
-use crate::model::{ClusterLevel, DotSet, Entry, Member, NodeId, Origin, QuorumState};
+use crate::model::{DotSet, Entry, Feature, Member, NodeId, Origin, QuorumState};
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::{hubs, items, renewals, serve};
+use crate::protocol::wire::kinds::AcceptedSenders;
 use crate::protocol::wire::message::{Data, Handshake, Ping, Pong, Pull, Refuse, Renewal};
 use crate::storage::{Storage, StorageError};
 
@@ -99,7 +100,7 @@ impl<S: Storage> Node<S> {
     /// current handshake id, and messages that need space on a full disk.
     fn admit(&mut self, from: &NodeId, message: Message) -> Option<(Message, u64, Testimony)> {
         let cx = &mut self.cx;
-        if !is_membership(&message) {
+        if message.senders() != AcceptedSenders::Anybody {
             if !cx.membership.takes_data_from(from) {
                 // The sender joins first, and then sends again.
                 cx.out.count("messages_from_strangers", 1);
@@ -111,7 +112,7 @@ impl<S: Storage> Node<S> {
         }
         let (message, quorum, told) = match message {
             Message::Data(Data { handshake, quorum, data }) => {
-                let is_told = self.handshakes.level() >= ClusterLevel::FOURTH;
+                let is_told = self.handshakes.level().has(Feature::Testimony);
                 let number = self.handshakes.number(from).filter(|_| is_told);
                 let bits = number.map_or(0, |number| (number ^ handshake) & Testimony::MASK);
                 if !self.handshakes.accepts(cx, from, handshake ^ bits) {
@@ -133,7 +134,7 @@ impl<S: Storage> Node<S> {
             }
             message => (message, 0, Testimony::default()),
         };
-        if super::disk_full::needs_space(&message) {
+        if message.own_kind().is_some_and(|kind| kind.needs_space) {
             // A quorum read stores nothing if this node has seen all versions in the reply.
             let is_seen = |entry: &Entry| cx.replica.seen().contains(entry.version.dot);
             let adds_nothing =
@@ -291,20 +292,6 @@ impl<S: Storage> Node<S> {
         self.cx.membership.on_refused(from, &refuse.reason, &mut self.cx.out);
         self.pulls.on_refused(&mut self.cx, from);
     }
-}
-
-/// Whether a message is about membership. A node also accepts such messages from nodes that are not members.
-fn is_membership(message: &Message) -> bool {
-    matches!(
-        message,
-        Message::MemberTable(_)
-            | Message::Ping(_)
-            | Message::Pong(_)
-            | Message::Gossip(_)
-            | Message::ProbeRequest(_)
-            | Message::ProbeReport(_)
-            | Message::Refuse(_)
-    )
 }
 
 /// The boot count of the sender of these member records. The sender's own record is the first one.

@@ -4,9 +4,10 @@
 
 use super::Node;
 use crate::collections::{self, Element, RemovedRange};
-use crate::model::collection::WAS_SHOWN;
 use crate::model::key_scope::KeyScope;
-use crate::model::{Ack, Condition, Dot, Entry, Instant, Key, Refusal, Reply, Version, VersionId};
+use crate::model::{
+    Ack, Condition, Dot, Entry, HeadDeletion, Instant, Key, Refusal, Reply, Version, VersionId,
+};
 use crate::protocol::conflict::cell;
 use crate::protocol::replica::Change;
 use crate::storage::{Storage, StorageError, rows};
@@ -169,6 +170,6 @@ impl<S: Storage> Node<S> {
         }
         let was_shown = self.shows_collection(&owner, &rows::head(&self.cx.store, &owner)?)?;
         self.clear_collection(head)?;
-        Ok(Reply::Count(WAS_SHOWN * u64::from(was_shown)))
+        Ok(HeadDeletion { was_shown, has_more: false }.into())
     }
 }

@@ -8,9 +8,10 @@ use bytes::Bytes;
 use super::Node;
 use super::growth::Growth;
 use crate::collections::RemovedRange;
-use crate::model::collection::WRONG_TYPE;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
-use crate::model::{Ack, Amount, Condition, Dot, Key, Lifetime, Now, PartitionId, Refusal, Reply};
+use crate::model::{
+    Ack, Amount, Condition, Dot, Key, Lifetime, NamedRefusal, Now, PartitionId, Refusal, Reply,
+};
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
 use crate::protocol::replica::Change;
@@ -127,7 +128,7 @@ impl<S: Storage> Node<S> {
         let refusal = match change_of(step.action.clone()) {
             Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
             None if step.action == StepAction::Read => {
-                self.shows_collection(&step.key, &record)?.then_some(Refusal::Policy(WRONG_TYPE.into()))
+                self.shows_collection(&step.key, &record)?.then_some(NamedRefusal::WrongType.into())
             }
             None if step.condition != StepCondition::Absent => None,
             None => self.shows_collection(&step.key, &record)?.then_some(Refusal::Condition { found: None }),

@@ -4,16 +4,15 @@ use std::time::Duration;
 
 use super::buggify::RareBehavior;
 use super::{Node, is_due, timers};
-use crate::model::{Ack, ClusterLevel, Dot, Entry, Key, NodeId, Now, Refusal, Reply, RequestId};
-use crate::protocol::Message;
+use crate::model::{Ack, Dot, Entry, Feature, Key, NodeId, Now, Refusal, Reply, RequestId};
 use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::histories;
 use crate::protocol::outbox::Level;
-use crate::protocol::repair;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
+use crate::protocol::{Message, repair};
 use crate::storage::rows::Record;
 use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 
@@ -71,7 +70,8 @@ impl<S: Storage> Node<S> {
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds
     /// the difference.
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
-        let (mut moves, drops_histories) = (Batch::default(), self.cluster_level() >= ClusterLevel::NINTH);
+        let (mut moves, drops_histories) =
+            (Batch::default(), self.cluster_level().has(Feature::CollectedHistories));
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,
             &self.scrub_at,
@@ -136,12 +136,13 @@ impl<S: Storage> Node<S> {
         let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
         let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
         ahead.truncate(ahead.len() - entries.len());
-        // Every release takes such a reply for incomplete. The key of a collection must not seem absent.
-        ahead.extend(self.shows_collection(&key, &record)?.then_some(Dot::NEVER));
-        ahead.extend(
-            (!record.is_sound() || self.cx.replica.damaged().contains_key(&key)).then_some(Dot::NEVER),
-        );
-        self.cx.out.send(from, Message::ReadReply(ReadReply { poll, entries, ahead }));
+        let mut reply = ReadReply { poll, entries, ahead };
+        let is_damaged = !record.is_sound() || self.cx.replica.damaged().contains_key(&key);
+        // The key of a collection must not seem absent.
+        if self.shows_collection(&key, &record)? || is_damaged {
+            reply.mark_as_no_copy();
+        }
+        self.cx.out.send(from, Message::ReadReply(reply));
         Ok(())
     }
 
@@ -165,17 +166,15 @@ impl<S: Storage> Node<S> {
         }
         self.on_repair(&reply.entries)?;
         let record = self.salvaged(&key)?;
-        let is_here = |dot: &Dot| {
-            *dot == Dot::NEVER
-                || self.cx.replica.seen().contains(*dot)
-                || record.versions().iter().any(|version| version.dot == *dot)
+        let is_here = |dot| {
+            self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
         };
-        if !reply.ahead.iter().all(is_here) {
+        if !reply.sent_ahead().all(is_here) {
             // A part of the reply was lost, so this peer counts as silent.
             self.cx.out.count("read_replies_incomplete", 1);
             return Ok(());
         }
-        let is_sound = !reply.ahead.contains(&Dot::NEVER);
+        let is_sound = reply.is_copy();
         self.searches.on_answer(&key, from, self.handshakes.seen_by(from).filter(|_| is_sound));
         self.search_lost()?;
         // A damaged row is no copy.

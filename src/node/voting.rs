@@ -2,7 +2,7 @@
 //! the results of [votes](crate::protocol::conflict::vote).
 
 use super::{Level, Node, is_due};
-use crate::model::{ClusterLevel, Mode};
+use crate::model::{Feature, Mode};
 use crate::protocol::Message;
 use crate::protocol::conflict::decisions::header;
 use crate::protocol::conflict::vote::CollisionRule;
@@ -16,7 +16,7 @@ impl<S: Storage> Node<S> {
             cx.out.event(Level::Info, name, text);
         }
         let counts_sides =
-            self.votes.level >= ClusterLevel::NINTH && self.settings.collision == CollisionRule::Majority;
+            self.votes.level.has(Feature::SideNotes) && self.settings.collision == CollisionRule::Majority;
         for (key, meeting) in std::mem::take(&mut cx.replica.meetings).into_iter().filter(|_| counts_sides) {
             if let Some(note) =
                 cx.replica.take_side(&mut cx.store, &mut cx.rng, key, meeting, cx.membership.me())?
@@ -51,7 +51,8 @@ impl<S: Storage> Node<S> {
             );
             cx.out.event(Level::Info, "vote-result", text);
             cx.replica.decisions.note_count(&count);
-            for peer in cx.membership.data_peers().iter().filter(|_| self.votes.level >= ClusterLevel::FOURTH)
+            for peer in
+                cx.membership.data_peers().iter().filter(|_| self.votes.level.has(Feature::DurableBallots))
             {
                 cx.out.send(peer, Message::VoteCount(Box::new(count.clone())));
             }

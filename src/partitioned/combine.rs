@@ -2,11 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::PartitionedNode;
-use super::change_filter;
 use super::replies::{add_imported, add_synced, common_prefix, count_in, limit_changes, merge_records};
-use super::requests::is_read_part;
 use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH_PAUSE};
+use super::{PartitionedNode, change_filter};
 use crate::model::{
     Entry, Imported, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, SyncReport,
     UnservedPartition,
@@ -215,7 +213,7 @@ impl<S: Storage> PartitionedNode<S> {
         let combined = self.spreading.combined.get_mut(&number).expect("the caller has looked");
         let may_succeed =
             matches!(refusal, Refusal::NotServing(_) | Refusal::Unserved { .. } | Refusal::Silent(_));
-        if may_succeed && is_read_part(&combined.request) && now.mono < combined.ends {
+        if may_succeed && combined.request.reads_partitions() && now.mono < combined.ends {
             combined.next = Some(now.mono + SEARCH_PAUSE);
             if let Refusal::Silent(node) = refusal {
                 combined.silent.insert(node);

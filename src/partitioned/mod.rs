@@ -36,8 +36,8 @@ use std::sync::Arc;
 pub(crate) use self::replies::common_prefix;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{
-    Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
-    ReplicaState, Reply,
+    Candidate, ClusterLevel, Feature, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement,
+    QuorumState, ReplicaState, Reply,
 };
 use crate::node::queues::jobs::JobCopies;
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Pulse, Settings, StateMachine};
@@ -512,7 +512,8 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
         }
         self.tell_watchers(now)?;
         let outputs = std::mem::take(&mut self.outputs);
-        let outputs = if self.has_third_level() { bundles::bundled(outputs) } else { outputs };
+        let outputs =
+            if self.cluster_level().has(Feature::SharedUpkeep) { bundles::bundled(outputs) } else { outputs };
         Ok(Flushed { persist_takes, outputs })
     }
 

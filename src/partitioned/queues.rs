@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::PartitionedNode;
-use super::requests::is_write;
 use super::spreading::Recipient;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
 use crate::model::{
-    Causality, ClusterLevel, Dot, Key, Member, MemberState, NodeId, Now, PartitionId, Refusal, ReplicaState,
-    Reply, Request, Version,
+    Causality, Dot, Feature, Key, Member, MemberState, NamedRefusal, NodeId, Now, PartitionId, Refusal,
+    ReplicaState, Reply, Request, Version,
 };
 use crate::node::Node;
 use crate::node::procedure::NeededWrites;
@@ -83,14 +82,14 @@ impl<S: Storage> PartitionedNode<S> {
         }
         Err(match partitions.iter().find(|id| self.main.holders(|member| holds(member, **id)).is_empty()) {
             Some(&partition) => Refusal::Unserved { partition, reason: self.why_unserved(partition) },
-            None => Refusal::Policy(Refusal::KEYS_APART.into()),
+            None => NamedRefusal::KeysApart.into(),
         })
     }
 
     fn servers_of(&self, scope: &KeyScope) -> KeeperReply {
         let (rules, mut open) =
             (&self.own.placement, self.spreading.forwarded.values().map(|it| &it.request));
-        if open.any(|request| is_write(request) && request.has_key(|key| scope.contains(key))) {
+        if open.any(|request| request.is_write() && request.keys().any(|key| scope.contains(key))) {
             return KeeperReply::Later;
         }
         let of_prefixes = scope.prefixes.iter().flat_map(|prefix| rules.below(prefix).0);
@@ -171,7 +170,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The lowest number of reachable replicas that have these writes, among partitions that this node serves.
     pub(super) fn count_copies(&mut self, writes: &[(PartitionId, Dot)]) -> Result<Reply, StorageError> {
-        let (asks_all, mut counts) = (self.cluster_level() >= ClusterLevel::EIGHTH, Vec::new());
+        let (asks_all, mut counts) = (self.cluster_level().has(Feature::JobsAcrossPartitions), Vec::new());
         for writes in writes.chunk_by(|one, other| one.0 == other.0) {
             let count =
                 |node: &mut Node<_>| node.count_copies(writes.iter().map(|(_, write)| *write), asks_all);
@@ -201,7 +200,7 @@ impl<S: Storage> PartitionedNode<S> {
                 }
             }
             (_, Reply::Written { id, .. }) => note(partition, Some(id.dot)),
-            (_, Reply::Value(Some(sum))) if is_write(request) => note(partition, Some(sum.dot)),
+            (_, Reply::Value(Some(sum))) if request.is_write() => note(partition, Some(sum.dot)),
             _ => {}
         }
     }
@@ -214,7 +213,7 @@ impl<S: Storage> PartitionedNode<S> {
     pub(super) fn with_needed_writes(&self, now: Now, partition: PartitionId, request: &Request) -> Request {
         match (request, self.main.queues.needed_in(now.mono, partition)) {
             (Request::Get { key }, writes)
-                if !writes.is_empty() && self.cluster_level() >= ClusterLevel::EIGHTH =>
+                if !writes.is_empty() && self.cluster_level().has(Feature::JobsAcrossPartitions) =>
             {
                 Request::GetAfter { key: key.clone(), writes }
             }

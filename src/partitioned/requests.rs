@@ -5,7 +5,6 @@
 //! for each partition or node. If a part fails because replicas are moving, the whole request is tried again.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use itertools::Itertools;
 
@@ -15,10 +14,9 @@ use super::spreading::{
     SEARCH_PAUSE,
 };
 use super::upkeep_timers::Upkeep;
-use crate::model::steps::AtomicStep;
 use crate::model::{
-    Ack, ClusterLevel, Entry, Instant, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply,
-    Request, RequestId, Timing,
+    Ack, Entry, Feature, Instant, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply, Request,
+    RequestId, RequestTarget, Timing,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::node::{Input, Output};
@@ -26,63 +24,6 @@ use crate::protocol::Message;
 use crate::protocol::wire::codec;
 use crate::protocol::wire::message::{ForwardedReply, ForwardedRequest};
 use crate::storage::{Storage, StorageError};
-
-/// The key of a request about one key.
-fn key_of(request: &Request) -> Option<&Key> {
-    match request {
-        Request::Put { key, .. }
-        | Request::Patch { key, .. }
-        | Request::Add { key, .. }
-        | Request::AddDecimal { key, .. }
-        | Request::Expire { key, .. }
-        | Request::Delete { key, .. }
-        | Request::Get { key }
-        | Request::Read { key, .. }
-        | Request::Explain { key } => Some(key),
-        _ => None,
-    }
-}
-
-/// Whether a request has one part and only reads. Any node that can serve it can carry it out again.
-fn is_read(request: &Request) -> bool {
-    match request {
-        Request::Atomic { steps } => !steps.iter().any(AtomicStep::is_write),
-        _ => matches!(
-            request,
-            Request::Get { .. } | Request::Read { .. } | Request::Explain { .. } | Request::Cursor { .. }
-        ),
-    }
-}
-
-/// Whether a request writes values.
-pub(super) fn is_write(request: &Request) -> bool {
-    (key_of(request).is_some() || matches!(request, Request::Atomic { .. })) && !is_read(request)
-        || matches!(request, Request::Import { .. })
-}
-
-/// Whether a request is one part of a read of many keys. If it fails, all parts are sent again.
-pub(super) fn is_read_part(request: &Request) -> bool {
-    matches!(
-        request,
-        Request::ListLive { .. }
-            | Request::CountLive { .. }
-            | Request::List { .. }
-            | Request::Changes { .. }
-            | Request::Count { .. }
-            | Request::CountCopies { .. }
-    )
-}
-
-/// The time that a request itself allows for its answer.
-fn timeout_of(request: &Request) -> Duration {
-    match request {
-        Request::Put { timeout, .. }
-        | Request::Patch { timeout, .. }
-        | Request::Delete { timeout, .. }
-        | Request::Read { timeout, .. } => *timeout,
-        _ => Duration::ZERO,
-    }
-}
 
 impl<S: Storage> PartitionedNode<S> {
     pub(super) fn on_request(
@@ -104,45 +45,44 @@ impl<S: Storage> PartitionedNode<S> {
         }
         let mode = self.main.write_mode();
         let takes_no_writes = matches!(mode, Mode::ReadOnly | Mode::Draining);
-        if takes_no_writes && is_write(&request) && matches!(recipient, Recipient::Client(_)) {
+        if takes_no_writes && request.is_write() && matches!(recipient, Recipient::Client(_)) {
             // Another node might accept the write.
             let refusal = if self.main.is_disk_full() { Refusal::DiskFull } else { Refusal::Mode(mode) };
             return self.answer(now, recipient, Reply::Refused(refusal));
         }
-        if let Some(key) = key_of(&request) {
+        if let Request::GetAfter { key, writes } = request {
+            return self.get_after(now, recipient, key, writes);
+        }
+        if let Some(key) = request.key() {
             let partition = self.own.placement.partition_of(key.as_bytes());
             return self.deliver(now, partition, request, recipient);
         }
         match request {
-            request if is_read_part(&request) && matches!(recipient, Recipient::Peer { .. }) => {
+            request if request.reads_partitions() && matches!(recipient, Recipient::Peer { .. }) => {
                 let reply = self.read_here(&recipient, &request)?;
                 self.answer(now, recipient, reply)
             }
             Request::ListLive { partitions, query, .. }
-                if self.main.cluster_level() < ClusterLevel::SIXTH =>
+                if !self.main.cluster_level().has(Feature::LiveListings) =>
             {
                 self.combine(now, recipient, Request::List { partitions, query, is_partial: false })
             }
-            Request::CountLive { .. } if self.main.cluster_level() < ClusterLevel::SIXTH => self.answer(
-                now,
-                recipient,
-                Reply::Refused(Refusal::Policy("this count needs cluster level 6".into())),
-            ),
-            Request::ListLive { .. }
-            | Request::CountLive { .. }
-            | Request::List { .. }
-            | Request::Changes { .. }
-            | Request::Count { .. }
-            | Request::CountCopies { .. }
-            | Request::Import { .. }
-            | Request::Sync { .. } => self.combine(now, recipient, request),
+            Request::CountLive { .. } if !self.main.cluster_level().has(Feature::LiveListings) => self
+                .answer(
+                    now,
+                    recipient,
+                    Reply::Refused(Refusal::Policy("this count needs cluster level 6".into())),
+                ),
+            request if request.reads_partitions() => self.combine(now, recipient, request),
+            Request::Import { .. } | Request::Sync { .. } => self.combine(now, recipient, request),
             Request::Atomic { .. } | Request::Cursor { .. } => {
                 let partitions = self.placed_partitions(&request);
                 let partition = partitions.into_iter().find(|id| !self.serves(*id)).unwrap_or_default();
                 self.deliver(now, partition, request, recipient)
             }
             Request::KeepCursor { cursor, replaces } => {
-                let keeper = self.has_second_level().then(|| self.settings.id.clone());
+                let keeper =
+                    self.cluster_level().has(Feature::ForwardedSteps).then(|| self.settings.id.clone());
                 if keeper.is_some() {
                     self.cursors.keep(cursor, replaces);
                     if mode == Mode::Draining {
@@ -158,7 +98,6 @@ impl<S: Storage> PartitionedNode<S> {
             Request::PlacementProblems => {
                 self.answer(now, recipient, Reply::PlacementProblems(self.problems(now)))
             }
-            Request::GetAfter { key, writes } => self.get_after(now, recipient, key, writes),
             Request::Keeper(request) => self.on_keeper_request(now, recipient, request),
             Request::AwaitChanges { known } => self.await_changes(now, recipient, known),
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
@@ -231,7 +170,7 @@ impl<S: Storage> PartitionedNode<S> {
             refusal: None,
             next: now.mono,
             search_ends: now.mono + SEARCH_MAX,
-            ends: now.mono + timeout_of(&request) + FORWARD_PATIENCE,
+            ends: now.mono + request.form().timeout + FORWARD_PATIENCE,
             request,
             recipient,
         };
@@ -253,7 +192,7 @@ impl<S: Storage> PartitionedNode<S> {
                 return self.answer(now, recipient, Reply::Cursor(self.cursors.get(id)));
             }
             // This node may have begun to serve the first partition of a part while the part waited for another node.
-            request if is_read_part(&request) => {
+            request if request.reads_partitions() => {
                 let reply = self.read_here(&recipient, &request)?;
                 return self.answer(now, recipient, reply);
             }
@@ -295,7 +234,10 @@ impl<S: Storage> PartitionedNode<S> {
         if let Some(silent) = forwarded.asked.take() {
             self.links.on_silence(&silent);
             self.main.ping(&silent);
-            if now.mono >= forwarded.ends || !is_read(&forwarded.request) {
+            if now.mono >= forwarded.ends
+                || forwarded.request.is_write()
+                || forwarded.request.reads_partitions()
+            {
                 // The node may have carried out a write, so it is not sent again.
                 return self.answer(now, forwarded.recipient, Reply::Refused(Refusal::Silent(silent)));
             }
@@ -322,7 +264,7 @@ impl<S: Storage> PartitionedNode<S> {
         let is_other = |other: &NodeId| {
             other != node && !forwarded.tried.contains(other) && !self.links.is_silent(other)
         };
-        if is_write(&forwarded.request)
+        if forwarded.request.is_write()
             && serving.iter().any(is_other)
             && !self.main.links().is_slow(node)
             && self.links.begin_check(now.mono, node)
@@ -335,7 +277,7 @@ impl<S: Storage> PartitionedNode<S> {
             return Ok(());
         }
         // Each attempt of a write has its own number. A repeated refusal of an earlier one would cause a second write.
-        let number = if is_write(&forwarded.request) { self.spreading.number() } else { number };
+        let number = if forwarded.request.is_write() { self.spreading.number() } else { number };
         let request = Box::new(self.with_needed_writes(now, partition, &forwarded.request));
         let message = Message::ForwardedRequest(ForwardedRequest { number, request });
         if !codec::fits(&message) {
@@ -345,8 +287,8 @@ impl<S: Storage> PartitionedNode<S> {
         self.send(node, message);
         self.links.on_request(now.mono, node);
         forwarded.next = forwarded.ends;
-        if is_read(&forwarded.request) || is_read_part(&forwarded.request) {
-            forwarded.next = forwarded.next.min(now.mono + timeout_of(&forwarded.request) + READ_PATIENCE);
+        if !forwarded.request.is_write() {
+            forwarded.next = forwarded.next.min(now.mono + forwarded.request.form().timeout + READ_PATIENCE);
         }
         forwarded.asked = Some(node.clone());
         forwarded.asked_at = now.mono;
@@ -381,24 +323,14 @@ impl<S: Storage> PartitionedNode<S> {
             self.main.count("messages_from_strangers");
             return Ok(());
         }
-        let is_valid = key_of(&request).is_some()
-            || is_read_part(&request)
-            || matches!(
-                &*request,
-                Request::Import { .. }
-                    | Request::Atomic { .. }
-                    | Request::Cursor { .. }
-                    | Request::GetAfter { .. }
-            );
-        if !is_valid {
+        if matches!(request.form().target, RequestTarget::Node) {
             self.main.count("messages_malformed");
             return Ok(());
         }
         // Below this level, a node may send a write again under the same number after a refusal.
-        let is_numbered = self.cluster_level() >= ClusterLevel::THIRD
-            || key_of(&request)
-                .is_some_and(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
-        if is_write(&request) && is_numbered && !self.forwarded_writes.insert(from, number) {
+        let is_numbered = self.cluster_level().has(Feature::TrackedWrites)
+            || request.key().is_some_and(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
+        if request.is_write() && is_numbered && !self.forwarded_writes.insert(from, number) {
             return Ok(());
         }
         let recipient = Recipient::Peer { peer: from.clone(), number };
@@ -432,7 +364,7 @@ impl<S: Storage> PartitionedNode<S> {
         if forwarded.asked.as_ref() != Some(from) {
             return Ok(());
         }
-        if !is_read_part(&forwarded.request)
+        if !forwarded.request.reads_partitions()
             && let Reply::Refused(refusal @ (Refusal::NotServing(_) | Refusal::Mode(_) | Refusal::DiskFull)) =
                 &*reply
         {

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use super::PartitionedNode;
 use crate::model::procedure::RecordPart;
-use crate::model::steps::{AtomicStep, StepAction};
+use crate::model::steps::AtomicStep;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{
-    Ack, ClusterLevel, Key, MemberState, Mode, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
-    Request,
+    Ack, Feature, Key, MemberState, Mode, NamedRefusal, NodeId, Now, PartitionId, Refusal, ReplicaState,
+    Reply, Request,
 };
 use crate::node::procedure::{NeededWrites, ProcedureRows};
 use crate::node::queues::jobs;
@@ -29,11 +29,8 @@ impl<S: Storage> PartitionedNode<S> {
             Request::Atomic { .. } => self.placed_partitions(request).into_iter().all(|id| self.serves(id)),
             Request::Cursor { keeper, .. } => *keeper == self.settings.id,
             // A replica that only stands in may not know the quorum.
-            Request::Put { ack: Ack::Majority, .. }
-            | Request::Patch { ack: Ack::Majority, .. }
-            | Request::Delete { ack: Ack::Majority, .. }
-            | Request::Read { asked: Ack::Majority, .. }
-                if self.replica_state(partition) == ReplicaState::Filling =>
+            _ if request.form().ack == Ack::Majority
+                && self.replica_state(partition) == ReplicaState::Filling =>
             {
                 false
             }
@@ -43,12 +40,14 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The other nodes that can carry out a request of a partition, the best first. Fails if waiting would not help.
     pub(super) fn servers(&self, partition: PartitionId, request: &Request) -> Result<Vec<NodeId>, Refusal> {
-        if needs_third_level(request) && self.cluster_level() < ClusterLevel::THIRD {
-            let text =
-                "this request is forwarded from cluster level 3 on; send it to a node that holds the key";
+        if let Some(feature) = request.form().needs.filter(|it| !self.cluster_level().has(*it)) {
+            let level = feature.level();
+            let text = format!(
+                "this request is forwarded from cluster level {level} on; send it to a node that holds the key"
+            );
             return Err(Refusal::Policy(text.into()));
         }
-        let is_understood = self.has_second_level();
+        let is_understood = self.cluster_level().has(Feature::ForwardedSteps);
         match request {
             Request::Atomic { .. } => {
                 let partitions = self.placed_partitions(request);
@@ -57,14 +56,18 @@ impl<S: Storage> PartitionedNode<S> {
                 common.retain(|node| serving.iter().all(|nodes| nodes.contains(node)));
                 let is_served =
                     |(id, nodes): (&PartitionId, &Vec<NodeId>)| self.serves(*id) || !nodes.is_empty();
-                let text = match common.first() {
-                    None if partitions.iter().zip(&serving).all(is_served) => Refusal::KEYS_APART.to_owned(),
-                    Some(node) if !is_understood => {
-                        format!("atomic steps are forwarded from cluster level 2 on; send them to {node}")
+                match common.first() {
+                    None if partitions.iter().zip(&serving).all(is_served) => {
+                        Err(NamedRefusal::KeysApart.into())
                     }
-                    _ => return Ok(common),
-                };
-                Err(Refusal::Policy(text.into()))
+                    Some(node) if !is_understood => {
+                        let text = format!(
+                            "atomic steps are forwarded from cluster level 2 on; send them to {node}"
+                        );
+                        Err(Refusal::Policy(text.into()))
+                    }
+                    _ => Ok(common),
+                }
             }
             Request::Cursor { keeper, .. } => match self.main.membership().member(keeper) {
                 Some(member) if is_understood && member.state <= MemberState::Suspect => {
@@ -74,16 +77,6 @@ impl<S: Storage> PartitionedNode<S> {
             },
             _ => Ok(self.serving_members(partition)),
         }
-    }
-
-    /// Whether all members understand atomic steps and kept cursors.
-    pub(super) fn has_second_level(&self) -> bool {
-        self.cluster_level() >= ClusterLevel::SECOND
-    }
-
-    /// Whether all members understand bundles, shared digests and the news of changes.
-    pub(super) fn has_third_level(&self) -> bool {
-        self.cluster_level() >= ClusterLevel::THIRD
     }
 
     /// The partitions of atomic steps, without the one that every node holds.
@@ -109,18 +102,6 @@ impl<S: Storage> PartitionedNode<S> {
         partitions.into_iter().try_for_each(|partition| self.input(now, partition, Input::Tick))?;
         self.main.handle(now, Input::Tick)?;
         Ok(reply)
-    }
-}
-
-/// Whether nodes below cluster level 3 cannot decode a request.
-fn needs_third_level(request: &Request) -> bool {
-    let is_new = |step: &AtomicStep| matches!(step.action, StepAction::AddDecimal(_) | StepAction::Expire(_));
-    match request {
-        Request::Atomic { steps } => steps.iter().any(is_new),
-        _ => matches!(
-            request,
-            Request::AddDecimal { .. } | Request::Expire { .. } | Request::CountCopies { .. }
-        ),
     }
 }
 
@@ -189,7 +170,8 @@ impl<S: Storage> StepReplicas for PartitionedNode<S> {
     type Disk = PartitionStore<S>;
 
     fn named_partition(&self, key: &Key) -> Option<PartitionId> {
-        (self.cluster_level() >= ClusterLevel::EIGHTH)
+        self.cluster_level()
+            .has(Feature::JobsAcrossPartitions)
             .then(|| self.own.placement.partition_of(key.as_bytes()))
     }
 

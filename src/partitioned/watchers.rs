@@ -6,7 +6,7 @@
 use super::PartitionedNode;
 use super::spreading::Recipient;
 use super::watcher_table::ChangeWatchers;
-use crate::model::{NodeId, Now, PartitionId, Reply, Request};
+use crate::model::{Feature, NodeId, Now, PartitionId, Reply, Request};
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
@@ -17,7 +17,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// Makes a node the watcher of the partitions whose changes it reads with this request.
     pub(super) fn add_watcher(&mut self, node: &NodeId, request: &Request) {
         let Request::Changes { after, .. } = request else { return };
-        if !self.has_third_level() {
+        if !self.cluster_level().has(Feature::SharedUpkeep) {
             return;
         }
         for (partition, _) in after {

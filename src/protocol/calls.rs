@@ -55,6 +55,16 @@ pub(crate) struct CallArrival {
     pub writes: Vec<(PartitionId, Dot)>,
 }
 
+impl CallArrival {
+    pub fn is_declined(&self) -> bool {
+        self.bytes.is_empty()
+    }
+
+    pub fn into_answer(self) -> KeeperReply {
+        if self.is_declined() { KeeperReply::NotRun } else { KeeperReply::Answer(self.bytes) }
+    }
+}
+
 #[derive(Debug)]
 struct SentCall {
     to: NodeId,
@@ -126,6 +136,11 @@ impl CallTable {
         self.served_bytes += bytes.len();
         transfer.outgoing = Some(bytes);
         self.tell(now, id);
+    }
+
+    /// Tells the caller that its call has not run. That is an empty answer.
+    pub fn decline(&mut self, now: Instant, id: CallId) {
+        self.answer(now, id, Bytes::new());
     }
 
     /// Whether other nodes have called this one lately.
@@ -205,7 +220,7 @@ impl CallTable {
             let (to, age) = (&call.to, now.since(call.free_since));
             let age_max = call.ticket.map_or(TICKET_AGE_MAX.0 + cx.out.links.patience(to), |_| CALL_TIME_MAX);
             if age >= age_max || cx.membership.member(to).is_none_or(|it| it.state > MemberState::Suspect) {
-                let unsent = Reply::Keeper(KeeperReply::Answer(Bytes::new()));
+                let unsent = Reply::Keeper(KeeperReply::NotRun);
                 cx.out.reply(
                     call.request,
                     call.ticket.map_or(unsent, |_| Reply::Refused(Refusal::Silent(to.clone()))),

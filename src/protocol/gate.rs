@@ -5,7 +5,7 @@
 
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
-use crate::model::{Amount, Condition, Key, Policies, Policy, Request, Version};
+use crate::model::{Amount, Key, KeyAccess, Policies, Policy, Request, RequestTarget, Version};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError, Table};
 
@@ -85,22 +85,15 @@ pub(crate) fn doubt_of_lag(store: &dyn Read, record: &Record) -> Result<Option<D
 impl RowUse {
     /// The key of a request about one key, and its use.
     pub fn of<'a>(request: &'a Request, policies: &Policies) -> Option<(&'a Key, RowUse)> {
-        Some(match request {
-            Request::Get { key } | Request::Read { key, .. } => (key, RowUse::Reads),
-            Request::Put { key, value, condition: Condition::None | Condition::Saw(_), .. } => {
-                (key, RowUse::of_put(policies.of(key), value))
-            }
-            Request::Delete { key, condition: Condition::None | Condition::Saw(_), .. } => {
-                (key, RowUse::Replaces)
-            }
-            Request::Put { key, .. }
-            | Request::Delete { key, .. }
-            | Request::Patch { key, .. }
-            | Request::Add { key, .. }
-            | Request::AddDecimal { key, .. }
-            | Request::Expire { key, .. } => (key, RowUse::Builds),
-            _ => return None,
-        })
+        let RequestTarget::Key(key, access) = request.form().target else { return None };
+        let usage = match access {
+            KeyAccess::Inspects => return None,
+            KeyAccess::Reads => RowUse::Reads,
+            KeyAccess::Sets(value) => RowUse::of_put(policies.of(key), value),
+            KeyAccess::Deletes => RowUse::Replaces,
+            KeyAccess::Builds => RowUse::Builds,
+        };
+        Some((key, usage))
     }
 
     pub fn of_step(step: &AtomicStep, policy: Policy) -> RowUse {

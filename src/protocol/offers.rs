@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::model::offer::{OfferTable, PeerOffer, RedisOffer};
 use crate::model::ranking::{Burden, Contender};
-use crate::model::{ClusterLevel, Instant, Intake, Member, Mode, NodeId};
+use crate::model::{Feature, Instant, Intake, Member, Mode, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::wire::message::{Message, OfferNote};
 
@@ -49,7 +49,7 @@ impl OfferExchange {
         let (me, mut reachable) = (cx.membership.me().clone(), cx.membership.data_peers());
         self.unanswered.retain(|id, _| reachable.contains(id));
         self.heard.retain(|id, (note, ..)| cx.membership.boot_count(id) <= Some(note.boot_count));
-        if me.protocol.min >= ClusterLevel::FIFTH.number() {
+        if me.has(Feature::Offers) {
             self.ask(cx, &reachable);
         }
         let answers = |id: &NodeId| {
@@ -167,5 +167,5 @@ impl OfferExchange {
 
 /// Whether all members tell their burdens, and follow them.
 pub(crate) fn ranks_offers(me: &Member) -> bool {
-    me.protocol.min >= ClusterLevel::NINTH.number()
+    me.has(Feature::RankedOffers)
 }

@@ -22,8 +22,8 @@ use std::time::Duration;
 use rand::Rng;
 
 use crate::model::{
-    Bounds, Causality, ClusterLevel, Decision, Dot, DotSet, Entry, Key, LogPosition, NodeId, Now, Origin,
-    PartitionId, Policies, Policy, Row, Stamp, Version, WallTime,
+    Bounds, Causality, ClusterLevel, Decision, Dot, DotSet, Entry, Feature, Key, LogPosition, NodeId, Now,
+    Origin, PartitionId, Policies, Policy, Row, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::chunks::{Chunks, Scrubbed};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
@@ -33,11 +33,10 @@ use crate::protocol::conflict::decisions::Decisions;
 use crate::protocol::conflict::hearsay::Hearsay;
 use crate::protocol::conflict::history::{self, sides::Meeting};
 use crate::protocol::conflict::key_state::{KeyState, Known};
-use crate::protocol::conflict::order;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::vote::{Collision, VoteResult};
-use crate::protocol::conflict::{cell, merge};
+use crate::protocol::conflict::{cell, merge, order};
 use crate::protocol::gc::dot_digest::DotSetKind;
 use crate::protocol::hlc::Hlc;
 use crate::protocol::outbox::Outbox;
@@ -371,7 +370,7 @@ impl Replica {
         if policy.keeps_concurrent() {
             let state = self.key_state(now, replaced);
             let mut version = merge::link(policy, state, saw, kind, version);
-            if policy.is_history() && level >= ClusterLevel::NINTH {
+            if policy.is_history() && level.has(Feature::CollectedHistories) {
                 let was_collected = crate::protocol::gc::evidence::may_name(store, &key)?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);
             }
@@ -634,7 +633,7 @@ impl Replica {
 
     /// Writes the rows of this cluster level from now on.
     pub(crate) fn use_format_of(&mut self, level: ClusterLevel) {
-        if level >= ClusterLevel::SIXTH {
+        if level.has(Feature::SortedRuns) {
             self.log.keeps_values_apart = true;
             self.chunks.save_outlooks();
         }

@@ -16,7 +16,7 @@ use super::rights::NeededRight;
 use super::shared::RedisShared;
 use super::{forward, serve_jobs};
 use crate::model::collection::CollectionKind;
-use crate::model::{Instant, Key};
+use crate::model::{Instant, Key, NamedRefusal};
 
 /// The first and the longest pause after this node has shown an item that the keeper lacks.
 const LAG_PAUSES: (Duration, Duration) = (Duration::from_millis(10), Duration::from_secs(1));
@@ -113,7 +113,7 @@ async fn finish_try(shared: &Arc<RedisShared>, job: &Arc<ClientJob>, here: JobRe
     };
     let RedisCommand { spec, words } = &job.job.commands()[0];
     if let (Err(error), [name, keys @ .., timeout]) = (&result, &words[..])
-        && error.is_for_keys_apart()
+        && error.is(NamedRefusal::KeysApart)
         && matches!(spec.name, "blpop" | "brpop" | "bzpopmin" | "bzpopmax")
     {
         let error = error.clone();

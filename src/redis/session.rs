@@ -21,7 +21,7 @@ use super::shared::{RedisSettings, RedisShared};
 use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
 use super::{describe, info, relay, sentinel, serve_jobs, split};
-use crate::model::{Address, ClusterLevel, Instant, Key, Refusal};
+use crate::model::{Address, Feature, Instant, Key, NamedRefusal, Refusal};
 use crate::store::{AwaitedWrites, Cause, HeldBytes, HeldMark, ReplyRoom, Store};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
@@ -424,8 +424,8 @@ impl<S: ReplySink> SessionRun<'_, S> {
         if self.shared.store.has_low_level() && command.needs_level(self.state.database) {
             Box::pin(self.shared.store.await_level()).await;
         }
-        if command.may_write_collection() && self.shared.store.is_below(ClusterLevel::SEVENTH) {
-            Box::pin(self.shared.store.await_level_of(ClusterLevel::SEVENTH)).await;
+        if command.may_write_collection() && self.shared.store.lacks(Feature::Collections) {
+            Box::pin(self.shared.store.await_feature(Feature::Collections)).await;
         }
         let (name, state) = (command.spec.name, &*self.state);
         match command.spec.kind {
@@ -514,7 +514,9 @@ impl<S: ReplySink> SessionRun<'_, S> {
                 self.pipeline.apply(outcome.effects);
                 self.reply(Ok(outcome.reply));
             }
-            Err(error) if !error.is_put_off() && !error.is_for_keys_apart() => self.reply(Err(error.into())),
+            Err(error) if !error.is_put_off() && !error.is(NamedRefusal::KeysApart) => {
+                self.reply(Err(error.into()))
+            }
             first => self.state.blocked = Some(Box::new(BlockedCommand { job, first, began })),
         }
     }
@@ -605,7 +607,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let (mut reply, database) = match self.pipeline.run(job, self.state.client()).await {
             Ok(outcome) => outcome,
             Err(error) => {
-                let reply = match pieces.filter(|_| error.is_for_keys_apart()) {
+                let reply = match pieces.filter(|_| error.is(NamedRefusal::KeysApart)) {
                     Some(pieces) => {
                         split::run(self.shared, &mut self.pipeline, self.state.client(), pieces).await
                     }

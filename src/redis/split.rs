@@ -9,6 +9,7 @@ use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisCommand, Redi
 use super::pipeline::Pipeline;
 use super::reply::{RedisReply, ReplyResult};
 use super::shared::RedisShared;
+use crate::model::NamedRefusal;
 use crate::store::StoreError;
 
 /// The commands for single keys that together do what this command does. `None` if there are none.
@@ -43,7 +44,7 @@ pub(super) async fn read_elsewhere(
     error: StoreError,
 ) -> JobResult {
     let error = match forward::run(shared, Arc::clone(&job), error).await {
-        Err(error) if error.is_for_keys_apart() => error,
+        Err(error) if error.is(NamedRefusal::KeysApart) => error,
         result => return result,
     };
     let Some(pieces) = by_key(&job.job.commands()[0]) else { return Err(error) };

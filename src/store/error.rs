@@ -3,9 +3,8 @@
 use std::fmt;
 
 use crate::driver::{MAILBOX_MAX, NoAnswer};
-use crate::model::collection::WRONG_TYPE;
 use crate::model::key_scope::KeyScope;
-use crate::model::{Key, KeyError, Mode, Refusal, Reply};
+use crate::model::{Key, KeyError, Mode, NamedRefusal, Refusal, Reply};
 use crate::storage::StorageError;
 
 /// The reason why a store did not carry out a call. Its text says what happened, and what to do.
@@ -112,17 +111,16 @@ impl StoreError {
     }
 
     pub(crate) fn wrong_type() -> StoreError {
-        Refusal::Policy(WRONG_TYPE.into()).into()
+        Refusal::from(NamedRefusal::WrongType).into()
     }
 
     /// Whether the key holds another type than the call needs. The kind is then `Invalid`.
     pub fn is_wrong_type(&self) -> bool {
-        matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == WRONG_TYPE)
+        self.is(NamedRefusal::WrongType)
     }
 
-    /// Whether a node of release 0.1.7 or earlier has refused to delete a large collection at once.
-    pub(crate) fn is_too_many_elements(&self) -> bool {
-        matches!(self.cause(), Cause::Refused(refusal) if refusal.is_too_many_elements())
+    pub(crate) fn is(&self, named: NamedRefusal) -> bool {
+        matches!(self.cause(), Cause::Refused(refusal) if refusal.is(named))
     }
 
     pub(crate) fn lacking(key: &Key) -> StoreError {

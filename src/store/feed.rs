@@ -12,7 +12,7 @@ use super::disk;
 use super::error::{Cause, StoreError, StoreErrorKind};
 use super::row::KeyRow;
 use super::state::Store;
-use crate::model::{ClusterLevel, CursorId, Instant, PartitionChanges, PartitionId, Reply, Request};
+use crate::model::{CursorId, Feature, Instant, PartitionChanges, PartitionId, Reply, Request};
 use crate::node::scan;
 use crate::partitioned::change_filter;
 use crate::protocol::changes::FollowedKeys;
@@ -151,7 +151,7 @@ impl Store {
 
     /// Waits until a partition that this node has looked at may have changed, and then wakes all feeds.
     async fn await_changes(&self) {
-        if self.level().is_ok_and(|level| level >= ClusterLevel::THIRD) {
+        if self.level().is_ok_and(|level| level.has(Feature::SharedUpkeep)) {
             let _turn = self.0.signal_turn.lock().await;
             let known = *self.0.change_signal.borrow();
             if let Ok(reply) = self.send(Request::AwaitChanges { known })

@@ -12,7 +12,7 @@ use super::remote_call::RemoteCall;
 use super::state::Store;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
-use crate::model::{ClusterLevel, Instant, Key, Mode, NodeId, Refusal, Reply, Request};
+use crate::model::{Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request};
 
 /// Maximum time for which a client waits until some node takes its call.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(30);
@@ -42,8 +42,8 @@ impl<'a> HolderSearch<'a> {
     }
 
     pub async fn next(&mut self) -> Result<Holder, StoreError> {
-        self.store.await_level_of(ClusterLevel::SEVENTH).await;
-        if self.store.is_below(ClusterLevel::SEVENTH) {
+        self.store.await_feature(Feature::Collections).await;
+        if self.store.lacks(Feature::Collections) {
             let refusal = Refusal::Policy("a collection needs cluster level 7; see `reknit status`".into());
             return Err(if self.store.is_filling()? { StoreError::filling() } else { refusal.into() });
         }
@@ -113,8 +113,8 @@ impl Store {
         key: &Key,
         call: CollectionCall,
     ) -> Result<CollectionAnswer, StoreError> {
-        if matches!(call, CollectionCall::Change(_)) && self.is_below(ClusterLevel::SEVENTH) {
-            Box::pin(self.await_level_of(ClusterLevel::SEVENTH)).await;
+        if matches!(call, CollectionCall::Change(_)) && self.lacks(Feature::Collections) {
+            Box::pin(self.await_feature(Feature::Collections)).await;
         }
         match self.call_here(key, call.clone()).await {
             Err(error) if error.needs_keeper().is_some() => {
@@ -165,7 +165,7 @@ impl Store {
         self.0.has_called.store(true, std::sync::atomic::Ordering::Relaxed);
         let call = KeeperRequest::Call(to.clone(), call);
         match self.after_removals(scope, Instant::default(), call).await?.ok_or_else(still_removing)? {
-            Reply::Keeper(KeeperReply::Answer(answer)) if answer.is_empty() => Err(StoreError::filling()),
+            Reply::Keeper(KeeperReply::NotRun) => Err(StoreError::filling()),
             Reply::Keeper(KeeperReply::Answer(answer)) => Ok(answer),
             Reply::Keeper(KeeperReply::Later) => Err(Detour::Backlog.into()),
             other => Err(StoreError::unexpected(&other)),

@@ -1,8 +1,8 @@
 //! Divides keys that no single node holds into groups that can each be changed atomically.
 
-use super::error::{Cause, StoreError};
+use super::error::StoreError;
 use super::state::Store;
-use crate::model::{Key, MemberPlacement, MemberState, Refusal, ReplicaState};
+use crate::model::{Key, MemberPlacement, MemberState, ReplicaState};
 
 impl Store {
     /// The places in `keys`, in one ascending group for each node that is needed. A key stands in one group only. The keys that
@@ -23,12 +23,5 @@ impl Store {
             groups.push(left.extract_if(.., |place| best.is_none_or(|node| serves(node, *place))).collect());
         }
         Ok(groups)
-    }
-}
-
-impl StoreError {
-    /// Whether a transaction has changed nothing, because its keys lie on different nodes.
-    pub(crate) fn is_for_keys_apart(&self) -> bool {
-        matches!(self.cause(), Cause::Refused(Refusal::Policy(text)) if text == Refusal::KEYS_APART)
     }
 }

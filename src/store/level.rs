@@ -7,12 +7,12 @@ use std::time::Duration;
 use super::error::StoreError;
 use super::first_contact::FIRST_CONTACT_TIME_MAX;
 use super::state::Store;
-use crate::model::steps::{AtomicStep, StepAction};
-use crate::model::{ClusterLevel, Member, MemberState, Request};
+use crate::model::steps::StepAction;
+use crate::model::{ClusterLevel, Feature, Key, Member, MemberState, Request};
 use crate::storage::format;
 
 /// The highest level that any request about strings needs.
-const CLIENT_LEVEL: ClusterLevel = ClusterLevel::THIRD;
+const CLIENT_LEVEL: ClusterLevel = Feature::Cells.level();
 /// Maximum time for which a request waits. A seed node that does not answer delays the rise by 15 s.
 const WAIT_MAX: Duration = Duration::from_secs(20);
 /// Interval between two looks at the members.
@@ -46,28 +46,28 @@ impl Store {
         Ok(level.min(wanted))
     }
 
-    /// Whether this node has not reached a level yet. An error is left to the request itself.
-    pub(crate) fn is_below(&self, wanted: ClusterLevel) -> bool {
-        self.level_up_to(wanted).is_ok_and(|level| level < wanted)
+    /// Whether this node has not reached the level of a feature yet. An error is left to the request itself.
+    pub(crate) fn lacks(&self, feature: Feature) -> bool {
+        self.level_up_to(feature.level()).is_ok_and(|level| !level.has(feature))
     }
 
     pub(crate) fn has_low_level(&self) -> bool {
-        self.is_below(CLIENT_LEVEL)
+        self.lacks(Feature::Cells)
     }
 
     pub(crate) async fn await_level(&self) {
-        self.await_level_of(CLIENT_LEVEL).await;
+        self.await_feature(Feature::Cells).await;
     }
 
-    /// Waits while this node is about to reach a level, for at most [`WAIT_MAX`].
-    pub(crate) async fn await_level_of(&self, wanted: ClusterLevel) {
+    /// Waits while this node is about to reach the level of a feature, for at most [`WAIT_MAX`].
+    pub(crate) async fn await_feature(&self, feature: Feature) {
         let watch = &self.0.level;
         let age = || self.uptime().since(watch.started);
         let pause =
             |time: Duration| watch.next_look.store((age() + time).as_millis() as u64, Ordering::Relaxed);
         let began = age();
-        while self.is_below(wanted) && age().as_millis() as u64 >= watch.next_look.load(Ordering::Relaxed) {
-            match self.level_outlook(wanted, age()).await {
+        while self.lacks(feature) && age().as_millis() as u64 >= watch.next_look.load(Ordering::Relaxed) {
+            match self.level_outlook(feature.level(), age()).await {
                 Ok(LevelOutlook::Rising) if age() - began < WAIT_MAX => self.sleep(INTERVAL).await,
                 Ok(LevelOutlook::Rising) => return pause(FAILED_PAUSE),
                 Ok(LevelOutlook::Held) => return pause(HELD_PAUSE),
@@ -78,17 +78,15 @@ impl Store {
 
     /// Whether a lower level would refuse a write, or carry it out in another way.
     pub(super) fn needs_level(&self, request: &Request) -> bool {
-        match request {
-            Request::Add { key, .. } if !self.policy(key).keeps_concurrent() => true,
-            Request::AddDecimal { .. } | Request::Expire { .. } => true,
-            Request::Atomic { steps } => steps.iter().any(|step| self.step_needs_level(step)),
-            _ => request.has_marked_key(),
-        }
-    }
-
-    fn step_needs_level(&self, AtomicStep { key, action, .. }: &AtomicStep) -> bool {
-        let is_counted = matches!(action, StepAction::Add(_)) && !self.policy(key).keeps_concurrent();
-        is_counted || key.is_marked() || matches!(action, StepAction::AddDecimal(_) | StepAction::Expire(_))
+        let needs_cell = |key| !self.policy(key).keeps_concurrent();
+        let counts_in_cell = match request {
+            Request::Add { key, .. } => needs_cell(key),
+            Request::Atomic { steps } => {
+                steps.iter().any(|step| matches!(step.action, StepAction::Add(_)) && needs_cell(&step.key))
+            }
+            _ => false,
+        };
+        counts_in_cell || request.form().needs == Some(Feature::Cells) || request.keys().any(Key::is_marked)
     }
 
     async fn level_outlook(&self, wanted: ClusterLevel, age: Duration) -> Result<LevelOutlook, StoreError> {

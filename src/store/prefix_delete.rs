@@ -11,8 +11,7 @@ use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::{PREFIX_DELETES_MAX, Store};
 use super::write::delete;
-use crate::model::collection::{HAS_MORE, WAS_SHOWN};
-use crate::model::{Condition, Key, Reply};
+use crate::model::{Condition, HeadDeletion, Key};
 
 /// Number of keys that the node deletes in one step, with one sync of its disk.
 const STEP_KEYS_MAX: usize = 1024;
@@ -97,14 +96,17 @@ impl Store {
             }
             let mut failure = None;
             for (reply, key, exists) in sent {
-                match async { self.finish(reply?, Duration::ZERO).await }.await {
-                    Ok(Reply::Count(state)) => {
-                        if state & HAS_MORE != 0 {
+                match async { self.finish(reply?, Duration::ZERO).await }
+                    .await
+                    .map(|it| HeadDeletion::of(&it))
+                {
+                    Ok(Some(deletion)) => {
+                        if deletion.has_more {
                             self.delete_rest(key).await?;
                         }
-                        *deleted += state & WAS_SHOWN;
+                        *deleted += u64::from(deletion.was_shown);
                     }
-                    Ok(_) => *deleted += u64::from(exists),
+                    Ok(None) => *deleted += u64::from(exists),
                     Err(error) if error.is_condition_failed() => {}
                     Err(error) => failure = Some(error),
                 }
@@ -118,7 +120,7 @@ impl Store {
     /// Removes the elements under a key whose holder has release 0.1.7 or an earlier one, some thousands with each request.
     pub(super) async fn delete_rest(&self, head: Key) -> Result<(), StoreError> {
         let step = || self.ask(delete(head.clone(), Condition::None), Duration::ZERO);
-        while matches!(step().await?, Reply::Count(state) if state & HAS_MORE != 0) {}
+        while HeadDeletion::of(&step().await?).is_some_and(|deletion| deletion.has_more) {}
         Ok(())
     }
 

@@ -17,7 +17,7 @@ use super::transaction::{KeyMark, RemoteCaller};
 use crate::driver::NoAnswer;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
-use crate::model::{ClusterLevel, Key, NodeId, Refusal, Reply};
+use crate::model::{Feature, Key, NodeId, Refusal, Reply};
 use crate::protocol::wire::codec;
 
 /// Pause after the node could not be asked for calls.
@@ -152,7 +152,7 @@ impl Store {
 
     /// Whether all members check the keys of a call, and take its scripts by their ids.
     pub(crate) fn has_held_calls(&self) -> bool {
-        !self.is_below(ClusterLevel::NINTH)
+        !self.lacks(Feature::HeldCalls)
     }
 
     pub(super) async fn call_at<T: DeserializeOwned>(

@@ -209,7 +209,8 @@ impl Store {
     pub(super) async fn send_write(&self, request: Request) -> Result<PendingReply, StoreError> {
         let scope = {
             let (_frozen, away) = (self.0.holds.freeze(), self.0.holds.away());
-            let scope = if away.is_empty() { KeyScope::default() } else { KeyScope::of(request.keys()) };
+            let scope =
+                if away.is_empty() { KeyScope::default() } else { KeyScope::of(request.keys().cloned()) };
             if !away.iter().any(|held| held.overlaps(&scope)) {
                 return self.send(request);
             }

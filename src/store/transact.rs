@@ -253,8 +253,7 @@ impl Store {
         let mut bytes: usize = fetched.values().flat_map(|key| &key.values).map(Version::size).sum();
         for key in keys {
             if key.row_part().is_some() {
-                // The node mends the row and the index.
-                self.ask(Request::Get { key }, READ_PATIENCE).await?;
+                self.ask(Request::mending(key), READ_PATIENCE).await?;
                 continue;
             }
             if let Some(known) = fetched.get_mut(&key) {

@@ -42,7 +42,7 @@ use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{ClusterLevel, Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, row};
+use crate::model::{Condition, Dot, Feature, Key, KeyRecord, Request, Row, Version, WallTime, row};
 use crate::protocol::gate::known_part;
 use crate::storage::Read;
 use crate::storage::rows::Record;
@@ -586,7 +586,7 @@ impl<'a> KeyTransaction<'a> {
         for (key, mut edit) in edits {
             if edit.is_only_deadline()
                 && self.store.is_placed(&key)
-                && self.store.level()? < ClusterLevel::THIRD
+                && !self.store.level()?.has(Feature::Cells)
             {
                 // The node that holds the key may not know changes of deadlines.
                 let ttl = self.time_until(edit.deadline());

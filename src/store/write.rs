@@ -9,7 +9,7 @@ use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::driver::PendingReply;
 use crate::model::{
-    Ack, Amount, ClusterLevel, Condition, Key, Lifetime, Policy, Reply, Request, Version, VersionId,
+    Ack, Amount, Condition, Feature, Key, Lifetime, NamedRefusal, Policy, Reply, Request, Version, VersionId,
     WallTime, row,
 };
 
@@ -49,7 +49,7 @@ impl Store {
     ) -> Result<Reply, StoreError> {
         match request {
             Request::Delete { ref key, condition: Condition::None, timeout, .. }
-                if error.is_too_many_elements() =>
+                if error.is(NamedRefusal::TooManyElements) =>
             {
                 self.delete_rest(key.head()).await?;
                 self.write_once(request, timeout).await
@@ -143,7 +143,7 @@ impl Store {
     /// Changes the deadline of a key. Returns whether the key has a value.
     pub(crate) async fn change_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
         self.await_level().await;
-        if self.level()? < ClusterLevel::THIRD {
+        if !self.level()?.has(Feature::Cells) {
             return self.rewrite_deadline(key, lifetime).await;
         }
         match self

@@ -7,6 +7,7 @@ use tokio_util::codec::LengthDelimitedCodec;
 
 use crate::protocol::link::{LinkFrame, close_frame};
 use crate::protocol::wire::codec;
+use crate::protocol::wire::kinds::FrameRole;
 
 /// Maximum number of control frames that wait for a peer.
 pub const CONTROL_FRAMES_MAX: usize = 1024;
@@ -45,7 +46,7 @@ impl Dialect for StoreDialect {
     }
 
     fn is_public(frame: &Bytes) -> bool {
-        codec::role(frame) == codec::FrameRole::Membership
+        codec::role(frame) == FrameRole::Membership
     }
 
     fn is_watching(frame: &Bytes) -> bool {
@@ -64,7 +65,7 @@ impl Dialect for StoreDialect {
 /// Whether a frame is compressed even without `peer_compression`. In the steps of streams, a third of a small entry is
 /// metadata, which hardly differs from that of its neighbours.
 pub fn is_always_compressed(frame: &Bytes) -> bool {
-    codec::role(frame) == codec::FrameRole::Step || LinkFrame::of(frame) == Some(LinkFrame::Compressible)
+    codec::role(frame) == FrameRole::Step || LinkFrame::of(frame) == Some(LinkFrame::Compressible)
 }
 
 #[cfg(test)]

@@ -5,8 +5,6 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use super::QueueState;
 use super::fate::WriteFate;
 use super::recent_writes::RecentWrites;
@@ -108,17 +106,17 @@ impl<S: Storage> Node<S> {
             let is_late = until <= now
                 || self.cx.membership.member(from).is_none_or(|it| it.state > MemberState::Suspect);
             // Another keeper would need the same link for its claim.
-            let is_put_off = arrival.bytes.is_empty() && (links.is_slow(from) || links.has_bulk(from));
+            let is_put_off = arrival.is_declined() && (links.is_slow(from) || links.has_bulk(from));
             if is_late {
                 self.count("calls_late");
             }
             match arrival.request {
                 Some(id) if is_put_off => self.cx.out.reply(id, Reply::Keeper(KeeperReply::Later)),
                 Some(id) if arrival.writes.is_empty() => {
-                    self.cx.out.reply(id, Reply::Keeper(KeeperReply::Answer(arrival.bytes)));
+                    self.cx.out.reply(id, Reply::Keeper(arrival.into_answer()));
                 }
                 Some(id) if is_late => self.cx.out.reply(id, Reply::Refused(Refusal::Silent(arrival.id.0))),
-                None if is_late => self.queues.calls.answer(now, arrival.id, Bytes::new()),
+                None if is_late => self.queues.calls.decline(now, arrival.id),
                 None if arrival.writes.is_empty() && self.queues.listener.is_some() => {
                     calls.push((arrival.id, arrival.bytes));
                 }

@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Condition, Lifetime, Policy, Refusal, Stamp, Strategy, Version, VersionId};
+use crate::model::{
+    ClusterLevel, Condition, Feature, Lifetime, Policy, Refusal, Stamp, Strategy, Version, VersionId,
+};
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};
 use crate::protocol::conflict::key_state::KeyState;
@@ -44,7 +46,7 @@ pub(crate) fn refuse_at(
 
 /// Whether increments and changes of the deadline write cells.
 pub(crate) fn takes_cells(level: ClusterLevel, policy: Policy) -> bool {
-    level >= ClusterLevel::THIRD && cell::has_cells(policy)
+    level.has(Feature::Cells) && cell::has_cells(policy)
 }
 
 /// The write that changes the deadline of a key without a cell. `None` if a cell can do it, or if the key does not have exactly

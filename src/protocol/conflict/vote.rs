@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{Causality, ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Origin, Version};
+use crate::model::{Causality, ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Origin, Version};
 use crate::protocol::conflict::decisions::header;
 use crate::protocol::conflict::hearsay::Hearsay;
 use crate::protocol::conflict::order;
@@ -33,6 +33,8 @@ pub const POLL_BYTES_MAX: usize = 16 << 20;
 pub const ARRIVALS_MAX: usize = 4096;
 #[doc(hidden)]
 pub const ARRIVALS_OF_KEY_MAX: usize = 16;
+/// The vote of a member that abstains. No value has this dot.
+const ABSTENTION: Dot = Dot::NEVER;
 /// Pause before the polls that a turn has left over.
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -110,7 +112,7 @@ pub struct Votes {
 struct Poll {
     number: u64,
     ballot: Version,
-    /// [`Dot::NEVER`] for a member that abstains.
+    /// [`ABSTENTION`] for a member that abstains.
     votes: BTreeMap<NodeId, Dot>,
     /// The members that were last asked, and have not voted.
     silent: BTreeSet<NodeId>,
@@ -156,7 +158,7 @@ impl Votes {
 
     /// Adds the ballots that have changed to `batch`.
     pub(crate) fn save(&mut self, batch: &mut Batch) {
-        if self.level < ClusterLevel::FOURTH {
+        if !self.level.has(Feature::DurableBallots) {
             return;
         }
         for key in std::mem::take(&mut self.unsaved) {
@@ -210,9 +212,9 @@ impl Votes {
         let Some(poll) = self.polls.remove(key) else { return };
         self.by_number.remove(&poll.number);
         self.bytes -= poll.ballot.size();
-        match self.level < ClusterLevel::FOURTH {
-            true => self.unsaved.remove(key),
-            false => self.unsaved.insert(key.clone()),
+        match self.level.has(Feature::DurableBallots) {
+            true => self.unsaved.insert(key.clone()),
+            false => self.unsaved.remove(key),
         };
     }
 
@@ -250,7 +252,7 @@ impl Votes {
             if !pair.contains(&held.dot) && !pair.contains(&first) {
                 None
             } else if rivals.any(|rival| abstains(self.level, hearsay, first, rival)) {
-                Some(Dot::NEVER)
+                Some(ABSTENTION)
             } else if hearsay.has(first) && !pair.iter().all(|dot| seen.contains(*dot)) {
                 // The unknown dot may be a vote result for a rival of the same catch-up.
                 None
@@ -258,7 +260,7 @@ impl Votes {
                 Some(first)
             }
         });
-        out.count("votes_cast", u64::from(first.is_some_and(|first| first != Dot::NEVER)));
+        out.count("votes_cast", u64::from(first.is_some_and(|first| first != ABSTENTION)));
         out.send(from, Message::VoteReply(VoteReply { poll, first }));
         Ok(())
     }
@@ -306,7 +308,7 @@ impl Votes {
             let is_open = |held: &Version| {
                 held.stamp == poll.ballot.stamp
                     && held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot
-                    && (held.votes == 0 || self.level >= ClusterLevel::FOURTH)
+                    && (held.votes == 0 || self.level.has(Feature::DurableBallots))
             };
             let Some(held) = plain_value(store, &key)?.filter(is_open) else {
                 out.count("polls_overtaken", 1);
@@ -382,7 +384,7 @@ impl Poll {
     ) -> PollOutcome {
         let mut counts = BTreeMap::from_iter(has_vote.then_some((self.ballot.dot, 1_u16)));
         self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
-        counts.remove(&Dot::NEVER);
+        counts.remove(&ABSTENTION);
         let missing = (peers - self.votes.len()) as u16;
         let mut with_votes =
             |value: &Version| Version { votes: counts.remove(&value.dot).unwrap_or(0), ..value.clone() };
@@ -422,7 +424,7 @@ impl Poll {
 
 /// Whether a node has no vote between its first value and a rival.
 fn abstains(level: ClusterLevel, hearsay: &Hearsay, first: Dot, rival: Dot) -> bool {
-    level >= ClusterLevel::NINTH && hearsay.has_both(first, rival)
+    level.has(Feature::Abstention) && hearsay.has_both(first, rival)
 }
 
 /// The only version of a key, if it is a value without increments or a changed deadline.

@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime,
+    ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime,
 };
 use crate::protocol::conflict::cell;
 use crate::protocol::context::Context;
@@ -292,7 +292,7 @@ impl Collector {
         cut.union(&elsewhere.intersection(cx.replica.seen()));
         let running = self.round.take().filter(|round| round.has_added_cut).unwrap_or_default();
         cut.union(&running.cut);
-        let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then(|| self.twice.cut.clone());
+        let without_concurrent = handshakes.level().has(Feature::Evidence).then(|| self.twice.cut.clone());
         let round = Round { cut, elsewhere, without_concurrent, after: None, ..running };
         self.round.insert(round).add_cut(cx, handshakes);
         self.next_look = cx.now.mono;
@@ -364,7 +364,7 @@ impl Collector {
             let twice = Some(self.twice.cut.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
             let mut settled = std::mem::take(&mut self.removed_by_peer);
             settled.union(&self.twice.cut);
-            let without_concurrent = (handshakes.level() >= ClusterLevel::THIRD).then_some(settled);
+            let without_concurrent = handshakes.level().has(Feature::Evidence).then_some(settled);
             self.round = Some(Round { cut, elsewhere, twice, without_concurrent, ..Round::default() });
         }
         Ok(())
@@ -454,7 +454,7 @@ impl Round {
             let is_final = |dot| {
                 self.cut.contains(dot) && self.without_concurrent.as_ref().is_some_and(|it| it.contains(dot))
             };
-            if level >= ClusterLevel::NINTH && dots.iter().copied().all(is_final) {
+            if level.has(Feature::CollectedHistories) && dots.iter().copied().all(is_final) {
                 dropped += histories::drop_deleted(cx, level, &key, is_final)?;
             }
         }

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{ClusterLevel, DotSet, Key, Stamp};
+use crate::model::{ClusterLevel, DotSet, Feature, Key, Stamp};
 use crate::protocol::context::Context;
 use crate::protocol::wire::message::{Evidence, HeldVersion};
 use crate::storage::rows::evidence::{self, Gaps, KeyHash};
@@ -21,7 +21,7 @@ const BUSY_MILLIS: u64 = 10_000;
 
 /// Whether nodes keep and exchange evidence at this level.
 pub(crate) fn is_kept(level: ClusterLevel) -> bool {
-    level >= ClusterLevel::THIRD
+    level.has(Feature::Evidence)
 }
 
 /// Records that a tombstone or an expired version is removed for good.

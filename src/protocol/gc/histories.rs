@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::evidence;
-use crate::model::{ClusterLevel, Dot, DotSet, Key, Row, Strategy, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Strategy, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::storage::rows::{self, Record};
@@ -33,7 +33,7 @@ pub(super) fn truncate(
         // An index entry without a version was left behind when a corrupt record was replaced.
         None => twice.contains(**dot) || row.version(**dot).is_none(),
     };
-    if level < ClusterLevel::NINTH || !dag.is_deleted() {
+    if !level.has(Feature::CollectedHistories) || !dag.is_deleted() {
         let mut batch = Batch::default();
         for dot in dots.iter().filter(is_bare) {
             batch.remove(Table::GcCandidates, rows::encode_dot(*dot));
@@ -71,8 +71,8 @@ fn remove(
     let (removed, versions): (Vec<Version>, _) =
         row.versions.iter().cloned().partition(|it| gone.contains(&it.dot));
     let last_delete = removed.iter().filter(|it| it.deletes_history()).map(|it| it.stamp).max();
-    if let Some(stamp) =
-        last_delete.filter(|stamp| level >= ClusterLevel::NINTH && !cx.replica.clock().is_far(*stamp, cx.now))
+    if let Some(stamp) = last_delete
+        .filter(|stamp| level.has(Feature::CollectedHistories) && !cx.replica.clock().is_far(*stamp, cx.now))
     {
         evidence::record_in(cx, level, key, stamp)?;
     }

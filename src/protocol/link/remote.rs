@@ -12,7 +12,8 @@ use super::pipe::{CONTROL, DATA, Pipe};
 use super::routes::RouteTable;
 use super::view::PeerLink;
 use crate::model::{Address, Instant, LinkStatus, NodeId};
-use crate::protocol::wire::codec::{self, Assembler, FrameRole};
+use crate::protocol::wire::codec::{self, Assembler};
+use crate::protocol::wire::kinds::FrameRole;
 
 /// Maximum number of bytes in a lane: all unconfirmed pushes and one step. Further messages are dropped.
 pub(super) const LANE_BYTES_MAX: u64 = 16 << 20;

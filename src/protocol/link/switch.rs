@@ -15,7 +15,8 @@ use super::remote::{Conversation, Path, REPEAT_MIN, Remote};
 use super::routes::REMOTES_MAX;
 use super::view::{LinkView, Linking};
 use crate::model::{Address, Instant, NodeId};
-use crate::protocol::wire::codec::{self, FrameRole};
+use crate::protocol::wire::codec;
+use crate::protocol::wire::kinds::FrameRole;
 
 /// The longest pause between two greetings to a node without a path.
 const LOST_DIAL_MAX: Duration = Duration::from_secs(1);

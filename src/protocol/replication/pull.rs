@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{ClusterLevel, DotSet, Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::{DotSet, Feature, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::backoff::backoff;
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
@@ -441,7 +441,7 @@ impl Pulls {
     fn wait_for_links(&mut self, cx: &Context<impl Storage>, handshakes: &Handshakes) {
         let (now, links) = (cx.now.mono, &cx.out.links);
         let (mut coming, mut young) = (DotSet::default(), Vec::new());
-        let all_have_pipes = handshakes.level() >= ClusterLevel::FIFTH;
+        let all_have_pipes = handshakes.level().has(Feature::Pipes);
         let news = |peer: &NodeId| {
             handshakes.seen_by(peer).map(|theirs| theirs.minus(cx.replica.seen())).unwrap_or_default()
         };

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, DotSet, Entry, Instant, Key, NodeId, Version};
+use crate::model::{Dot, DotSet, Entry, Feature, Instant, Key, NodeId, Version};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Outbox;
@@ -188,7 +188,7 @@ pub(super) fn is_spared<S>(cx: &Context<S>, peer: &NodeId) -> bool {
 }
 
 fn knows_renewals<S>(cx: &Context<S>) -> bool {
-    cx.membership.me().protocol.min >= ClusterLevel::FIFTH.number()
+    cx.membership.me().has(Feature::Pipes)
 }
 
 /// Pushes a batch in its order, with each renewal in its short form.

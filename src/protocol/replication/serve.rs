@@ -17,7 +17,7 @@ mod key_order;
 
 use rand::Rng;
 
-use crate::model::{ClusterLevel, DotSet, Entry, Key, LogPosition, NodeId};
+use crate::model::{ClusterLevel, DotSet, Entry, Feature, Key, LogPosition, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::push::{batches, is_spared, size};
@@ -129,7 +129,7 @@ pub(crate) fn on_pull_at(
         cx.out.send(from, Message::Step(StepPart { request, answer, part, entries }));
     }
     let retired = seen.as_ref().map_or(0, |seen| seen.retired().below);
-    if retired > 0 && level >= ClusterLevel::FOURTH {
+    if retired > 0 && level.has(Feature::RetiredRanges) {
         let mut ranges = DotSet::default();
         let all = rows::retired_ranges(&cx.store, retired)?;
         let latest = all.iter().skip(all.run_count().saturating_sub(RETIRED_RANGES_MAX));

@@ -20,7 +20,8 @@ use xxhash_rust::xxh3::Xxh3Default;
 use crate::model::keeper::CALL_BYTES_MAX;
 use crate::model::{ClusterLevel, ProtocolRange};
 use crate::protocol::wire::compression;
-use crate::protocol::wire::message::{Data, Message, PartitionMessage};
+use crate::protocol::wire::kinds::{FrameRole, MessageKind};
+use crate::protocol::wire::message::Message;
 
 /// Maximum size of a frame in bytes, with its header.
 pub const FRAME_BYTES_MAX: usize = 64 * 1024;
@@ -188,57 +189,7 @@ fn checksum(frame: &[u8]) -> u64 {
 
 /// The kind byte of a message. Queues and counters use it without decoding the message.
 pub fn kind(message: &Message) -> u8 {
-    match message {
-        Message::MemberTable(_) => 1,
-        Message::Ping(_) => 2,
-        Message::Pong(_) => 3,
-        Message::Push(_) => 4,
-        Message::Durable(_) => 5,
-        Message::Pull(_) => 6,
-        Message::Step(_) => 7,
-        Message::StepEnd(_) => 8,
-        Message::Refuse(_) => 9,
-        Message::VoteRequest(_) => 10,
-        Message::VoteReply(_) => 11,
-        Message::Handshake(_) => 12,
-        Message::DotsRequest(_) => 13,
-        Message::Dots(_) => 14,
-        Message::Data(Data { data, .. }) => kind(data),
-        Message::SyncOpen(_) => 15,
-        Message::SyncEqual(_) => 16,
-        Message::Sync(_) => 17,
-        Message::ReadRequest(_) => 18,
-        Message::ReadReply(_) => 19,
-        Message::Repair(_) => 20,
-        Message::Gossip(_) => 21,
-        Message::ProbeRequest(_) => 22,
-        Message::ProbeReport(_) => 23,
-        Message::GcWatermarksRequest(_) => 24,
-        Message::GcWatermarks(_) => 25,
-        Message::ResyncCheck(_) => 26,
-        Message::ResyncVerdicts(_) => 27,
-        Message::Partition(PartitionMessage { message, .. }) => kind(message),
-        Message::ForwardedRequest(_) => 28,
-        Message::ForwardedReply(_) => 29,
-        Message::EvidenceRequest(_) => 30,
-        Message::Evidence(_) => 31,
-        Message::NoticeBatch(_) => 32,
-        Message::NoticeReceipt(_) => 33,
-        // A bundle with any data waits in the queue for data.
-        Message::Bundle(messages) => {
-            messages.iter().map(kind).min_by_key(|kind| !is_data_kind(*kind)).unwrap_or(0)
-        }
-        Message::SharedDigest(_) => 34,
-        Message::PartitionDigests(_) => 35,
-        Message::PartitionChanged => 36,
-        Message::RetiredRanges(_) => 37,
-        Message::VoteCount(_) => 38,
-        Message::Offer(_) | Message::RankedOffer(..) => 39,
-        Message::Renewal(_) => 40,
-        Message::DurableRequest(_) => 41,
-        Message::Call(_) => 42,
-        Message::Claim(_) => 43,
-    }
+    MessageKind::of_frame_for(message).map_or(0, |kind| kind.byte)
 }
 
 /// The name of a message's kind in traces and metrics.
@@ -246,91 +197,25 @@ pub fn name(message: &Message) -> &'static str {
     name_of(kind(message))
 }
 
-/// The names of the kinds, in the order of their bytes, from 1.
-const NAMES: [&str; 43] = [
-    "member-table",
-    "ping",
-    "pong",
-    "push",
-    "durable",
-    "pull",
-    "step",
-    "step-end",
-    "refuse",
-    "vote-request",
-    "vote-reply",
-    "handshake",
-    "dots-request",
-    "dots",
-    "sync-open",
-    "sync-equal",
-    "sync-message",
-    "read-request",
-    "read-reply",
-    "repair",
-    "gossip",
-    "probe-request",
-    "probe-report",
-    "gc-watermarks-request",
-    "gc-watermarks",
-    "resync-check",
-    "resync-verdicts",
-    "forwarded-request",
-    "forwarded-reply",
-    "evidence-request",
-    "evidence",
-    "notice-batch",
-    "notice-receipt",
-    "shared-digest",
-    "partition-digests",
-    "partition-changed",
-    "retired-ranges",
-    "vote-count",
-    "offer",
-    "renewal",
-    "durable-request",
-    "call",
-    "claim",
-];
-
 /// The name of the kind with this byte.
 pub fn name_of(kind: u8) -> &'static str {
-    usize::from(kind).checked_sub(1).and_then(|place| NAMES.get(place)).unwrap_or(&"unknown")
+    MessageKind::of_byte(kind).map_or("unknown", |kind| kind.name)
 }
 
 /// Whether a frame carries data. Control frames are sent before data frames.
 pub fn is_data(frame: &[u8]) -> bool {
-    frame.get(KIND_AT).is_some_and(|kind| is_data_kind(*kind))
-}
-
-fn is_data_kind(kind: u8) -> bool {
-    matches!(kind, 4 | 7 | 17 | 20 | 28 | 29 | 32 | 40 | 42)
+    kind_of(frame).and_then(MessageKind::of_byte).is_some_and(MessageKind::is_data)
 }
 
 pub(crate) fn kind_of(frame: &[u8]) -> Option<u8> {
     frame.get(KIND_AT).copied()
 }
 
-/// The class of a message, for the link layer.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum FrameRole {
-    Membership,
-    Control,
-    /// Data, and messages that must not overtake it.
-    Data,
-    Step,
-    /// A forwarded request.
-    Request,
-}
-
 pub(crate) fn role(frame: &[u8]) -> FrameRole {
-    match kind_of(frame).unwrap_or_default() {
-        1..=3 | 9 | 21..=23 => FrameRole::Membership,
-        7 => FrameRole::Step,
-        28 => FrameRole::Request,
-        42 if frame.len() <= EMPTY_PIECE_BYTES => FrameRole::Control,
-        kind if is_data_kind(kind) || matches!(kind, 8 | 19 | 37) => FrameRole::Data,
-        _ => FrameRole::Control,
+    match kind_of(frame).and_then(MessageKind::of_byte) {
+        Some(MessageKind { name: "call", .. }) if frame.len() <= EMPTY_PIECE_BYTES => FrameRole::Control,
+        Some(kind) => kind.role,
+        None => FrameRole::Control,
     }
 }
 

@@ -592,57 +592,17 @@ pub struct Scope {
     pub dry_run: bool,
 }
 
-impl Message {
-    /// Whether this message must be wrapped in [`Message::Data`].
-    pub fn needs_handshake(&self) -> bool {
-        match self {
-            Message::Push(_)
-            | Message::Durable(_)
-            | Message::Pull(_)
-            | Message::Step(_)
-            | Message::StepEnd(_)
-            | Message::SyncOpen(_)
-            | Message::SyncEqual(_)
-            | Message::Sync(_)
-            | Message::ReadRequest(_)
-            | Message::ReadReply(_)
-            | Message::RetiredRanges(_)
-            | Message::VoteCount(_)
-            | Message::Renewal(_)
-            | Message::DurableRequest(_)
-            | Message::Repair(_) => true,
-            Message::MemberTable(_)
-            | Message::Ping(_)
-            | Message::Pong(_)
-            | Message::Refuse(_)
-            | Message::VoteRequest(_)
-            | Message::VoteReply(_)
-            | Message::Handshake(_)
-            | Message::DotsRequest(_)
-            | Message::Dots(_)
-            | Message::Gossip(_)
-            | Message::ProbeRequest(_)
-            | Message::ProbeReport(_)
-            | Message::Data(_)
-            | Message::GcWatermarksRequest(_)
-            | Message::GcWatermarks(_)
-            | Message::EvidenceRequest(_)
-            | Message::Evidence(_)
-            | Message::ResyncCheck(_)
-            | Message::ResyncVerdicts(_)
-            | Message::Partition(_)
-            | Message::ForwardedRequest(_)
-            | Message::NoticeBatch(_)
-            | Message::NoticeReceipt(_)
-            | Message::Offer(_)
-            | Message::RankedOffer(..)
-            | Message::Call(_)
-            | Message::Claim(_)
-            | Message::Bundle(_)
-            | Message::SharedDigest(_)
-            | Message::PartitionDigests(_)
-            | Message::PartitionChanged
-            | Message::ForwardedReply(_) => false,
-        }
+impl ReadReply {
+    /// Marks the row as damaged, or as hidden by a collection. Every release takes such a reply for incomplete.
+    pub(crate) fn mark_as_no_copy(&mut self) {
+        self.ahead.push(Dot::NEVER);
+    }
+
+    pub(crate) fn is_copy(&self) -> bool {
+        !self.ahead.contains(&Dot::NEVER)
+    }
+
+    pub(crate) fn sent_ahead(&self) -> impl Iterator<Item = Dot> {
+        self.ahead.iter().copied().filter(|dot| *dot != Dot::NEVER)
     }
 }

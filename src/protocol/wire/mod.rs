@@ -2,6 +2,7 @@
 
 pub mod codec;
 mod compression;
+pub(crate) mod kinds;
 pub mod message;
 
 #[doc(hidden)]

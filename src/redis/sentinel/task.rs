@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::choice::NodeChoice;
 use crate::model::offer::RedisOffer;
-use crate::model::{Address, ClusterLevel, Intake, Member, Mode};
+use crate::model::{Address, Feature, Intake, Member, Mode};
 use crate::redis::sentinel_state::{SWITCH_CHANNEL, SentinelView, host_and_port};
 use crate::redis::shared::RedisShared;
 use crate::store::StoreError;
@@ -64,7 +64,7 @@ impl<'a> SentinelTask<'a> {
         choice.own.was_asked = was_asked;
         let (told, is_ready) = (choice.own.clone(), store.is_ready().await?);
         let table = store.offer(Some(told.clone())).await?;
-        let lacks_level = table.me.protocol.min < ClusterLevel::FIFTH.number() && !table.peers.is_empty();
+        let lacks_level = !table.me.has(Feature::Offers) && !table.peers.is_empty();
         // If all nodes are full, clients still need one to read and to delete.
         let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
         choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;

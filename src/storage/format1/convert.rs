@@ -6,14 +6,14 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::{head, members, records};
-use crate::model::{ClusterLevel, Dot, DotSet, Entry, Key, Policies, Row, Stamp, Version};
+use crate::model::{Dot, DotSet, Entry, Feature, Key, Policies, Row, Stamp, Version};
 use crate::storage::format::{self, Format};
 use crate::storage::rows::cursor::Cursor;
 use crate::storage::rows::{self, ChangeLog};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
 /// Nodes at the first cluster level would not find the parents of converted transactions.
-const CONVERTED: Format = Format::of(ClusterLevel::SECOND);
+const CONVERTED: Format = Format::of(Feature::ConvertedHistories.level());
 /// Number of rows that are read at a time. A row has up to 1 MiB.
 const READ_ROWS: usize = 64;
 /// The new store commits after at least this many bytes.

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, Entry, Instant, Key, NodeId, Row};
+use crate::model::{ClusterLevel, Dot, Entry, Feature, Instant, Key, NodeId, Row};
 use crate::protocol::completeness::ReplicaEvent;
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
@@ -42,7 +42,7 @@ impl Removal {
         level: ClusterLevel,
     ) -> Result<bool, StorageError> {
         let (mut versions, gone) = (0, self.removed + self.orphaned);
-        while versions < TURN_VERSIONS_MAX || level < ClusterLevel::THIRD {
+        while versions < TURN_VERSIONS_MAX || !level.has(Feature::Evidence) {
             let Some(page) = verdicts::take_page(&mut cx.store)? else { break };
             versions += page.len();
             page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, level, dot, fate))?;

@@ -1,0 +1,90 @@
+//! The features that wait for a cluster level. Code asks for a feature, and only this table knows its number.
+
+use super::cluster_level::ClusterLevel;
+use super::member::Member;
+
+/// A message, a kind of data or a rule that nodes of lower levels do not know.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Feature {
+    /// Histories that were converted from format 1.
+    ConvertedHistories,
+    /// Nodes forward atomic steps and requests for kept cursors.
+    ForwardedSteps,
+    /// Increments and changes of deadlines on any key.
+    Cells,
+    /// Garbage collection leaves evidence of deletes, and a resync weighs it.
+    Evidence,
+    /// Keys that are no plain paths, and the databases of Redis.
+    MarkedKeys,
+    Notices,
+    /// Bundles, shared digests and the news of changed partitions.
+    SharedUpkeep,
+    /// Each attempt of a forwarded write has its own number, and other nodes count its copies.
+    TrackedWrites,
+    /// Each message with data tells the state of its replica.
+    Testimony,
+    /// Ballots are stored, and a vote result can be outvoted.
+    DurableBallots,
+    /// A copy brings the ranges of retired origins.
+    RetiredRanges,
+    /// All members have a link layer, and take renewals and requests for confirmations.
+    Pipes,
+    /// Offers to Sentinel clients, and farewells.
+    Offers,
+    /// Placement rules with tags.
+    Tags,
+    /// Sorted runs, large values apart, and the outlooks of chunks.
+    SortedRuns,
+    /// Nodes list and count live keys for each other.
+    LiveListings,
+    /// A marker replaces an expired value early.
+    DroppedValues,
+    /// Collections, and calls that run at another node.
+    Collections,
+    /// Items name the rest of their job in other partitions, and forwarded reads wait for it.
+    JobsAcrossPartitions,
+    /// A marker replaces an expired element early.
+    DroppedElements,
+    /// Offers tell the burden of their node.
+    RankedOffers,
+    /// Calls name the keys that their node holds back.
+    HeldCalls,
+    /// Members write down their side of a forked history.
+    SideNotes,
+    /// A deleted history leaves the disk.
+    CollectedHistories,
+    /// A member that has only copied a value abstains from its vote.
+    Abstention,
+}
+
+impl Feature {
+    /// The lowest level with this feature.
+    pub(crate) const fn level(self) -> ClusterLevel {
+        use Feature::*;
+        match self {
+            ConvertedHistories | ForwardedSteps => ClusterLevel::SECOND,
+            Cells | Evidence | MarkedKeys | Notices | SharedUpkeep | TrackedWrites => ClusterLevel::THIRD,
+            Testimony | DurableBallots | RetiredRanges => ClusterLevel::FOURTH,
+            Pipes | Offers | Tags => ClusterLevel::FIFTH,
+            SortedRuns | LiveListings | DroppedValues => ClusterLevel::SIXTH,
+            Collections => ClusterLevel::SEVENTH,
+            JobsAcrossPartitions => ClusterLevel::EIGHTH,
+            DroppedElements | RankedOffers | HeldCalls | SideNotes | CollectedHistories | Abstention => {
+                ClusterLevel::NINTH
+            }
+        }
+    }
+}
+
+impl ClusterLevel {
+    pub(crate) fn has(self, feature: Feature) -> bool {
+        self >= feature.level()
+    }
+}
+
+impl Member {
+    /// Whether the level that this member has stored includes a feature.
+    pub(crate) fn has(&self, feature: Feature) -> bool {
+        self.protocol.min >= feature.level().number()
+    }
+}
