@@ -154,7 +154,9 @@ fn has_word(code: &str, word: &str) -> bool {
 
 /// The paths of a `use` tree: `a::{b, c::d}` has `a::b` and `a::c::d`.
 fn paths(tree: &str) -> Vec<String> {
-    let Some((head, group)) = tree.split_once('{') else { return vec![tree.trim().to_owned()] };
+    let Some((head, group)) = tree.split_once('{') else {
+        return vec![tree.split_once(" as ").map_or(tree, |(path, _)| path).trim().to_owned()];
+    };
     let group = group.rsplit_once('}').map_or(group, |(group, _)| group);
     let mut depth = 0;
     let items = group.split(|c: char| {
@@ -173,8 +175,8 @@ fn module(file: &Path, root: &str) -> String {
     std::iter::once("crate".to_owned()).chain(names).collect::<Vec<_>>().join("::")
 }
 
-/// The modules below `root`, each with the modules that it imports from. Re-exports of a module's own submodules do
-/// not count as imports.
+/// The modules below `root`, each with the modules that it imports from. Re-exports of a module's own submodules, and
+/// paths from `self`, do not count as imports.
 fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut texts: BTreeMap<String, String> = BTreeMap::new();
     for line in lines_under(&[root]).iter().filter(|line| !is_test(&line.file)) {
@@ -216,26 +218,15 @@ fn reached<'a>(modules: &'a BTreeMap<String, BTreeSet<String>>, from: &'a str) -
     found
 }
 
-/// The pairs of modules that lie on one cycle of imports, in two folders of which neither contains the other.
-fn folder_cycles(modules: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
-    let folder = |module: &str| {
-        let has_files = modules.keys().any(|other| other.starts_with(&format!("{module}::")));
-        format!("{}::", module.rsplit_once("::").filter(|_| !has_files).map_or(module, |(parent, _)| parent))
-    };
-    let reach: BTreeMap<_, _> =
-        modules.keys().map(|module| (module.as_str(), reached(modules, module))).collect();
-    let mut pairs = Vec::new();
-    for (one, others) in &reach {
-        for other in others
-            .iter()
-            .filter(|other| one < *other && reach.get(*other).is_some_and(|back| back.contains(one)))
-        {
-            if !folder(one).starts_with(&folder(other)) && !folder(other).starts_with(&folder(one)) {
-                pairs.push(format!("{one} and {other} depend on each other"));
-            }
-        }
-    }
-    pairs
+/// The imports that lie on a cycle.
+fn cycles(modules: &BTreeMap<String, BTreeSet<String>>) -> Vec<String> {
+    let reach: BTreeMap<_, _> = modules.keys().map(|module| (module, reached(modules, module))).collect();
+    let edges =
+        modules.iter().flat_map(|(module, imports)| imports.iter().map(move |import| (module, import)));
+    edges
+        .filter(|(module, import)| reach.get(import).is_some_and(|back| back.contains(module.as_str())))
+        .map(|(module, import)| format!("{module} imports {import}"))
+        .collect()
 }
 
 fn assert_none(broken: Vec<String>) {
@@ -282,24 +273,22 @@ fn a_module_uses_only_what_stands_before_it() {
 }
 
 #[test]
-fn a_cycle_counts_between_folders_but_not_between_files() {
-    let ring = |[x, y, z]: [&str; 3]| {
-        folder_cycles(
-            &[(x, y), (y, z), (z, x)].map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into(),
-        )
+fn only_the_imports_on_a_cycle_are_named() {
+    let of = |edges: [(&str, &str); 3]| {
+        cycles(&edges.map(|(from, to)| (from.to_owned(), [to.to_owned()].into())).into())
     };
-    assert_eq!(ring(["a::x", "a::b::y", "a::c::z"]), ["a::b::y and a::c::z depend on each other"]);
-    assert_eq!(ring(["a::b", "a::b::y", "a::c::z"]).len(), 2);
-    assert_none(ring(["a::x", "a::y", "a::b::z"]));
+    assert_eq!(of([("x", "y"), ("y", "z"), ("z", "y")]), ["y imports z", "z imports y"]);
+    assert_eq!(of([("x", "y"), ("y", "z"), ("z", "x")]).len(), 3);
+    assert_none(of([("x", "z"), ("y", "z"), ("z", "w")]));
 }
 
 #[test]
-fn no_cycle_of_imports_runs_between_folders() {
+fn files_do_not_import_each_other_in_a_cycle() {
     for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
         let mut modules = imports(root);
         // A module re-exports the old paths of its own items.
         modules.remove("crate::old_names::paths");
-        assert_none(folder_cycles(&modules).iter().map(|pair| format!("{root}: {pair}")).collect());
+        assert_none(cycles(&modules).iter().map(|import| format!("{root}: {import}")).collect());
     }
 }
 

@@ -130,7 +130,7 @@
   class: hard
   effect: Any NUL ends the owner of a row, also one that marks a Redis key.
   edits:
-    - file: src/model/collection.rs
+    - file: src/model/key_space.rs
       find: |
         key[*at..].starts_with(&SEPARATOR)
       replace: |

@@ -10,7 +10,6 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method};
 
 use super::problem::{Code, Problem};
-use super::routes::Route;
 use crate::model::key;
 use crate::store::{Grant, TokenScope, Tokens};
 
@@ -127,14 +126,6 @@ impl Grant {
     /// The token is limited to another prefix.
     pub fn check_keys(&self, begin: &[u8]) -> Result<(), Problem> {
         Ok(self.allow_keys(begin)?)
-    }
-
-    /// Checks scope and prefix for a request. The operations of a batch or a transaction are checked one by one later.
-    ///
-    /// # Errors
-    /// The token does not allow the request.
-    pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
-        self.check_access(parts, Route::find(route).access)
     }
 
     pub(super) fn check_access(&self, parts: &Parts, access: RouteAccess) -> Result<(), Problem> {

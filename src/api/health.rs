@@ -12,7 +12,6 @@ use serde::Serialize;
 use super::level::LevelDocument;
 use super::media::json;
 use super::problem::{Code, Problem};
-use super::routes::ROUTES;
 use super::state::ApiState;
 use super::sync::SyncReportDocument;
 use super::usage::Usage;
@@ -134,14 +133,14 @@ pub struct ProgramVersion {
 }
 
 /// `GET /version`
-pub async fn version(State(state): State<Arc<ApiState>>) -> Response {
+pub async fn version(State(state): State<Arc<ApiState>>, routes: Vec<&'static str>) -> Response {
     let version = state.app.info.version;
     json(&ProgramVersion {
         name: "reknit",
         version,
         commit: crate::model::release::COMMIT,
         protocol_version: PROTOCOL_VERSION,
-        routes: ROUTES.iter().map(|route| route.path).collect(),
+        routes,
     })
 }
 

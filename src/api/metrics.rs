@@ -12,10 +12,12 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::{Registry, Unit};
 
-use super::routes::KEY_ROUTE;
 use crate::driver::tokio_world::StorageMetrics;
 use crate::http::server::ConnectionMetrics;
 use crate::model::NodeId;
+
+/// The route of most requests, whose series need no lookup.
+pub(super) const KEY_PATH: &str = "/kv/{*key}";
 
 /// A method as a label.
 fn method_label(method: &Method) -> &'static str {
@@ -107,7 +109,7 @@ impl ApiMetrics {
                 self.requests.get_or_create(&RequestLabels { route, method, code: code.as_u16() }).clone();
             (requests, self.durations.get_or_create(&RouteLabel { route }).clone())
         };
-        let (requests, durations) = match (route == KEY_ROUTE.path, method, code) {
+        let (requests, durations) = match (route == KEY_PATH, method, code) {
             (true, "GET", StatusCode::OK) => self.frequent[0].get_or_init(series),
             (true, "PUT", StatusCode::OK) => self.frequent[1].get_or_init(series),
             _ => &series(),

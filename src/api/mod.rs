@@ -45,6 +45,7 @@ pub(crate) mod problem;
 mod read;
 mod restore;
 mod restore_collections;
+mod restore_summary;
 mod routes;
 #[cfg(test)]
 mod routes_tests;
@@ -85,7 +86,7 @@ pub use crate::store::{
 };
 pub use problem::{Code, Problem};
 pub(crate) use restore::RestoreSummary;
-use routes::{KEY_ROUTE, ROUTES, RouteGroup};
+use routes::{KEY_ROUTE, OPENAPI_PATH, ROUTES, RouteGroup};
 pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
@@ -147,6 +148,7 @@ fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
         .merge(batches.route_layer(from_fn(run_to_completion)))
         .merge(transfers.route_layer(from_fn(run_to_completion)))
         .merge(of(RouteGroup::Unlimited))
+        .route(OPENAPI_PATH, get(openapi::openapi))
         .fallback(no_route)
 }
 

@@ -8,50 +8,22 @@ use std::time::Duration;
 use axum::extract::{Request as HttpRequest, State};
 use axum::response::Response;
 use futures_util::future::join_all;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 use super::export_format::ImportFormats;
 use super::media::json;
 use super::params::Params;
 use super::problem::{Code, Problem};
 use super::restore_collections::CollectionRestore;
+pub(crate) use super::restore_summary::RestoreSummary;
 use super::state::ApiState;
 use super::transfer::{BodyLines, ExportedKey};
-use crate::model::{Condition, Key, Version};
+use crate::model::{Condition, Version};
 use crate::store::{self, KeyRow, Store, StoreError, TTL_MAX};
 
 /// Maximum number of keys that are written at once.
 const PART_KEYS_MAX: usize = 256;
 /// A part is complete once its lines have this many bytes.
 const PART_BYTES: usize = 2 << 20;
-
-/// The result of a restore, in numbers of keys.
-#[derive(JsonSchema, Debug, Default, Serialize, Deserialize)]
-#[schemars(rename = "Restored")]
-pub(crate) struct RestoreSummary {
-    /// Keys that were written.
-    pub restored: u64,
-    /// Keys that were left alone, because they have a value now.
-    pub kept: u64,
-    /// Keys whose value has expired.
-    pub expired: u64,
-}
-
-impl RestoreSummary {
-    /// Counts a key by the result of its write.
-    pub(super) fn count(&mut self, key: &Key, written: Result<(), StoreError>) -> Result<(), Problem> {
-        match written {
-            Ok(()) => self.restored += 1,
-            Err(error) if error.is_condition_failed() => self.kept += 1,
-            Err(error) => {
-                let detail = format!("{key}: {error}");
-                return Err(Problem::new(Problem::from(error).code(), detail));
-            }
-        }
-        Ok(())
-    }
-}
 
 /// `POST /restore?overwrite=`: an error names its line or key. Other keys may have been written by then.
 pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {

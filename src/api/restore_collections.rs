@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 
 use super::problem::{Code, Problem};
-use super::restore::RestoreSummary;
+use super::restore_summary::RestoreSummary;
 use crate::model::{Key, Lifetime};
 use crate::store::{CollectionChange, CollectionRows, ExistingKey, KeyRow, Store, StoreError, TTL_MAX};
 

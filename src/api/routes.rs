@@ -2,19 +2,23 @@
 
 use std::sync::Arc;
 
+use axum::http::request::Parts;
 use axum::routing::{MethodRouter, get, post, put};
 
 use super::access::RouteAccess::{
     self, Admin, AdminOfPrefix, AllKeys, EachOperation, Key, NoKeys, Prefix, Public,
 };
+use super::metrics::KEY_PATH;
 use super::openapi::operation::ApiOperation;
-use super::openapi::{self, operations as described};
+use super::openapi::operations as described;
+use super::problem::Problem;
 use super::state::ApiState;
 use super::{
     backup, batch, changes, cluster, collections, conflicts, consul, consul_txn, events, health, kv, list,
     merkle, partitions, restore, scrape, sizes, sync, transfer, ui,
 };
 use crate::driver::tokio_world::peers;
+use crate::store::Grant;
 use RouteGroup::{Apart, Batches, Members, Transfers, Unlimited, Values, Watches};
 
 pub(super) static ROUTES: &[Route] = &[
@@ -47,11 +51,11 @@ pub(super) static ROUTES: &[Route] = &[
     route("/health", Public, Unlimited, described::HEALTH, || get(health::health)),
     route("/livez", Public, Unlimited, described::LIVEZ, || get(health::livez)),
     route("/readyz", Public, Unlimited, described::READYZ, || get(health::readyz)),
-    route("/version", Public, Unlimited, described::VERSION, || get(health::version)),
+    route("/version", Public, Unlimited, described::VERSION, || get(|state| health::version(state, paths()))),
     route("/status", AllKeys, Unlimited, described::STATUS, || get(health::status)),
     route("/sync", Admin, Values, described::SYNC, || post(sync::sync)),
     route("/metrics", NoKeys, Unlimited, described::METRICS, || get(scrape::metrics)),
-    route("/openapi.json", Public, Unlimited, described::OPENAPI, || get(openapi::openapi)),
+    route(OPENAPI_PATH, Public, Apart, described::OPENAPI, MethodRouter::new),
     route(peers::PATH, Public, Apart, &[], MethodRouter::new),
     route("/v1/kv/", Key, Values, &[], || get(consul::kv).put(consul::kv).delete(consul::kv)),
     route("/v1/kv/{*key}", Key, Values, &[], || get(consul::kv).put(consul::kv).delete(consul::kv)),
@@ -60,8 +64,9 @@ pub(super) static ROUTES: &[Route] = &[
     route("/v1/agent/self", NoKeys, Unlimited, &[], || get(consul::agent)),
 ];
 
+pub(super) const OPENAPI_PATH: &str = "/openapi.json";
 /// The route of most requests.
-pub(super) const KEY_ROUTE: Route = route("/kv/{*key}", Key, Values, described::KEY, || {
+pub(super) const KEY_ROUTE: Route = route(KEY_PATH, Key, Values, described::KEY, || {
     get(kv::get).put(kv::put).post(kv::add).delete(kv::delete)
 });
 /// Stands for all unknown paths, so that clients cannot create labels.
@@ -87,7 +92,7 @@ pub(super) enum RouteGroup {
     Transfers,
     /// Probes and metrics have to answer on an overloaded node, too.
     Unlimited,
-    /// The handler is not in the table: that for peers exists only on a node with a network.
+    /// The handler is not in the table: that for peers needs a network, and that of `/openapi.json` reads the table.
     Apart,
 }
 
@@ -101,6 +106,10 @@ const fn route(
     Route { path, access, group, operations, handlers }
 }
 
+fn paths() -> Vec<&'static str> {
+    ROUTES.iter().map(|route| route.path).collect()
+}
+
 impl Route {
     /// The route with a path such as `/kv/{*key}`.
     pub fn find(path: &str) -> &'static Route {
@@ -110,5 +119,15 @@ impl Route {
     /// Whether the route reads or writes keys.
     pub fn needs_keys(&self) -> bool {
         matches!(self.access, Key | Prefix | EachOperation) || self.group == Transfers
+    }
+}
+
+impl Grant {
+    /// Checks scope and prefix for a request. The operations of a batch or a transaction are checked one by one later.
+    ///
+    /// # Errors
+    /// The token does not allow the request.
+    pub fn check_request(&self, parts: &Parts, route: &str) -> Result<(), Problem> {
+        self.check_access(parts, Route::find(route).access)
     }
 }

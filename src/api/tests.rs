@@ -48,7 +48,9 @@ async fn a_panic_in_a_handler_is_a_500_and_the_node_keeps_running() {
     }
     let (mailbox, _envelopes) = crate::driver::mailbox();
     let mut bed = Bed::without_node(mailbox);
-    let routes = Router::new().route("/panic", get(panics)).route("/version", get(health::version));
+    let routes = Router::new()
+        .route("/panic", get(panics))
+        .route("/version", get(|state| health::version(state, Vec::new())));
     bed.router = with_middleware(routes, Arc::clone(&bed.state));
 
     assert_eq!(bed.ask("GET /panic").await.problem(), problem(500, "internal"));

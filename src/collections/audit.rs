@@ -6,10 +6,11 @@ use itertools::Itertools;
 
 use super::census;
 use super::element::Element;
+use super::entries::{below, borrowed};
 use super::head::{head_by_rows, head_of};
 use super::index::{CollectionIndex, indexed_record, score_in};
 use super::life::Lives;
-use super::section::{INDEX, SectionId, below, borrowed};
+use super::section::{INDEX, SectionId};
 use super::summary::OwnerSummary;
 use crate::model::Key;
 use crate::model::collection::LIFE;

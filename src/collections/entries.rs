@@ -84,3 +84,14 @@ impl Entries {
         Ok((passed, last))
     }
 }
+
+/// The keys with a prefix whose last byte is not 255.
+pub(super) fn below(prefix: &[u8]) -> [Bound<Vec<u8>>; 2] {
+    let mut end = prefix.to_vec();
+    *end.last_mut().expect("no prefix is empty") += 1;
+    [Bound::Included(prefix.to_vec()), Bound::Excluded(end)]
+}
+
+pub(crate) fn borrowed([from, to]: &[Bound<Vec<u8>>; 2]) -> Range<'_> {
+    (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice))
+}

@@ -3,9 +3,10 @@
 use bytes::Bytes;
 
 use super::element::Element;
+use super::entries::{below, borrowed};
 use super::life::Lives;
 use super::removal::Removals;
-use super::section::{SectionId, below, borrowed};
+use super::section::SectionId;
 use super::summary::OwnerSummary;
 use crate::model::collection::{CollectionKind, STREAM_MARK};
 use crate::model::{Dot, Key, Origin, Policy, Row, Stamp, Version, WallTime};

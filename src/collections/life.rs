@@ -11,7 +11,7 @@ use bytes::Bytes;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use super::section::{below, borrowed};
+use super::entries::{below, borrowed};
 use crate::model::collection::LIFE;
 use crate::model::{Key, Stamp, Version, WallTime};
 use crate::protocol::conflict::order;

@@ -21,13 +21,13 @@ pub(crate) use census::{count, stored_count};
 pub(crate) use element::{
     Element, ElementOrder, position_between, score_of, score_rank, stored_name, stored_value,
 };
-pub(crate) use entries::{EntryPlace, PlaceSpan, span_of};
+pub(crate) use entries::{EntryPlace, PlaceSpan, borrowed, span_of};
 pub(crate) use head::{KeyHead, fill_head, head_of, quarantined};
 pub(crate) use index::CollectionIndex;
 pub(crate) use life::Lives;
 pub use removal::removed_rows;
 pub(crate) use removal::{REMOVED_RANGES_MAX, Removals, RemovedRange, has_removals};
-pub(crate) use section::{SectionId, borrowed};
+pub(crate) use section::SectionId;
 pub(crate) use summary::{OwnerSummary, Timetable};
 
 #[cfg(test)]

@@ -11,8 +11,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::element::{Element, ElementOrder};
-use super::entries::{INDEX, PlaceSpan};
-use super::section::{SectionId, below, borrowed};
+use super::entries::{INDEX, PlaceSpan, below, borrowed};
+use super::section::SectionId;
 use super::summary::{OwnerSummary, checksum, owner_in};
 use crate::model::collection::CollectionKind;
 use crate::model::{DotSet, Key, PartitionId, Version};
@@ -172,4 +172,21 @@ pub fn removed_rows(store: &dyn Read) -> Result<Vec<(Key, Vec<Version>)>, Storag
         }
     }
     Ok(removed)
+}
+
+impl OwnerSummary {
+    /// Takes the entries of a range out of its section. Returns their number, and the generation of the cut. It writes nothing.
+    pub fn cut(
+        &mut self,
+        store: &dyn Read,
+        owner: &Key,
+        range: &RemovedRange,
+    ) -> Result<(u64, u64), StorageError> {
+        let Some(section) = self.sections.iter_mut().find(|section| section.id == range.section()) else {
+            return Ok((0, 0));
+        };
+        let removed = section.cut(store, owner, &range.span)?;
+        self.stale += removed;
+        Ok((removed, section.annex.cuts.last().map_or(0, |cut| cut.generation)))
+    }
 }

@@ -20,7 +20,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::element::ElementOrder;
 pub(super) use super::entries::INDEX;
-use super::entries::{Entries, EntryPlace, PlaceSpan, after, overlap, span_of};
+use super::entries::{Entries, EntryPlace, PlaceSpan, after, borrowed, overlap, span_of};
 use super::tally::{EntryTally, TallyRows};
 use crate::model::Key;
 use crate::model::collection::CollectionKind;
@@ -513,15 +513,4 @@ impl IndexSection {
         }
         Ok(stale.iter().map(|(place, _)| self.id.row(owner, place)).collect())
     }
-}
-
-/// The keys with a prefix whose last byte is not 255.
-pub(super) fn below(prefix: &[u8]) -> [Bound<Vec<u8>>; 2] {
-    let mut end = prefix.to_vec();
-    *end.last_mut().expect("no prefix is empty") += 1;
-    [Bound::Included(prefix.to_vec()), Bound::Excluded(end)]
-}
-
-pub(crate) fn borrowed([from, to]: &[Bound<Vec<u8>>; 2]) -> Range<'_> {
-    (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice))
 }

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::element::ElementOrder;
+use super::entries::{below, borrowed};
 use super::life;
-use super::removal::RemovedRange;
-use super::section::{INDEX, IndexSection, SectionAnnex, SectionId, below, borrowed};
+use super::section::{INDEX, IndexSection, SectionAnnex, SectionId};
 use crate::model::collection::{CollectionKind, owner_of};
 use crate::model::{Key, WallTime};
 use crate::storage::{Read, StorageError};
@@ -169,21 +169,6 @@ impl OwnerSummary {
             section.ends = [low.max(first), high.min(last)];
             section.count *= u64::from(section.ends[0] <= section.ends[1]);
         }
-    }
-
-    /// Takes the entries of a range out of its section. Returns their number, and the generation of the cut. It writes nothing.
-    pub fn cut(
-        &mut self,
-        store: &dyn Read,
-        owner: &Key,
-        range: &RemovedRange,
-    ) -> Result<(u64, u64), StorageError> {
-        let Some(section) = self.sections.iter_mut().find(|section| section.id == range.section()) else {
-            return Ok((0, 0));
-        };
-        let removed = section.cut(store, owner, &range.span)?;
-        self.stale += removed;
-        Ok((removed, section.annex.cuts.last().map_or(0, |cut| cut.generation)))
     }
 
     pub(super) fn count(&self, id: SectionId) -> u64 {

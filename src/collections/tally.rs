@@ -12,8 +12,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::entries::{Entries, EntryPlace, INDEX, PlaceSpan, after, overlap};
-use super::section::{below, borrowed};
+use super::entries::{Entries, EntryPlace, INDEX, PlaceSpan, after, below, borrowed, overlap};
 use crate::storage::{Batch, Read, Storage, StorageError};
 
 /// The rows of one tally.

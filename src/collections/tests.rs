@@ -4,7 +4,8 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use rand::{RngExt, SeedableRng};
 
-use super::section::{INDEX, below};
+use super::entries::below;
+use super::section::INDEX;
 use super::*;
 use crate::model::collection::{CollectionKind, LIFE};
 use crate::model::{Dot, Key, Origin, Stamp, WallTime};

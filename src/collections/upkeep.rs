@@ -2,10 +2,11 @@
 
 use std::ops::Bound;
 
+use super::entries::{below, borrowed};
 use super::head::quarantined;
 use super::index::OwnerEdit;
 use super::removal::{OpenRemoval, RemovedRange};
-use super::section::{INDEX, IndexSection, SectionId, below, borrowed};
+use super::section::{INDEX, IndexSection, SectionId};
 use super::summary::SweepNote;
 use crate::model::{DotSet, Key};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};

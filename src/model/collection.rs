@@ -6,10 +6,9 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::key::Key;
+use super::key_space::SEPARATOR;
+pub(crate) use super::key_space::{OWNER_BYTES_MAX, split_row};
 
-const SEPARATOR: [u8; 2] = [0, 1];
-/// Maximum length of an owner, in bytes.
-pub(crate) const OWNER_BYTES_MAX: usize = 700;
 /// A longer name is cut here, and followed by its hash.
 pub(crate) const NAME_BYTES_MAX: usize = 256;
 /// The tag of the rows with the deadline, one for each node that has changed it.
@@ -48,12 +47,6 @@ impl CollectionKind {
     pub(crate) fn tag(self) -> u8 {
         b"hszlx"[self as usize]
     }
-}
-
-/// The owner in the key of a collection's row, and its tag with its name.
-pub(crate) fn split_row(key: &[u8]) -> Option<(&[u8], &[u8])> {
-    let at = memchr::memchr_iter(0, key).find(|at| key[*at..].starts_with(&SEPARATOR))?;
-    Some((&key[..at], &key[at + SEPARATOR.len()..]))
 }
 
 /// The owner of a collection's row. Any other key is its own.

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 use serde::{Deserialize, Serialize};
 
-use super::{collection, key_space};
+use super::key_space;
 
 /// A valid key: 1 to [`Key::BYTES_MAX`] bytes, ordered bytewise. Cheap to clone.
 ///
@@ -166,9 +166,9 @@ impl TryFrom<Bytes> for Key {
     // Keys from peers and disks are in normal form already, so this function removes no leading `/`. Only they can be
     // rows of collections.
     fn try_from(bytes: Bytes) -> Result<Key, KeyError> {
-        check(&bytes).or_else(|error| match collection::split_row(&bytes) {
+        check(&bytes).or_else(|error| match key_space::split_row(&bytes) {
             Some((owner, [] | [b'a'..=b'z', ..]))
-                if error == KeyError::Nul && owner.len() <= collection::OWNER_BYTES_MAX =>
+                if error == KeyError::Nul && owner.len() <= key_space::OWNER_BYTES_MAX =>
             {
                 check(owner)
             }

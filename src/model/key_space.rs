@@ -16,6 +16,10 @@
 pub(crate) const DATABASES: u8 = 16;
 /// All keys of the databases from 1 on begin with this.
 pub(crate) const OTHER_DATABASES: &[u8] = b"\0db";
+/// Stands between the owner of a [collection](super::collection) and the rest of the key of its row.
+pub(super) const SEPARATOR: [u8; 2] = [0, 1];
+/// Maximum length of an owner, in bytes.
+pub(crate) const OWNER_BYTES_MAX: usize = 700;
 const MARK: u8 = 0;
 /// Follows a mark that stands for a NUL byte.
 const NUL: u8 = b'0';
@@ -80,6 +84,12 @@ pub(crate) fn is_stored(bytes: &[u8]) -> bool {
 
 fn needs_mark(segment: &[u8]) -> bool {
     matches!(segment, b"" | b"." | b"..")
+}
+
+/// The owner in the key of a collection's row, and its tag with its name.
+pub(crate) fn split_row(key: &[u8]) -> Option<(&[u8], &[u8])> {
+    let at = memchr::memchr_iter(0, key).find(|at| key[*at..].starts_with(&SEPARATOR))?;
+    Some((&key[..at], &key[at + SEPARATOR.len()..]))
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::intake::Intake;
 use super::member::{Address, Member, Mode, NodeId};
-use super::ranking::Burden;
 
 /// The state of a node with a Redis port. The fields are part of the wire format.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -55,4 +54,33 @@ pub struct OfferTable {
     pub(crate) peers: Vec<(NodeId, PeerOffer)>,
     /// Of this node, too.
     pub(crate) burdens: BTreeMap<NodeId, Burden>,
+}
+
+/// The worst reason against choosing a node, from the lightest on. This is a wire format.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
+pub enum Burden {
+    #[default]
+    None,
+    SlowDisk,
+    /// It reaches half of its peers only through a hub.
+    BehindHub,
+    /// Nobody can dial it.
+    NoAddress,
+    Metered,
+    /// It is full, read-only, or lacks data.
+    Unfit,
+}
+
+impl Burden {
+    /// Continues a sentence about its node.
+    pub(crate) fn text(self) -> &'static str {
+        match self {
+            Burden::None => "is sound",
+            Burden::SlowDisk => "has a slow disk",
+            Burden::BehindHub => "is behind a hub",
+            Burden::NoAddress => "only dials out",
+            Burden::Metered => "is metered",
+            Burden::Unfit => "is full, read-only or copying",
+        }
+    }
 }

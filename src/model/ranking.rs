@@ -3,26 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use super::member::NodeId;
+pub use super::offer::Burden;
 use super::offer::RedisOffer;
 use super::status::KeeperStatus;
-
-/// The worst reason against choosing a node, from the lightest on. This is a wire format.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Serialize, Deserialize)]
-pub enum Burden {
-    #[default]
-    None,
-    SlowDisk,
-    /// It reaches half of its peers only through a hub.
-    BehindHub,
-    /// Nobody can dial it.
-    NoAddress,
-    Metered,
-    /// It is full, read-only, or lacks data.
-    Unfit,
-}
 
 /// A node that could be chosen.
 #[derive(Clone, Copy, Debug)]
@@ -34,20 +18,6 @@ pub(crate) struct Contender<'a> {
     pub term: Option<u64>,
     /// Whether it has just returned, and lacks writes of the choosing node.
     pub is_lagging: bool,
-}
-
-impl Burden {
-    /// Continues a sentence about its node.
-    pub(crate) fn text(self) -> &'static str {
-        match self {
-            Burden::None => "is sound",
-            Burden::SlowDisk => "has a slow disk",
-            Burden::BehindHub => "is behind a hub",
-            Burden::NoAddress => "only dials out",
-            Burden::Metered => "is metered",
-            Burden::Unfit => "is full, read-only or copying",
-        }
-    }
 }
 
 impl<'a> Contender<'a> {

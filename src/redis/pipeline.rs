@@ -1,7 +1,7 @@
 //! The commands of a client that are on their way. Consecutive writes wait for the disk together, and their replies keep
 //! their order.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use tokio::sync::SemaphorePermit;
@@ -9,9 +9,9 @@ use tokio::sync::SemaphorePermit;
 use super::call::CallEffects;
 use super::catalogue::CommandKind;
 use super::clients::{ClientCounters, ClientEvent};
-use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisJob};
+use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisCommand, RedisJob};
 use super::job_order::JobOrder;
-use super::reply::RedisReply;
+use super::reply::{RedisReply, ReplyResult};
 use super::shared::RedisShared;
 use super::strings::sum_reply;
 use super::{forward, split};
@@ -248,4 +248,30 @@ async fn finish_read(shared: &Arc<RedisShared>, job: Arc<ClientJob>, mut result:
             Err(error) => return Err(error),
         };
     }
+}
+
+/// Runs the pieces of each command. The failure of a node is the reply to each command that has a piece there.
+pub(super) async fn run_split(
+    shared: &RedisShared,
+    pipeline: &mut Pipeline<'_>,
+    client: JobClient<'_>,
+    commands: Vec<Vec<RedisCommand>>,
+) -> ReplyResult {
+    let pieces: Vec<&RedisCommand> = commands.iter().flatten().collect();
+    let keys = pieces.iter().map(|piece| shared.key(client.rights, client.database, &piece.words[1]));
+    let keys = keys.collect::<Result<Vec<_>, _>>()?;
+    let mut replies = BTreeMap::new();
+    for group in shared.store.group_by_node(&keys).await? {
+        let commands = group.iter().map(|place| pieces[*place].clone()).collect();
+        let own = match pipeline.run(RedisJob::Exec { commands, watched: BTreeMap::new() }, client).await {
+            Ok((RedisReply::Array(own), _)) => own,
+            Ok((other, _)) => unreachable!("a transaction without watched keys has answered {other}"),
+            Err(error) => vec![Err(error.into()).into(); group.len()],
+        };
+        replies.extend(group.into_iter().zip(own));
+    }
+    let mut replies = replies.into_values();
+    Ok(RedisReply::Array(
+        commands.iter().filter_map(|own| replies.by_ref().take(own.len()).reduce(split::join)).collect(),
+    ))
 }

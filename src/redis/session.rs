@@ -15,7 +15,7 @@ use super::clients::{ClientCounters, ClientEvent};
 use super::handshake::ClientIdentity;
 use super::job::{ClientJob, JobClient, RedisCommand, RedisJob};
 use super::listing::DatabaseListing;
-use super::pipeline::Pipeline;
+use super::pipeline::{Pipeline, run_split};
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, ok, simple, text};
 use super::shared::{RedisSettings, RedisShared};
 use super::slow_log::SlowCommand;
@@ -609,7 +609,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Err(error) => {
                 let reply = match pieces.filter(|_| error.is(NamedRefusal::KeysApart)) {
                     Some(pieces) => {
-                        split::run(self.shared, &mut self.pipeline, self.state.client(), pieces).await
+                        run_split(self.shared, &mut self.pipeline, self.state.client(), pieces).await
                     }
                     None => Err(self.shared.refusal(error)),
                 };

@@ -1,13 +1,11 @@
 //! Runs a transaction whose keys lie on several nodes as one transaction for each node: `redis_split_transactions`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::catalogue::KeyPlaces;
 use super::forward;
-use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisCommand, RedisJob};
-use super::pipeline::Pipeline;
-use super::reply::{RedisReply, ReplyResult};
+use super::job::{ClientJob, JobOutcome, JobResult, RedisCommand, RedisJob};
+use super::reply::RedisReply;
 use super::shared::RedisShared;
 use crate::model::NamedRefusal;
 use crate::store::StoreError;
@@ -54,30 +52,4 @@ pub(super) async fn read_elsewhere(
         reply = join(reply, result?.reply);
     }
     Ok(JobOutcome { reply, effects: Default::default(), database: job.database })
-}
-
-/// Runs the pieces of each command. The failure of a node is the reply to each command that has a piece there.
-pub(super) async fn run(
-    shared: &RedisShared,
-    pipeline: &mut Pipeline<'_>,
-    client: JobClient<'_>,
-    commands: Vec<Vec<RedisCommand>>,
-) -> ReplyResult {
-    let pieces: Vec<&RedisCommand> = commands.iter().flatten().collect();
-    let keys = pieces.iter().map(|piece| shared.key(client.rights, client.database, &piece.words[1]));
-    let keys = keys.collect::<Result<Vec<_>, _>>()?;
-    let mut replies = BTreeMap::new();
-    for group in shared.store.group_by_node(&keys).await? {
-        let commands = group.iter().map(|place| pieces[*place].clone()).collect();
-        let own = match pipeline.run(RedisJob::Exec { commands, watched: BTreeMap::new() }, client).await {
-            Ok((RedisReply::Array(own), _)) => own,
-            Ok((other, _)) => unreachable!("a transaction without watched keys has answered {other}"),
-            Err(error) => vec![Err(error.into()).into(); group.len()],
-        };
-        replies.extend(group.into_iter().zip(own));
-    }
-    let mut replies = replies.into_values();
-    Ok(RedisReply::Array(
-        commands.iter().filter_map(|own| replies.by_ref().take(own.len()).reduce(join)).collect(),
-    ))
 }

@@ -8,9 +8,10 @@ use super::collection_element::KeyDescription;
 use super::error::{Cause, StoreError};
 use super::options::{ListOptions, Mutation, ReadOptions, invalid, key_part, parse_key};
 use super::read::{QuorumRead, READ_PATIENCE};
+use super::requests::written;
 use super::state::Store;
 use super::value::{KeyValue, Tag};
-use super::write::{ACK_TIMEOUT, written};
+use super::write::ACK_TIMEOUT;
 use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{Ack, Key, Lifetime, Request};
 

@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::error::StoreError;
-use super::holders::Holder;
-use super::remote_call::RemoteCall;
+use super::remote_call::{Holder, RemoteCall};
 use super::state::Store;
 use super::transact::TransactionOrder;
 use super::transaction::{KeyMark, KeyTransaction};

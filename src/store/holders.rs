@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::collection_call::{CollectionAnswer, CollectionCall};
 use super::error::{Cause, Detour, StoreError, StoreErrorKind};
-use super::remote_call::RemoteCall;
+use super::remote_call::{Holder, RemoteCall};
 use super::state::Store;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
@@ -22,9 +22,6 @@ const REMOVAL_WAIT_MAX: Duration = Duration::from_secs(30);
 const UNSERVED_TIME_MAX: Duration = Duration::from_secs(3);
 /// Pause before the holders are asked again.
 const SEARCH_PAUSE: Duration = Duration::from_millis(20);
-
-/// A node that holds some keys. `None` stands for this one.
-pub(crate) type Holder = Option<NodeId>;
 
 /// Goes through the holders of some keys, until one takes a call.
 pub(crate) struct HolderSearch<'a> {

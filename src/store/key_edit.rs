@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::write::{BYTES_TYPE, delete, put};
+use super::requests::{BYTES_TYPE, delete, put};
 use crate::model::steps::{AtomicStep, StepAction};
 use crate::model::{Amount, Condition, Key, Lifetime, Policy, Refusal, Request, Version, WallTime};
 

@@ -6,8 +6,8 @@ use bytes::Bytes;
 
 use super::error::{Cause, StoreError};
 use super::list::{LIMIT_MAX, ListQuery};
+use super::requests::BYTES_TYPE;
 use super::value::Tag;
-use super::write::BYTES_TYPE;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
 use crate::model::{Key, KeyError};
 

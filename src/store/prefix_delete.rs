@@ -6,11 +6,11 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::error::{Cause, StoreError};
+use super::requests::delete;
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::{PREFIX_DELETES_MAX, Store};
-use super::write::delete;
 use crate::model::{Condition, HeadDeletion, Key};
 
 /// Number of keys that the node deletes in one step, with one sync of its disk.

@@ -11,7 +11,6 @@ use tokio::sync::oneshot;
 
 use super::collection_call::CollectionCall;
 use super::error::{Cause, Detour, StoreError};
-use super::holders::Holder;
 use super::state::Store;
 use super::transaction::{KeyMark, RemoteCaller};
 use crate::driver::NoAnswer;
@@ -24,6 +23,9 @@ use crate::protocol::wire::codec;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// Time in which the other nodes learn that this one stops.
 const LAST_CALLS_TIME: Duration = Duration::from_millis(500);
+
+/// A node that holds some keys. `None` stands for this one.
+pub(crate) type Holder = Option<NodeId>;
 
 /// A call. Its answer is a `Result` with a [`RemoteError`].
 #[derive(Serialize, Deserialize)]

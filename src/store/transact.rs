@@ -15,12 +15,12 @@ use std::time::Duration;
 use super::error::{Cause, Detour, StoreError};
 use super::holds::KeyHold;
 use super::read::READ_PATIENCE;
+use super::requests::{ATTEMPTS_MAX, contended};
 use super::span::KeySpan;
 use super::state::Store;
 use super::transaction::{
     FetchedKey, FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource,
 };
-use super::write::{ATTEMPTS_MAX, contended};
 use crate::driver::PendingReply;
 use crate::model::key_scope::KeyScope;
 use crate::model::procedure::{Procedure, TurnReader};

@@ -550,7 +550,10 @@ impl<'a> KeyTransaction<'a> {
     pub(super) fn end(&mut self) -> TransactionEnd {
         if let Some(key) = self.refused.take() {
             // The node answers this write with its reason. No tag is in the empty list, so it could change nothing.
-            return TransactionEnd::Planned(Some(super::write::delete(key, Condition::Matches(Vec::new()))));
+            return TransactionEnd::Planned(Some(super::requests::delete(
+                key,
+                Condition::Matches(Vec::new()),
+            )));
         }
         let end = match (self.missing.take(), self.failure.take()) {
             (_, Some(error)) if error.needs_keeper().is_some() => TransactionEnd::Failed(error),

@@ -2,25 +2,19 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
-
 use super::collection_call::CollectionCall;
 use super::error::{Cause, StoreError};
+use super::requests::{ATTEMPTS_MAX, contended, put};
 use super::state::Store;
 use crate::driver::PendingReply;
 use crate::model::{
-    Ack, Amount, Condition, Feature, Key, Lifetime, NamedRefusal, Policy, Reply, Request, Version, VersionId,
-    WallTime, row,
+    Amount, Condition, Feature, Key, Lifetime, NamedRefusal, Policy, Reply, Request, Version, WallTime, row,
 };
 
 /// Maximum time to live: ten years with their leap days.
 pub const TTL_MAX: Duration = Duration::from_secs(3653 * 86_400);
 /// Default time to wait for confirmations.
 pub(crate) const ACK_TIMEOUT: Duration = Duration::from_secs(5);
-/// The media type of a value whose writer names none.
-pub(crate) const BYTES_TYPE: &str = "application/octet-stream";
-/// How often a write is tried again if another client changes the key between read and write.
-pub(crate) const ATTEMPTS_MAX: usize = 1000;
 
 impl Store {
     /// Checks a write and gives it to the node, which handles writes in this order. [`Store::finish`] waits for it.
@@ -222,35 +216,6 @@ fn check_ttl(ttl: Duration) -> Result<(), StoreError> {
 /// The condition that a key still has these values.
 fn unchanged(values: &[Version]) -> Condition {
     row::tag(values).map_or(Condition::Absent, |tag| Condition::Matches(vec![tag]))
-}
-
-/// The error after [`ATTEMPTS_MAX`] attempts.
-pub(crate) fn contended() -> StoreError {
-    StoreError::new(Cause::Busy(ATTEMPTS_MAX), "other clients change this key all the time")
-}
-
-/// A request that writes a value on one node.
-pub(crate) fn put(
-    key: Key,
-    value: Bytes,
-    content_type: String,
-    ttl: Option<Duration>,
-    condition: Condition,
-) -> Request {
-    Request::Put { key, value, content_type, ttl, condition, ack: Ack::Local, timeout: Duration::ZERO }
-}
-
-/// A request that deletes a value on one node.
-pub(crate) fn delete(key: Key, condition: Condition) -> Request {
-    Request::Delete { key, condition, ack: Ack::Local, timeout: Duration::ZERO }
-}
-
-/// The new version in the reply to a write, and the number of nodes that are known to have stored it.
-pub(crate) fn written(reply: Reply) -> Result<(VersionId, u16), StoreError> {
-    match reply {
-        Reply::Written { id, acked } => Ok((id, acked)),
-        other => Err(StoreError::unexpected(&other)),
-    }
 }
 
 /// The remaining time to live of a value, at least one millisecond.

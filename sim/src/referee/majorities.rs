@@ -9,19 +9,9 @@ use reknit::model::{Ack, Causality, Key, Policy, Reply, Request, Stamp};
 
 use super::ledger::{KeyLedger, is_lasting};
 use super::members::KnownMembers;
-use super::state::{Referee, RequestName};
+use super::state::{MajorityRead, Referee, RequestName};
 use crate::check::Finding;
 use crate::check::promises::MAJ;
-
-/// A key at the beginning of a majority read.
-#[derive(Debug)]
-pub(super) struct MajorityRead {
-    began: u64,
-    /// By node, the timestamp of its version.
-    held: BTreeMap<usize, Stamp>,
-    /// The latest write that a majority had acknowledged.
-    confirmed: Option<Stamp>,
-}
 
 impl Referee {
     /// A request has reached a node. Returns what its answer is judged by, if it is a majority read.

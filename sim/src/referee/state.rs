@@ -5,12 +5,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use reknit::model::{
     ClusterLevel, Condition, Dot, DotSet, Instant, Key, NodeId, PartitionId, Placement, Policies, Request,
-    Version, WallTime,
+    Stamp, Version, WallTime,
 };
 
 use super::collections::{CollectionCalls, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
-use super::majorities::MajorityRead;
 use super::shares::JudgedShares;
 use crate::check::promises::SIB;
 use crate::check::{Dump, Finding};
@@ -85,6 +84,16 @@ pub(super) struct WatchedProcess {
     pub last_turn: Instant,
     /// The latest time that its wall clock has shown, and the latest time of its start by that clock.
     pub clock: (WallTime, WallTime),
+}
+
+/// A key at the beginning of a majority read.
+#[derive(Debug)]
+pub(super) struct MajorityRead {
+    pub began: u64,
+    /// By node, the timestamp of its version.
+    pub held: BTreeMap<usize, Stamp>,
+    /// The latest write that a majority had acknowledged.
+    pub confirmed: Option<Stamp>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -7,8 +7,7 @@ use reknit::model::Version;
 
 use super::Step;
 use super::figures::{duration, show_duration};
-use super::lexer::{LineReader, SyntaxError, show_word};
-use super::write::show_key;
+use super::lexer::{LineReader, SyntaxError, show_key, show_word};
 
 /// In the last command of a `redis` step, this stands for the reply before it.
 pub(crate) const ITEM: &str = "<item>";

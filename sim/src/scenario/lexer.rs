@@ -4,6 +4,7 @@
 
 use std::ops::RangeInclusive;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use reknit::model::Key;
 use reknit::model::key::decode;
 use reknit_actor_sim::Operands;
@@ -225,6 +226,17 @@ fn checked(word: &Word, bytes: Vec<u8>) -> Result<Vec<u8>, SyntaxError> {
 
 fn invalid_key(word: &Word, error: &reknit::model::KeyError) -> SyntaxError {
     word.error(format!("'{}' is not a valid key: {error}", word.text))
+}
+
+/// Percent-encodes a key, so that it does not parse as a range.
+pub fn show_key(key: &[u8]) -> String {
+    const PLAIN: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.').remove(b'~');
+    if key.is_empty() {
+        return "\"\"".to_owned();
+    }
+    let text = percent_encode(key, PLAIN).to_string();
+    if range_of(&text).is_some() { text.replace('.', "%2E") } else { text }
 }
 
 #[cfg(test)]

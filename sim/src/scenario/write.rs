@@ -4,7 +4,6 @@
 
 use std::fmt;
 
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
 use reknit::model::{Ack, Lifetime, MemberState};
 use reknit_actor_sim::parts::tree::quoted;
 
@@ -12,7 +11,8 @@ use super::calls::StoreCall;
 use super::expectations::MEMBER_STATES;
 use super::faults::boundary_word;
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
-use super::lexer::{range_of, show_word};
+pub use super::lexer::show_key;
+use super::lexer::show_word;
 use super::{
     Boundary, CheckedNodes, ClockModel, Expectation, Found, NodeConfig, OnCrash, Scenario, Setting, Step,
     Timed, Workload, WriteOptions,
@@ -168,17 +168,6 @@ fn show_about(about: &str) -> String {
         }
     }
     format!(">\n  {}", lines.join("\n  "))
-}
-
-/// Percent-encodes a key, so that it does not parse as a range.
-pub fn show_key(key: &[u8]) -> String {
-    const PLAIN: &AsciiSet =
-        &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.').remove(b'~');
-    if key.is_empty() {
-        return "\"\"".to_owned();
-    }
-    let text = percent_encode(key, PLAIN).to_string();
-    if range_of(&text).is_some() { text.replace('.', "%2E") } else { text }
 }
 
 /// The word for the state of a member; `None` stands for one that is not listed.

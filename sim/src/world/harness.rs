@@ -18,6 +18,7 @@ mod losses;
 mod monitors;
 mod moves;
 mod nodes;
+mod notary;
 mod observations;
 mod outages;
 mod partitions;

@@ -47,7 +47,7 @@ fn document() -> Json {
     let mut paths: BTreeMap<String, Map<String, Json>> = BTreeMap::new();
     for route in ROUTES {
         for operation in route.operations {
-            let described = operation.describe(route, &mut generators);
+            let described = operation.describe(route.path, route.access, &mut generators);
             let path = paths.entry(route.path.replace("{*", "{")).or_default();
             path.insert(operation.method.to_owned(), described);
         }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 
+use crate::api::access::RouteAccess;
 use crate::api::problem::{Code, ProblemDocument};
-use crate::api::routes::Route;
 use crate::model::Key;
 use crate::store::TokenScope;
 
@@ -88,12 +88,12 @@ pub struct Generators {
 
 impl ApiOperation {
     /// The operation as an OpenAPI operation object.
-    pub(super) fn describe(&self, route: &Route, generators: &mut Generators) -> Json {
-        let scope = route.access.scope(&self.method.to_uppercase().parse().expect("a method"));
+    pub(super) fn describe(&self, path: &str, access: RouteAccess, generators: &mut Generators) -> Json {
+        let scope = access.scope(&self.method.to_uppercase().parse().expect("a method"));
         let mut described = json!({
             "operationId": self.id,
             "summary": self.about,
-            "parameters": self.describe_parameters(route.path),
+            "parameters": self.describe_parameters(path),
             "responses": self.describe_responses(generators, scope),
         });
         if let Some(scope) = scope {

@@ -343,7 +343,7 @@ impl Chunks {
     /// Splits the chunk that contains `key` in two. The second one starts at `key`.
     fn split(&mut self, store: &(impl Read + ?Sized), key: &Key) -> Result<(), StorageError> {
         let (start, key) = (self.start_of(key.as_bytes()).to_vec(), key.as_bytes());
-        let upper = self.large.count(store, &self.key, &self.range_of(key))?;
+        let upper = count_knowing(&self.large, store, &self.key, &self.range_of(key))?;
         if upper.corrupt.is_empty() {
             self.by_start.update(&start, |lower| lower.part(&upper.digest), |_| false);
             self.by_start.insert(key, upper.digest);
@@ -429,6 +429,28 @@ pub fn judge(store: &(impl Read + ?Sized), key: &FingerprintKey) -> Result<Optio
             Ok(Some(format!("the digest of the store is {root:?}, but its rows give {:?}", counted.total)))
         }
     }
+}
+
+/// Like [`count`], but reads no value whose hash is known. It therefore does not notice if such a value is corrupt.
+fn count_knowing(
+    large: &LargeHashes,
+    store: &(impl Read + ?Sized),
+    key: &FingerprintKey,
+    range: &KeyRange,
+) -> Result<Count, StorageError> {
+    let mut count = Count::default();
+    let mut walk = RecordWalk::new(store, range.bounds(), false, RecordNeed::HEADS, PAGE);
+    while let Some((at, mut record)) = walk.next_record()? {
+        let head = record.versions().first().filter(|_| walk.is_apart);
+        let known = head.and_then(|head| large.get(head.dot));
+        if walk.is_apart && known.is_none() {
+            record = rows::record(store, &at)?;
+        }
+        let digest = key.digest(&at, record.versions());
+        count.digest.join(&RangeDigest { live: known.unwrap_or(digest.live), ..digest });
+        count.corrupt.extend((!record.is_sound()).then_some(at));
+    }
+    Ok(count)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::run::{bits, word_at};
 use super::view::DurableView;
 use crate::storage::{StorageError, Table};
 
@@ -19,7 +20,6 @@ use crate::storage::{StorageError, Table};
 const WORDS_PER_BLOCK: u64 = 16;
 /// A filter is replaced once flushes have added this many new keys per word. This also removes deleted keys from it.
 const NEW_KEYS_PER_WORD_MAX: usize = 6;
-const BITS_PER_KEY: u32 = 4;
 /// The number of stored keys that a flush reads for each key that it has written.
 const READ_KEYS_PER_WRITE: usize = 8;
 /// A flush reads no further keys once their records have this size.
@@ -102,15 +102,6 @@ impl KeyFilter {
     fn word(&self, hash: u64) -> &AtomicU64 {
         &self.words[word_at(hash, self.words.len())]
     }
-}
-
-/// The word of a key among `count`. Like [`bits`], it is part of the disk format of runs.
-pub fn word_at(hash: u64, count: usize) -> usize {
-    (((hash >> 32) * count as u64) >> 32) as usize
-}
-
-pub fn bits(hash: u64) -> u64 {
-    (0..BITS_PER_KEY).fold(0, |bits, number| bits | 1 << (hash >> (6 * number) & 63))
 }
 
 #[cfg(test)]

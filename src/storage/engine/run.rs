@@ -14,10 +14,10 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::block_writer::write_changes;
 use super::errors::{broken, existing};
-use super::key_filter::{bits, word_at};
 use super::sorted_changes::SortedChanges;
 use crate::storage::{Range, StorageError, Table};
 
+const BITS_PER_KEY: u32 = 4;
 const RUNS: TableDefinition<'static, u64, &[u8]> = TableDefinition::new("runs");
 const FILTERS: TableDefinition<'static, (u64, &[u8]), &[u8]> = TableDefinition::new("run.filters");
 /// The blocks of all runs are encoded like those of this table, which holds no state.
@@ -165,4 +165,13 @@ fn unsealed(bytes: &[u8], seed: u64) -> Option<&[u8]> {
 
 fn numbers(bytes: &[u8]) -> Vec<u64> {
     bytes.as_chunks().0.iter().copied().map(u64::from_be_bytes).collect()
+}
+
+pub fn bits(hash: u64) -> u64 {
+    (0..BITS_PER_KEY).fold(0, |bits, number| bits | 1 << (hash >> (6 * number) & 63))
+}
+
+/// The word of a key among `count`. Like [`bits`], it is part of the disk format of runs.
+pub fn word_at(hash: u64, count: usize) -> usize {
+    (((hash >> 32) * count as u64) >> 32) as usize
 }

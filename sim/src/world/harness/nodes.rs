@@ -10,7 +10,7 @@ use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
 use reknit_actor_sim::parts::disk_timing::DiskTiming;
 
-use super::certificates::SimCertificates;
+use super::notary::SimCertificates;
 use crate::clocks::MachineClock;
 use crate::scenario::process::node_config;
 use crate::scenario::{Point, Scenario};

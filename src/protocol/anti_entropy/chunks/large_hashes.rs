@@ -3,8 +3,10 @@
 //! A split needs the hashes of about 256 rows within one turn. With values of 1 MiB, it would read 256 MiB for them. A new deadline
 //! needs the hash of the version that it replaces.
 
-use super::*;
-use crate::model::{Dot, Fingerprint};
+use std::collections::BTreeMap;
+
+use crate::model::{Dot, Fingerprint, Key, RangeDigest, Version};
+use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 
 /// A split reads smaller values.
 const VALUE_BYTES_MIN: usize = 16 << 10;
@@ -35,26 +37,8 @@ impl LargeHashes {
         }
     }
 
-    /// Like [`count`], but reads no value whose hash is known. It therefore does not notice if such a value is corrupt.
-    pub fn count(
-        &self,
-        store: &(impl Read + ?Sized),
-        key: &FingerprintKey,
-        range: &KeyRange,
-    ) -> Result<Count, StorageError> {
-        let mut count = Count::default();
-        let mut walk = RecordWalk::new(store, range.bounds(), false, RecordNeed::HEADS, PAGE);
-        while let Some((at, mut record)) = walk.next_record()? {
-            let head = record.versions().first().filter(|_| walk.is_apart);
-            let known = head.and_then(|head| self.0.get(&head.dot).copied());
-            if walk.is_apart && known.is_none() {
-                record = rows::record(store, &at)?;
-            }
-            let digest = key.digest(&at, record.versions());
-            count.digest.join(&RangeDigest { live: known.unwrap_or(digest.live), ..digest });
-            count.corrupt.extend((!record.is_sound()).then_some(at));
-        }
-        Ok(count)
+    pub fn get(&self, dot: Dot) -> Option<Fingerprint> {
+        self.0.get(&dot).copied()
     }
 }
 

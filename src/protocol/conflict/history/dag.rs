@@ -20,7 +20,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
-use super::sides;
 use super::transaction::Transaction;
 use crate::model::{Dot, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
 
@@ -231,7 +230,7 @@ impl Dag {
     /// Sorts roots and children by rank, once all transactions are linked.
     pub(super) fn rank(&mut self) {
         let mut order = self.order.clone();
-        let sides = sides::sizes(self);
+        let sides = side_sizes(self);
         order.sort_by_key(|&at| (Reverse(sides[at]), self.age_of(at)));
         for at in order {
             if self.parents[at].is_empty() {
@@ -272,4 +271,24 @@ impl Dominators {
         }
         Some(met)
     }
+}
+
+/// For each transaction of a linked graph, the number of members that had the branch which it begins.
+fn side_sizes(dag: &Dag) -> Vec<usize> {
+    let shown = |dot| dag.place(dot).filter(|at| dag.hidden(*at).is_none());
+    let side = |(_, note): &(Dot, SideNote)| {
+        let mut first = shown(note.had)?;
+        // The member may have lacked the beginning of its branch: a full write is shown without its parents.
+        while let (&[parent], Some(other)) = (dag.parents(first), shown(note.lacked))
+            && !dag.is_above(other, parent)
+        {
+            first = parent;
+        }
+        Some((first, note.member))
+    };
+    let mut sizes = vec![0; dag.transactions().len()];
+    for (first, _) in dag.notes.iter().filter_map(side).collect::<BTreeSet<_>>() {
+        sizes[first] += 1;
+    }
+    sizes
 }

@@ -4,12 +4,9 @@
 //! [note](SideNote) in the turn in which a concurrent branch arrives. Notes are versions of the key, and replicate like its
 //! transactions. All nodes therefore count the same sides. A fork without notes has sides of equal size.
 
-use std::collections::BTreeSet;
-
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::dag::Dag;
 use crate::model::{Causality, Dot, DotSet, NodeId, SideNote, Stamp, Version, WallTime};
 
 /// Maximum number of side notes of a key. Further forks are ranked by the ages of their authors.
@@ -69,24 +66,4 @@ pub(crate) fn version(note: SideNote, dot: Dot, author_joined: WallTime) -> Vers
         content_type: String::new(),
         value: Bytes::new(),
     }
-}
-
-/// For each transaction of a linked graph, the number of members that had the branch which it begins.
-pub(super) fn sizes(dag: &Dag) -> Vec<usize> {
-    let shown = |dot| dag.place(dot).filter(|at| dag.hidden(*at).is_none());
-    let side = |(_, note): &(Dot, SideNote)| {
-        let mut first = shown(note.had)?;
-        // The member may have lacked the beginning of its branch: a full write is shown without its parents.
-        while let (&[parent], Some(other)) = (dag.parents(first), shown(note.lacked))
-            && !dag.is_above(other, parent)
-        {
-            first = parent;
-        }
-        Some((first, note.member))
-    };
-    let mut sizes = vec![0; dag.transactions().len()];
-    for (first, _) in dag.notes.iter().filter_map(side).collect::<BTreeSet<_>>() {
-        sizes[first] += 1;
-    }
-    sizes
 }
