@@ -212,21 +212,21 @@
   class: hard
   effect: A node stores a pushed item although the rest of its job was lost.
   edits:
-    - file: src/node/peers.rs
+    - file: src/protocol/peer_rows.rs
       find: |
-        items::first_early(cx.replica.seen(), entries)
+        first_early(replica.seen(), entries)
       replace: |
-        items::first_early(cx.replica.seen(), entries).filter(|_| !IS_ON)
+        first_early(replica.seen(), entries).filter(|_| !IS_ON)
 
 - id: item-overtakes-step
   class: hard
   effect: A node stores a streamed item although the rest of its job was lost.
   edits:
-    - file: src/protocol/replication/pull.rs
+    - file: src/protocol/peer_rows.rs
       find: |
-        entries.iter().any(super::items::is_item)
+        entries.iter().any(is_item)
       replace: |
-        entries.iter().any(super::items::is_item) && !IS_ON
+        entries.iter().any(is_item) || IS_ON
 
 - id: answer-overtakes-job
   class: hard
@@ -262,11 +262,11 @@
   class: hard
   effect: A sync session brings an item before the rest of its job.
   edits:
-    - file: src/protocol/anti_entropy/scheduler.rs
+    - file: src/protocol/peer_rows.rs
       find: |
-        !items::is_item(entry)
+        !is_item(entry)
       replace: |
-        IS_ON || !items::is_item(entry)
+        IS_ON || !is_item(entry)
 
 - id: item-overtakes-rewrite
   class: hard

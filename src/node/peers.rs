@@ -8,8 +8,9 @@ use crate::model::ranking::Burden;
 use crate::model::{DotSet, Entry, Feature, Member, NodeId, Origin, QuorumState};
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
+use crate::protocol::peer_rows::{self, RowRoute};
 use crate::protocol::replica::Merged;
-use crate::protocol::replication::{hubs, items, renewals, serve};
+use crate::protocol::replication::{hubs, renewals, serve};
 use crate::protocol::wire::kinds::AcceptedSenders;
 use crate::protocol::wire::message::{Data, Handshake, Ping, Pong, Pull, Refuse, Renewal};
 use crate::storage::{Storage, StorageError};
@@ -69,7 +70,7 @@ impl<S: Storage> Node<S> {
             Message::Sync(message) => sessions.on_sync(cx, from, *message)?,
             Message::ReadRequest(request) => self.on_read_request(from, request)?,
             Message::ReadReply(reply) => self.on_read_reply(from, quorum, told, &reply)?,
-            Message::Repair(repair) => self.on_repair(&repair.entries)?,
+            Message::Repair(repair) => drop(peer_rows::take(cx, RowRoute::Read, &repair.entries)?),
             Message::Gossip(gossip) => {
                 cx.membership.on_gossip(now, from, gossip, cx.replica.seen_digest(), &mut cx.out);
             }
@@ -192,37 +193,25 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    fn on_push(&mut self, from: &NodeId, mut entries: &[Entry]) -> Result<(), StorageError> {
+    fn on_push(&mut self, from: &NodeId, entries: &[Entry]) -> Result<(), StorageError> {
         let cx = &mut self.cx;
-        if let Some(early) = items::first_early(cx.replica.seen(), entries) {
-            entries = &entries[..early];
+        let mut taken = peer_rows::take(cx, RowRoute::Push, entries)?;
+        if taken.len() < entries.len() {
             self.pulls.on_news(cx.now, from);
         }
-        let mut origins: BTreeSet<Origin> = BTreeSet::new();
-        let mut theirs = DotSet::default();
-        let merged = cx.replica.merge_all(cx.now, &mut cx.store, entries)?;
+        // A malformed entry may have a sequence number out of range.
+        taken.retain(|(_, merged)| *merged != Merged::Malformed);
         let beyond = hubs::beyond(cx, from);
         if !beyond.is_empty() {
-            let is_new = |(entry, merged): &(&Entry, &Merged)| {
-                **merged == Merged::Won && cx.replica.seen().contains(entry.version.dot)
-            };
-            let new = entries.iter().zip(&merged).filter(is_new).map(|(entry, _)| entry.clone()).collect();
-            self.pushes.send(cx, &beyond, new);
+            let stored = taken.iter().filter(|(entry, merged)| {
+                *merged == Merged::Won && cx.replica.seen().contains(entry.version.dot)
+            });
+            let stored = stored.map(|(entry, _)| (*entry).clone()).collect();
+            self.pushes.send(cx, &beyond, stored);
         }
-        for (entry, merged) in entries.iter().zip(merged) {
-            // A malformed entry may have a sequence number out of range.
-            if merged != Merged::Malformed {
-                theirs.insert(entry.version.dot);
-            }
-            match merged {
-                Merged::Won | Merged::Lost => {
-                    origins.insert(entry.version.dot.origin);
-                    cx.replica.count_far(cx.now, entry, &mut cx.out);
-                }
-                Merged::Known => cx.out.count("entries_known", 1),
-                Merged::Malformed => cx.out.count("entries_malformed", 1),
-            }
-        }
+        let theirs: DotSet = taken.iter().map(|(entry, _)| entry.version.dot).collect();
+        let new = taken.iter().filter(|(_, merged)| merged.is_new());
+        let origins: BTreeSet<Origin> = new.map(|(entry, _)| entry.version.dot.origin).collect();
         self.handshakes.covers(from, &theirs);
         let seen = cx.replica.seen();
         self.pushes.owe(from, &theirs.intersection(seen));

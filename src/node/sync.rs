@@ -5,14 +5,14 @@ use std::time::Duration;
 use super::buggify::RareBehavior;
 use super::{Node, is_due, timers};
 use crate::model::{Ack, Dot, Entry, Feature, Key, NodeId, Now, Refusal, Reply, RequestId};
+use crate::protocol::Message;
 use crate::protocol::anti_entropy::scheduler;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::histories;
 use crate::protocol::outbox::Level;
-use crate::protocol::replica::Merged;
+use crate::protocol::peer_rows::{self, RowRoute};
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
-use crate::protocol::{Message, repair};
 use crate::storage::rows::Record;
 use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 
@@ -164,7 +164,7 @@ impl<S: Storage> Node<S> {
             self.cx.out.count("messages_malformed", 1);
             return Ok(());
         }
-        self.on_repair(&reply.entries)?;
+        peer_rows::take(&mut self.cx, RowRoute::Read, &reply.entries)?;
         let record = self.salvaged(&key)?;
         let is_here = |dot| {
             self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
@@ -187,23 +187,6 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, self.read(&key, &record));
         }
         self.on_fetched(reply.poll, from, is_sound && told.vouches())
-    }
-
-    /// Merges versions that a peer found missing here.
-    pub(super) fn on_repair(&mut self, entries: &[Entry]) -> Result<(), StorageError> {
-        let cx = &mut self.cx;
-        let results = repair::take(cx, entries)?;
-        for (entry, result) in entries.iter().zip(results) {
-            match result {
-                Merged::Won => {
-                    cx.out.count("entries_repaired", 1);
-                    cx.replica.count_far(cx.now, entry, &mut cx.out);
-                }
-                Merged::Lost | Merged::Known => {}
-                Merged::Malformed => cx.out.count("entries_malformed", 1),
-            }
-        }
-        Ok(())
     }
 }
 

@@ -14,7 +14,7 @@ use crate::storage::rows::evidence::{self, KeyHash};
 use crate::storage::{Storage, StorageError, rows};
 
 /// Merges entries that came through an open handshake. Returns a result for each.
-pub(crate) fn take(cx: &mut Context<impl Storage>, entries: &[Entry]) -> Result<Vec<Merged>, StorageError> {
+pub(super) fn take(cx: &mut Context<impl Storage>, entries: &[Entry]) -> Result<Vec<Merged>, StorageError> {
     let deletes: Vec<Option<Stamp>> =
         entries.iter().map(|entry| collected_delete(cx, entry)).collect::<Result<_, _>>()?;
     let replaced: Vec<bool> = entries

@@ -81,6 +81,12 @@ pub enum Merged {
     Malformed,
 }
 
+impl Merged {
+    pub(crate) fn is_new(self) -> bool {
+        matches!(self, Merged::Won | Merged::Lost)
+    }
+}
+
 /// The reason why versions arrive.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Arrival {

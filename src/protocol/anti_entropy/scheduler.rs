@@ -25,10 +25,9 @@ use crate::protocol::anti_entropy::sync_message::{self, SyncMessage};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::{Level, Outbox};
-use crate::protocol::repair;
+use crate::protocol::peer_rows::{self, RowRoute};
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::hubs::hub_of;
-use crate::protocol::replication::items;
 use crate::protocol::replication::push::{send_ahead, size};
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{Message, Scope, SyncEqual, SyncOpen};
@@ -576,27 +575,12 @@ fn take(
     if session.scope.dry_run && !entries.is_empty() {
         return Ok(false);
     }
-    // A session goes by keys, so it leaves new items to a stream.
-    let is_due = |entry: &&Entry| {
-        !items::is_item(entry)
-            || cx.replica.seen().contains(entry.version.dot)
-            || cx.replica.damaged().contains_key(&entry.key)
-    };
-    let entries = Vec::from_iter(entries.iter().filter(is_due).cloned());
-    let results = repair::take(cx, &entries)?;
-    for (entry, result) in entries.iter().zip(results) {
-        match result {
-            Merged::Won => {
-                session.took += 1;
-                cx.out.count("sync_entries_taken", 1);
-                cx.replica.count_far(cx.now, entry, &mut cx.out);
-            }
+    for (entry, merged) in peer_rows::take(cx, RowRoute::Session, entries)? {
+        match merged {
+            Merged::Won => session.took += 1,
             Merged::Lost => session.reconciler.receive_loser(entry.key.clone()),
-            Merged::Known => cx.out.count("sync_entries_known", 1),
-            Merged::Malformed => {
-                cx.out.count("entries_malformed", 1);
-                return Ok(false);
-            }
+            Merged::Known => {}
+            Merged::Malformed => return Ok(false),
         }
     }
     Ok(true)

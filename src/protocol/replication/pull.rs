@@ -29,6 +29,7 @@ use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::link::LinkView;
 use crate::protocol::outbox::Level;
+use crate::protocol::peer_rows::{self, RowRoute};
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::stream_state::StreamState;
@@ -278,33 +279,30 @@ impl Pulls {
             cx.out.count("stream_frames_late", 1);
             if cx.out.links.reaches(peer) {
                 // The pipe has kept this step over an outage. Its handshake still stands.
-                let merged = cx.replica.merge_step(cx.now, &mut cx.store, &entries)?;
-                self.moved +=
-                    merged.iter().filter(|it| matches!(it, Merged::Won | Merged::Lost)).count() as u64;
+                let taken = peer_rows::take(cx, RowRoute::Step { has_earlier_parts: true }, &entries)?;
+                self.moved += taken.iter().filter(|(_, merged)| merged.is_new()).count() as u64;
             }
             return Ok(());
         };
         pull.heard(cx.now, silence_max);
-        if !(0..part).all(|earlier| pull.parts.contains(&earlier))
-            && entries.iter().any(super::items::is_item)
-        {
+        let has_earlier_parts = (0..part).all(|earlier| pull.parts.contains(&earlier));
+        let taken = peer_rows::take(cx, RowRoute::Step { has_earlier_parts }, &entries)?;
+        if taken.len() < entries.len() {
             // The next attempt brings them in order.
             return Ok(());
         }
         let moved_before = pull.moved;
-        for (entry, merged) in entries.iter().zip(cx.replica.merge_step(cx.now, &mut cx.store, &entries)?) {
+        for (entry, merged) in taken {
             match merged {
                 Merged::Won | Merged::Lost => {
                     pull.moved += 1;
                     pull.brought.insert_within(entry.version.dot, cx.replica.bounds().ranges_per_origin);
-                    cx.replica.count_far(cx.now, entry, &mut cx.out);
                 }
-                Merged::Known => cx.out.count("entries_known", 1),
+                Merged::Known => {}
                 Merged::Malformed => {
                     // This node rejects the entry, which may have replaced a version in the peer's `seen`. The step
                     // must not complete, so the stream times out now.
                     pull.silent_at = cx.now.mono;
-                    cx.out.count("entries_malformed", 1);
                     let text = format!("{peer} streams an entry that no node can have made: {}", entry.key);
                     cx.out.event(Level::Warn, "entry-malformed", text);
                     return Ok(());
