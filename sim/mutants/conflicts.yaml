@@ -356,9 +356,9 @@
   edits:
     - file: src/protocol/conflict/vote.rs
       find: |
-        let missing = (peers - self.votes.len()) as u16;
+        let missing = (peers - self.votes.answers.len()) as u16;
       replace: |
-        let missing = if IS_ON { 0 } else { (peers - self.votes.len()) as u16 };
+        let missing = if IS_ON { 0 } else { (peers - self.votes.answers.len()) as u16 };
     - file: src/protocol/conflict/vote.rs
       find: |
         held.votes == 0 || self.level

@@ -533,9 +533,9 @@
   edits:
     - file: src/protocol/gc/resync/requests.rs
       find: |
-        self.failures > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
+        self.asking.unanswered() > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
       replace: |
-        self.failures > FAILURES_MAX && (IS_ON || handshakes.find_ahead(cx).as_ref() != Some(&self.peer))
+        self.asking.unanswered() > FAILURES_MAX && (IS_ON || handshakes.find_ahead(cx).as_ref() != Some(&self.peer))
 
 - id: copy-lacks-retired-ranges
   class: hard

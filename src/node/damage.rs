@@ -4,14 +4,11 @@
 //! answered. In the second case it records the loss, and recalls the cursors of the change feed. While a member is down, a
 //! search for an only copy therefore lasts. The replica then gives up the dots that it cannot prove, so that its streams end again.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use rand::Rng;
+use std::collections::BTreeMap;
 
 use super::{Level, Node};
-use crate::model::{DotSet, Instant, Key, NodeId};
-use crate::protocol::Message;
-use crate::protocol::wire::message::ReadRequest;
+use crate::model::{DotSet, Key, NodeId};
+use crate::protocol::replication::read_repair::{Reads, RowAnswer, RowPurpose};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
@@ -23,29 +20,24 @@ pub(super) struct Searches(BTreeMap<Key, KeySearch>);
 
 #[derive(Debug)]
 struct KeySearch {
+    /// The number of its question.
     poll: u64,
-    answered: BTreeSet<NodeId>,
-    ask_at: Instant,
     /// The dots that the peers with a sound row had seen when they answered.
     witnessed: DotSet,
     /// Whether an answer has come since the last attempt to trim `seen`.
     has_news: bool,
 }
 
-impl Searches {
-    pub(super) fn next_wakeup(&self) -> Option<Instant> {
-        self.0.values().map(|search| search.ask_at).min()
-    }
-
-    pub(super) fn key_of(&self, poll: u64) -> Option<&Key> {
-        self.0.iter().find(|(_, search)| search.poll == poll).map(|(key, _)| key)
-    }
-
-    /// This node has merged all versions that a peer has of a key. The peer vouches for the dots `witnessed`.
-    pub(super) fn on_answer(&mut self, key: &Key, from: &NodeId, witnessed: Option<&DotSet>) {
-        let Some(search) = self.0.get_mut(key) else { return };
-        search.has_news |= search.answered.insert(from.clone());
-        witnessed.into_iter().for_each(|dots| search.witnessed.union(dots));
+impl KeySearch {
+    fn answered(&self, reads: &Reads) -> Vec<NodeId> {
+        reads
+            .get(self.poll)
+            .expect("a search closes its own question")
+            .peers
+            .answers
+            .keys()
+            .cloned()
+            .collect()
     }
 }
 
@@ -54,7 +46,9 @@ impl<S: Storage> Node<S> {
     pub(super) fn quarantine(&mut self, key: &Key) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         if cx.replica.quarantine(&mut cx.store, key)? {
-            self.searches.0.remove(key);
+            if let Some(search) = self.searches.0.remove(key) {
+                self.reads.close(search.poll);
+            }
             cx.out.count("records_corrupt", 1);
             let text = format!(
                 "the record of {key} fails its checksum; it is in quarantine and will be repaired from a peer"
@@ -78,29 +72,31 @@ impl<S: Storage> Node<S> {
         rows::record(&self.cx.store, key)
     }
 
-    /// Begins, continues and ends the searches.
+    /// This node has merged all versions that a peer has of a key, for any question. With a sound row, the peer vouches for its dots.
+    pub(super) fn on_search_answer(&mut self, key: &Key, from: &NodeId, is_sound: bool) {
+        let Some(search) = self.searches.0.get_mut(key) else { return };
+        let question = self.reads.get_mut(search.poll).expect("a search closes its own question");
+        search.has_news |= question.peers.on_answer(from, RowAnswer::default());
+        if let Some(dots) = self.handshakes.seen_by(from).filter(|_| is_sound) {
+            search.witnessed.union(dots);
+        }
+    }
+
+    /// Begins and ends the searches.
     pub(super) fn search_lost(&mut self) -> Result<(), StorageError> {
         let (cx, mut before) = (&mut self.cx, std::mem::take(&mut self.searches.0));
         let damaged = cx.replica.damaged().iter().take(SEARCHES_MAX);
         let damaged: Vec<(Key, DotSet)> =
             damaged.map(|(key, lost)| (key.clone(), lost.iter().copied().collect())).collect();
         for (key, lost) in damaged {
-            let new = || KeySearch {
-                poll: cx.rng.next_u64(),
-                answered: BTreeSet::new(),
-                ask_at: cx.now.mono,
-                witnessed: DotSet::default(),
-                has_news: false,
-            };
-            let (mut search, lost) = (before.remove(&key).unwrap_or_else(new), lost.minus(cx.replica.seen()));
-            let has_asked_all = self
-                .handshakes
-                .sources(cx)
-                .is_some_and(|all| all.iter().all(|peer| search.answered.contains(peer)));
+            let answered = before.get(&key).map(|search| search.answered(&self.reads)).unwrap_or_default();
+            let lost = lost.minus(cx.replica.seen());
+            let has_asked_all =
+                self.handshakes.sources(cx).is_some_and(|all| all.iter().all(|peer| answered.contains(peer)));
             if self.disk.is_enough() && (lost.is_empty() || has_asked_all) {
                 // A peer that has seen the dots has replaced or collected their versions.
-                let is_lost = !lost.is_empty()
-                    && search.answered.iter().all(|peer| self.handshakes.apart(peer, &lost).0 > 0);
+                let is_lost =
+                    !lost.is_empty() && answered.iter().all(|peer| self.handshakes.apart(peer, &lost).0 > 0);
                 cx.replica.end_damage(&mut cx.store, &key, is_lost)?;
                 if is_lost {
                     cx.replica.recall_cursors(&mut cx.rng);
@@ -111,19 +107,14 @@ impl<S: Storage> Node<S> {
                 }
                 continue;
             }
-            if search.ask_at <= cx.now.mono {
-                search.ask_at =
-                    cx.now.mono + self.settings.timing.probe_interval + cx.out.links.patience_with_all();
-                let is_open =
-                    |peer: &&NodeId| self.handshakes.is_open(peer) && !search.answered.contains(peer);
-                for peer in cx.membership.reachable().iter().filter(is_open) {
-                    cx.out.send(
-                        peer,
-                        Message::ReadRequest(ReadRequest { poll: search.poll, key: key.clone() }),
-                    );
-                }
-            }
+            let search = before.remove(&key).unwrap_or_else(|| {
+                let poll = self.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
+                KeySearch { poll, witnessed: DotSet::default(), has_news: false }
+            });
             self.searches.0.insert(key, search);
+        }
+        for ended in before.into_values() {
+            self.reads.close(ended.poll);
         }
         Ok(())
     }
@@ -136,7 +127,10 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let peers = cx.membership.data_peers();
-        let is_stuck = |search: &KeySearch| peers.iter().all(|peer| search.answered.contains(peer));
+        let is_stuck = |search: &KeySearch| {
+            let answered = search.answered(&self.reads);
+            peers.iter().all(|peer| answered.contains(peer))
+        };
         if peers.is_empty()
             || !searches.values().all(is_stuck)
             || !searches.values().any(|search| search.has_news)

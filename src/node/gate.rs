@@ -2,34 +2,29 @@
 //!
 //! Later requests about the same keys wait behind them, so a client's pipeline keeps its order.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
-
-use rand::Rng;
 
 use super::steps::StepReplicas;
 use super::{Node, is_due, lag};
 use crate::model::steps::AtomicStep;
 use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
-use crate::protocol::Message;
 use crate::protocol::conflict::view;
 use crate::protocol::gate::{Doubt, RowUse, doubt_about};
-use crate::protocol::outbox::Outbox;
-use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX};
-use crate::protocol::wire::message::ReadRequest;
+use crate::protocol::questions;
+use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX, RowAnswer, RowPurpose};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
 /// Maximum number of peers that are asked for one row.
 const ASKED_MAX: usize = 4;
 
-/// The requests that wait, and their questions to peers. There are at most [`READS_MAX`] of each.
+/// The requests that wait. There are at most [`READS_MAX`].
 #[derive(Debug, Default)]
 pub(super) struct Gate {
     /// In the order of their arrival.
     waiting: Vec<WaitingRequest>,
     keys: BTreeSet<Key>,
-    fetches: BTreeMap<u64, RowFetch>,
     next: Option<Instant>,
 }
 
@@ -37,19 +32,11 @@ pub(super) struct Gate {
 struct WaitingRequest {
     id: RequestId,
     request: Request,
-    /// Each key with its use, and with the number of its fetch.
+    /// Each key with its use, and with the number of its question.
     rows: Vec<(Key, RowUse, Option<u64>)>,
     ends_at: Instant,
     /// Set if it waits only because the replica is behind: the end of that wait.
     lags_until: Option<Instant>,
-}
-
-#[derive(Debug)]
-struct RowFetch {
-    key: Key,
-    silent: BTreeSet<NodeId>,
-    /// Whether a peer that vouches has sent its row.
-    is_vouched: bool,
 }
 
 impl Gate {
@@ -60,19 +47,6 @@ impl Gate {
     /// Lets the waiting requests check their doubts again.
     pub(super) fn look_again(&mut self, now: Instant) {
         self.next = self.next.map(|_| now);
-    }
-
-    /// Asks a peer whose handshake has opened for the rows that no peer has been asked for.
-    pub(super) fn ask_also(&mut self, peer: &NodeId, out: &mut Outbox) {
-        for (poll, fetch) in self.fetches.iter_mut().filter(|(_, it)| it.silent.is_empty() && !it.is_vouched)
-        {
-            fetch.silent.insert(peer.clone());
-            out.send(peer, Message::ReadRequest(ReadRequest { poll: *poll, key: fetch.key.clone() }));
-        }
-    }
-
-    pub(super) fn key_of(&self, poll: u64) -> Option<&Key> {
-        self.fetches.get(&poll).map(|fetch| &fetch.key)
     }
 }
 
@@ -117,13 +91,13 @@ impl<S: Storage> Node<S> {
             (key.clone(), usage, is_unknown.then(|| self.fetch(key)).flatten())
         };
         let rows = uses.into_iter().zip(doubts).map(row).collect();
-        let patience = match request {
-            Request::Read { timeout, .. } => timeout,
-            Request::Get { .. } => READ_PATIENCE,
-            _ => self.settings.timing.silence_max + self.cx.out.links.patience_with_all(),
+        let now = self.cx.now.mono;
+        let ends_at = match request {
+            Request::Read { timeout, .. } => now + timeout,
+            Request::Get { .. } => now + READ_PATIENCE,
+            _ => questions::deadline(now, self.links(), self.settings.timing.silence_max),
         };
-        let (ends_at, lag_ends_at) =
-            (self.cx.now.mono + patience, self.cx.now.mono + lag::WAIT_MAX.min(patience / 2));
+        let lag_ends_at = now + lag::WAIT_MAX.min(ends_at.since(now) / 2);
         let lags_until = only_lags.then_some(lag_ends_at);
         self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, lags_until });
         self.gate.next = Some(self.cx.now.mono);
@@ -218,22 +192,14 @@ impl<S: Storage> Node<S> {
     }
 
     fn fetch(&mut self, key: &Key) -> Option<u64> {
-        if self.gate.fetches.len() >= READS_MAX {
+        if !self.reads.has_space() {
             return None;
         }
-        let (poll, counted, mut peers) =
-            (self.cx.rng.next_u64(), self.counted_peers(), self.cx.membership.reachable());
+        let (counted, mut peers) = (self.counted_peers(), self.cx.membership.reachable());
         peers.retain(|peer| self.handshakes.is_open(peer));
         peers.sort_by_key(|peer| (counted.binary_search(peer).is_err(), self.pulls.digest(peer).is_none()));
         peers.truncate(ASKED_MAX);
-        for peer in &peers {
-            self.cx.out.send(peer, Message::ReadRequest(ReadRequest { poll, key: key.clone() }));
-        }
-        self.gate.fetches.insert(
-            poll,
-            RowFetch { key: key.clone(), silent: peers.into_iter().collect(), is_vouched: false },
-        );
-        Some(poll)
+        Some(self.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers))
     }
 
     /// A peer has answered a fetch, and its versions are merged.
@@ -243,12 +209,14 @@ impl<S: Storage> Node<S> {
         from: &NodeId,
         is_vouched: bool,
     ) -> Result<(), StorageError> {
-        let Some(key) = self.gate.key_of(poll).cloned() else { return Ok(()) };
+        let fetch = self.reads.get(poll).filter(|question| matches!(question.purpose, RowPurpose::Gate));
+        let Some(key) = fetch.map(|fetch| fetch.key.clone()) else { return Ok(()) };
         let doubt = self.examine(&key, RowUse::Builds)?;
-        let fetch = self.gate.fetches.get_mut(&poll).expect("just found");
-        fetch.is_vouched |= is_vouched;
-        let is_enough = doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && is_vouched);
-        fetch.silent.retain(|peer| peer != from && !is_enough);
+        let fetch = self.reads.get_mut(poll).expect("just found");
+        fetch.peers.on_answer(from, RowAnswer { vouches: is_vouched, ..RowAnswer::default() });
+        if doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && is_vouched) {
+            fetch.peers.stop_waiting();
+        }
         self.gate.next = Some(self.cx.now.mono);
         Ok(())
     }
@@ -260,12 +228,12 @@ impl<S: Storage> Node<S> {
         }
         (self.gate.keys, self.gate.next) = Default::default();
         for mut waiting in std::mem::take(&mut self.gate.waiting) {
-            let Gate { keys, fetches, next, .. } = &mut self.gate;
-            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| fetches.get(poll.as_ref()?));
+            let Gate { keys, next, .. } = &mut self.gate;
+            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| self.reads.get((*poll)?));
             let (end, is_asking) = match waiting.lags_until {
                 // Without a peer to ask, or for a collection, the request waits for the end of the catch-up.
-                Some(end) => (end, self.lag.is_behind && asked.any(|fetch| !fetch.is_vouched)),
-                None => (waiting.ends_at, asked.any(|fetch| !fetch.silent.is_empty())),
+                Some(end) => (end, self.lag.is_behind && asked.any(|fetch| !fetch.is_vouched())),
+                None => (waiting.ends_at, asked.any(|fetch| fetch.peers.awaits_any())),
             };
             let until = Some(end).filter(|at| is_asking && *at > self.cx.now.mono);
             if until.is_some() || waiting.rows.iter().any(|(key, ..)| keys.contains(key)) {
@@ -276,9 +244,8 @@ impl<S: Storage> Node<S> {
             }
             let mut refusal = None;
             for (key, usage, poll) in &waiting.rows {
-                let is_vouched = poll
-                    .and_then(|poll| self.gate.fetches.remove(&poll))
-                    .is_some_and(|fetch| fetch.is_vouched);
+                let is_vouched =
+                    poll.and_then(|poll| self.reads.close(poll)).is_some_and(|fetch| fetch.is_vouched());
                 refusal = refusal.or(self.refusal(key, *usage, is_vouched)?);
             }
             if let Request::Read { timeout, .. } = &mut waiting.request {

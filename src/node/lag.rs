@@ -102,9 +102,6 @@ impl<S: Storage> Node<S> {
         if self.cx.membership.reachable().contains(peer) {
             self.lag.start = Start::Over;
         }
-        if self.lag.is_behind {
-            self.gate.ask_also(peer, &mut self.cx.out);
-        }
     }
 
     /// Lets `take` handle a part of a stream. Its dots belong to the catch-ups whose handshake is still to come.

@@ -10,6 +10,7 @@ use rand::Rng;
 
 use super::{Level, Node};
 use crate::model::{DotSet, Instant, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::protocol::questions::{self, OpenQuestion};
 use crate::storage::Storage;
 
 /// Maximum time that a leaving node waits for another member to have all of its data.
@@ -26,12 +27,12 @@ pub(super) struct Leaving {
     before: Mode,
     /// The number of the question, and the dots that the node had seen when it first asked. Later dots come from other nodes.
     question: Option<(u64, DotSet)>,
-    next_question: Instant,
+    rounds: OpenQuestion,
 }
 
 impl Leaving {
     pub(super) fn next_wakeup(&self) -> Instant {
-        self.at_latest.min(self.next_question)
+        self.at_latest.min(self.rounds.next_round)
     }
 }
 
@@ -45,10 +46,10 @@ impl<S: Storage> Node<S> {
         let leaving = self.leaving.get_or_insert_with(|| Leaving {
             asked_by: Vec::new(),
             is_forced: false,
-            at_latest: now.mono + LEAVE_PATIENCE + self.cx.out.links.patience_with_all(),
+            at_latest: questions::deadline(now.mono, &self.cx.out.links, LEAVE_PATIENCE),
             before,
             question: None,
-            next_question: now.mono,
+            rounds: OpenQuestion::new(now.mono),
         });
         leaving.asked_by.push(id);
         leaving.is_forced |= force;
@@ -87,10 +88,14 @@ impl<S: Storage> Node<S> {
     /// Whether a member that stays has confirmed the data. Asks all of them again if it is time for that.
     fn is_confirmed(&mut self, leaving: &mut Leaving) -> bool {
         let (is_removing, cx) = (self.is_removing(), &mut self.cx);
-        let is_due = leaving.next_question <= cx.now.mono;
-        if is_due {
-            leaving.next_question = cx.now.mono + cx.membership.timing().probe_interval;
-        }
+        // A node of an earlier release answers although it leaves, so its record counts, too.
+        let stays = |peer: &NodeId| cx.membership.member(peer).is_some_and(|it| it.mode != Mode::Draining);
+        let staying: Vec<NodeId> = cx.membership.data_peers().into_iter().filter(stays).collect();
+        let (now, pause) = (cx.now.mono, cx.membership.timing().probe_interval);
+        let round = leaving
+            .rounds
+            .is_due(now)
+            .then(|| leaving.rounds.round(now, &cx.out.links, staying.clone(), pause));
         if self.resync.is_running() || is_removing {
             // A resync removes dots, and gives new ones to versions that only this node has. A removal still issues some.
             leaving.question = None;
@@ -98,13 +103,10 @@ impl<S: Storage> Node<S> {
         }
         let (question, dots) =
             leaving.question.get_or_insert_with(|| (cx.rng.next_u64().max(1), cx.replica.seen().clone()));
-        // A node of an earlier release answers although it leaves, so its record counts, too.
-        let stays = |peer: &NodeId| cx.membership.member(peer).is_some_and(|it| it.mode != Mode::Draining);
-        let staying: Vec<NodeId> = cx.membership.data_peers().into_iter().filter(stays).collect();
         if staying.iter().any(|peer| self.handshakes.has_confirmed(peer, *question, dots)) {
             return true;
         }
-        for peer in staying.iter().filter(|_| is_due) {
+        for peer in round.iter().flatten() {
             self.handshakes.question_state(cx, peer, *question);
         }
         false

@@ -440,6 +440,7 @@ impl<S: Storage> Node<S> {
             if is_open {
                 self.cx.replica.note_handshake();
                 self.note_lag(&peer);
+                self.reads.on_handshake(&mut self.cx, &peer);
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {
                     self.on_data_elsewhere()?;
@@ -617,6 +618,8 @@ mod hostile_tests;
 mod level_tests;
 #[cfg(test)]
 mod membership_tests;
+#[cfg(test)]
+mod question_tests;
 #[cfg(test)]
 mod siblings_tests;
 #[cfg(test)]

@@ -154,12 +154,7 @@ impl<S: Storage> Node<S> {
         told: Testimony,
         reply: &ReadReply,
     ) -> Result<(), StorageError> {
-        let key = self
-            .reads
-            .key_of(reply.poll, from)
-            .or(self.gate.key_of(reply.poll))
-            .or(self.searches.key_of(reply.poll));
-        let Some(key) = key.cloned() else { return Ok(()) };
+        let Some(key) = self.reads.key_of(reply.poll, from).cloned() else { return Ok(()) };
         if reply.entries.iter().any(|entry| entry.key != key) {
             self.cx.out.count("messages_malformed", 1);
             return Ok(());
@@ -175,7 +170,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let is_sound = reply.is_copy();
-        self.searches.on_answer(&key, from, self.handshakes.seen_by(from).filter(|_| is_sound));
+        self.on_search_answer(&key, from, is_sound);
         self.search_lost()?;
         // A damaged row is no copy.
         if is_sound

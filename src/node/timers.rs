@@ -30,7 +30,6 @@ impl<S: Storage> Node<S> {
             self.catch_up.as_ref().map(|work| work.next_look),
             self.lag.next_wakeup(),
             self.gate.next_wakeup(),
-            self.searches.next_wakeup(),
             self.acks.next_wakeup(),
             self.broadcasts.next_wakeup(),
             self.queues.next_wakeup(),

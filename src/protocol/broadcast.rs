@@ -14,6 +14,7 @@ use crate::model::notice::{NOTICE_BYTES_MAX, Notice};
 use crate::model::{Feature, Instant, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::context::Context;
 use crate::protocol::outbox::Outbox;
+use crate::protocol::questions::Asking;
 use crate::protocol::wire::message::{Message, NoticeBatch, NoticeReceipt};
 
 /// Maximum size of the unconfirmed notices, and of the received ones that no client has fetched.
@@ -46,13 +47,12 @@ pub(crate) struct Broadcasts {
     listeners: Vec<RequestId>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct NoticeReceiver {
     /// The number of the first notice that it has not confirmed.
     confirmed: u64,
-    /// Set while a batch is in flight.
-    retry_at: Option<Instant>,
-    sent_at: Option<Instant>,
+    batch: Asking,
+    is_reachable: bool,
 }
 
 impl Broadcasts {
@@ -65,11 +65,7 @@ impl Broadcasts {
         self.run.get_or_insert_with(|| cx.rng.next_u64());
         let confirmed = self.end();
         for member in members {
-            self.receivers.entry(member).or_insert(NoticeReceiver {
-                confirmed,
-                retry_at: None,
-                sent_at: None,
-            });
+            self.receivers.entry(member).or_insert(NoticeReceiver { confirmed, ..Default::default() });
         }
         for notice in notices {
             let notice = match notice {
@@ -136,7 +132,7 @@ impl Broadcasts {
     pub fn on_receipt(&mut self, from: &NodeId, NoticeReceipt { run, next }: NoticeReceipt) {
         let is_valid = self.run == Some(run) && next <= self.end();
         if let Some(receiver) = self.receivers.get_mut(from).filter(|it| is_valid && it.confirmed < next) {
-            *receiver = NoticeReceiver { confirmed: next, retry_at: None, sent_at: None };
+            *receiver = NoticeReceiver { confirmed: next, ..Default::default() };
         }
     }
 
@@ -160,12 +156,9 @@ impl Broadcasts {
         self.receivers.retain(|id, receiver| receiver.confirmed < end && members.contains(id));
         self.drop_old(cx);
         for (id, receiver) in &mut self.receivers {
-            if receiver.retry_at.is_some_and(|at| at > cx.now.mono) {
-                continue;
-            }
-            receiver.retry_at = reachable.contains(id).then(|| cx.now.mono + RETRY_INTERVAL);
-            if receiver.retry_at.is_some() && !receiver.sent_at.is_some_and(|at| cx.out.links.holds(id, at)) {
-                receiver.sent_at = Some(cx.now.mono);
+            receiver.is_reachable = reachable.contains(id);
+            if receiver.is_reachable && receiver.batch.attempt(cx.now.mono, &cx.out.links, id, RETRY_INTERVAL)
+            {
                 let (confirmed, first, mut bytes) =
                     (receiver.confirmed, receiver.confirmed.max(self.first), 0);
                 let rest = self.unconfirmed.range((first - self.first) as usize..).map(|(_, notice)| notice);
@@ -181,7 +174,7 @@ impl Broadcasts {
 
     /// The time at which a batch is sent again.
     pub fn next_wakeup(&self) -> Option<Instant> {
-        self.receivers.values().filter_map(|receiver| receiver.retry_at).min()
+        self.receivers.values().filter(|it| it.is_reachable).map(|it| it.batch.next_attempt()).min()
     }
 
     /// Drops the notices that all members have confirmed, and those beyond the limits.

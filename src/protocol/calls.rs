@@ -13,6 +13,7 @@ use rand::Rng;
 use crate::model::keeper::{CALL_BYTES_MAX, CallId, CallPiece, KeeperReply};
 use crate::model::{Dot, Instant, MemberState, NodeId, PartitionId, Refusal, Reply, RequestId};
 use crate::protocol::context::Context;
+use crate::protocol::questions::Asking;
 use crate::protocol::wire::message::Message;
 
 const PIECE_BYTES_MAX: usize = 48 << 10;
@@ -75,8 +76,7 @@ struct SentCall {
     began: Instant,
     /// Its beginning, or the last time at which its link had a backlog.
     free_since: Instant,
-    sent_at: Option<Instant>,
-    next: Instant,
+    piece: Asking,
 }
 
 #[derive(Debug, Default)]
@@ -127,7 +127,7 @@ impl CallTable {
         let ticket = self.tickets.get(&to).filter(|it| now.since(it.1) < RETRY_INTERVAL).map(|it| it.0);
         self.open.insert(
             cx.rng.next_u64(),
-            SentCall { to, request, transfer, ticket, began: now, free_since: now, sent_at: None, next: now },
+            SentCall { to, request, transfer, ticket, began: now, free_since: now, piece: Asking::default() },
         );
     }
 
@@ -196,7 +196,7 @@ impl CallTable {
         let before = (call.transfer.confirmed, call.transfer.received);
         let arrival = call.transfer.take(from, piece);
         if earlier.is_none() || before != (call.transfer.confirmed, call.transfer.received) {
-            (call.next, call.sent_at) = (now, None);
+            call.piece = Asking::default();
         }
         let arrival = arrival?;
         known.2.push(number);
@@ -211,7 +211,7 @@ impl CallTable {
     ) {
         let now = cx.now.mono;
         self.open.retain(|number, call| {
-            if call.next > now {
+            if call.piece.next_attempt() > now {
                 return true;
             }
             if call.ticket.is_some() && cx.out.links.has_backlog(&call.to) {
@@ -227,12 +227,10 @@ impl CallTable {
                 );
                 return false;
             }
-            call.next = now + RETRY_INTERVAL.max(age / 4);
-            if !call.sent_at.is_some_and(|at| cx.out.links.holds(to, at)) {
+            if call.piece.attempt(now, &cx.out.links, to, RETRY_INTERVAL.max(age / 4)) {
                 let done = self.tickets.get_mut(to).map(|it| std::mem::take(&mut it.2)).unwrap_or_default();
                 self.pieces
                     .push((to.clone(), CallPiece { done, ..call.transfer.piece(*number, call.ticket) }));
-                call.sent_at = Some(now);
             }
             true
         });
@@ -261,6 +259,6 @@ impl CallTable {
 
     /// The time of the next repeat.
     pub fn next_wakeup(&self) -> Option<Instant> {
-        self.open.values().map(|call| call.next).min()
+        self.open.values().map(|call| call.piece.next_attempt()).min()
     }
 }

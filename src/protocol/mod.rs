@@ -17,6 +17,7 @@ pub(crate) mod gate;
 pub(crate) mod offers;
 pub mod outbox;
 pub(crate) mod peer_rows;
+pub(crate) mod questions;
 mod repair;
 pub mod replica;
 pub mod replication;

@@ -12,6 +12,7 @@ use crate::model::offer::{OfferTable, PeerOffer, RedisOffer};
 use crate::model::ranking::{Burden, Contender};
 use crate::model::{Feature, Instant, Intake, Member, Mode, NodeId};
 use crate::protocol::context::Context;
+use crate::protocol::questions::Asking;
 use crate::protocol::wire::message::{Message, OfferNote};
 
 /// Time after which a member is asked again, and any note replaces its last one. A restored disk repeats boot counts.
@@ -32,8 +33,8 @@ pub(crate) struct OfferExchange {
     renewed_at: Option<Instant>,
     /// The latest note of each peer, with its last confirmation, the time of its arrival, and its burden.
     heard: BTreeMap<NodeId, (OfferNote, Instant, Burden)>,
-    /// The number of notes that a peer has not answered, and the time of the first.
-    unanswered: BTreeMap<NodeId, (u32, Instant)>,
+    /// The notes that a peer has not answered, and the time of the first.
+    unanswered: BTreeMap<NodeId, (Asking, Instant)>,
 }
 
 impl OfferExchange {
@@ -53,9 +54,9 @@ impl OfferExchange {
             self.ask(cx, &reachable);
         }
         let answers = |id: &NodeId| {
-            self.unanswered
-                .get(id)
-                .is_none_or(|(notes, at)| *notes < LATE_NOTES || cx.now.mono.since(*at) < patience)
+            self.unanswered.get(id).is_none_or(|(notes, at)| {
+                notes.unanswered() < LATE_NOTES || cx.now.mono.since(*at) < patience
+            })
         };
         if 2 * (1 + reachable.iter().filter(|id| answers(id)).count()) <= cx.membership.count() {
             reachable.retain(answers);
@@ -132,24 +133,21 @@ impl OfferExchange {
 
     fn ask<S>(&mut self, cx: &mut Context<S>, reachable: &[NodeId]) {
         let named = self.own.as_ref().and_then(|own| own.names.as_ref());
-        let is_any_late = self.unanswered.values().any(|(notes, _)| *notes >= LATE_NOTES);
+        let is_any_late = self.unanswered.values().any(|(notes, _)| notes.unanswered() >= LATE_NOTES);
         for id in reachable {
             let is_watched = is_any_late || named.is_none_or(|named| named == id);
             let age_max = if is_watched { WATCH_INTERVAL } else { NOTE_AGE_MAX };
             // The link layer watches a far member, and delivers each note.
             let age_max = cx.out.links.ping_interval(id).map_or(age_max, |interval| interval * FAR_PINGS);
-            if cx.out.links.is_far(id)
-                && self.unanswered.get(id).is_some_and(|(_, at)| cx.out.links.is_under_way(id, *at))
-            {
-                continue;
-            }
             let is_current = |(note, at, _): &(OfferNote, Instant, Burden)| {
                 note.confirms == Some(self.number) && cx.now.mono.since(*at) < age_max
             };
             if self.unanswered.contains_key(id) || !self.heard.get(id).is_some_and(is_current) {
-                self.send(cx, id, None);
-                let (notes, _) = self.unanswered.entry(id.clone()).or_insert((0, cx.now.mono));
-                *notes = notes.saturating_add(1);
+                let (notes, _) =
+                    self.unanswered.entry(id.clone()).or_insert((Asking::default(), cx.now.mono));
+                if notes.attempt(cx.now.mono, &cx.out.links, id, Duration::ZERO) {
+                    self.send(cx, id, None);
+                }
             }
         }
     }

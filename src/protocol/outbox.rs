@@ -61,6 +61,11 @@ impl Outbox {
         }
     }
 
+    /// Whether data can be sent to a peer.
+    pub(crate) fn has_handshake(&self, with: &NodeId) -> bool {
+        self.handshakes.contains_key(with)
+    }
+
     /// Sets the digest of the quorum as this node knows it.
     pub fn set_quorum(&mut self, digest: u64) {
         self.quorum = digest;

@@ -32,6 +32,10 @@ pub struct Cluster {
     sides: BTreeMap<char, usize>,
     requests: u64,
     numbers: u64,
+    /// The number of further messages that get lost, by their sender and the name of their kind.
+    pub(crate) losses: BTreeMap<(char, &'static str), u32>,
+    /// The same for those that were delivered.
+    pub(crate) deliveries: BTreeMap<(char, &'static str), u32>,
 }
 
 impl Cluster {
@@ -54,6 +58,8 @@ impl Cluster {
             sides: BTreeMap::new(),
             requests: 0,
             numbers: 0,
+            losses: BTreeMap::new(),
+            deliveries: BTreeMap::new(),
         };
         for name in names {
             cluster.start(name);
@@ -213,11 +219,27 @@ impl Cluster {
         self.run(SETTLE);
     }
 
-    /// Sends a request to a node and runs the cluster until it replies.
-    pub fn ask(&mut self, at: char, request: Request) -> Reply {
+    #[cfg(test)]
+    pub(crate) fn node_mut(&mut self, at: char) -> &mut Node<Memory> {
+        self.nodes.node_mut(at)
+    }
+
+    /// Sends a request to a node, and does not wait.
+    pub(crate) fn begin(&mut self, at: char, request: Request) -> RequestId {
         self.requests += 1;
         let id = RequestId(self.requests);
         self.turn(at, vec![Input::Request { id, request }]);
+        id
+    }
+
+    #[cfg(test)]
+    pub(crate) fn replies(&self) -> impl Iterator<Item = &Reply> {
+        self.nodes.replies.values()
+    }
+
+    /// Sends a request to a node and runs the cluster until it replies.
+    pub fn ask(&mut self, at: char, request: Request) -> Reply {
+        let id = self.begin(at, request);
         while !self.nodes.replies.contains_key(&id) {
             self.run(DELAY);
         }
@@ -226,12 +248,7 @@ impl Cluster {
 
     /// Sends two requests at the same time and runs the cluster until both have replies.
     pub fn ask_both(&mut self, asked: [(char, Request); 2]) -> [Reply; 2] {
-        let ids = asked.map(|(at, request)| {
-            self.requests += 1;
-            let id = RequestId(self.requests);
-            self.turn(at, vec![Input::Request { id, request }]);
-            id
-        });
+        let ids = asked.map(|(at, request)| self.begin(at, request));
         while ids.iter().any(|id| !self.nodes.replies.contains_key(id)) {
             self.run(DELAY);
         }
@@ -265,6 +282,12 @@ impl Cluster {
         if self.sides.get(&from) != self.sides.get(&to) {
             return;
         }
+        let kind = (from, codec::name_of(codec::kind(message)));
+        if let Some(left) = self.losses.get_mut(&kind).filter(|left| **left > 0) {
+            *left -= 1;
+            return;
+        }
+        *self.deliveries.entry(kind).or_default() += 1;
         self.numbers += 1;
         for frame in codec::encode(message, self.numbers).expect("messages fit the limits") {
             self.nodes.send(from, to, frame, self.nodes.time().mono + DELAY);

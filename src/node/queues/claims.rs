@@ -14,6 +14,7 @@ use crate::model::keeper::{ClaimNote, ClaimState};
 use crate::model::{Ack, DotSet, Instant, Key, Member, MemberState, Mode, NodeId, Now};
 use crate::node::Node;
 use crate::protocol::Message;
+use crate::protocol::questions::Asking;
 use crate::protocol::replication::hubs::hub_of;
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
@@ -38,9 +39,8 @@ pub(super) struct PeerClaim {
     era: Option<(u32, u64)>,
     nonce: u64,
     is_granted: bool,
-    unanswered: u32,
-    /// The time of the last claim or grant.
-    at: Option<Instant>,
+    /// It begins anew with a grant.
+    asking: Asking,
     /// The dots of the last grant that were missing, and its time.
     missing: Option<(DotSet, Instant)>,
 }
@@ -86,9 +86,7 @@ impl<S: Storage> Node<S> {
                     ..Default::default()
                 };
             }
-            let is_recent = |at| now.mono.since(at) < CLAIM_INTERVAL || cx.out.links.is_under_way(&peer, at);
-            if !claim.is_granted && !claim.at.is_some_and(is_recent) {
-                (claim.at, claim.unanswered) = (Some(now.mono), claim.unanswered.saturating_add(1));
+            if !claim.is_granted && claim.asking.attempt(now.mono, &cx.out.links, &peer, CLAIM_INTERVAL) {
                 cx.out.send(&peer, Message::Claim(Box::new(ClaimNote { nonce: claim.nonce, seen: None })));
             }
         }
@@ -98,12 +96,10 @@ impl<S: Storage> Node<S> {
     pub(in crate::node) fn on_claim_note(&mut self, from: &NodeId, ClaimNote { nonce, seen }: ClaimNote) {
         let (cx, claims) = (&mut self.cx, &mut self.queues.claims);
         let (now, own, claim) = (cx.now.mono, cx.replica.seen(), claims.entry(from.clone()).or_default());
-        claim.unanswered = 0;
+        claim.asking.on_heard();
         let Some(theirs) = seen else {
             let goes_first = claim.is_granted || cx.membership.me().id < *from;
-            if goes_first
-                && claim.at.is_some_and(|at| now.since(at) < CLAIM_INTERVAL + cx.out.links.patience(from))
-            {
+            if goes_first && claim.asking.is_recent(now, &cx.out.links, from, CLAIM_INTERVAL) {
                 return;
             }
             *claim = PeerClaim { missing: claim.missing.take(), ..Default::default() };
@@ -114,7 +110,7 @@ impl<S: Storage> Node<S> {
         };
         if claim.era.is_some() && claim.nonce == nonce && !claim.is_granted {
             let since = claim.missing.take().filter(|(dots, _)| !own.includes(dots)).map_or(now, |it| it.1);
-            (claim.is_granted, claim.at) = (true, Some(now));
+            (claim.is_granted, claim.asking) = (true, Asking::sent(now, CLAIM_INTERVAL));
             if !own.includes(&theirs) {
                 claim.missing = Some((theirs.minus(own), since));
                 self.pulls.on_news(cx.now, hub_of(cx, from).unwrap_or(from));
@@ -134,8 +130,8 @@ impl<S: Storage> Node<S> {
                 Some(time) if time < BEHIND_AFTER => ClaimState::Pending,
                 Some(time) if time < time_max => ClaimState::Unfit,
                 _ if claim.era != self.era(peer) => ClaimState::Pending,
-                _ if claim.is_granted || claim.unanswered >= UNANSWERED_MAX => ClaimState::Held,
-                _ if peer.mode == Mode::Draining && claim.unanswered >= UNANSWERED_DRAINING_MAX => {
+                _ if claim.is_granted || claim.asking.unanswered() >= UNANSWERED_MAX => ClaimState::Held,
+                _ if peer.mode == Mode::Draining && claim.asking.unanswered() >= UNANSWERED_DRAINING_MAX => {
                     ClaimState::Held
                 }
                 _ => ClaimState::Pending,

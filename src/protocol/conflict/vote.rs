@@ -21,6 +21,7 @@ use crate::protocol::conflict::hearsay::Hearsay;
 use crate::protocol::conflict::order;
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::{Level, Outbox};
+use crate::protocol::questions::OpenQuestion;
 use crate::protocol::wire::message::{Message, VoteCount, VoteReply, VoteRequest};
 use crate::storage::rows::{self, ballots};
 use crate::storage::{Batch, Read, StorageError};
@@ -113,12 +114,8 @@ struct Poll {
     number: u64,
     ballot: Version,
     /// [`ABSTENTION`] for a member that abstains.
-    votes: BTreeMap<NodeId, Dot>,
-    /// The members that were last asked, and have not voted.
-    silent: BTreeSet<NodeId>,
-    /// The time of the next count, and that of the next questions.
+    votes: OpenQuestion<Dot>,
     count_at: Instant,
-    ask_at: Instant,
 }
 
 enum PollOutcome {
@@ -200,12 +197,12 @@ impl Votes {
     fn open(&mut self, now: Instant, own: Option<Origin>, key: Key, ballot: Version, rng: &mut impl Rng) {
         let is_writer = own == Some(ballot.dot.origin);
         let at = if is_writer { now } else { now + self.vote_max.mul_f64(rng.random_range(0.5..1.0)) };
-        let (number, (votes, silent)) = (rng.next_u64(), Default::default());
+        let number = rng.next_u64();
         self.bytes += ballot.size();
         self.next = Some(self.next.map_or(at, |next| next.min(at)));
         self.unsaved.insert(key.clone());
         self.by_number.insert(number, key.clone());
-        self.polls.insert(key, Poll { number, ballot, votes, silent, count_at: at, ask_at: at });
+        self.polls.insert(key, Poll { number, ballot, votes: OpenQuestion::new(at), count_at: at });
     }
 
     fn close(&mut self, key: &Key) {
@@ -270,9 +267,9 @@ impl Votes {
         let Some(poll) = self.by_number.get(&reply.poll).and_then(|key| self.polls.get_mut(key)) else {
             return out.count("answers_late", 1);
         };
-        let Some(first) = reply.first.filter(|_| poll.silent.remove(from)) else { return };
-        poll.votes.insert(from.clone(), first);
-        if poll.silent.is_empty() {
+        let Some(first) = reply.first.filter(|_| poll.votes.awaits(from)) else { return };
+        poll.votes.on_answer(from, first);
+        if !poll.votes.awaits_any() {
             (poll.count_at, self.next) = (Instant::default(), Some(Instant::default()));
         }
     }
@@ -315,7 +312,7 @@ impl Votes {
                 self.close(&key);
                 continue;
             };
-            poll.votes.retain(|voter, _| voters.binary_search(voter).is_ok());
+            poll.votes.answers.retain(|voter, _| voters.binary_search(voter).is_ok());
             let has_vote =
                 !abstains(self.level, hearsay, poll.ballot.dot, held.vote_winner.unwrap_or(held.dot));
             match poll.outcome(&key, &held, has_vote, voters.len(), out) {
@@ -325,13 +322,15 @@ impl Votes {
                 }
                 // The ballot stays until the result is in the row.
                 PollOutcome::Decided(result) => self.results.push(*result),
-                PollOutcome::Open if poll.ask_at <= now => poll.ask(&key, held.dot, members, out),
+                PollOutcome::Open if poll.votes.is_due(now) => {
+                    poll.ask(now, self.vote_max / 2, &key, held.dot, members, out)
+                }
                 PollOutcome::Open => {}
             }
-            if poll.ask_at <= now {
-                poll.ask_at = now + self.vote_max / 2;
+            if poll.votes.is_due(now) {
+                poll.votes.next_round = now + self.vote_max / 2;
             }
-            poll.count_at = poll.ask_at;
+            poll.count_at = poll.votes.next_round;
         }
         self.next = self.polls.values().map(|poll| poll.count_at.max(now + PAUSE)).min();
         Ok(())
@@ -359,15 +358,24 @@ impl Votes {
 }
 
 impl Poll {
-    fn ask(&mut self, key: &Key, held: Dot, members: &Membership, out: &mut Outbox) {
-        if self.votes.len() + 1 == members.count() {
+    fn ask(
+        &mut self,
+        now: Instant,
+        pause: Duration,
+        key: &Key,
+        held: Dot,
+        members: &Membership,
+        out: &mut Outbox,
+    ) {
+        if self.votes.answers.len() + 1 == members.count() {
             // A third value leads. Its voters may have lost their disks since.
-            self.votes.clear();
+            self.votes.answers.clear();
         }
-        self.silent =
-            members.data_peers().into_iter().filter(|peer| !self.votes.contains_key(peer)).collect();
-        out.count("polls", u64::from(!self.silent.is_empty()));
-        for peer in &self.silent {
+        let mut peers = members.data_peers();
+        peers.retain(|peer| !self.votes.answers.contains_key(peer));
+        let peers = self.votes.round(now, &out.links, peers, pause);
+        out.count("polls", u64::from(!peers.is_empty()));
+        for peer in &peers {
             let request = VoteRequest { poll: self.number, key: key.clone(), pair: [held, self.ballot.dot] };
             out.send(peer, Message::VoteRequest(request));
         }
@@ -383,9 +391,9 @@ impl Poll {
         out: &mut Outbox,
     ) -> PollOutcome {
         let mut counts = BTreeMap::from_iter(has_vote.then_some((self.ballot.dot, 1_u16)));
-        self.votes.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
+        self.votes.answers.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
         counts.remove(&ABSTENTION);
-        let missing = (peers - self.votes.len()) as u16;
+        let missing = (peers - self.votes.answers.len()) as u16;
         let mut with_votes =
             |value: &Version| Version { votes: counts.remove(&value.dot).unwrap_or(0), ..value.clone() };
         let (own, mut rival) = (with_votes(&self.ballot), with_votes(held));

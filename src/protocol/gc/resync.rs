@@ -56,6 +56,7 @@ use crate::protocol::gc::evidence::{self, Copied, Weighed, Weighing};
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::histories;
 use crate::protocol::outbox::{Level, Outbox};
+use crate::protocol::questions::Asking;
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, GcWatermarks, GcWatermarksRequest, HeldVersion, Message, ResyncCheck,
@@ -104,9 +105,7 @@ struct Running {
     question: Question,
     parts: PartQueue,
     nonce: u64,
-    retry_at: Instant,
-    asked_at: Instant,
-    failures: u32,
+    asking: Asking,
     /// `None` below cluster level 3.
     copied: Option<Copied>,
     /// Number of versions that stay although the evidence does not reach back to them.
@@ -166,7 +165,7 @@ impl Resync {
     /// Returns the time of the next retry.
     pub fn next_wakeup(&self) -> Option<Instant> {
         let removal = self.removal.as_ref().map(|removal| removal.next);
-        removal.or(self.running.as_ref().map(|running| running.retry_at))
+        removal.or(self.running.as_ref().map(|running| running.asking.next_attempt()))
     }
 
     /// Starts a resync if a peer requires one, aborts it if the peer has changed or is unreachable, and
@@ -202,16 +201,15 @@ impl Resync {
         if self.running.is_none() {
             self.begin(cx, handshakes)?;
         }
-        if let Some(running) = self.running.as_mut().filter(|running| running.retry_at <= cx.now.mono) {
-            if cx.out.links.is_under_way(&running.peer, running.asked_at) {
-                running.retry_at = cx.now.mono + self.timing.silence_max;
+        if let Some(running) =
+            self.running.as_mut().filter(|running| running.asking.next_attempt() <= cx.now.mono)
+        {
+            let pause =
+                backoff(&self.timing, (running.asking.unanswered() + 1).min(FAILURES_MAX), &mut cx.rng);
+            if !running.asking.attempt(cx.now.mono, &cx.out.links, &running.peer, pause) {
                 return Ok(());
             }
-            running.asked_at = cx.now.mono;
-            running.failures += 1;
-            let wait = backoff(&self.timing, running.failures.min(FAILURES_MAX), &mut cx.rng);
-            running.retry_at = cx.now.mono + wait;
-            if running.failures > 1 {
+            if running.asking.unanswered() > 1 {
                 // The peer's handshake id may have changed.
                 handshakes.refresh(cx, &running.peer);
             }
@@ -255,9 +253,7 @@ impl Resync {
             question: Question::Horizons { after: None },
             parts: PartQueue::default(),
             nonce: cx.rng.next_u64(),
-            asked_at: cx.now.mono,
-            retry_at: cx.now.mono + self.timing.retry_min,
-            failures: 0,
+            asking: Asking::sent(cx.now.mono, self.timing.retry_min),
             copied: None,
             unknown: 0,
             is_told,

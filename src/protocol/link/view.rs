@@ -1,6 +1,6 @@
 //! The links in one turn, as the protocols see them.
 //!
-//! They keep their timers. Before one of them repeats a message or gives up, it asks whether the link is still at work on it.
+//! Before a [question](crate::protocol::questions) or a stream repeats a message or gives up, it asks whether the link is still at work on it.
 //! Without a link layer, every answer is no.
 
 use std::sync::Arc;

@@ -10,11 +10,11 @@ use crate::model::{Dot, DotSet, Entry, Instant, Key, NodeId, Refusal, Reply, Req
 use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
+use crate::protocol::questions::{Asking, OpenQuestion};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::push::{WINDOW_BYTES_MAX, batches, is_spared, size};
 use crate::protocol::wire::message::{Message, Push};
-use crate::storage::rows;
-use crate::storage::{Read, Storage, StorageError};
+use crate::storage::{Read, Storage, StorageError, rows};
 
 /// Maximum number of waiting writes.
 pub const PENDING_MAX: usize = 4096;
@@ -30,9 +30,8 @@ pub const PUSH_AGAIN: Duration = Duration::from_millis(300);
 pub struct Acks {
     pending: BTreeMap<Dot, Pending>,
     bytes: usize,
-    push_again: Option<Instant>,
-    /// When each peer was last pushed to again, or asked.
-    repeated: BTreeMap<NodeId, Instant>,
+    /// All waiting writes share their rounds, so that they travel in batches.
+    question: Option<OpenQuestion>,
 }
 
 #[derive(Debug)]
@@ -42,7 +41,7 @@ struct Pending {
     needed: Copies,
     /// The peers that hold the write durably, each with the digest of the quorum that it knew.
     by: BTreeMap<NodeId, u64>,
-    began: Instant,
+    first_push: Asking,
     deadline: Instant,
     /// Whether the elements that it has removed still lack tombstones. No confirmation counts meanwhile.
     is_removing: bool,
@@ -52,6 +51,14 @@ impl Pending {
     /// Number of nodes that hold the write durably, including this node.
     fn acked(&self) -> u16 {
         u16::try_from(self.by.len() + 1).unwrap_or(u16::MAX)
+    }
+
+    fn is_on_its_way<S>(&self, cx: &Context<S>, peer: &NodeId) -> bool {
+        match hub_of(cx, peer) {
+            // The hub alone may be enough.
+            Some(hub) => self.needed.nodes <= 2 && self.first_push.is_held(&cx.out.links, hub),
+            None => self.first_push.is_held(&cx.out.links, peer),
+        }
     }
 
     fn is_confirmed(&self, quorum: &Quorum) -> bool {
@@ -73,9 +80,10 @@ impl Acks {
     /// Waits until there are as many copies of `entry` as needed, or until `deadline`.
     pub fn wait(&mut self, now: Instant, id: RequestId, entry: Entry, needed: Copies, deadline: Instant) {
         self.bytes += entry.version.size();
-        self.push_again.get_or_insert(now + PUSH_AGAIN);
+        self.question.get_or_insert_with(|| OpenQuestion::new(now + PUSH_AGAIN));
+        let first_push = Asking::sent(now, PUSH_AGAIN);
         let pending =
-            Pending { id, entry, needed, by: BTreeMap::new(), began: now, deadline, is_removing: false };
+            Pending { id, entry, needed, by: BTreeMap::new(), first_push, deadline, is_removing: false };
         self.pending.insert(pending.entry.version.dot, pending);
     }
 
@@ -133,51 +141,27 @@ impl Acks {
             let refusal = Refusal::AckTimeout { id: pending.entry.version.id(), acked, asked };
             cx.out.reply(pending.id, Reply::Refused(refusal));
         }
-        if self.push_again.is_some_and(|at| at <= now) {
+        if let Some(mut question) = self.question.take_if(|question| question.is_due(now)) {
             let held = self.still_held(&cx.store)?;
             let quorum = cx.membership.quorum();
             self.acknowledge(self.pending.keys().copied().collect(), &quorum, &mut cx.out);
+            let mut lacked = BTreeMap::new();
             for peer in cx.membership.data_peers() {
-                self.repeat(cx, &peer, &held, quorum.digest);
+                let mut entries = self.unconfirmed_by(&peer, &held, quorum.digest);
+                entries.retain(|entry| !self.pending[&entry.version.dot].is_on_its_way(cx, &peer));
+                if !entries.is_empty() {
+                    lacked.insert(peer, entries);
+                }
             }
-            self.push_again = Some(now + PUSH_AGAIN);
+            for peer in question.round(now, &cx.out.links, lacked.keys().cloned().collect(), PUSH_AGAIN) {
+                push_again(cx, &peer, lacked.remove(&peer).expect("just listed"));
+            }
+            self.question = Some(question);
         }
         if self.pending.is_empty() {
-            self.push_again = None;
-            self.repeated.clear();
+            self.question = None;
         }
         Ok(())
-    }
-
-    /// Pushes again what a peer has not confirmed, unless its link still holds it. A far peer gets the bytes from a push, a hub or a
-    /// stream, and is only asked.
-    fn repeat(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, held: &BTreeSet<Dot>, quorum: u64) {
-        let links = &cx.out.links;
-        if self.repeated.get(peer).is_some_and(|at| links.holds(peer, *at)) {
-            return;
-        }
-        let is_due = |entry: &Entry| {
-            let Pending { needed, began, .. } = &self.pending[&entry.version.dot];
-            match hub_of(cx, peer) {
-                // The hub alone may be enough.
-                Some(hub) => needed.nodes > 2 || !links.holds(hub, *began),
-                None => !links.holds(peer, *began),
-            }
-        };
-        let entries: Vec<Entry> =
-            self.unconfirmed_by(peer, held, quorum).into_iter().filter(is_due).collect();
-        if entries.is_empty() {
-            return;
-        }
-        self.repeated.insert(peer.clone(), cx.now.mono);
-        if is_spared(cx, peer) {
-            return cx
-                .out
-                .send(peer, Message::DurableRequest(entries.iter().map(|it| it.version.dot).collect()));
-        }
-        for entries in batches(entries) {
-            cx.out.send(peer, Message::Push(Push { entries }));
-        }
     }
 
     /// Returns the waiting writes that this node still holds. A write that was replaced must not be sent
@@ -196,15 +180,18 @@ impl Acks {
 
     /// Peers behind a hub confirm only when they are asked. Asks them just after the push, if the hub alone is too few.
     pub(crate) fn ask_soon<S>(&mut self, cx: &Context<S>, needed: Copies) {
-        if needed.nodes > 2 && cx.membership.others().any(|peer| hub_of(cx, &peer.id).is_some()) {
-            self.push_again = self.push_again.min(Some(cx.now.mono + ASK_DELAY));
+        if let Some(question) = &mut self.question
+            && needed.nodes > 2
+            && cx.membership.others().any(|peer| hub_of(cx, &peer.id).is_some())
+        {
+            question.next_round = question.next_round.min(cx.now.mono + ASK_DELAY);
         }
     }
 
     /// Returns the time of the next deadline or push.
     pub fn next_wakeup(&self) -> Option<Instant> {
         let deadlines = self.pending.values().map(|pending| pending.deadline);
-        deadlines.chain(self.push_again).min()
+        deadlines.chain(self.question.as_ref().map(|question| question.next_round)).min()
     }
 
     /// Returns the oldest writes that this peer has not confirmed, up to the size of the push window. A confirmation
@@ -229,5 +216,16 @@ impl Acks {
         let pending = self.pending.remove(&dot).expect("the caller found it there");
         self.bytes -= pending.entry.version.size();
         pending
+    }
+}
+
+/// A far peer gets the bytes from a push, a hub or a stream, and is only asked.
+fn push_again<S>(cx: &mut Context<S>, peer: &NodeId, entries: Vec<Entry>) {
+    if is_spared(cx, peer) {
+        let dots = entries.iter().map(|entry| entry.version.dot).collect();
+        return cx.out.send(peer, Message::DurableRequest(dots));
+    }
+    for entries in batches(entries) {
+        cx.out.send(peer, Message::Push(Push { entries }));
     }
 }

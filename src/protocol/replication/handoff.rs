@@ -21,6 +21,7 @@ use rand::{Rng, RngExt};
 use crate::model::{Instant, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::questions;
 use crate::storage::Storage;
 
 /// Maximum time for which a node accepts no new data while it waits for answers.
@@ -112,7 +113,7 @@ impl Handoff {
             None => {
                 let question = cx.rng.next_u64().max(1);
                 (self.question, self.next) =
-                    (Some(question), now + ASKING_MAX + cx.out.links.patience_with_all());
+                    (Some(question), questions::deadline(now, &cx.out.links, ASKING_MAX));
                 self.log_end = cx.replica.has_unconfirmed().then(|| cx.replica.log().end());
                 self.waits_for = "the others to confirm that they have everything".into();
                 let peers: Vec<NodeId> =

@@ -10,6 +10,7 @@ use crate::model::{Dot, DotSet, Entry, Feature, Instant, Key, NodeId, Version};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Outbox;
+use crate::protocol::questions::Asking;
 use crate::protocol::replication::{hubs, renewals};
 use crate::protocol::wire::message::{Durable, Message, Push, Repair};
 use crate::storage::Storage;
@@ -46,7 +47,7 @@ struct Window {
     bytes: usize,
     heard: Instant,
     pushed: Instant,
-    asked: Option<Instant>,
+    asked: Asking,
     /// The last step of a stream that has not ended. Over a slow link, that stream brings the next writes, too.
     streamed: Option<Instant>,
 }
@@ -107,8 +108,7 @@ impl Pushes {
     /// Asks a far peer to confirm dots, unless it is being asked. Behind a hub, or after a stream, it would not do so by itself.
     pub(crate) fn ask_for(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, dots: &DotSet) {
         let asked = &mut self.windows.entry(peer.clone()).or_default().asked;
-        if is_spared(cx, peer) && !asked.is_some_and(|at| cx.out.links.holds(peer, at)) {
-            *asked = Some(cx.now.mono);
+        if is_spared(cx, peer) && asked.attempt(cx.now.mono, &cx.out.links, peer, Duration::ZERO) {
             cx.out.send(peer, Message::DurableRequest(dots.clone()));
         }
     }

@@ -17,6 +17,7 @@ use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::Level;
+use crate::protocol::questions;
 use crate::storage::Storage;
 
 /// Time from the announcement that this node joins until it asks the others.
@@ -67,9 +68,8 @@ impl QuorumJoin {
             _ if now < self.next_try => {}
             QuorumState::Joining(_) => {
                 self.attempts += 1;
-                self.next_try = now
-                    + backoff(cx.membership.timing(), self.attempts, &mut cx.rng)
-                    + cx.out.links.patience_with_all();
+                let wait = backoff(cx.membership.timing(), self.attempts, &mut cx.rng);
+                self.next_try = questions::deadline(now, &cx.out.links, wait);
                 let own = cx.membership.me().id.clone();
                 if joining(cx).any(|other| other.id < own) {
                     let pause = cx.membership.timing().probe_interval;

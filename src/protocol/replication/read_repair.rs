@@ -1,6 +1,6 @@
-//! Quorum reads with read repair: a read asks several nodes, returns the winner of their replies, and repairs
-//! all stale copies on this node and on the peers.
+//! The table of all questions for one row: those of quorum reads, of the gate, and of the search after damage.
 //!
+//! A quorum read returns the winner of several nodes' replies, and repairs all stale copies on this node and on the peers.
 //! A repair merges versions, so an older version never replaces a newer one. The client gets its reply as
 //! soon as enough nodes have answered. Nodes that answer later are repaired later.
 
@@ -12,56 +12,113 @@ use rand::Rng;
 use crate::model::{Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::context::Context;
 use crate::protocol::membership::Copies;
+use crate::protocol::outbox::Outbox;
+use crate::protocol::questions::OpenQuestion;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::wire::message::{Message, ReadReply, ReadRequest, Repair};
 use crate::storage::Storage;
 
-/// Maximum number of reads that wait for replies.
+/// Maximum number of open questions for rows. Searches have a limit of their own.
 pub const READS_MAX: usize = 4096;
-/// Interval at which a majority read asks again those peers whose answers do not count.
+/// Pause after which the peers are asked again whose answers are missing, or do not count.
 const ASK_AGAIN: Duration = Duration::from_millis(300);
 
-/// The quorum reads in progress on one node.
+/// The open questions for rows of one node, by their numbers.
 #[derive(Debug, Default)]
 pub struct Reads {
-    by_poll: BTreeMap<u64, PendingRead>,
+    by_poll: BTreeMap<u64, RowQuestion>,
 }
 
 #[derive(Debug)]
-struct PendingRead {
-    key: Key,
-    /// The client request. `None` once it is answered.
-    id: Option<RequestId>,
-    /// The copies that must be compared, including this node's.
-    needed: Copies,
-    /// Peers that have not answered yet.
-    waiting: BTreeSet<NodeId>,
-    /// The versions that each answering peer holds.
-    held: BTreeMap<NodeId, BTreeSet<Dot>>,
-    /// Digest of the quorum that each answering peer knew.
-    quorums: BTreeMap<NodeId, u64>,
-    /// Time at which the peers are asked again whose answers do not count.
-    ask_again: Instant,
-    began: Instant,
-    ends_at: Instant,
+pub(crate) struct RowQuestion {
+    pub key: Key,
+    pub purpose: RowPurpose,
+    pub peers: OpenQuestion<RowAnswer>,
 }
 
-impl PendingRead {
-    /// Number of nodes that have answered, including this node.
-    fn answered(&self) -> u16 {
-        u16::try_from(self.held.len() + 1).unwrap_or(u16::MAX)
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RowPurpose {
+    /// `id` is `None` once the client has its reply. `needed` includes this node.
+    Read {
+        id: Option<RequestId>,
+        needed: Copies,
+        ends_at: Instant,
+    },
+    /// It stays with its first peers.
+    Gate,
+    Search,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct RowAnswer {
+    /// The versions that the peer holds.
+    pub held: BTreeSet<Dot>,
+    /// Digest of the quorum that it knew.
+    pub quorum: u64,
+    /// Whether a key is absent if this peer lacks it.
+    pub vouches: bool,
+}
+
+impl RowQuestion {
+    pub fn is_vouched(&self) -> bool {
+        self.peers.answers.values().any(|answer| answer.vouches)
     }
 
-    /// Whether a client still waits for a majority.
-    fn awaits_majority(&self) -> bool {
-        self.id.is_some() && self.needed.is_majority
+    /// Number of nodes that have answered, including this node.
+    fn answered(&self) -> u16 {
+        u16::try_from(self.peers.answers.len() + 1).unwrap_or(u16::MAX)
+    }
+
+    fn next_round(&self) -> Option<Instant> {
+        let is_open = match self.purpose {
+            RowPurpose::Read { id, .. } => id.is_some(),
+            RowPurpose::Gate => self.peers.awaits_any(),
+            RowPurpose::Search => true,
+        };
+        is_open.then_some(self.peers.next_round)
+    }
+
+    fn ends_at(&self) -> Option<Instant> {
+        match self.purpose {
+            RowPurpose::Read { ends_at, .. } => Some(ends_at),
+            RowPurpose::Gate | RowPurpose::Search => None,
+        }
+    }
+
+    /// An answer under another quorum does not count for a majority.
+    fn needs_answer_of(&self, peer: &NodeId, quorum: u64) -> bool {
+        let answer = self.peers.answers.get(peer);
+        match self.purpose {
+            RowPurpose::Read { id, needed, .. } => {
+                id.is_some() && answer.is_none_or(|answer| needed.is_majority && answer.quorum != quorum)
+            }
+            RowPurpose::Gate => self.peers.awaits(peer) || !self.peers.awaits_any() && !self.is_vouched(),
+            RowPurpose::Search => answer.is_none(),
+        }
+    }
+
+    fn ask<S>(&mut self, cx: &mut Context<S>, poll: u64, peers: Vec<NodeId>) {
+        let pause = match self.purpose {
+            RowPurpose::Read { .. } | RowPurpose::Gate => ASK_AGAIN,
+            // No client waits for it, and it lasts while a member is down.
+            RowPurpose::Search => cx.membership.timing().probe_interval,
+        };
+        for peer in self.peers.round(cx.now.mono, &cx.out.links, peers, pause) {
+            self.send(poll, &peer, &mut cx.out);
+        }
+    }
+
+    fn send(&self, poll: u64, to: &NodeId, out: &mut Outbox) {
+        if out.has_handshake(to) {
+            out.send(to, Message::ReadRequest(ReadRequest { poll, key: self.key.clone() }));
+        }
     }
 }
 
 impl Reads {
     /// Number of waiting reads.
     pub fn count(&self) -> usize {
-        self.by_poll.len()
+        self.by_poll.values().filter(|question| !matches!(question.purpose, RowPurpose::Search)).count()
     }
 
     /// Whether another read may wait.
@@ -79,30 +136,42 @@ impl Reads {
         peers: Vec<NodeId>,
         ends_at: Instant,
     ) {
+        self.open(cx, key, RowPurpose::Read { id: Some(id), needed, ends_at }, peers);
+    }
+
+    /// Returns the number of the new question. Only a quorum read closes by itself.
+    pub(crate) fn open<S>(
+        &mut self,
+        cx: &mut Context<S>,
+        key: Key,
+        purpose: RowPurpose,
+        peers: Vec<NodeId>,
+    ) -> u64 {
         let poll = cx.rng.next_u64();
-        for peer in &peers {
-            cx.out.send(peer, Message::ReadRequest(ReadRequest { poll, key: key.clone() }));
-        }
-        let read = PendingRead {
-            key,
-            id: Some(id),
-            needed,
-            waiting: peers.into_iter().collect(),
-            held: BTreeMap::new(),
-            quorums: BTreeMap::new(),
-            began: cx.now.mono,
-            ask_again: cx.now.mono + ASK_AGAIN,
-            ends_at,
-        };
-        self.by_poll.insert(poll, read);
+        let mut question = RowQuestion { key, purpose, peers: OpenQuestion::new(cx.now.mono) };
+        question.ask(cx, poll, peers);
+        self.by_poll.insert(poll, question);
+        poll
     }
 
-    /// The key of the quorum read with the number `poll`, if `from` was asked and has not answered yet.
+    pub(crate) fn get(&self, poll: u64) -> Option<&RowQuestion> {
+        self.by_poll.get(&poll)
+    }
+
+    pub(crate) fn get_mut(&mut self, poll: u64) -> Option<&mut RowQuestion> {
+        self.by_poll.get_mut(&poll)
+    }
+
+    pub(crate) fn close(&mut self, poll: u64) -> Option<RowQuestion> {
+        self.by_poll.remove(&poll)
+    }
+
+    /// The key of the question with the number `poll`, if `from` was asked and has not answered yet.
     pub fn key_of(&self, poll: u64, from: &NodeId) -> Option<&Key> {
-        self.by_poll.get(&poll).filter(|poll| poll.waiting.contains(from)).map(|poll| &poll.key)
+        self.get(poll).filter(|question| question.peers.awaits(from)).map(|question| &question.key)
     }
 
-    /// Handles the reply of a peer. This node has already merged the reply, and `row` contains the result.
+    /// Handles the reply of a peer to a quorum read. This node has already merged the reply, and `row` contains the result.
     /// Sends `row` to all answering peers with stale copies. Returns the client request that can now be
     /// answered. `quorum` is the digest of the quorum that the peer knows.
     pub fn on_read_reply(
@@ -113,15 +182,12 @@ impl Reads {
         reply: &ReadReply,
         row: &[Entry],
     ) -> Option<RequestId> {
-        let poll = self.by_poll.get_mut(&reply.poll)?;
-        if !poll.waiting.remove(from) {
-            return None;
-        }
-        let held = reply.entries.iter().map(|entry| entry.version.dot).chain(reply.ahead.iter().copied());
-        poll.held.insert(from.clone(), held.collect());
-        poll.quorums.insert(from.clone(), quorum);
+        let read = self.get_mut(reply.poll).filter(|read| read.peers.awaits(from))?;
+        let RowPurpose::Read { id: mut waiting, needed, ends_at } = read.purpose else { return None };
+        let held = reply.entries.iter().map(|entry| entry.version.dot).chain(reply.sent_ahead()).collect();
+        read.peers.on_answer(from, RowAnswer { held, quorum, ..RowAnswer::default() });
         let here: BTreeSet<Dot> = row.iter().map(|entry| entry.version.dot).collect();
-        for (peer, held) in &mut poll.held {
+        for (peer, RowAnswer { held, .. }) in &mut read.peers.answers {
             if !here.is_subset(held) {
                 held.clone_from(&here);
                 let entries = send_ahead(cx, peer, row.to_vec());
@@ -129,47 +195,56 @@ impl Reads {
                 cx.out.count("read_repairs", 1);
             }
         }
-        let is_enough = poll.answered() >= poll.needed.nodes
-            && (!poll.needed.is_majority || cx.membership.quorum().is_majority(&poll.quorums));
-        let id = if is_enough { poll.id.take() } else { None };
-        if poll.waiting.is_empty() && (id.is_some() || poll.id.is_none()) {
-            self.by_poll.remove(&reply.poll);
+        let quorums = read.peers.answers.iter().map(|(peer, answer)| (peer.clone(), answer.quorum));
+        let is_enough = read.answered() >= needed.nodes
+            && (!needed.is_majority || cx.membership.quorum().is_majority(&quorums.collect()));
+        let answered = waiting.take_if(|_| is_enough);
+        read.purpose = RowPurpose::Read { id: waiting, needed, ends_at };
+        if waiting.is_none() && !read.peers.awaits_any() {
+            self.close(reply.poll);
         }
-        id
+        answered
     }
 
-    /// Ends the reads whose time limit has passed. Asks peers again that knew another quorum when they answered.
+    /// Asks a peer whose handshake has opened. It has discarded the questions of an earlier one.
+    pub(crate) fn on_handshake<S>(&mut self, cx: &mut Context<S>, peer: &NodeId) {
+        for (poll, question) in &mut self.by_poll {
+            if question.needs_answer_of(peer, cx.out.quorum) {
+                question.peers.on_sent(cx.now.mono, peer);
+                question.send(*poll, peer, &mut cx.out);
+            }
+        }
+    }
+
+    /// Ends the reads whose time limit has passed, and repeats the questions that are due.
     pub fn on_tick(&mut self, cx: &mut Context<impl Storage>) {
-        let now = cx.now.mono;
-        let over: Vec<u64> =
-            self.by_poll.iter().filter(|(_, poll)| poll.ends_at <= now).map(|(number, _)| *number).collect();
-        for number in over {
-            let poll = self.by_poll.remove(&number).expect("just listed");
-            if let Some(id) = poll.id {
-                let asked = poll.needed.nodes;
-                let answered = poll.answered().min(asked - 1);
-                cx.out.reply(id, Reply::Refused(Refusal::ReadTimeout { answered, asked }));
-            }
-        }
-        let again =
-            self.by_poll.iter_mut().filter(|(_, poll)| poll.awaits_majority() && poll.ask_again <= now);
-        for (number, poll) in again {
-            poll.ask_again = now + ASK_AGAIN;
-            let quorum = cx.membership.quorum().digest;
-            for peer in cx.membership.data_peers() {
-                if poll.quorums.get(&peer) != Some(&quorum) && !cx.out.links.is_under_way(&peer, poll.began) {
-                    let request = ReadRequest { poll: *number, key: poll.key.clone() };
-                    cx.out.send(&peer, Message::ReadRequest(request));
-                    poll.waiting.insert(peer);
+        let (now, quorum, reachable) =
+            (cx.now.mono, cx.membership.quorum().digest, cx.membership.data_peers());
+        let members = cx.membership.counted();
+        self.by_poll.retain(|poll, question| {
+            if let RowPurpose::Read { id, needed: Copies { nodes: asked, .. }, ends_at } = question.purpose
+                && ends_at <= now
+            {
+                if let Some(id) = id {
+                    let answered = question.answered().min(asked - 1);
+                    cx.out.reply(id, Reply::Refused(Refusal::ReadTimeout { answered, asked }));
                 }
+                return false;
             }
-        }
+            if question.next_round().is_some_and(|at| at <= now) {
+                // A peer that was called down since its question may still answer.
+                let may_answer = |peer: &&NodeId| reachable.contains(peer) || question.peers.awaits(peer);
+                let peers =
+                    members.iter().filter(may_answer).filter(|peer| question.needs_answer_of(peer, quorum));
+                question.ask(cx, *poll, peers.cloned().collect());
+            }
+            true
+        });
     }
 
-    /// Returns the time at which the next read times out or asks again.
+    /// Returns the time at which the next question times out or is repeated.
     pub fn next_wakeup(&self) -> Option<Instant> {
-        let again = self.by_poll.values().filter(|poll| poll.awaits_majority()).map(|poll| poll.ask_again);
-        self.by_poll.values().map(|poll| poll.ends_at).chain(again).min()
+        self.by_poll.values().flat_map(|question| [question.next_round(), question.ends_at()]).flatten().min()
     }
 }
 

@@ -16,7 +16,7 @@ impl Running {
                 self.handshake_id = handshake_id;
                 self.collected = collected.clone();
                 // The peer has ignored the requests with its old id.
-                self.failures = 0;
+                self.asking.on_heard();
                 cx.out.count("resyncs_continued", 1);
                 self.ask(&mut cx.out);
                 true
@@ -27,7 +27,7 @@ impl Running {
 
     /// Whether to leave a peer that does not answer. A new resync from the same peer would only lose the verdicts so far.
     pub(super) fn gives_up(&self, cx: &Context<impl Storage>, handshakes: &Handshakes) -> bool {
-        self.failures > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
+        self.asking.unanswered() > FAILURES_MAX && handshakes.find_ahead(cx).as_ref() != Some(&self.peer)
     }
 
     pub(super) fn ask(&self, out: &mut Outbox) {
@@ -54,9 +54,7 @@ impl Running {
     /// Sends the next request.
     pub(super) fn go_on(&mut self, cx: &mut Context<impl Storage>, silence_max: Duration) {
         self.nonce = cx.rng.next_u64();
-        self.failures = 0;
-        self.asked_at = cx.now.mono;
-        self.retry_at = cx.now.mono + silence_max;
+        self.asking = Asking::sent(cx.now.mono, silence_max);
         self.ask(&mut cx.out);
     }
 }
