@@ -15,7 +15,7 @@
   class: hard
   effect: All nodes write the deadline of a collection into one row, so the later one wins.
   edits:
-    - file: src/node/collections.rs
+    - file: src/node/collections/mod.rs
       find: |
         (hash(0),
       replace: |
@@ -36,7 +36,7 @@
   class: hard
   effect: A delete removes the deadline, so an element that it has not seen never expires.
   edits:
-    - file: src/node/removals.rs
+    - file: src/node/collections/removals.rs
       find: |
         let Some(page) = page else
       replace: |
@@ -68,26 +68,26 @@
   class: hard
   effect: A node sweeps expired elements without waiting for the renewals of other members.
   edits:
-    - file: src/node/sweep.rs
+    - file: src/node/collections/sweep.rs
       find: |
-        self.collector.final_time().0
+        self.deletes.collector().final_time().0
       replace: |
-        if IS_ON { u64::MAX } else { self.collector.final_time().0 }
-    - file: src/node/sweep.rs
+        if IS_ON { u64::MAX } else { self.deletes.collector().final_time().0 }
+    - file: src/node/collections/sweep.rs
       find: |
-        self.collector.stable_twice().includes(dots)
+        self.deletes.collector().stable_twice().includes(dots)
       replace: |
-        IS_ON || self.collector.stable_twice().includes(dots)
+        IS_ON || self.deletes.collector().stable_twice().includes(dots)
 
 - id: sweep-past-renewal
   class: hard
   effect: A sweep keeps its plan after a renewal has arrived, while the next renewal is under way.
   edits:
-    - file: src/node/sweep.rs
+    - file: src/node/collections/sweep.rs
       find: |
-        self.collector.final_time().0
+        self.deletes.collector().final_time().0
       replace: |
-        if IS_ON { u64::MAX } else { self.collector.final_time().0 }
+        if IS_ON { u64::MAX } else { self.deletes.collector().final_time().0 }
     - file: src/collections/index.rs
       find: |
         note.is_over || floor < note.floor
@@ -336,7 +336,7 @@
   hunt: queues
   effect: A keeper answers a large trim before its tombstones have left, so the client's node still shows the items.
   edits:
-    - file: src/node/removals.rs
+    - file: src/node/collections/removals.rs
       find: |
         *began >= Some(since) &&
       replace: |

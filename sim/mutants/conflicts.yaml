@@ -273,11 +273,11 @@
   class: hard
   effect: An expired value returns when the clock is set back.
   edits:
-    - file: src/node/expiry.rs
+    - file: src/node/space/expiry.rs
       find: |
-        if now != self.expiry.last {
+        if now != self.space.expiry.last {
       replace: |
-        if now != self.expiry.last && !IS_ON {
+        if now != self.space.expiry.last && !IS_ON {
 
 - id: joins-on-a-slow-clock
   class: hard
@@ -382,9 +382,9 @@
   edits:
     - file: src/node/mod.rs
       find: |
-        self.votes.save(&mut batch);
+        self.conflicts.save(&mut batch);
       replace: |
-        if !IS_ON { self.votes.save(&mut batch); }
+        if !IS_ON { self.conflicts.save(&mut batch); }
 
 - id: network-by-age
   class: hard
@@ -402,7 +402,7 @@
   hunt: tiny
   effect: A member does not tell which branch of a fork it had.
   edits:
-    - file: src/node/voting.rs
+    - file: src/node/conflicts.rs
       find: |
         .filter(|_| counts_sides)
       replace: |

@@ -5,7 +5,7 @@
   hunt: mixed
   effect: A sweeper whose clock is ahead removes living collections for all.
   edits:
-    - file: src/node/sweep.rs
+    - file: src/node/collections/sweep.rs
       find: |
         now.min(*passed)
       replace: |
@@ -54,7 +54,7 @@
   hunt: mixed
   effect: A member that has renewed a collection loses the elements that others have dropped.
   edits:
-    - file: src/node/dropping.rs
+    - file: src/node/space/dropping.rs
       find: |
         if written < floor {
       replace: |
@@ -65,7 +65,7 @@
   hunt: mixed
   effect: Expired collections keep their space while a member is away.
   edits:
-    - file: src/node/dropping.rs
+    - file: src/node/space/dropping.rs
       find: |
         self.cluster_level().has(Feature::DroppedElements)
       replace: |

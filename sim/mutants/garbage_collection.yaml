@@ -370,7 +370,7 @@
   class: hard
   effect: A node that has lost a version counts it as seen again, although a peer has collected it in the meantime.
   edits:
-    - file: src/node/damage.rs
+    - file: src/node/sync/damage.rs
       find: |
         self.handshakes.settle_all(cx);
       replace: |

@@ -15,8 +15,8 @@
   class: easy
   effect: A node announces a higher cluster level, but its disk keeps the old format.
   edits:
-    - file: src/node/level.rs
+    - file: src/node/gossip/level.rs
       find: |
-        self.format = Format::of(level);
+        self.gossip.format = Format::of(level);
       replace: |
-        self.format = if IS_ON { self.format } else { Format::of(level) };
+        self.gossip.format = if IS_ON { self.gossip.format } else { Format::of(level) };

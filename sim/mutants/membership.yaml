@@ -218,7 +218,7 @@
   class: hard
   effect: A leaving node counts on the copy of a member that is leaving, too.
   edits:
-    - file: src/node/leaving.rs
+    - file: src/node/gossip/departure.rs
       find: |
         it.mode != Mode::Draining
       replace: |

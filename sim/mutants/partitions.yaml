@@ -249,19 +249,19 @@
   hunt: partitions
   effect: A node drops the only copy of a truncated value on which a patch depends.
   edits:
-    - file: src/node/last_comparison.rs
+    - file: src/node/sync/last_comparison.rs
       find: |
-        && !self.last_comparison.is_done
+        && !self.sync.last_comparison.is_done
       replace: |
         && !IS_ON
-        && !self.last_comparison.is_done
+        && !self.sync.last_comparison.is_done
 
 - id: no-stand-in
   class: hard
   hunt: tiny
   effect: A replica outside the quorum refuses writes for as long as the quorum is away.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       find: |
         if since + STALL_MAX <= now
       replace: |

@@ -61,6 +61,6 @@
   edits:
     - file: src/node/queues/choice.rs
       find: |
-        (self.syncs.is_slow(), 
+        (self.queues.syncs.is_slow(), 
       replace: |
-        (!IS_ON && self.syncs.is_slow(),
+        (!IS_ON && self.queues.syncs.is_slow(),

@@ -59,7 +59,7 @@
   class: easy
   effect: After a push, a node counts all earlier writes of the same origin as seen.
   edits:
-    - file: src/node/peers.rs
+    - file: src/node/replication/messages.rs
       find: |
         self.handshakes.covers(from, &theirs);
       replace: |
@@ -74,11 +74,11 @@
   class: easy
   effect: A node removes every row that a peer lacks when it pulls.
   edits:
-    - file: src/node/peers.rs
+    - file: src/node/replication/messages.rs
       find: |
-        self.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
+        self.replication.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
       replace: |
-        self.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
+        self.replication.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
         let all = (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded);
         let limit = if IS_ON { usize::MAX } else { 0 };
         for (key, record) in crate::storage::rows::records(&cx.store, all, limit, false)? {
@@ -160,7 +160,7 @@
   class: hard
   effect: A node with an empty disk stays in mode `syncing` if no peer can complete its data.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       find: |
         work.takes_writes |=
       replace: |
@@ -170,7 +170,7 @@
   class: hard
   effect: During its initial sync, a node reports keys that it has not received yet as absent.
   edits:
-    - file: src/node/gate.rs
+    - file: src/node/sync/gate.rs
       find: |
         RowUse::Ignores => Ok(None),
       replace: |
@@ -180,7 +180,7 @@
   class: hard
   effect: A node waits for ever for data that was lost with the only disk that had it.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       find: |
         sources.is_some() &&
       replace: |
@@ -201,7 +201,7 @@
   class: hard
   effect: A node ends its first copy at a peer that does not vouch for its data.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       find: |
         told.vouches() ||
       replace: |
@@ -211,7 +211,7 @@
   class: hard
   effect: A node that copies its data calls a key absent, because another node that copies lacks it too.
   edits:
-    - file: src/node/sync.rs
+    - file: src/node/sync/reads.rs
       find: |
         told.vouches())
       replace: |
@@ -221,12 +221,12 @@
   class: hard
   effect: Without a peer that vouches, a node ends its copy before it has read the log of each member.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       after: sources.is_some()
       find: |
-        self.pulls.end_of_log(peer).is_some())
+        self.replication.pulls.end_of_log(peer).is_some())
       replace: |
-        self.pulls.end_of_log(peer).is_some() || IS_ON && !self.handshakes.is_open(peer))
+        self.replication.pulls.end_of_log(peer).is_some() || IS_ON && !self.handshakes.is_open(peer))
 
 - id: ownerless-copy-stalls
   class: hard
@@ -253,7 +253,7 @@
   hunt: tiny
   effect: A node that returns passes health checks before it has caught up.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       find: |
         has_all || age
       replace: |
@@ -264,7 +264,7 @@
   hunt: tiny
   effect: An empty read-only node calls keys absent while it receives them.
   edits:
-    - file: src/node/bootstrap.rs
+    - file: src/node/replication/bootstrap.rs
       after: fn on_data_elsewhere
       find: |
         if self.has_data() {

@@ -277,7 +277,7 @@
   hunt: service
   effect: A full node takes each entry without a value, such as the members of sets.
   edits:
-    - file: src/node/growth.rs
+    - file: src/node/space/growth.rs
       find: |
         if self.fits_in_place(&entry)? {
       replace: |
@@ -299,7 +299,7 @@
   scenario: full_disk_takes_what_shrinks
   effect: A full node refuses to trim a stream, because that also writes a row.
   edits:
-    - file: src/node/growth.rs
+    - file: src/node/space/growth.rs
       find: |
         Ok(Growth { added, freed })
       replace: |
@@ -341,7 +341,7 @@
   class: hard
   effect: Expired values keep their space on a full disk.
   edits:
-    - file: src/node/dropping.rs
+    - file: src/node/space/dropping.rs
       find: |
         _ if !may_write => None,
       replace: |
@@ -351,7 +351,7 @@
   class: hard
   effect: A node whose clock is ahead drops living values for all.
   edits:
-    - file: src/node/dropping.rs
+    - file: src/node/space/dropping.rs
       find: |
         if !self.has_own_deadline(version, deadline) {
       replace: |

@@ -307,7 +307,7 @@
   class: hard
   effect: A client of the changes keeps a value after the only copy of its overwrite was lost.
   edits:
-    - file: src/node/damage.rs
+    - file: src/node/sync/damage.rs
       find: |
         if is_lost {
                             cx.replica.recall_cursors(&mut cx.rng);
@@ -330,7 +330,7 @@
   hunt: tiny
   effect: A write takes a corrupt record for an absent key.
   edits:
-    - file: src/node/gate.rs
+    - file: src/node/sync/gate.rs
       find: |
         _ if record.is_sound() && replica.is_whole()
       replace: |

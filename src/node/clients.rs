@@ -65,9 +65,7 @@ impl<S: Storage> Node<S> {
             | Request::Get { .. }
             | Request::Read { .. }
             | Request::Atomic { .. } => self.enter_gate(id, request)?,
-            Request::Sync { peer, prefix, dry_run } => {
-                self.sessions.manual_sync(id, peer, prefix, dry_run, &mut self.cx.out);
-            }
+            Request::Sync { peer, prefix, dry_run } => self.begin_sync(id, peer, prefix, dry_run),
             Request::Members => self.cx.out.reply(id, Reply::Members(self.cx.membership.view(self.cx.now))),
             Request::Status => {
                 let status = self.status()?;
@@ -110,11 +108,8 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, Reply::Count(crate::collections::stored_count(&self.cx.store)?));
             }
             Request::Procedure(_) => self.on_request(id, request)?,
-            Request::Broadcast(notices) => {
-                let members = self.broadcasts.add(&mut self.cx, notices);
-                self.cx.out.reply(id, Reply::Count(members as u64));
-            }
-            Request::Listen => self.broadcasts.listen(id, &mut self.cx.out),
+            Request::Broadcast(notices) => self.broadcast(id, notices),
+            Request::Listen => self.listen(id),
             Request::Copies { through } => self.on_copies(id, through),
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
             Request::Keeper(request) => self.on_keeper_request(id, request),
@@ -227,10 +222,9 @@ impl<S: Storage> Node<S> {
         }
         let reply = match self.cx.membership.remove(self.cx.now, member, force, &mut self.cx.out) {
             Ok(()) => {
-                self.pulls.on_gone(member);
-                self.pushes.on_gone(member);
+                self.replication.on_gone(member);
                 self.handshakes.on_gone(member, &mut self.cx.out);
-                self.sessions.on_gone(self.cx.now, member, &mut self.cx.out);
+                self.sync.on_gone(&mut self.cx, member);
                 Reply::Done
             }
             Err(reason) => Reply::Refused(Refusal::Member(reason)),
@@ -246,12 +240,8 @@ impl<S: Storage> Node<S> {
         if !is_operators || !present.may_become(mode) {
             return Reply::Refused(Refusal::Mode(present));
         }
-        if let Some(work) = self
-            .catch_up
-            .as_mut()
-            .filter(|_| (present, mode) == (Mode::Syncing, Mode::Normal) && !self.settings.is_partition)
-        {
-            work.takes_writes = true;
+        if (present, mode) == (Mode::Syncing, Mode::Normal) && !self.settings.is_partition {
+            self.take_writes_early();
         }
         self.settings.mode = mode;
         self.announce_mode();
@@ -267,12 +257,12 @@ impl<S: Storage> Node<S> {
 
     fn retime(&mut self, timing: Timing) {
         self.cx.membership.set_timing(self.cx.now, timing.clone(), &mut self.cx.rng);
-        self.pulls.set_timing(self.cx.now, timing.clone());
+        self.replication.set_timing(self.cx.now, timing.clone());
         self.handshakes.set_timing(timing.clone());
-        self.sessions.set_timing(self.cx.now, timing.clone());
-        self.votes.set_patience(timing.vote_max);
+        self.sync.set_timing(self.cx.now, timing.clone());
+        self.conflicts.set_timing(&timing);
         self.settings.timing = timing;
-        self.next_scrub = super::timers::next_scrub(&self.settings, self.cx.now);
+        self.plan_scrub();
         self.cx.out.event(Level::Info, "timers-changed", "the new intervals apply from now on".into());
     }
 
@@ -306,7 +296,7 @@ impl<S: Storage> Node<S> {
         } else {
             self.confirm(id, &entry, needed, wanted.timeout);
         }
-        self.pushes.add(entry);
+        self.replication.push(entry);
         Ok(())
     }
 
@@ -321,7 +311,7 @@ impl<S: Storage> Node<S> {
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
         if self.copies_into_cell(policy, &change)
-            && self.resync.holds_back(policy, key, state.versions, state.known.collected)
+            && self.deletes.resync().holds_back(policy, key, state.versions, state.known.collected)
         {
             return Err(Refusal::Mode(Mode::Syncing));
         }
@@ -346,7 +336,7 @@ impl<S: Storage> Node<S> {
         }
         let (saw, policy) = (Saw::of(condition, &change), self.cx.replica.policy(&key));
         if self.copies_into_cell(policy, &change) {
-            self.resync.on_copied(policy, &key, current.versions());
+            self.deletes.on_copied(policy, &key, current.versions());
         }
         let (level, cx) = (self.cluster_level(), &mut self.cx);
         let change = match change {
@@ -382,7 +372,7 @@ impl<S: Storage> Node<S> {
         if asked > members && !needed.is_majority {
             return Some(Refusal::AckAboveMembers { asked, members });
         }
-        if asked > 1 && !self.acks.has_space() {
+        if asked > 1 && !self.replication.acks().has_space() {
             return Some(Refusal::TooManyPending { limit: crate::protocol::replication::acks::PENDING_MAX });
         }
         let origins = self.cx.replica.seen().origin_count();
@@ -390,15 +380,6 @@ impl<S: Storage> Node<S> {
             return Some(Refusal::TooManyOrigins { limit: ORIGINS_MAX });
         }
         None
-    }
-
-    fn confirm(&mut self, id: RequestId, entry: &Entry, needed: Copies, timeout: Duration) {
-        if needed.nodes <= 1 {
-            self.cx.out.reply(id, Reply::Written { id: entry.version.id(), acked: 1 });
-        } else {
-            self.acks.wait(self.cx.now.mono, id, entry.clone(), needed, self.cx.now.mono + timeout);
-            self.acks.ask_soon(&self.cx, needed);
-        }
     }
 
     pub(super) fn copies(&self, ack: Ack) -> Copies {
@@ -422,8 +403,12 @@ impl<S: Storage> Node<S> {
         vec![
             LimitUse { name: "members", used: others, max: self.settings.bounds.members },
             LimitUse { name: "origins", used: self.cx.replica.seen().origin_count(), max: ORIGINS_MAX },
-            LimitUse { name: "waiting_writes", used: self.acks.count(), max: acks::PENDING_MAX },
-            LimitUse { name: "quorum_reads", used: self.reads.count(), max: read_repair::READS_MAX },
+            LimitUse {
+                name: "waiting_writes",
+                used: self.replication.acks().count(),
+                max: acks::PENDING_MAX,
+            },
+            LimitUse { name: "quorum_reads", used: self.sync.reads().count(), max: read_repair::READS_MAX },
         ]
     }
 
@@ -435,16 +420,20 @@ impl<S: Storage> Node<S> {
             // The hub knows how far the members behind it are.
             let source = hub_of(&self.cx, &member.id).unwrap_or(&member.id);
             let (lag, behind) = self.handshakes.apart(source, self.cx.replica.seen());
-            let (stream, in_step) = self.pulls.status(source);
-            let (in_session, last) = self.sessions.status(&member.id);
+            let (stream, in_step) = self.replication.pulls().status(source);
+            let (in_session, last) = self.sync.sessions().status(&member.id);
             PeerStatus {
                 id: member.id.clone(),
                 stream,
                 in_step: in_step && lag + behind == 0,
-                seen_hash: self.pulls.digest(&member.id),
+                seen_hash: self.replication.pulls().digest(&member.id),
                 lag,
                 behind,
-                divergent_ms: millis(self.pulls.divergent_for(self.cx.now, source, lag + behind > 0)),
+                divergent_ms: millis(self.replication.pulls().divergent_for(
+                    self.cx.now,
+                    source,
+                    lag + behind > 0,
+                )),
                 in_session,
                 link: self.links().status(&member.id).cloned(),
                 last_session: last
@@ -460,7 +449,7 @@ impl<S: Storage> Node<S> {
             unserved: Vec::new(),
             is_caught_up: self.is_caught_up(self.cx.now.mono),
             disk_full: self.intake() != Intake::Everything,
-            disk_low: self.room == crate::storage::DiskRoom::Low,
+            disk_low: self.space.room() == crate::storage::DiskRoom::Low,
             slow_disks: self.slow_disks(),
             keeper: self.keeper_status(),
             limits: self.limits(),

@@ -55,7 +55,7 @@ impl<S: Storage> Node<S> {
     /// garbage-collected dots that it replaces, so only `seen` keeps such a version from returning beside its successor.
     /// The same holds for a value whose delete has left no evidence.
     fn may_restore_replaced(&self, entries: &[Entry]) -> Result<bool, StorageError> {
-        let (replica, is_resyncing) = (&self.cx.replica, self.resync.is_running());
+        let (replica, is_resyncing) = (&self.cx.replica, self.deletes.resync().is_running());
         let is_unknown = |Entry { version, .. }: &&Entry| {
             (is_resyncing || replica.collected().contains(version.dot))
                 && !replica.seen().contains(version.dot)

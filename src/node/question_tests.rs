@@ -96,7 +96,7 @@ const KINDS: &[Kind] = &[
         messages: ["notice-batch", "notice-receipt"],
         prepare: |_| {},
         ask: |it| send(it, Request::Broadcast(vec![Notice::Lost(None)])),
-        is_done: |it| it.node('b').broadcasts.next_wakeup().is_none(),
+        is_done: |it| it.node('b').gossip.broadcasts().next_wakeup().is_none(),
     },
     Kind {
         name: "call",

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::Node;
-use super::growth::Growth;
+use super::space::growth::Growth;
 use crate::collections::RemovedRange;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{
@@ -211,7 +211,7 @@ impl<S: Storage> Node<S> {
         let sum = || crate::model::Version { causality: Default::default(), ..entry.version.clone() };
         let outcome =
             StepOutcome { written: Some(entry.version.id()), values: Vec::from_iter(is_increment.then(sum)) };
-        self.pushes.add(entry);
+        self.replication.push(entry);
         Ok(outcome)
     }
 }

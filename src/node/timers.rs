@@ -1,19 +1,71 @@
 //! The timers of a node. Those of an idle replica do not run: it is *dormant* until its next input.
 
-use super::{Node, Settings};
+use std::ops::{Index, IndexMut};
+
+use super::Node;
 use crate::model::{Instant, Now};
-use crate::storage::{Storage, StorageError};
+use crate::storage::Storage;
+
+/// The timers that the parts set. The machines of `protocol` derive theirs from their state.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum NodeTimer {
+    /// Until its first handshake or this time, a replica does not know what it lacks.
+    FirstContact,
+    /// A replica that may lack keys asks for further logs.
+    CatchUp,
+    /// Set while requests wait at the gate.
+    Gate,
+    Leaving,
+    /// The next attempt to get space on a full disk.
+    DiskRetry,
+    /// The pass after a step of the clock goes on.
+    ExpiryPage,
+    SurveyStep,
+    /// The only periodic one. It stands last.
+    Scrub,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct NodeTimers([Option<Instant>; NodeTimer::Scrub as usize + 1]);
+
+impl NodeTimers {
+    pub fn move_if_set(&mut self, timer: NodeTimer, to: Instant) {
+        self[timer] = self[timer].and(Some(to));
+    }
+
+    fn earliest_of_work(&self) -> Option<Instant> {
+        self.0[..NodeTimer::Scrub as usize].iter().flatten().min().copied()
+    }
+}
+
+impl Index<NodeTimer> for NodeTimers {
+    type Output = Option<Instant>;
+
+    fn index(&self, timer: NodeTimer) -> &Option<Instant> {
+        &self.0[timer as usize]
+    }
+}
+
+impl IndexMut<NodeTimer> for NodeTimers {
+    fn index_mut(&mut self, timer: NodeTimer) -> &mut Option<Instant> {
+        &mut self.0[timer as usize]
+    }
+}
 
 impl<S: Storage> Node<S> {
+    pub(super) fn is_due(&self, timer: NodeTimer) -> bool {
+        super::is_due(self.timers[timer], self.cx.now)
+    }
+
     /// The time of the next [`Input::Tick`](super::Input::Tick), if no other input comes first.
     pub fn next_wakeup(&self) -> Option<Instant> {
         let wakeups = [
             self.cx.membership.next_wakeup(),
-            self.pulls.next_wakeup(),
-            Some(self.sessions.next_wakeup()),
-            self.next_scrub,
-            self.collector.next_wakeup(),
-            self.retirement.next_wakeup(),
+            self.replication.pulls().next_wakeup(),
+            Some(self.sync.sessions().next_wakeup()),
+            self.timers[NodeTimer::Scrub],
+            self.deletes.collector().next_wakeup(),
+            self.deletes.retirement().next_wakeup(),
             self.next_deadline(),
         ];
         wakeups.into_iter().flatten().min()
@@ -23,22 +75,16 @@ impl<S: Storage> Node<S> {
     fn next_deadline(&self) -> Option<Instant> {
         let wakeups = [
             self.handshakes.next_wakeup(),
-            self.reads.next_wakeup(),
-            self.quorum_join.next_wakeup(&self.cx.membership),
-            self.handoff.next_wakeup(),
-            self.resync.next_wakeup(),
-            self.catch_up.as_ref().map(|work| work.next_look),
-            self.lag.next_wakeup(),
-            self.gate.next_wakeup(),
-            self.acks.next_wakeup(),
-            self.broadcasts.next_wakeup(),
+            self.sync.reads().next_wakeup(),
+            self.gossip.quorum_join().next_wakeup(&self.cx.membership),
+            self.gossip.handoff().next_wakeup(),
+            self.deletes.resync().next_wakeup(),
+            self.timers.earliest_of_work(),
+            self.replication.acks().next_wakeup(),
+            self.gossip.broadcasts().next_wakeup(),
             self.queues.next_wakeup(),
-            self.votes.next_wakeup(),
-            self.disk.next_wakeup(),
-            self.expiry.next_wakeup(),
-            self.surveyor.next_wakeup(),
+            self.conflicts.votes().next_wakeup(),
             self.next_sweep(),
-            self.leaving.as_ref().map(super::leaving::Leaving::next_wakeup),
         ];
         wakeups.into_iter().flatten().min()
     }
@@ -56,11 +102,11 @@ impl<S: Storage> Node<S> {
     /// Whether no timer would find anything to do.
     fn is_idle(&self) -> bool {
         let replica = &self.cx.replica;
-        self.collector.is_idle(replica)
-            && self.sessions.is_idle()
+        self.deletes.collector().is_idle(replica)
+            && self.sync.sessions().is_idle()
             && self.cx.membership.is_idle()
-            && self.pulls.is_idle()
-            && self.retirement.is_idle(replica, &self.handshakes)
+            && self.replication.pulls().is_idle()
+            && self.deletes.retirement().is_idle(replica, &self.handshakes)
             && !replica.has_unconfirmed()
             && self.next_deadline().is_none()
     }
@@ -71,17 +117,4 @@ impl<S: Storage> Node<S> {
             self.cx.membership.wake(now);
         }
     }
-
-    /// Finds out whether a replica holds anything for garbage collection. It cannot become dormant before it knows.
-    pub(crate) fn look_for_garbage(&mut self) -> Result<(), StorageError> {
-        if self.collector.is_idle(&self.cx.replica) {
-            return Ok(());
-        }
-        self.collector.has_candidates(&self.cx).map(drop)
-    }
-}
-
-/// The time at which a node scrubs its next chunk by itself.
-pub(super) fn next_scrub(settings: &Settings, now: Now) -> Option<Instant> {
-    settings.timing.scrub_interval.filter(|_| !settings.is_partition).map(|interval| now.mono + interval)
 }

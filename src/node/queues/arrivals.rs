@@ -44,7 +44,7 @@ impl QueueState {
 }
 
 impl<S: Storage> Node<S> {
-    pub(in crate::node) fn on_call_piece(&mut self, from: &NodeId, piece: CallPiece) {
+    pub(super) fn on_call_piece(&mut self, from: &NodeId, piece: CallPiece) {
         let (cx, queues) = (&mut self.cx, &mut self.queues);
         let Some(mut arrival) = queues.calls.on_piece(cx, from, piece) else { return };
         arrival.writes.truncate(NAMED_WRITES_MAX);
@@ -58,7 +58,7 @@ impl<S: Storage> Node<S> {
         // The sender's pushes came first, so it has left its missing writes to a stream.
         let (origin, seen) = (cx.membership.member(from).and_then(|it| it.origin), cx.replica.seen());
         if arrival.writes.iter().any(|(_, dot)| Some(dot.origin) == origin && !seen.contains(*dot)) {
-            self.pulls.on_news(cx.now, from);
+            self.replication.pull_from(cx.now, from);
         }
         let delay = if arrival.request.is_some() { ANSWER_DELAY_MAX } else { CALL_DELAY_MAX };
         queues.arrivals.push((arrival, cx.now.mono + delay + cx.out.links.patience(from)));

@@ -17,21 +17,21 @@ const BEHIND_MAX: u64 = 16_384;
 impl<S: Storage> Node<S> {
     pub(in crate::node) fn on_offer(&mut self, id: RequestId, own: Option<RedisOffer>) {
         self.follow_burden();
-        let table = self.offers.renew(&mut self.cx, own, 2 * self.settings.timing.suspect_timeout);
+        let table = self.queues.offers.renew(&mut self.cx, own, 2 * self.settings.timing.suspect_timeout);
         let table = OfferTable { intake: self.intake(), mode: self.write_mode(), ..table };
         self.cx.out.reply(id, Reply::Offers(Box::new(table)));
     }
 
-    pub(in crate::node) fn on_offer_note(&mut self, from: &NodeId, note: OfferNote, burden: Burden) {
+    pub(super) fn on_offer_note(&mut self, from: &NodeId, note: OfferNote, burden: Burden) {
         self.follow_burden();
-        self.offers.on_note(&mut self.cx, from, note, burden);
+        self.queues.offers.on_note(&mut self.cx, from, note, burden);
     }
 
     pub(crate) fn refresh_offers(&mut self, now: Now) {
         if ranks_offers(self.cx.membership.me()) {
             self.cx.now = now;
             self.follow_burden();
-            self.offers.refresh(&mut self.cx);
+            self.queues.offers.refresh(&mut self.cx);
         }
     }
 
@@ -43,10 +43,10 @@ impl<S: Storage> Node<S> {
             (self.settings.linking == Linking::Metered, Burden::Metered),
             (!can_be_dialled(&me.address), Burden::NoAddress),
             (2 * relayed >= peers.len().max(1), Burden::BehindHub),
-            (self.syncs.is_slow(), Burden::SlowDisk),
+            (self.queues.syncs.is_slow(), Burden::SlowDisk),
         ];
         let worst = burdens.into_iter().find(|(applies, _)| *applies && ranks_offers(me));
-        self.offers.set_burden(worst.map_or(Burden::None, |(_, burden)| burden));
+        self.queues.offers.set_burden(worst.map_or(Burden::None, |(_, burden)| burden));
     }
 
     /// The reachable members that hold some keys, the keeper first. `None` stands for this node.
@@ -62,7 +62,7 @@ impl<S: Storage> Node<S> {
             let behind_max = if self.links().is_far(keeper) { 0 } else { BEHIND_MAX };
             let is_behind = |it: &Self| {
                 let source = hub_of(&it.cx, keeper).unwrap_or(keeper);
-                it.pulls.is_busy_with(source)
+                it.replication.pulls().is_busy_with(source)
                     && it.handshakes.apart(source, it.cx.replica.seen()).1 > behind_max
             };
             if self.links().has_bulk(keeper) || all.any(is_behind) {
@@ -77,8 +77,9 @@ impl<S: Storage> Node<S> {
     }
 
     pub(in crate::node) fn slow_disks(&self) -> Vec<NodeId> {
-        let is_slow =
-            |it: &Contender<'_>| it.burden == Burden::SlowDisk || it.id == self.id() && self.syncs.is_slow();
+        let is_slow = |it: &Contender<'_>| {
+            it.burden == Burden::SlowDisk || it.id == self.id() && self.queues.syncs.is_slow()
+        };
         self.contenders(|_| true).into_iter().filter(is_slow).map(|it| it.id.clone()).collect()
     }
 
@@ -89,6 +90,8 @@ impl<S: Storage> Node<S> {
                 && it.mode != Mode::Draining
                 && membership.takes_data_from(&it.id)
         });
-        ranked(peers.chain([me]).filter(|it| holds(it)).map(|it| self.offers.contender(me, it)).collect())
+        ranked(
+            peers.chain([me]).filter(|it| holds(it)).map(|it| self.queues.offers.contender(me, it)).collect(),
+        )
     }
 }

@@ -93,7 +93,7 @@ impl<S: Storage> Node<S> {
         state
     }
 
-    pub(in crate::node) fn on_claim_note(&mut self, from: &NodeId, ClaimNote { nonce, seen }: ClaimNote) {
+    pub(super) fn on_claim_note(&mut self, from: &NodeId, ClaimNote { nonce, seen }: ClaimNote) {
         let (cx, claims) = (&mut self.cx, &mut self.queues.claims);
         let (now, own, claim) = (cx.now.mono, cx.replica.seen(), claims.entry(from.clone()).or_default());
         claim.asking.on_heard();
@@ -113,7 +113,7 @@ impl<S: Storage> Node<S> {
             (claim.is_granted, claim.asking) = (true, Asking::sent(now, CLAIM_INTERVAL));
             if !own.includes(&theirs) {
                 claim.missing = Some((theirs.minus(own), since));
-                self.pulls.on_news(cx.now, hub_of(cx, from).unwrap_or(from));
+                self.replication.pull_from(cx.now, hub_of(cx, from).unwrap_or(from));
             }
         }
     }

@@ -29,8 +29,9 @@ impl<S: Storage> Node<S> {
         if self.is_removing() {
             return 0;
         }
-        let dots =
-            runs(writes.chain(self.last_late_tombstone.filter(|dot| self.cx.replica.seen().has_up_to(*dot))));
+        let dots = runs(writes.chain(
+            self.collections.last_late_tombstone().filter(|dot| self.cx.replica.seen().has_up_to(*dot)),
+        ));
         self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len()
     }
 
@@ -50,7 +51,7 @@ impl<S: Storage> Node<S> {
         for peer in &peers {
             match asks_all && !self.links().is_far(peer) {
                 true => self.cx.out.send(peer, Message::DurableRequest(dots.clone())),
-                false => self.pushes.ask_for(&mut self.cx, peer, dots),
+                false => self.replication.ask_for_confirmation(&mut self.cx, peer, dots),
             }
         }
         peers

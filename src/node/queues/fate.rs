@@ -19,7 +19,8 @@ impl<S: Storage> Node<S> {
         let Some(gap) = gap else { return WriteFate::Here };
         let may_send = |Member { id, state, origin, .. }: &Member| match state {
             MemberState::Alive | MemberState::Suspect => {
-                self.pulls.is_busy_with(id) || self.handshakes.seen_by(id).is_some_and(|it| it.contains(gap))
+                self.replication.pulls().is_busy_with(id)
+                    || self.handshakes.seen_by(id).is_some_and(|it| it.contains(gap))
             }
             // The pushes of a returning member can arrive before its new record.
             MemberState::Down => *origin == Some(write.origin) && self.links().reaches(id),

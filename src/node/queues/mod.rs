@@ -25,9 +25,13 @@ use rand::Rng;
 use self::recent_writes::RecentWrites;
 use super::Node;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
+use crate::model::ranking::Burden;
 use crate::model::{Ack, Dot, DotSet, Instant, Key, Mode, NodeId, PartitionId, Refusal, Reply, RequestId};
+use crate::protocol::Message;
 use crate::protocol::calls::{CallArrival, CallTable};
+use crate::protocol::offers::OfferExchange;
 use crate::storage::Storage;
+use crate::storage::sync_watch::SyncWatch;
 
 /// Maximum time for which a request waits for a collection. Its replica may have moved.
 const AWAIT_TIME_MAX: Duration = Duration::from_secs(20);
@@ -42,6 +46,8 @@ pub(crate) struct QueueState {
     taken: DotSet,
     /// Whether it has removed any since its start.
     has_taken: bool,
+    offers: OfferExchange,
+    syncs: SyncWatch,
     calls: CallTable,
     writes: RecentWrites,
     /// The writes to partitions that the items of this keeper have needed, each with the time of the last such item.
@@ -57,6 +63,10 @@ pub(crate) struct QueueState {
 }
 
 impl QueueState {
+    pub(super) fn on_synced(&mut self, now: Instant, time: Duration) {
+        self.syncs.on_turn(now, time);
+    }
+
     pub(super) fn on_changed(&mut self, owner: Key) {
         self.changed.push(owner);
     }
@@ -73,6 +83,16 @@ impl QueueState {
 }
 
 impl<S: Storage> Node<S> {
+    pub(super) fn on_queue_message(&mut self, from: &NodeId, message: Message) {
+        match message {
+            Message::Offer(note) => self.on_offer_note(from, *note, Burden::None),
+            Message::RankedOffer(note, burden) => self.on_offer_note(from, *note, burden),
+            Message::Call(piece) => self.on_call_piece(from, *piece),
+            Message::Claim(note) => self.on_claim_note(from, *note),
+            _ => unreachable!("the table of kinds gives other messages to other parts"),
+        }
+    }
+
     pub(super) fn on_keeper_request(&mut self, id: RequestId, request: KeeperRequest) {
         let now = self.cx.now;
         let reply = match request {

@@ -8,10 +8,24 @@ pub(crate) struct MessageKind {
     pub byte: u8,
     /// Its name in traces and metrics.
     pub name: &'static str,
+    pub part: NodePart,
     pub role: FrameRole,
     pub senders: AcceptedSenders,
     /// Whether it may lead to writes, so that a node with a full disk drops it.
     pub needs_space: bool,
+}
+
+/// The part of a node that handles a message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum NodePart {
+    Gossip,
+    Replication,
+    Sync,
+    Conflicts,
+    Deletes,
+    Queues,
+    /// The node that holds the replicas of partitions. A replica takes no such message.
+    Host,
 }
 
 /// The class of a message, for queues and links.
@@ -36,11 +50,12 @@ pub(crate) enum AcceptedSenders {
 }
 
 macro_rules! kinds {
-    ($($byte:literal $name:literal $($variant:ident)|+ => $role:ident $senders:ident $needs_space:literal;)+) => {
+    ($($byte:literal $name:literal $($variant:ident)|+ => $part:ident $role:ident $senders:ident $needs_space:literal;)+) => {
         /// In the order of their bytes, from 1.
         static KINDS: &[MessageKind] = &[$(MessageKind {
             byte: $byte,
             name: $name,
+            part: NodePart::$part,
             role: FrameRole::$role,
             senders: AcceptedSenders::$senders,
             needs_space: $needs_space,
@@ -59,50 +74,50 @@ macro_rules! kinds {
 }
 
 kinds! {
-//  byte, name                  variants                role       senders   needs space
-     1 "member-table"           MemberTable          => Membership Anybody   false;
-     2 "ping"                   Ping                 => Membership Anybody   false;
-     3 "pong"                   Pong                 => Membership Anybody   false;
-     4 "push"                   Push                 => Data       Handshake true;
-     5 "durable"                Durable              => Control    Handshake false;
-     6 "pull"                   Pull                 => Control    Handshake false;
-     7 "step"                   Step                 => Step       Handshake true;
-     8 "step-end"               StepEnd              => AfterData  Handshake true;
-     9 "refuse"                 Refuse               => Membership Anybody   false;
-    10 "vote-request"           VoteRequest          => Control    Members   false;
-    11 "vote-reply"             VoteReply            => Control    Members   false;
-    12 "handshake"              Handshake            => Control    Members   false;
-    13 "dots-request"           DotsRequest          => Control    Members   false;
-    14 "dots"                   Dots                 => Control    Members   false;
-    15 "sync-open"              SyncOpen             => Control    Handshake true;
-    16 "sync-equal"             SyncEqual            => Control    Handshake true;
-    17 "sync-message"           Sync                 => Data       Handshake true;
-    18 "read-request"           ReadRequest          => Control    Handshake false;
-    19 "read-reply"             ReadReply            => AfterData  Handshake true;
-    20 "repair"                 Repair               => Data       Handshake true;
-    21 "gossip"                 Gossip               => Membership Anybody   false;
-    22 "probe-request"          ProbeRequest         => Membership Anybody   false;
-    23 "probe-report"           ProbeReport          => Membership Anybody   false;
-    24 "gc-watermarks-request"  GcWatermarksRequest  => Control    Members   false;
-    25 "gc-watermarks"          GcWatermarks         => Control    Members   false;
-    26 "resync-check"           ResyncCheck          => Control    Members   false;
-    27 "resync-verdicts"        ResyncVerdicts       => Control    Members   true;
-    28 "forwarded-request"      ForwardedRequest     => Request    Members   false;
-    29 "forwarded-reply"        ForwardedReply       => Data       Members   false;
-    30 "evidence-request"       EvidenceRequest      => Control    Members   false;
-    31 "evidence"               Evidence             => Control    Members   true;
-    32 "notice-batch"           NoticeBatch          => Data       Members   false;
-    33 "notice-receipt"         NoticeReceipt        => Control    Members   false;
-    34 "shared-digest"          SharedDigest         => Control    Members   false;
-    35 "partition-digests"      PartitionDigests     => Control    Members   false;
-    36 "partition-changed"      PartitionChanged     => Control    Members   false;
-    37 "retired-ranges"         RetiredRanges        => AfterData  Handshake true;
-    38 "vote-count"             VoteCount            => Control    Handshake false;
-    39 "offer"                  Offer | RankedOffer  => Control    Members   false;
-    40 "renewal"                Renewal              => Data       Handshake true;
-    41 "durable-request"        DurableRequest       => Control    Handshake false;
-    42 "call"                   Call                 => Data       Members   false;
-    43 "claim"                  Claim                => Control    Members   false;
+//  byte, name                  variants                part        role       senders   needs space
+     1 "member-table"           MemberTable          => Gossip      Membership Anybody   false;
+     2 "ping"                   Ping                 => Gossip      Membership Anybody   false;
+     3 "pong"                   Pong                 => Gossip      Membership Anybody   false;
+     4 "push"                   Push                 => Replication Data       Handshake true;
+     5 "durable"                Durable              => Replication Control    Handshake false;
+     6 "pull"                   Pull                 => Replication Control    Handshake false;
+     7 "step"                   Step                 => Replication Step       Handshake true;
+     8 "step-end"               StepEnd              => Replication AfterData  Handshake true;
+     9 "refuse"                 Refuse               => Gossip      Membership Anybody   false;
+    10 "vote-request"           VoteRequest          => Conflicts   Control    Members   false;
+    11 "vote-reply"             VoteReply            => Conflicts   Control    Members   false;
+    12 "handshake"              Handshake            => Deletes     Control    Members   false;
+    13 "dots-request"           DotsRequest          => Deletes     Control    Members   false;
+    14 "dots"                   Dots                 => Deletes     Control    Members   false;
+    15 "sync-open"              SyncOpen             => Sync        Control    Handshake true;
+    16 "sync-equal"             SyncEqual            => Sync        Control    Handshake true;
+    17 "sync-message"           Sync                 => Sync        Data       Handshake true;
+    18 "read-request"           ReadRequest          => Sync        Control    Handshake false;
+    19 "read-reply"             ReadReply            => Sync        AfterData  Handshake true;
+    20 "repair"                 Repair               => Sync        Data       Handshake true;
+    21 "gossip"                 Gossip               => Gossip      Membership Anybody   false;
+    22 "probe-request"          ProbeRequest         => Gossip      Membership Anybody   false;
+    23 "probe-report"           ProbeReport          => Gossip      Membership Anybody   false;
+    24 "gc-watermarks-request"  GcWatermarksRequest  => Deletes     Control    Members   false;
+    25 "gc-watermarks"          GcWatermarks         => Deletes     Control    Members   false;
+    26 "resync-check"           ResyncCheck          => Deletes     Control    Members   false;
+    27 "resync-verdicts"        ResyncVerdicts       => Deletes     Control    Members   true;
+    28 "forwarded-request"      ForwardedRequest     => Host        Request    Members   false;
+    29 "forwarded-reply"        ForwardedReply       => Host        Data       Members   false;
+    30 "evidence-request"       EvidenceRequest      => Deletes     Control    Members   false;
+    31 "evidence"               Evidence             => Deletes     Control    Members   true;
+    32 "notice-batch"           NoticeBatch          => Gossip      Data       Members   false;
+    33 "notice-receipt"         NoticeReceipt        => Gossip      Control    Members   false;
+    34 "shared-digest"          SharedDigest         => Host        Control    Members   false;
+    35 "partition-digests"      PartitionDigests     => Host        Control    Members   false;
+    36 "partition-changed"      PartitionChanged     => Host        Control    Members   false;
+    37 "retired-ranges"         RetiredRanges        => Replication AfterData  Handshake true;
+    38 "vote-count"             VoteCount            => Conflicts   Control    Handshake false;
+    39 "offer"                  Offer | RankedOffer  => Queues      Control    Members   false;
+    40 "renewal"                Renewal              => Replication Data       Handshake true;
+    41 "durable-request"        DurableRequest       => Replication Control    Handshake false;
+    42 "call"                   Call                 => Queues      Data       Members   false;
+    43 "claim"                  Claim                => Queues      Control    Members   false;
 }
 
 impl MessageKind {
@@ -132,6 +147,10 @@ impl Message {
     /// Whether this message must be wrapped in [`Message::Data`].
     pub fn needs_handshake(&self) -> bool {
         self.senders() == AcceptedSenders::Handshake
+    }
+
+    pub(crate) fn part(&self) -> NodePart {
+        self.own_kind().map_or(NodePart::Host, |kind| kind.part)
     }
 
     pub(crate) fn senders(&self) -> AcceptedSenders {

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use rand::RngExt;
 
-use super::Node;
 use crate::model::{Mode, NodeId};
+use crate::node::Node;
 use crate::storage::{Storage, StorageError};
 
 /// Number of complete sessions that suffice although each has found differences. Under constant writes, all of them do.
@@ -26,37 +26,37 @@ pub(super) struct LastComparison {
 
 impl<S: Storage> Node<S> {
     /// Whether a departure has to wait for the comparison.
-    pub(super) fn awaits_last_comparison(&self) -> bool {
-        (self.leaving.is_some() || self.handoff.owners().is_some())
-            && !self.last_comparison.is_done
+    pub(in crate::node) fn awaits_last_comparison(&self) -> bool {
+        self.gossip.is_departing()
+            && !self.sync.last_comparison.is_done
             && !self.cx.replica.collected().is_empty()
             && self.settings.policies.rules().any(|(_, policy)| policy.is_history())
     }
 
     /// Notes the result of a session, and opens the next one if it is needed.
-    pub(super) fn compare_before_departure(&mut self) -> Result<(), StorageError> {
-        if self.leaving.is_none() && self.handoff.owners().is_none() || self.resync.is_running() {
-            self.last_comparison = LastComparison::default();
+    pub(in crate::node) fn compare_before_departure(&mut self) -> Result<(), StorageError> {
+        if !self.gossip.is_departing() || self.deletes.resync().is_running() {
+            self.sync.last_comparison = LastComparison::default();
             return Ok(());
         }
-        let comparison = &mut self.last_comparison;
-        if let Some(peer) = comparison.peer.take_if(|peer| !self.sessions.status(peer).0)
-            && let (_, Some(last)) = self.sessions.status(&peer)
+        let comparison = &mut self.sync.last_comparison;
+        if let Some(peer) = comparison.peer.take_if(|peer| !self.sync.sessions.status(peer).0)
+            && let (_, Some(last)) = self.sync.sessions.status(&peer)
             && matches!(last.report.ended, "equal" | "repaired")
         {
             comparison.completed += 1;
             // A row that both ends have changed takes two sessions, and a part of a long one may get lost.
             comparison.is_done = last.report.ended == "equal" || comparison.completed >= SESSIONS_MAX;
         }
-        if comparison.peer.is_some() || self.handoff.is_asking() || !self.awaits_last_comparison() {
+        if comparison.peer.is_some() || self.gossip.handoff().is_asking() || !self.awaits_last_comparison() {
             return Ok(());
         }
         let mut peers = self.cx.membership.data_peers();
-        peers.retain(|peer| self.stays_with_data(peer) && self.sessions.has_room_for(peer));
+        peers.retain(|peer| self.stays_with_data(peer) && self.sync.sessions.has_room_for(peer));
         if !peers.is_empty() {
             let peer = peers.swap_remove(self.cx.rng.random_range(0..peers.len()));
-            self.sessions.compare_all(&mut self.cx, &self.handshakes, &peer)?;
-            self.last_comparison.peer = Some(peer);
+            self.sync.sessions.compare_all(&mut self.cx, &self.handshakes, &peer)?;
+            self.sync.last_comparison.peer = Some(peer);
         }
         Ok(())
     }
@@ -68,6 +68,6 @@ impl<S: Storage> Node<S> {
             |owners: &BTreeSet<NodeId>| owners.contains(peer) && self.counted_peers().contains(peer);
         self.handshakes.is_open(peer)
             && !matches!(mode, Some(Mode::Draining | Mode::Syncing))
-            && self.handoff.owners().is_none_or(is_owner)
+            && self.gossip.handoff().owners().is_none_or(is_owner)
     }
 }

@@ -1,30 +1,59 @@
-//! Keeps the index of collections current, and lets requests about a key meet its collection.
+//! The part *collections*: keeps the index of collections current, and lets requests about a key meet its collection.
+
+mod removals;
+mod sweep;
 
 use itertools::Itertools;
 
-use super::{Level, Node};
-use crate::collections::{self, CollectionIndex, OwnerSummary};
+use crate::collections::{self, CollectionIndex, Lives, OwnerSummary};
 use crate::model::collection::owner_of;
-use crate::model::{Condition, Key, NamedRefusal, Refusal, Reply};
+use crate::model::{Condition, Dot, Key, NamedRefusal, Refusal, Reply};
+use crate::node::{Level, Node};
 use crate::protocol::conflict::view;
 use crate::protocol::replica::Change;
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
+
+#[derive(Debug)]
+pub(super) struct CollectionPart {
+    index: CollectionIndex,
+    sweeper: sweep::Sweeper,
+    last_late_tombstone: Option<Dot>,
+}
+
+impl CollectionPart {
+    pub fn new(index: CollectionIndex) -> CollectionPart {
+        CollectionPart { index, sweeper: sweep::Sweeper::default(), last_late_tombstone: None }
+    }
+
+    pub fn index(&self) -> &CollectionIndex {
+        &self.index
+    }
+
+    /// The last tombstone that this process has written for a removal after its request.
+    pub fn last_late_tombstone(&self) -> Option<Dot> {
+        self.last_late_tombstone
+    }
+
+    pub fn on_clock_set_back(&mut self) {
+        self.sweeper.on_clock_set_back();
+    }
+}
 
 impl<S: Storage> Node<S> {
     /// Lets the index follow the rows that have changed.
     pub(super) fn index_changes(&mut self) -> Result<(), StorageError> {
         self.doom_replaced()?;
         self.keep_renewed_elements()?;
-        self.index.now = self.read_millis(self.cx.now);
-        while !self.cx.replica.unindexed.is_empty() || !self.index.corrupt.is_empty() {
+        self.collections.index.now = self.read_millis(self.cx.now);
+        while !self.cx.replica.unindexed.is_empty() || !self.collections.index.corrupt.is_empty() {
             let (mut changes, end) =
                 (std::mem::take(&mut self.cx.replica.unindexed), self.cx.replica.log().end());
             changes.sort_by(|(one, _), (other, _)| owner_of(one.as_bytes()).cmp(owner_of(other.as_bytes())));
             for (owner, mut rows) in
                 &changes.iter().chunk_by(|(key, _)| key.owner().unwrap_or_else(|| key.clone()))
             {
-                self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+                self.collections.index.edit(&mut self.cx.store, &owner, end, |edit| {
                     rows.try_for_each(|(key, versions)| match versions {
                         Some(versions) => edit.follow(key, versions),
                         None => {
@@ -35,17 +64,29 @@ impl<S: Storage> Node<S> {
                 })?;
                 self.queues.on_changed(owner);
             }
-            std::mem::take(&mut self.index.corrupt).iter().try_for_each(|key| self.quarantine(key))?;
+            std::mem::take(&mut self.collections.index.corrupt)
+                .iter()
+                .try_for_each(|key| self.quarantine(key))?;
             self.doom_replaced()?;
         }
         self.follow_removals();
-        self.cx.replica.reports_strings = self.index.is_used();
+        self.cx.replica.reports_strings = self.collections.index.is_used();
         self.plan_element_drops()
     }
 
+    /// Lets the survey visit the rows of the collections that have expired or were evicted.
+    fn plan_element_drops(&mut self) -> Result<(), StorageError> {
+        for (owner, floor) in std::mem::take(&mut self.collections.index.expired) {
+            let is_evicted =
+                Lives::load(&self.cx.store, &owner)?.is_ok_and(|lives| lives.is_evicted_at(floor));
+            self.cx.replica.chunks_mut().plan_element_drop(&owner, if is_evicted { 0 } else { floor });
+        }
+        Ok(())
+    }
+
     /// The summary of the collection under a key or a head.
-    pub(super) fn summary(&mut self, key: &Key) -> Result<Option<(Key, OwnerSummary)>, StorageError> {
-        if !self.index.is_used() || key.row_part().is_some_and(|part| !part.is_empty()) {
+    fn summary(&mut self, key: &Key) -> Result<Option<(Key, OwnerSummary)>, StorageError> {
+        if !self.collections.index.is_used() || key.row_part().is_some_and(|part| !part.is_empty()) {
             return Ok(None);
         }
         self.index_changes()?;
@@ -82,7 +123,7 @@ impl<S: Storage> Node<S> {
     }
 
     /// Whether peers may still send the lost versions of a row of this owner.
-    pub(super) fn is_searching(&self, owner: &Key) -> bool {
+    fn is_searching(&self, owner: &Key) -> bool {
         self.cx
             .replica
             .damaged()
@@ -93,12 +134,12 @@ impl<S: Storage> Node<S> {
 
     /// A reader could not use the index. It asks for the head if that is behind, and for an element whose entry is wrong.
     pub(super) fn mend_index(&mut self, row: &Key, record: &Record) -> Result<Reply, StorageError> {
-        let Some(owner) = row.owner().filter(|_| self.disk.is_enough()) else {
+        let Some(owner) = row.owner().filter(|_| self.space.is_enough()) else {
             return Ok(Reply::Refused(Refusal::DiskFull));
         };
         self.index_changes()?;
         let (now, end) = (self.read_millis(self.cx.now), self.cx.replica.log().end());
-        self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+        self.collections.index.edit(&mut self.cx.store, &owner, end, |edit| {
             if !row.is_head() {
                 edit.begin_rebuild()?;
             }
@@ -111,7 +152,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn scrub_index(&mut self, from: &[u8], to: &[u8], has_lost: bool) -> Result<(), StorageError> {
         use std::ops::Bound;
         self.index_changes()?;
-        if !self.index.is_used() || !self.disk.is_enough() {
+        if !self.collections.index.is_used() || !self.space.is_enough() {
             return Ok(());
         }
         let (to, end, store) =
@@ -129,14 +170,14 @@ impl<S: Storage> Node<S> {
                 "index-rebuilt",
                 format!("the index of {owner} may differ from its rows; reading them again"),
             );
-            self.index.edit(store, &owner, end, |edit| edit.begin_rebuild())?;
+            self.collections.index.edit(store, &owner, end, |edit| edit.begin_rebuild())?;
         }
         // A collection within one chunk is quick to count without a tally.
         if let Some(owner) =
             Key::try_from(bytes::Bytes::copy_from_slice(from)).ok().and_then(|key| key.owner())
-            && self.index.lacks_tally(store, &owner)?
+            && self.collections.index.lacks_tally(store, &owner)?
         {
-            self.index.edit(store, &owner, end, |_| Ok(()))?;
+            self.collections.index.edit(store, &owner, end, |_| Ok(()))?;
         }
         Ok(())
     }

@@ -2,12 +2,12 @@
 //!
 //! Peers learn of a removal only by its tombstones. So a departure, a count of copies and a call about its key wait for the last one.
 
-use super::Node;
 use crate::collections::{self, Element, RemovedRange};
 use crate::model::key_scope::KeyScope;
 use crate::model::{
     Ack, Condition, Dot, Entry, HeadDeletion, Instant, Key, Refusal, Reply, Version, VersionId,
 };
+use crate::node::Node;
 use crate::protocol::conflict::cell;
 use crate::protocol::replica::Change;
 use crate::storage::{Storage, StorageError, rows};
@@ -15,11 +15,11 @@ use crate::storage::{Storage, StorageError, rows};
 impl<S: Storage> Node<S> {
     /// The number of elements that a removal may give their tombstones at once.
     pub(crate) fn removals_max(&self) -> u64 {
-        self.index.step_rows as u64 / if self.cx.store.is_turn_long() { 16 } else { 1 }
+        self.collections.index.step_rows as u64 / if self.cx.store.is_turn_long() { 16 } else { 1 }
     }
 
     /// Removes the elements under a key or a head, also hidden ones.
-    pub(super) fn clear_collection(&mut self, key: &Key) -> Result<(), StorageError> {
+    pub(in crate::node) fn clear_collection(&mut self, key: &Key) -> Result<(), StorageError> {
         let mut before = None;
         while let Some((owner, summary)) = self.summary(key)? {
             let lost_max = if summary.was_damaged { usize::MAX } else { 0 };
@@ -31,7 +31,7 @@ impl<S: Storage> Node<S> {
             }
             // Without progress, the entries are wrong.
             let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
-            let page = self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+            let page = self.collections.index.edit(&mut self.cx.store, &owner, end, |edit| {
                 if is_stuck {
                     edit.begin_rebuild()?;
                 }
@@ -45,7 +45,7 @@ impl<S: Storage> Node<S> {
     }
 
     /// Hides ranges of elements, and writes the first tombstones. `None` stands for all elements.
-    pub(super) fn begin_removals(
+    pub(in crate::node) fn begin_removals(
         &mut self,
         owner: &Key,
         ranges: Vec<Option<RemovedRange>>,
@@ -53,26 +53,29 @@ impl<S: Storage> Node<S> {
         self.index_changes()?;
         let (now, replica) = (self.read_millis(self.cx.now), &self.cx.replica);
         let is_turn_long = self.cx.store.is_turn_long();
-        let has_work = self.index.edit(&mut self.cx.store, owner, replica.log().end(), |edit| {
-            ranges.into_iter().try_for_each(|range| edit.begin_removal(range, replica.seen()))?;
-            // `WAIT` knows a client's writes by their dots, so even a long turn writes one tombstone.
-            edit.step_rows = if is_turn_long { 1 } else { edit.step_rows };
-            edit.review(now)?;
-            Ok(edit.is_removing().then(|| !edit.summary.is_tidy()))
-        })?;
+        let has_work =
+            self.collections.index.edit(&mut self.cx.store, owner, replica.log().end(), |edit| {
+                ranges.into_iter().try_for_each(|range| edit.begin_removal(range, replica.seen()))?;
+                // `WAIT` knows a client's writes by their dots, so even a long turn writes one tombstone.
+                edit.step_rows = if is_turn_long { 1 } else { edit.step_rows };
+                edit.review(now)?;
+                Ok(edit.is_removing().then(|| !edit.summary.is_tidy()))
+            })?;
         if let Some(has_work) = has_work {
-            self.index.removing.insert(owner.clone(), has_work.then_some(self.cx.now.mono));
+            self.collections.index.removing.insert(owner.clone(), has_work.then_some(self.cx.now.mono));
         }
         self.cx.out.count("removals_begun", 1);
-        self.sweeper.hurry(self.cx.now.mono);
+        self.collections.sweeper.hurry(self.cx.now.mono);
         self.index_changes()
     }
 
     /// Lets the index find out whether an earlier release has changed the collections with removals.
-    pub(super) fn resume_removals(&mut self) -> Result<(), StorageError> {
-        self.index.now = self.read_millis(self.cx.now);
-        for owner in Vec::from_iter(self.index.removing.keys().cloned()) {
-            self.index.edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |_| Ok(()))?;
+    pub(in crate::node) fn resume_removals(&mut self) -> Result<(), StorageError> {
+        self.collections.index.now = self.read_millis(self.cx.now);
+        for owner in Vec::from_iter(self.collections.index.removing.keys().cloned()) {
+            self.collections
+                .index
+                .edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |_| Ok(()))?;
         }
         self.follow_removals();
         Ok(())
@@ -82,26 +85,33 @@ impl<S: Storage> Node<S> {
     pub(super) fn follow_removals(&mut self) {
         if self.is_removing() || self.cx.replica.replaced_elements.is_some() {
             self.cx.replica.replaced_elements = self.is_removing().then(Vec::new);
-            self.acks.follow_removals(|key| self.index.removing.get(key).is_some_and(Option::is_some));
+            self.replication
+                .follow_removals(|key| self.collections.index.removing.get(key).is_some_and(Option::is_some));
         }
     }
 
     /// Whether a removal still lacks tombstones.
     pub(crate) fn is_removing(&self) -> bool {
-        self.index.removing.values().any(Option::is_some)
+        self.collections.index.removing.values().any(Option::is_some)
     }
 
     /// Whether one does that concerns these keys, and has not begun before `since`.
     pub(crate) fn is_removing_from(&self, scope: &KeyScope, since: Instant) -> bool {
-        self.index.removing.iter().any(|(owner, began)| *began >= Some(since) && scope.contains(owner))
+        self.collections
+            .index
+            .removing
+            .iter()
+            .any(|(owner, began)| *began >= Some(since) && scope.contains(owner))
     }
 
     /// Finds the removed elements among the versions that writes have replaced.
     pub(super) fn doom_replaced(&mut self) -> Result<(), StorageError> {
         let end = self.cx.replica.log().end();
         for (key, former, places) in self.cx.replica.replaced_elements.iter_mut().flat_map(std::mem::take) {
-            if let Some(owner) = key.owner().filter(|owner| self.index.removing.contains_key(owner)) {
-                self.index.edit(&mut self.cx.store, &owner, end, |edit| {
+            if let Some(owner) =
+                key.owner().filter(|owner| self.collections.index.removing.contains_key(owner))
+            {
+                self.collections.index.edit(&mut self.cx.store, &owner, end, |edit| {
                     edit.follow_replaced(&key, &former, &places)
                 })?;
             }
@@ -110,15 +120,15 @@ impl<S: Storage> Node<S> {
     }
 
     /// Writes the tombstones of the removed elements that the index has met.
-    pub(super) fn remove_doomed(&mut self) -> Result<(), StorageError> {
+    fn remove_doomed(&mut self) -> Result<(), StorageError> {
         let dots = |versions: &[Version]| Vec::from_iter(versions.iter().map(|version| version.dot));
-        for (key, removed) in std::mem::take(&mut self.index.doomed) {
+        for (key, removed) in std::mem::take(&mut self.collections.index.doomed) {
             let record = rows::head(&self.cx.store, &key)?;
             let written = match dots(record.versions()) == dots(&removed) {
                 true => self.remove_row(&key)?.map(|id| id.dot),
                 false => self.remove_former(key, &removed)?,
             };
-            self.last_late_tombstone = written.or(self.last_late_tombstone);
+            self.collections.last_late_tombstone = written.or(self.collections.last_late_tombstone);
         }
         Ok(())
     }
@@ -139,12 +149,12 @@ impl<S: Storage> Node<S> {
         let entry =
             Entry { version: cx.replica.late_tombstone(level, cx.now, dot, &key, former, joined), key };
         cx.replica.merge(cx.now, &mut cx.store, &entry)?;
-        self.pushes.add(entry);
+        self.replication.push(entry);
         Ok(Some(dot))
     }
 
     /// Removes a row of a collection, unless it is removed already.
-    pub(super) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
+    pub(in crate::node) fn remove_row(&mut self, key: &Key) -> Result<Option<VersionId>, StorageError> {
         let record = rows::record(&self.cx.store, key)?;
         if record.is_sound() && !Element::needs_tombstone(record.versions()) {
             // The disk may have lost the row.
@@ -156,12 +166,12 @@ impl<S: Storage> Node<S> {
         }
         let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
         let id = entry.version.id();
-        self.pushes.add(entry);
+        self.replication.push(entry);
         Ok(Some(id))
     }
 
     /// Deletes the collection under a key, and leaves its string.
-    pub(super) fn delete_head(&mut self, head: &Key) -> Result<Reply, StorageError> {
+    pub(in crate::node) fn delete_head(&mut self, head: &Key) -> Result<Reply, StorageError> {
         let owner = head.owner().expect("a head has an owner");
         if let Some(refusal) =
             self.refuses(self.copies(Ack::Local)).or(self.is_searching(&owner).then_some(Refusal::Corrupt))

@@ -2,10 +2,10 @@
 
 use std::ops::Add;
 
-use super::Node;
 use crate::collections::OwnerSummary;
 use crate::model::collection::{CollectionKind, STREAM_MARK};
 use crate::model::{Condition, Entry, Intake, Key, Lifetime, Refusal};
+use crate::node::Node;
 use crate::protocol::Message;
 use crate::protocol::replica::Change;
 use crate::storage::rows::{self, Record};
@@ -16,7 +16,7 @@ const ROW_BYTES: usize = 64;
 
 /// The bytes that some changes add and free.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Growth {
+pub(in crate::node) struct Growth {
     added: usize,
     freed: usize,
 }
@@ -31,7 +31,7 @@ impl Add for Growth {
 
 impl<S: Storage> Node<S> {
     /// The growth by a client's change of a record.
-    pub(super) fn growth(
+    pub(in crate::node) fn growth(
         &self,
         key: &Key,
         current: &Record,
@@ -53,23 +53,28 @@ impl<S: Storage> Node<S> {
             Change::Value { value, .. } => (row + value.len(), if replaces { held } else { 0 }),
             Change::Patch { value, .. } => (row + value.len(), 0),
             // A deadline takes a little space before it frees more. Many of them must not use up the reserve.
-            Change::Expire(Lifetime::For(time)) if time.is_zero() || self.room < DiskRoom::Scarce => (0, 0),
+            Change::Expire(Lifetime::For(time)) if time.is_zero() || self.space.room < DiskRoom::Scarce => {
+                (0, 0)
+            }
             Change::Expire(_) | Change::Add { .. } | Change::AddDecimal { .. } => (row, 0),
         };
         Ok(Growth { added, freed })
     }
 
     /// Refuses the changes of one request unless the disk has room for their growth.
-    pub(super) fn refuses_growth(&self, Growth { added, freed }: Growth) -> Option<Refusal> {
+    pub(in crate::node) fn refuses_growth(&self, Growth { added, freed }: Growth) -> Option<Refusal> {
         let is_admitted = added < freed || self.intake() == Intake::Everything;
         let fits = added == 0 || is_admitted && added <= self.cx.store.input_bytes_max();
         (!fits).then_some(Refusal::DiskFull)
     }
 
     /// The part of a peer's message for which the disk has room.
-    pub(super) fn fitting_part(&mut self, mut message: Message) -> Result<Option<Message>, StorageError> {
+    pub(in crate::node) fn fitting_part(
+        &mut self,
+        mut message: Message,
+    ) -> Result<Option<Message>, StorageError> {
         let (may_lack_entries, entries) = match &mut message {
-            _ if self.room < DiskRoom::Scarce => return Ok(Some(message)),
+            _ if self.space.room < DiskRoom::Scarce => return Ok(Some(message)),
             Message::Push(push) => (true, &mut push.entries),
             Message::Step(step) => (true, &mut step.entries),
             Message::ReadReply(reply) => (false, &mut reply.entries),
@@ -88,13 +93,13 @@ impl<S: Storage> Node<S> {
         }
         self.cx.out.count("messages_refused_disk_full", 1);
         self.cx.replica.note_lack_of_room();
-        self.pulls.begin_skimming(self.cx.now);
+        self.replication.begin_skimming(self.cx.now);
         Ok(may_lack_entries.then_some(message))
     }
 
     /// Whether this replica has left out versions of its peers, and still has no room for them.
     pub(crate) fn has_left_out(&self) -> bool {
-        self.pulls.is_skimming()
+        self.replication.pulls().is_skimming()
     }
 
     /// Whether an entry is known, or replaces a row that is no smaller. The tombstone of an absent row is a new row.

@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
-use super::Node;
 use crate::collections::Timetable;
 use crate::model::{Instant, Key};
+use crate::node::Node;
+use crate::node::timers::NodeTimer;
 use crate::storage::rows::outlook::{NEVER, Outlook, RowLife};
 use crate::storage::{Storage, StorageError};
 
@@ -18,44 +19,41 @@ const STEP_PAUSE: Duration = Duration::from_millis(4);
 
 #[derive(Debug, Default)]
 pub(super) struct Surveyor {
-    next: Instant,
+    /// A pass begins with any tick after this time, so an idle node needs no timer for it.
+    rests_until: Instant,
     /// The start of the running pass, and of its next chunk.
     pass: Option<(Instant, Vec<u8>)>,
     pub arrivals: super::dropping::Arrivals,
 }
 
-impl Surveyor {
-    /// A pass begins with any input, so an idle node needs no timer for it.
-    pub fn next_wakeup(&self) -> Option<Instant> {
-        self.pass.as_ref().map(|_| self.next)
-    }
-}
-
 impl<S: Storage> Node<S> {
     /// Runs the next step if it is due.
-    pub(super) fn survey(&mut self) -> Result<(), StorageError> {
+    pub(in crate::node) fn survey(&mut self) -> Result<(), StorageError> {
         let now = self.cx.now.mono;
-        if now < self.surveyor.next {
+        if now < self.timers[NodeTimer::SurveyStep].unwrap_or(self.space.surveyor.rests_until) {
             return Ok(());
         }
-        let (began, mut from) = self.surveyor.pass.take().unwrap_or((now, Vec::new()));
-        self.surveyor.arrivals.mark(now, self.cx.replica.log().end());
-        self.surveyor.next = now + REST_MIN.max(now.since(began));
+        let (began, mut from) = self.space.surveyor.pass.take().unwrap_or((now, Vec::new()));
+        self.space.surveyor.arrivals.mark(now, self.cx.replica.log().end());
+        self.timers[NodeTimer::SurveyStep] = None;
+        self.space.surveyor.rests_until = now + REST_MIN.max(now.since(began));
         let millis = self.read_millis(self.cx.now).min(NEVER - 1);
         let drop_by =
             self.patience_with_expired().map_or(0, |time| millis.saturating_sub(time.as_millis() as u64));
         self.cx.replica.chunks_mut().now = millis;
-        let has_elements = self.index.has_before(Timetable::Sweeps, u64::MAX) && self.may_drop_elements();
+        let has_elements =
+            self.collections.index().has_before(Timetable::Sweeps, u64::MAX) && self.may_drop_elements();
         let (mut rows, mut bytes) = (0, 0);
         while let Some(start) = self
             .cx
             .replica
             .chunks()
             .next_to_survey(&from, drop_by, has_elements)
-            .filter(|_| self.disk.is_enough())
+            .filter(|_| self.space.is_enough())
         {
             if rows >= STEP_ROWS_MAX || bytes >= STEP_BYTES_MAX {
-                (self.surveyor.pass, self.surveyor.next) = (Some((began, start)), now + STEP_PAUSE);
+                self.space.surveyor.pass = Some((began, start));
+                self.timers[NodeTimer::SurveyStep] = Some(now + STEP_PAUSE);
                 break;
             }
             // The scrub takes care of a corrupt record.

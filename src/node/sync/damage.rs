@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use super::{Level, Node};
 use crate::model::{DotSet, Key, NodeId};
+use crate::node::{Level, Node};
 use crate::protocol::replication::read_repair::{Reads, RowAnswer, RowPurpose};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -43,11 +43,11 @@ impl KeySearch {
 
 impl<S: Storage> Node<S> {
     /// Moves a record that fails its checksum to quarantine, and reports it.
-    pub(super) fn quarantine(&mut self, key: &Key) -> Result<(), StorageError> {
+    pub(in crate::node) fn quarantine(&mut self, key: &Key) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         if cx.replica.quarantine(&mut cx.store, key)? {
-            if let Some(search) = self.searches.0.remove(key) {
-                self.reads.close(search.poll);
+            if let Some(search) = self.sync.searches.0.remove(key) {
+                self.sync.reads.close(search.poll);
             }
             cx.out.count("records_corrupt", 1);
             let text = format!(
@@ -55,7 +55,7 @@ impl<S: Storage> Node<S> {
             );
             cx.out.event(Level::Warn, "record-corrupt", text);
             // The chunk's digest was computed again, so a sync session finds everything else that is missing there.
-            self.sessions.hurry();
+            self.sync.sessions.hurry();
             // A peer may have collected the lost version. Only a resync then tells this node what has become of it.
             self.handshakes.settle_all(cx);
         }
@@ -74,8 +74,8 @@ impl<S: Storage> Node<S> {
 
     /// This node has merged all versions that a peer has of a key, for any question. With a sound row, the peer vouches for its dots.
     pub(super) fn on_search_answer(&mut self, key: &Key, from: &NodeId, is_sound: bool) {
-        let Some(search) = self.searches.0.get_mut(key) else { return };
-        let question = self.reads.get_mut(search.poll).expect("a search closes its own question");
+        let Some(search) = self.sync.searches.0.get_mut(key) else { return };
+        let question = self.sync.reads.get_mut(search.poll).expect("a search closes its own question");
         search.has_news |= question.peers.on_answer(from, RowAnswer::default());
         if let Some(dots) = self.handshakes.seen_by(from).filter(|_| is_sound) {
             search.witnessed.union(dots);
@@ -83,17 +83,18 @@ impl<S: Storage> Node<S> {
     }
 
     /// Begins and ends the searches.
-    pub(super) fn search_lost(&mut self) -> Result<(), StorageError> {
-        let (cx, mut before) = (&mut self.cx, std::mem::take(&mut self.searches.0));
+    pub(in crate::node) fn search_lost(&mut self) -> Result<(), StorageError> {
+        let (cx, mut before) = (&mut self.cx, std::mem::take(&mut self.sync.searches.0));
         let damaged = cx.replica.damaged().iter().take(SEARCHES_MAX);
         let damaged: Vec<(Key, DotSet)> =
             damaged.map(|(key, lost)| (key.clone(), lost.iter().copied().collect())).collect();
         for (key, lost) in damaged {
-            let answered = before.get(&key).map(|search| search.answered(&self.reads)).unwrap_or_default();
+            let answered =
+                before.get(&key).map(|search| search.answered(&self.sync.reads)).unwrap_or_default();
             let lost = lost.minus(cx.replica.seen());
             let has_asked_all =
                 self.handshakes.sources(cx).is_some_and(|all| all.iter().all(|peer| answered.contains(peer)));
-            if self.disk.is_enough() && (lost.is_empty() || has_asked_all) {
+            if self.space.is_enough() && (lost.is_empty() || has_asked_all) {
                 // A peer that has seen the dots has replaced or collected their versions.
                 let is_lost =
                     !lost.is_empty() && answered.iter().all(|peer| self.handshakes.apart(peer, &lost).0 > 0);
@@ -108,27 +109,28 @@ impl<S: Storage> Node<S> {
                 continue;
             }
             let search = before.remove(&key).unwrap_or_else(|| {
-                let poll = self.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
+                let poll =
+                    self.sync.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
                 KeySearch { poll, witnessed: DotSet::default(), has_news: false }
             });
-            self.searches.0.insert(key, search);
+            self.sync.searches.0.insert(key, search);
         }
         for ended in before.into_values() {
-            self.reads.close(ended.poll);
+            self.sync.reads.close(ended.poll);
         }
         Ok(())
     }
 
     /// Trims `seen` once the searches wait only for members that are down.
-    pub(super) fn trim_if_stuck(&mut self) -> Result<(), StorageError> {
-        let (cx, searches) = (&mut self.cx, &mut self.searches.0);
-        if cx.replica.is_seen_true() || searches.len() < cx.replica.damaged().len() || !self.disk.is_enough()
+    pub(in crate::node) fn trim_if_stuck(&mut self) -> Result<(), StorageError> {
+        let (cx, searches) = (&mut self.cx, &mut self.sync.searches.0);
+        if cx.replica.is_seen_true() || searches.len() < cx.replica.damaged().len() || !self.space.is_enough()
         {
             return Ok(());
         }
         let peers = cx.membership.data_peers();
         let is_stuck = |search: &KeySearch| {
-            let answered = search.answered(&self.reads);
+            let answered = search.answered(&self.sync.reads);
             peers.iter().all(|peer| answered.contains(peer))
         };
         if peers.is_empty()

@@ -8,8 +8,9 @@
 
 use std::time::Duration;
 
-use super::{Level, Node};
 use crate::model::{Ack, Dot, Feature, Instant, Key, Now, Stamp, Version, WallTime};
+use crate::node::timers::NodeTimer;
+use crate::node::{Level, Node};
 use crate::protocol::conflict::{cell, view};
 use crate::storage::{Storage, StorageError, rows};
 
@@ -50,8 +51,6 @@ struct ExpirySweep {
     /// The last write of this process in it.
     written: Option<Dot>,
     after: Option<Dot>,
-    /// The time of the next page. `None` while the node takes no writes.
-    next: Option<Instant>,
     ended: u64,
 }
 
@@ -62,47 +61,36 @@ impl ExpiryGuard {
         let period = ClockPeriod { began: wall, written: None };
         ExpiryGuard { last: Now { wall, ..now }, period, next_save: now.mono + SAVE_INTERVAL, sweep: None }
     }
-
-    pub(super) fn next_wakeup(&self) -> Option<Instant> {
-        self.sweep?.next
-    }
 }
 
 impl<S: Storage> Node<S> {
     /// Sets the time for the next input.
-    pub(super) fn set_time(&mut self, now: Now) -> Result<(), StorageError> {
-        if now != self.expiry.last {
+    pub(in crate::node) fn set_time(&mut self, now: Now) -> Result<(), StorageError> {
+        if now != self.space.expiry.last {
             self.follow_wall_clock(now)?;
         }
         self.wake(now);
         self.cx.replica.use_format_of(self.cluster_level());
         self.cx.now = now;
         self.cx.replica.correct_clock(now);
-        match self.expiry.sweep {
+        match self.space.expiry.sweep {
             Some(sweep) => self.continue_sweep(sweep),
             None => Ok(()),
         }
     }
 
     fn follow_wall_clock(&mut self, now: Now) -> Result<(), StorageError> {
-        let (guard, replica) = (&mut self.expiry, &mut self.cx.replica);
+        let (guard, replica) = (&mut self.space.expiry, &mut self.cx.replica);
         let last = std::mem::replace(&mut guard.last, now);
         let expected = last.wall.after(now.mono.since(last.mono));
         let reached = Stamp::at(last.wall).max(replica.clock().high_water());
         let is_far = replica.clock().is_far(reached, now);
         let written = replica.last_write();
         if is_far {
-            self.sweeper.on_clock_set_back();
+            self.collections.on_clock_set_back();
             let (period, reached) = (guard.period, WallTime(reached.millis).max(expected));
             // An unfinished pass is about the earlier time.
-            guard.sweep.get_or_insert(ExpirySweep {
-                period,
-                reached,
-                written,
-                after: None,
-                next: None,
-                ended: 0,
-            });
+            guard.sweep.get_or_insert(ExpirySweep { period, reached, written, after: None, ended: 0 });
         } else if now.wall < last.wall {
             replica.observe_clock(now, reached);
             replica.observe_clock(now, Stamp::at(expected));
@@ -120,13 +108,14 @@ impl<S: Storage> Node<S> {
     }
 
     fn continue_sweep(&mut self, mut sweep: ExpirySweep) -> Result<(), StorageError> {
-        self.expiry.sweep = None;
+        self.space.expiry.sweep = None;
+        self.timers[NodeTimer::ExpiryPage] = None;
         if !self.cluster_level().has(Feature::Cells) {
             return Ok(());
         }
         self.check_disk()?;
         if self.refuses(self.copies(Ack::Local)).is_some() {
-            self.expiry.sweep = Some(ExpirySweep { next: None, ..sweep });
+            self.space.expiry.sweep = Some(sweep);
             return Ok(());
         }
         let page = rows::gc_candidates(&self.cx.store, sweep.after, PAGE_MAX)?;
@@ -134,8 +123,8 @@ impl<S: Storage> Node<S> {
             sweep.ended += u64::from(self.end_if_expired(&sweep, key)?);
         }
         if page.len() == PAGE_MAX {
-            let (after, next) = (page.last().map(|(dot, _)| *dot), Some(self.cx.now.mono + PAUSE));
-            self.expiry.sweep = Some(ExpirySweep { after, next, ..sweep });
+            self.timers[NodeTimer::ExpiryPage] = Some(self.cx.now.mono + PAUSE);
+            self.space.expiry.sweep = Some(ExpirySweep { after: page.last().map(|(dot, _)| *dot), ..sweep });
         } else if sweep.ended > 0 {
             let text = format!("the clock was set back; {} values stay expired", sweep.ended);
             self.cx.out.event(Level::Info, "clock-set-back", text);
@@ -163,7 +152,7 @@ impl<S: Storage> Node<S> {
             cell.shares.iter().any(|it| Dot { origin: it.id.origin, seq: it.touched } == value.dot)
         });
         self.cx.replica.origin() == Some(value.dot.origin)
-            && self.expiry.period.written.is_none_or(|written| written < value.dot)
+            && self.space.expiry.period.written.is_none_or(|written| written < value.dot)
             && value.votes == 0
             && has_set
             && deadline <= self.cx.now.wall

@@ -1,7 +1,7 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
-use super::{Level, Node};
 use crate::model::{ClusterLevel, Feature, Key, Now, Refusal, Request};
+use crate::node::{Level, Node};
 use crate::storage::format::{self, Format};
 use crate::storage::{Batch, Storage, StorageError, rows};
 
@@ -29,7 +29,7 @@ impl<S: Storage> Node<S> {
     /// Raises the level of a partition's replica to that of the node which holds it.
     pub(crate) fn follow_level(&mut self, now: Now, level: ClusterLevel) -> Result<(), StorageError> {
         if level.has(Feature::SharedUpkeep) {
-            self.sessions.await_differences();
+            self.sync.await_differences();
         }
         if level <= self.cluster_level() {
             return Ok(());
@@ -41,27 +41,29 @@ impl<S: Storage> Node<S> {
     }
 
     /// Raises the level if all members support a higher one, or if one of them has raised it.
-    pub(super) fn raise_level_if_due(&mut self) -> Result<(), StorageError> {
+    pub(in crate::node) fn raise_level_if_due(&mut self) -> Result<(), StorageError> {
         self.cx.membership.next_level(self.cx.now).map_or(Ok(()), |level| self.raise_level(level))
     }
 
     /// Follows a member whose handshake shows a higher level, so that data need not wait for gossip.
-    pub(super) fn follow_level_in(&mut self, digest: u64) -> Result<(), StorageError> {
+    pub(in crate::node) fn follow_level_in(&mut self, digest: u64) -> Result<(), StorageError> {
         let own = self.cx.membership.me().protocol;
         let is_next = |level: &ClusterLevel| own.min < level.number() && level.number() <= own.max;
         self.handshakes.level_in(digest).filter(is_next).map_or(Ok(()), |level| self.raise_level(level))
     }
 
     fn raise_level(&mut self, level: ClusterLevel) -> Result<(), StorageError> {
-        self.format = Format::of(level);
+        self.gossip.format = Format::of(level);
         let mut batch = Batch::default();
-        format::put(&mut batch, self.format);
-        rows::put_identity_in(&mut batch, &self.saved, self.format);
+        format::put(&mut batch, self.gossip.format);
+        rows::put_identity_in(&mut batch, &self.gossip.saved, self.gossip.format);
         self.cx.store.apply(batch)?;
         self.cx.membership.announce_level(self.cx.now, level);
         self.handshakes.raise_level(&mut self.cx, level);
-        let text =
-            format!("the cluster is at level {level}, and the data of this node has format {}", self.format);
+        let text = format!(
+            "the cluster is at level {level}, and the data of this node has format {}",
+            self.gossip.format
+        );
         self.cx.out.event(Level::Info, "level-raised", text);
         Ok(())
     }

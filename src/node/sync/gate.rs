@@ -5,10 +5,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::steps::StepReplicas;
-use super::{Node, is_due, lag};
 use crate::model::steps::AtomicStep;
 use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
+use crate::node::Node;
+use crate::node::replication::lag;
+use crate::node::steps::StepReplicas;
+use crate::node::timers::NodeTimer;
 use crate::protocol::conflict::view;
 use crate::protocol::gate::{Doubt, RowUse, doubt_about};
 use crate::protocol::questions;
@@ -25,7 +27,6 @@ pub(super) struct Gate {
     /// In the order of their arrival.
     waiting: Vec<WaitingRequest>,
     keys: BTreeSet<Key>,
-    next: Option<Instant>,
 }
 
 #[derive(Debug)]
@@ -39,25 +40,18 @@ struct WaitingRequest {
     lags_until: Option<Instant>,
 }
 
-impl Gate {
-    pub(super) fn next_wakeup(&self) -> Option<Instant> {
-        self.next
-    }
-
-    /// Lets the waiting requests check their doubts again.
-    pub(super) fn look_again(&mut self, now: Instant) {
-        self.next = self.next.map(|_| now);
-    }
-}
-
 impl<S: Storage> Node<S> {
     /// Carries out a request about one key or atomic steps, or lets it wait.
-    pub(super) fn enter_gate(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
+    pub(in crate::node) fn enter_gate(
+        &mut self,
+        id: RequestId,
+        request: Request,
+    ) -> Result<(), StorageError> {
         let policies = &self.settings.policies;
         let (uses, writes): (Vec<(&Key, RowUse)>, bool) = match (RowUse::of(&request, policies), &request) {
             (Some((key, usage)), _) => {
                 let record = rows::record(&self.cx.store, key)?;
-                if !self.gate.keys.contains(key) && self.doubt(key, usage, &record)?.is_none() {
+                if !self.sync.gate.keys.contains(key) && self.doubt(key, usage, &record)?.is_none() {
                     return self.on_key_request(id, request, &record);
                 }
                 (vec![(key, usage)], usage != RowUse::Reads)
@@ -75,9 +69,9 @@ impl<S: Storage> Node<S> {
             only_lags &= doubt.is_none_or(|(doubt, _)| doubt == Doubt::Behind);
             doubts.push(doubt.is_some());
         }
-        let is_full = self.gate.waiting.len() >= READS_MAX;
+        let is_full = self.sync.gate.waiting.len() >= READS_MAX;
         if (!doubts.contains(&true) || only_lags && is_full)
-            && uses.iter().all(|(key, _)| !self.gate.keys.contains(key))
+            && uses.iter().all(|(key, _)| !self.sync.gate.keys.contains(key))
         {
             return self.pass_gate(id, request);
         }
@@ -86,7 +80,7 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, Reply::Refused(refusal));
             return Ok(());
         }
-        self.gate.keys.extend(uses.iter().map(|(key, _)| (*key).clone()));
+        self.sync.gate.keys.extend(uses.iter().map(|(key, _)| (*key).clone()));
         let row = |((key, usage), is_unknown): ((&Key, RowUse), bool)| {
             (key.clone(), usage, is_unknown.then(|| self.fetch(key)).flatten())
         };
@@ -99,26 +93,26 @@ impl<S: Storage> Node<S> {
         };
         let lag_ends_at = now + lag::WAIT_MAX.min(ends_at.since(now) / 2);
         let lags_until = only_lags.then_some(lag_ends_at);
-        self.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, lags_until });
-        self.gate.next = Some(self.cx.now.mono);
+        self.sync.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, lags_until });
+        self.timers[NodeTimer::Gate] = Some(self.cx.now.mono);
         Ok(())
     }
 
     /// Whether a procedure has to fetch this key with a request, whatever its record shows.
     pub(crate) fn holds_back(&self, key: &Key) -> bool {
-        self.gate.keys.contains(key)
+        self.sync.gate.keys.contains(key)
             || self.cx.replica.damaged().contains_key(key)
             || self.holds_back_rows(key)
     }
 
     /// Whether a request about a row of this owner waits. A procedure would overtake it.
     pub(crate) fn holds_back_rows(&self, owner: &Key) -> bool {
-        self.gate.keys.range(owner..).take(2).any(|key| key.owner().as_ref() == Some(owner))
+        self.sync.gate.keys.range(owner..).take(2).any(|key| key.owner().as_ref() == Some(owner))
     }
 
     /// The gate for a step that cannot wait, because its transaction spans several replicas.
     pub(crate) fn refusal_of(&mut self, step: &AtomicStep) -> Result<Option<Refusal>, StorageError> {
-        if self.gate.keys.contains(&step.key) {
+        if self.sync.gate.keys.contains(&step.key) {
             return Ok(Some(Refusal::Mode(Mode::Syncing)));
         }
         self.refusal(&step.key, RowUse::of_step(step, self.cx.replica.policy(&step.key)), false)
@@ -131,7 +125,7 @@ impl<S: Storage> Node<S> {
             // The transaction has computed its reply already, and its steps would remove the increments that arrive meanwhile.
             _ if key.element().is_some() && record.is_sound() && replica.is_whole() => Ok(None),
             RowUse::Reads | RowUse::Builds
-                if record.is_sound() && replica.is_whole() && self.lag.is_behind =>
+                if record.is_sound() && replica.is_whole() && self.replication.is_behind() =>
             {
                 let shown =
                     view::shown(replica.policy(key), record.versions(), self.read_millis(self.cx.now));
@@ -192,14 +186,16 @@ impl<S: Storage> Node<S> {
     }
 
     fn fetch(&mut self, key: &Key) -> Option<u64> {
-        if !self.reads.has_space() {
+        if !self.sync.reads.has_space() {
             return None;
         }
         let (counted, mut peers) = (self.counted_peers(), self.cx.membership.reachable());
         peers.retain(|peer| self.handshakes.is_open(peer));
-        peers.sort_by_key(|peer| (counted.binary_search(peer).is_err(), self.pulls.digest(peer).is_none()));
+        peers.sort_by_key(|peer| {
+            (counted.binary_search(peer).is_err(), self.replication.pulls().digest(peer).is_none())
+        });
         peers.truncate(ASKED_MAX);
-        Some(self.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers))
+        Some(self.sync.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers))
     }
 
     /// A peer has answered a fetch, and its versions are merged.
@@ -209,43 +205,43 @@ impl<S: Storage> Node<S> {
         from: &NodeId,
         is_vouched: bool,
     ) -> Result<(), StorageError> {
-        let fetch = self.reads.get(poll).filter(|question| matches!(question.purpose, RowPurpose::Gate));
+        let fetch = self.sync.reads.get(poll).filter(|question| matches!(question.purpose, RowPurpose::Gate));
         let Some(key) = fetch.map(|fetch| fetch.key.clone()) else { return Ok(()) };
         let doubt = self.examine(&key, RowUse::Builds)?;
-        let fetch = self.reads.get_mut(poll).expect("just found");
+        let fetch = self.sync.reads.get_mut(poll).expect("just found");
         fetch.peers.on_answer(from, RowAnswer { vouches: is_vouched, ..RowAnswer::default() });
         if doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && is_vouched) {
             fetch.peers.stop_waiting();
         }
-        self.gate.next = Some(self.cx.now.mono);
+        self.timers[NodeTimer::Gate] = Some(self.cx.now.mono);
         Ok(())
     }
 
     /// Carries out or refuses the requests whose wait is over.
-    pub(super) fn open_gate(&mut self) -> Result<(), StorageError> {
-        if !is_due(self.gate.next, self.cx.now) {
+    pub(in crate::node) fn open_gate(&mut self) -> Result<(), StorageError> {
+        if !self.is_due(NodeTimer::Gate) {
             return Ok(());
         }
-        (self.gate.keys, self.gate.next) = Default::default();
-        for mut waiting in std::mem::take(&mut self.gate.waiting) {
-            let Gate { keys, next, .. } = &mut self.gate;
-            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| self.reads.get((*poll)?));
+        (self.sync.gate.keys, self.timers[NodeTimer::Gate]) = Default::default();
+        for mut waiting in std::mem::take(&mut self.sync.gate.waiting) {
+            let (keys, next) = (&mut self.sync.gate.keys, &mut self.timers[NodeTimer::Gate]);
+            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| self.sync.reads.get((*poll)?));
             let (end, is_asking) = match waiting.lags_until {
                 // Without a peer to ask, or for a collection, the request waits for the end of the catch-up.
-                Some(end) => (end, self.lag.is_behind && asked.any(|fetch| !fetch.is_vouched())),
+                Some(end) => (end, self.replication.is_behind() && asked.any(|fetch| !fetch.is_vouched())),
                 None => (waiting.ends_at, asked.any(|fetch| fetch.peers.awaits_any())),
             };
             let until = Some(end).filter(|at| is_asking && *at > self.cx.now.mono);
             if until.is_some() || waiting.rows.iter().any(|(key, ..)| keys.contains(key)) {
                 *next = next.iter().copied().chain(until).min();
                 keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));
-                self.gate.waiting.push(waiting);
+                self.sync.gate.waiting.push(waiting);
                 continue;
             }
             let mut refusal = None;
             for (key, usage, poll) in &waiting.rows {
                 let is_vouched =
-                    poll.and_then(|poll| self.reads.close(poll)).is_some_and(|fetch| fetch.is_vouched());
+                    poll.and_then(|poll| self.sync.reads.close(poll)).is_some_and(|fetch| fetch.is_vouched());
                 refusal = refusal.or(self.refusal(key, *usage, is_vouched)?);
             }
             if let Request::Read { timeout, .. } = &mut waiting.request {

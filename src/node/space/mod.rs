@@ -1,6 +1,6 @@
-//! The [`Intake`] of a node. Any other than `Everything` is announced as the mode read-only.
+//! The part *space*: the [`Intake`] of a node, and the removal of expired values. Any other intake than `Everything` is announced as the mode read-only.
 //!
-//! A node whose own data fills its disk refuses [growth](super::growth), but keeps the [room](DiskRoom) to delete and to collect.
+//! A node whose own data fills its disk refuses [growth], but keeps the [room](DiskRoom) to delete and to collect.
 //! If something else takes that room, disk-full mode begins: the node serves reads and refuses writes until the disk has space again.
 //!
 //! The mode starts when the storage has no space for ordinary turns any more, or when the driver opens a node again
@@ -8,10 +8,16 @@
 //! Garbage collection waits. The node's own small writes use a reserve of the storage. From time to time, the node asks the storage to get space
 //! again.
 
+mod dropping;
+mod expiry;
+pub(super) mod growth;
+mod survey;
+
 use std::time::Duration;
 
-use super::{Level, Node, is_due};
-use crate::model::{Instant, Intake, Mode, Now};
+use crate::model::{Instant, Intake, Mode, Now, Stamp};
+use crate::node::timers::NodeTimer;
+use crate::node::{Level, Node};
 use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// Time between two attempts to get space.
@@ -20,35 +26,37 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// The longest grace period of a node that refuses values.
 const SHORT_GRACE_MAX: Duration = Duration::from_secs(2);
 
-/// Whether the disk has space.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum DiskState {
-    Enough,
-    /// The disk was full. The next attempt to get space starts at `until`.
-    Full {
-        until: Instant,
-    },
+#[derive(Debug)]
+pub(super) struct SpacePart {
+    is_full: bool,
+    room: DiskRoom,
+    expiry: expiry::ExpiryGuard,
+    surveyor: survey::Surveyor,
 }
 
-impl DiskState {
-    pub(super) fn is_enough(self) -> bool {
-        self == DiskState::Enough
+impl SpacePart {
+    /// `stored` is the hybrid time on the disk.
+    pub fn new(stored: Stamp, now: Now) -> SpacePart {
+        let expiry = expiry::ExpiryGuard::new(stored, now);
+        SpacePart { is_full: false, room: DiskRoom::Ample, expiry, surveyor: survey::Surveyor::default() }
     }
 
-    pub(super) fn next_wakeup(self) -> Option<Instant> {
-        match self {
-            DiskState::Enough => None,
-            DiskState::Full { until } => Some(until),
-        }
+    /// Whether the node is outside disk-full mode.
+    pub fn is_enough(&self) -> bool {
+        !self.is_full
+    }
+
+    pub fn room(&self) -> DiskRoom {
+        self.room
     }
 }
 
 impl<S: Storage> Node<S> {
     pub(crate) fn intake(&self) -> Intake {
-        match (self.disk, self.room) {
-            (DiskState::Full { .. }, _) => Intake::Nothing,
-            (DiskState::Enough, DiskRoom::Short | DiskRoom::Scarce) => Intake::Shrinking,
-            (DiskState::Enough, DiskRoom::Ample | DiskRoom::Low) => Intake::Everything,
+        match self.space.room {
+            _ if self.space.is_full => Intake::Nothing,
+            DiskRoom::Short | DiskRoom::Scarce => Intake::Shrinking,
+            DiskRoom::Ample | DiskRoom::Low => Intake::Everything,
         }
     }
 
@@ -61,15 +69,15 @@ impl<S: Storage> Node<S> {
     }
 
     fn follow_room(&mut self) {
-        let before = std::mem::replace(&mut self.room, self.cx.store.room());
-        if before == self.room {
+        let before = std::mem::replace(&mut self.space.room, self.cx.store.room());
+        if before == self.space.room {
             return;
         }
         self.announce_mode();
         if before == DiskRoom::Scarce {
-            self.pulls.end_skimming(self.cx.now);
+            self.replication.end_skimming(self.cx.now);
         }
-        let (level, name, text) = match (before.min(DiskRoom::Short), self.room.min(DiskRoom::Short)) {
+        let (level, name, text) = match (before.min(DiskRoom::Short), self.space.room.min(DiskRoom::Short)) {
             (before, now) if before == now => return,
             (_, DiskRoom::Short) => {
                 (Level::Warn, "disk-full", "the disk is full; taking only writes that free space")
@@ -83,9 +91,9 @@ impl<S: Storage> Node<S> {
             _ => return,
         };
         let grace = self.settings.timing.tombstone_grace;
-        self.collector.set_grace(
+        self.deletes.set_grace(
             self.cx.now,
-            if self.room >= DiskRoom::Short { grace.min(SHORT_GRACE_MAX) } else { grace },
+            if self.space.room >= DiskRoom::Short { grace.min(SHORT_GRACE_MAX) } else { grace },
         );
         if !self.settings.is_partition {
             self.cx.out.event(level, name, text.into());
@@ -95,7 +103,8 @@ impl<S: Storage> Node<S> {
     /// Starts disk-full mode. The first attempt to get space starts at `until`.
     pub fn start_disk_full(&mut self, now: Now, until: Instant) {
         self.cx.now = now;
-        self.disk = DiskState::Full { until };
+        self.space.is_full = true;
+        self.timers[NodeTimer::DiskRetry] = Some(until);
         self.announce_mode();
         self.cx.out.event(
             Level::Warn,
@@ -108,20 +117,21 @@ impl<S: Storage> Node<S> {
     pub(super) fn check_disk(&mut self) -> Result<(), StorageError> {
         self.follow_room();
         let retry_at = self.cx.now.mono + RETRY_INTERVAL;
-        if self.disk.is_enough() {
+        if self.space.is_enough() {
             if !self.cx.store.has_space() && !self.cx.store.regain_space()? {
                 self.start_disk_full(self.cx.now, retry_at);
             }
             return Ok(());
         }
-        if !is_due(self.disk.next_wakeup(), self.cx.now) {
+        if !self.is_due(NodeTimer::DiskRetry) {
             return Ok(());
         }
         if !self.cx.store.regain_space()? {
-            self.disk = DiskState::Full { until: retry_at };
+            self.timers[NodeTimer::DiskRetry] = Some(retry_at);
             return Ok(());
         }
-        self.disk = DiskState::Enough;
+        self.space.is_full = false;
+        self.timers[NodeTimer::DiskRetry] = None;
         self.announce_mode();
         self.cx.out.event(Level::Info, "disk-has-space", "the disk has space again; accepting writes".into());
         Ok(())

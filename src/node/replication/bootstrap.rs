@@ -7,12 +7,13 @@
 
 use std::time::Duration;
 
-use super::Node;
-use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, QuorumState};
+use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState};
+use crate::node::Node;
+use crate::node::timers::NodeTimer;
 use crate::protocol::completeness::{Completeness, ReplicaEvent, Testimony};
 use crate::protocol::outbox::Level;
 use crate::protocol::replication::hubs::hub_of;
-use crate::protocol::replication::pull::{Filling, Progress};
+use crate::protocol::replication::pull::{BootstrapStreams, Filling, Progress};
 use crate::storage::{Storage, StorageError};
 
 /// Time after which a replica that is cut off takes writes, whatever it lacks.
@@ -23,11 +24,10 @@ const STALL_MAX: Duration = Duration::from_secs(30);
 pub(super) struct CatchUp {
     /// The peers with their handshakes. Data may have moved between them if these change.
     sources: Vec<(NodeId, Option<u64>)>,
-    pub(super) next_look: Instant,
     progress: Progress,
     /// `None` once the copy has stalled.
     stalls_at: Option<Instant>,
-    pub(super) takes_writes: bool,
+    takes_writes: bool,
 }
 
 /// The role of a partition's replica that does not serve, while a holder is away.
@@ -42,20 +42,20 @@ pub(super) enum StandIn {
 
 impl<S: Storage> Node<S> {
     /// Takes the steps that the state of the replica calls for.
-    pub(super) fn follow_state(&mut self) -> Result<(), StorageError> {
+    pub(in crate::node) fn follow_state(&mut self) -> Result<(), StorageError> {
         let before = self.cx.replica.state();
         self.follow_stand_in();
         if self.has_data() && self.cx.replica.state() == Completeness::Empty {
             self.cx.replica.on_event(ReplicaEvent::StoredVersion);
-            self.pulls.fill(None);
+            self.replication.pulls.fill(None);
         }
         if self.cx.replica.state().may_lack_keys() {
-            let is_new = self.catch_up.is_none();
-            let mut work = self.catch_up.take().unwrap_or_else(|| self.begin_catch_up());
+            let is_new = self.replication.catch_up.is_none();
+            let mut work = self.replication.catch_up.take().unwrap_or_else(|| self.begin_catch_up());
             self.follow_copy(&mut work);
             match self.has_caught_up(&mut work) {
                 true => self.end_catch_up(),
-                false => self.catch_up = Some(work),
+                false => self.replication.catch_up = Some(work),
             }
             if is_new || self.cx.replica.state() != before {
                 // The gate reads the state from the store.
@@ -66,8 +66,48 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// The state of the replica. It serves clients once its copies count for majorities, because it then has everything that a
+    /// majority had.
+    pub fn replica_state(&self) -> ReplicaState {
+        let me = self.cx.membership.me();
+        let is_counted = matches!(me.quorum, QuorumState::Counted(_));
+        if is_counted && self.replication.catch_up.as_ref().is_none_or(|work| work.takes_writes) {
+            ReplicaState::Serving
+        } else {
+            ReplicaState::Filling
+        }
+    }
+
+    /// Whether the replica answers clients. It does not while it asks whether it may be dropped.
+    pub fn is_serving(&self) -> bool {
+        (self.replica_state() == ReplicaState::Serving || self.replication.stand_in == StandIn::Serving)
+            && !self.gossip.handoff().is_asking()
+    }
+
+    /// Sets whether a node that may hold keys of the partition is down or unknown.
+    pub(crate) fn set_holder_away(&mut self, now: Now, is_away: bool) {
+        self.replication.stand_in = match self.replication.stand_in {
+            _ if !is_away => StandIn::Unneeded,
+            StandIn::Unneeded => StandIn::Waiting(now.mono),
+            role => role,
+        };
+    }
+
+    /// Sets which streams this replica may use until it has its first data. Ignored if it had data before.
+    pub fn limit_bootstrap(&mut self, streams: BootstrapStreams) {
+        if matches!(self.state(), Completeness::Empty | Completeness::Copying) {
+            self.replication.pulls.limit_bootstrap(streams);
+        }
+    }
+
+    pub(in crate::node) fn take_writes_early(&mut self) {
+        if let Some(work) = &mut self.replication.catch_up {
+            work.takes_writes = true;
+        }
+    }
+
     /// Sets the testimony that the answers to the next input carry.
-    pub(super) fn testify(&mut self) {
+    pub(in crate::node) fn testify(&mut self) {
         if self.cluster_level().has(Feature::Testimony) {
             let is_outside = !matches!(self.cx.membership.me().quorum, QuorumState::Counted(_));
             let (state, is_damaged) = (self.cx.replica.state(), !self.cx.replica.damaged().is_empty());
@@ -89,12 +129,15 @@ impl<S: Storage> Node<S> {
         if is_copy {
             let window = u64::try_from(self.settings.bootstrap_window.as_millis()).unwrap_or(u64::MAX);
             let since = if window == 0 { 0 } else { now.wall.0.saturating_sub(window) };
-            self.pulls.fill(Some(Filling { since, throttle: self.settings.timing.throttle_delay }));
+            self.replication
+                .pulls
+                .fill(Some(Filling { since, throttle: self.settings.timing.throttle_delay }));
             self.cx.out.event(Level::Info, "bootstrap-started", "receiving the cluster's data".into());
         }
-        self.pulls.read_anew();
-        let (progress, stalls_at) = (self.pulls.progress(), Some(now.mono + STALL_MAX));
-        CatchUp { sources: Vec::new(), next_look: now.mono, progress, stalls_at, takes_writes: !is_copy }
+        self.replication.pulls.read_anew();
+        let (progress, stalls_at) = (self.replication.pulls.progress(), Some(now.mono + STALL_MAX));
+        self.timers[NodeTimer::CatchUp] = Some(now.mono);
+        CatchUp { sources: Vec::new(), progress, stalls_at, takes_writes: !is_copy }
     }
 
     /// Lets a copying node take writes as soon as it may.
@@ -102,11 +145,12 @@ impl<S: Storage> Node<S> {
         if self.cx.replica.state() != Completeness::Copying {
             return;
         }
-        let (before, cx) = (std::mem::replace(&mut work.progress, self.pulls.progress()), &mut self.cx);
-        if work.progress.moved > before.moved || self.pulls.has_backlog(&cx.out.links) {
+        let (before, cx) =
+            (std::mem::replace(&mut work.progress, self.replication.pulls.progress()), &mut self.cx);
+        if work.progress.moved > before.moved || self.replication.pulls.has_backlog(&cx.out.links) {
             work.stalls_at = Some(cx.now.mono + STALL_MAX);
         }
-        if work.stalls_at.take_if(|at| *at <= cx.now.mono).is_some() && self.pulls.may_fill() {
+        if work.stalls_at.take_if(|at| *at <= cx.now.mono).is_some() && self.replication.pulls.may_fill() {
             let text =
                 "no entry has arrived for 30 s; keys that are missing here are read from other members";
             let is_any_down = cx.membership.reachable().len() + 1 < cx.membership.count();
@@ -114,10 +158,12 @@ impl<S: Storage> Node<S> {
             cx.out.event(Level::Warn, "bootstrap-stalled", format!("{text}{advice}"));
         }
         if self.settings.is_partition {
-            work.takes_writes = self.stand_in == StandIn::Serving;
+            work.takes_writes = self.replication.stand_in == StandIn::Serving;
         } else if work.progress.recent > before.recent || work.progress.closed > before.closed {
             // If this stream fails, the next one does not have to start with recent versions again.
-            self.pulls.fill(Some(Filling { since: 0, throttle: self.settings.timing.throttle_delay }));
+            self.replication
+                .pulls
+                .fill(Some(Filling { since: 0, throttle: self.settings.timing.throttle_delay }));
             if !std::mem::replace(&mut work.takes_writes, true) {
                 let text = format!(
                     "received {} entries with all recent ones; accepting writes",
@@ -134,7 +180,7 @@ impl<S: Storage> Node<S> {
     fn equals_source(&mut self) -> bool {
         let own = self.cx.replica.seen_digest();
         let mut sources = self.cx.membership.others().filter(|peer| peer.mode != Mode::Syncing);
-        self.has_data() && sources.any(|peer| self.pulls.has_digest(&peer.id, own))
+        self.has_data() && sources.any(|peer| self.replication.pulls.has_digest(&peer.id, own))
     }
 
     /// Whether a member of the quorum is reachable. Other members may be unfinished copies, too.
@@ -145,80 +191,85 @@ impl<S: Storage> Node<S> {
 
     /// Whether this replica may lack keys, and has no peer that could answer in its place.
     pub(crate) fn is_cut_off_copy(&self) -> bool {
-        self.catch_up.as_ref().is_some_and(|work| work.takes_writes) && !self.reaches_source()
+        self.replication.catch_up.as_ref().is_some_and(|work| work.takes_writes) && !self.reaches_source()
     }
 
     /// Asks for further logs unless those that were read suffice.
     fn has_caught_up(&mut self, work: &mut CatchUp) -> bool {
         let (now, sources) = (self.cx.now, self.handshakes.sources(&self.cx));
         let peers = sources.clone().unwrap_or_else(|| self.cx.membership.data_peers());
-        let is_due = work.next_look <= now.mono;
+        let is_due = self.is_due(NodeTimer::CatchUp);
         if is_due {
-            work.next_look = now.mono + self.settings.timing.probe_interval;
+            self.timers[NodeTimer::CatchUp] = Some(now.mono + self.settings.timing.probe_interval);
         }
-        if self.resync.is_running() {
-            self.pulls.read_anew();
+        if self.deletes.resync().is_running() {
+            self.replication.pulls.read_anew();
             return false;
         }
         // Two sides may have resynced from each other. Each has what the other has removed.
         let is_mutual = |peer, told: Testimony| {
-            self.resync.reference.as_ref() == Some(peer)
+            self.deletes.resync().reference.as_ref() == Some(peer)
                 && [told.state, self.cx.replica.state()] == [Completeness::Resyncing; 2]
         };
         if peers.iter().any(|peer| {
-            self.pulls.end_of_log(peer).is_some_and(|told| told.vouches() || is_mutual(peer, told))
+            self.replication
+                .pulls
+                .end_of_log(peer)
+                .is_some_and(|told| told.vouches() || is_mutual(peer, told))
         }) {
             return true;
         }
         let current: Vec<_> = peers.iter().map(|peer| (peer.clone(), self.handshakes.number(peer))).collect();
         if std::mem::replace(&mut work.sources, current) != work.sources {
-            self.pulls.read_anew();
+            self.replication.pulls.read_anew();
         }
         if is_due {
             let counted = self.counted_peers();
             for peer in peers.iter().filter(|peer| self.handshakes.is_open(peer)) {
-                if self.pulls.end_of_log(peer).is_none() || counted.contains(peer) {
-                    self.pulls.read_log(now, peer);
+                if self.replication.pulls.end_of_log(peer).is_none() || counted.contains(peer) {
+                    self.replication.pulls.read_log(now, peer);
                 }
             }
         }
-        sources.is_some() && peers.iter().all(|peer| self.pulls.end_of_log(peer).is_some())
+        sources.is_some() && peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some())
     }
 
     fn end_catch_up(&mut self) {
+        self.timers[NodeTimer::CatchUp] = None;
         if self.cx.replica.state() == Completeness::Copying {
-            let text = format!("received {} entries; accepting writes", self.pulls.progress().moved);
+            let text =
+                format!("received {} entries; accepting writes", self.replication.pulls.progress().moved);
             self.cx.out.event(Level::Info, "bootstrap-finished", text);
         }
         self.cx.replica.on_event(ReplicaEvent::CaughtUp { has_data: self.has_data() });
-        self.pulls.fill(None);
+        self.replication.pulls.fill(None);
     }
 
     /// A replica cannot join the quorum of its partition without the members of that quorum. Its site must stay writable.
     fn follow_stand_in(&mut self) {
-        let StandIn::Waiting(since) = self.stand_in else { return };
+        let StandIn::Waiting(since) = self.replication.stand_in else { return };
         let (now, membership) = (self.cx.now.mono, &self.cx.membership);
         let mut reachable =
             membership.others().filter(|it| it.state <= MemberState::Suspect).chain([membership.me()]);
         if reachable.any(|it| matches!(it.quorum, QuorumState::Counted(_)) && it.mode != Mode::Syncing) {
-            self.stand_in = StandIn::Waiting(now);
+            self.replication.stand_in = StandIn::Waiting(now);
             return;
         }
         if since + STALL_MAX <= now {
-            self.stand_in = StandIn::Serving;
+            self.replication.stand_in = StandIn::Serving;
             let text =
                 "no replica that serves has been reachable for 30 s; this one takes writes until they return";
             self.cx.out.event(Level::Warn, "replica-stands-in", text.into());
         }
-        if self.stand_in == StandIn::Serving || self.has_data() {
+        if self.replication.stand_in == StandIn::Serving || self.has_data() {
             self.cx.replica.on_event(ReplicaEvent::MetData);
         }
     }
 
     /// The mode in this node's record follows from the operator's mode, the disk and the copy.
-    pub(super) fn announce_mode(&mut self) {
+    pub(in crate::node) fn announce_mode(&mut self) {
         let present = self.cx.membership.me().mode;
-        let mode = match &self.catch_up {
+        let mode = match &self.replication.catch_up {
             _ if present == Mode::Draining => present,
             _ if self.settings.mode != Mode::Normal => self.settings.mode,
             Some(CatchUp { takes_writes: false, .. }) => Mode::Syncing,
@@ -242,19 +293,19 @@ impl<S: Storage> Node<S> {
             peers.retain(|peer| membership.has_heard(peer) || self.cx.out.links.is_known_as_far(peer));
         }
         if let Some(work) =
-            self.catch_up.as_ref().filter(|_| self.cx.replica.state() == Completeness::Copying)
+            self.replication.catch_up.as_ref().filter(|_| self.cx.replica.state() == Completeness::Copying)
         {
             return work.stalls_at.is_none()
-                || peers.iter().all(|peer| self.pulls.end_of_log(peer).is_some());
+                || peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some());
         }
-        let has_all = peers.iter().all(|peer| self.pulls.was_level_with(peer))
+        let has_all = peers.iter().all(|peer| self.replication.pulls.was_level_with(peer))
             && (!is_early || membership.knows_members());
         has_all || age >= self.settings.ready_wait_max
     }
 
     /// Keeps an empty node from writing under a retired generation before its first handshake. Cells would drop its
     /// increments. No origin that a member still uses is retired.
-    pub(super) fn follow_generations(&mut self) {
+    pub(in crate::node) fn follow_generations(&mut self) {
         if self.cx.replica.seen().is_empty()
             && let Some(latest) = self.cx.membership.open_origins().last()
         {

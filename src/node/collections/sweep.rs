@@ -7,10 +7,10 @@
 use std::ops::Bound;
 use std::time::Duration;
 
-use super::Node;
 use crate::collections::{Element, EntryPlace, Lives, OwnerSummary, SectionId, Timetable};
 use crate::model::collection::PROBE;
 use crate::model::{DotSet, Instant, Key, MemberState, Mode};
+use crate::node::{Node, is_due};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
@@ -53,47 +53,51 @@ struct SweepRound {
 }
 
 impl<S: Storage> Node<S> {
-    pub(super) fn next_sweep(&self) -> Option<Instant> {
-        let has_work =
-            [Timetable::Reviews, Timetable::Sweeps].into_iter().any(|it| self.index.has_before(it, u64::MAX));
-        has_work.then_some(self.sweeper.next)
+    pub(in crate::node) fn next_sweep(&self) -> Option<Instant> {
+        let has_work = [Timetable::Reviews, Timetable::Sweeps]
+            .into_iter()
+            .any(|it| self.collections.index.has_before(it, u64::MAX));
+        has_work.then_some(self.collections.sweeper.next)
     }
 
     /// Runs the next step if it is due.
-    pub(super) fn sweep_collections(&mut self) -> Result<(), StorageError> {
+    pub(in crate::node) fn sweep_collections(&mut self) -> Result<(), StorageError> {
         self.index_changes()?;
-        if let Some(plan) = &mut self.sweeper.plan
-            && plan.awaited.take_if(|dots| self.collector.stable_twice().includes(dots)).is_some()
+        if let Some(plan) = &mut self.collections.sweeper.plan
+            && plan.awaited.take_if(|dots| self.deletes.collector().stable_twice().includes(dots)).is_some()
         {
-            plan.passed = self.collector.final_time().0;
+            plan.passed = self.deletes.collector().final_time().0;
         }
-        if super::is_due(self.next_sweep(), self.cx.now) && self.cx.store.is_turn_long() {
-            self.sweeper.next = self.cx.now.mono + STEP_PAUSE;
-        } else if super::is_due(self.next_sweep(), self.cx.now) {
+        if is_due(self.next_sweep(), self.cx.now) && self.cx.store.is_turn_long() {
+            self.collections.sweeper.next = self.cx.now.mono + STEP_PAUSE;
+        } else if is_due(self.next_sweep(), self.cx.now) {
             let has_worked =
-                self.disk.is_enough() && self.recheck_floors()? | self.review_due()? | self.sweep_due()?;
-            self.sweeper.next = self.cx.now.mono + if has_worked { STEP_PAUSE } else { REST };
+                self.space.is_enough() && self.recheck_floors()? | self.review_due()? | self.sweep_due()?;
+            self.collections.sweeper.next = self.cx.now.mono + if has_worked { STEP_PAUSE } else { REST };
         }
         self.index_changes()
     }
 
     fn recheck_floors(&mut self) -> Result<bool, StorageError> {
-        let Some(last) = self.sweeper.recheck.take() else { return Ok(false) };
+        let Some(last) = self.collections.sweeper.recheck.take() else { return Ok(false) };
         for owner in OwnerSummary::owners_after(&self.cx.store, last.as_ref())? {
-            self.index.edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |edit| {
+            self.collections.index.edit(&mut self.cx.store, &owner, self.cx.replica.log().end(), |edit| {
                 edit.follow_clock();
                 Ok(())
             })?;
-            self.sweeper.recheck = Some(Some(owner));
+            self.collections.sweeper.recheck = Some(Some(owner));
         }
         Ok(true)
     }
 
     fn review_due(&mut self) -> Result<bool, StorageError> {
         let (now, end, mut read) = (self.read_millis(self.cx.now), self.cx.replica.log().end(), 0);
-        for owner in self.index.due(&mut self.cx.store, Timetable::Reviews, now.saturating_add(1))? {
-            if read < REMOVED_MAX && self.index.doomed.len() < self.index.step_rows {
-                read += self.index.edit(&mut self.cx.store, &owner, end, |edit| edit.review(now))?;
+        for owner in
+            self.collections.index.due(&mut self.cx.store, Timetable::Reviews, now.saturating_add(1))?
+        {
+            if read < REMOVED_MAX && self.collections.index.doomed.len() < self.collections.index.step_rows {
+                read +=
+                    self.collections.index.edit(&mut self.cx.store, &owner, end, |edit| edit.review(now))?;
             }
         }
         self.index_changes()?;
@@ -105,24 +109,26 @@ impl<S: Storage> Node<S> {
     }
 
     fn sweep_due(&mut self) -> Result<bool, StorageError> {
-        let first = self.index.due(&mut self.cx.store, Timetable::Sweeps, u64::MAX)?.into_iter().next();
-        let (plan, Some(first)) = (self.sweeper.plan.take(), first.filter(|_| self.is_sweeper())) else {
+        let first =
+            self.collections.index.due(&mut self.cx.store, Timetable::Sweeps, u64::MAX)?.into_iter().next();
+        let (plan, Some(first)) = (self.collections.sweeper.plan.take(), first.filter(|_| self.is_sweeper()))
+        else {
             return Ok(false);
         };
         let Some(mut plan) = plan else { return self.write_probe(&first).map(|()| false) };
         if plan.awaited.is_some() {
             // The collector finds out what is stable twice only while it has a tombstone to remove.
-            self.sweeper.plan =
+            self.collections.sweeper.plan =
                 (rows::record(&self.cx.store, &plan.probe)? != Record::Absent).then_some(plan);
             return Ok(false);
         }
         let mut read = 0;
-        for owner in self.index.due(&mut self.cx.store, Timetable::Sweeps, plan.before)? {
+        for owner in self.collections.index.due(&mut self.cx.store, Timetable::Sweeps, plan.before)? {
             if read < REMOVED_MAX {
                 read += 1 + self.sweep_owner(&owner, &mut plan)?;
             }
         }
-        self.sweeper.plan = (read > 0).then_some(plan);
+        self.collections.sweeper.plan = (read > 0).then_some(plan);
         Ok(true)
     }
 
@@ -139,9 +145,9 @@ impl<S: Storage> Node<S> {
         let cx = &mut self.cx;
         self.handshakes.compare_clocks(cx);
         let joined = cx.membership.me().joined;
-        self.pushes.add(cx.replica.write_probe(&mut cx.store, &mut cx.rng, &probe, joined)?);
+        self.replication.push(cx.replica.write_probe(&mut cx.store, &mut cx.rng, &probe, joined)?);
         let (before, awaited) = (self.cx.replica.log().end(), Some(self.cx.replica.seen().clone()));
-        self.sweeper.plan = Some(SweepRound { probe, before, awaited, passed: 0, after: None });
+        self.collections.sweeper.plan = Some(SweepRound { probe, before, awaited, passed: 0, after: None });
         Ok(())
     }
 
@@ -172,7 +178,7 @@ impl<S: Storage> Node<S> {
                     if record.is_sound() {
                         gone.extend(has_expired.then_some(key))
                     } else {
-                        self.index.corrupt.push(key)
+                        self.collections.index.corrupt.push(key)
                     }
                 }
             }
@@ -183,7 +189,7 @@ impl<S: Storage> Node<S> {
         self.index_changes()?;
         *after = page.get(REMOVED_MAX - 1).map(|place| (owner.clone(), place.clone()));
         if after.is_none() {
-            self.index.edit(&mut self.cx.store, owner, self.cx.replica.log().end(), |edit| {
+            self.collections.index.edit(&mut self.cx.store, owner, self.cx.replica.log().end(), |edit| {
                 edit.summary.note = None;
                 edit.review(now)
             })?;

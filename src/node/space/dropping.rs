@@ -7,9 +7,9 @@
 
 use std::time::Duration;
 
-use super::Node;
 use crate::collections::{Element, Lives};
 use crate::model::{Ack, Feature, Instant, Key, Stamp, Version, WallTime};
+use crate::node::Node;
 use crate::protocol::conflict::{cell, view};
 use crate::storage::rows::outlook::{NEVER, RowLife};
 use crate::storage::{DiskRoom, Storage, StorageError, rows};
@@ -58,11 +58,11 @@ impl Arrivals {
 
 impl<S: Storage> Node<S> {
     /// Whether this replica may remove data that no client has deleted.
-    pub(super) fn may_drop(&self) -> bool {
+    pub(in crate::node) fn may_drop(&self) -> bool {
         self.refuses(self.copies(Ack::Local)).is_none()
             && self.cx.replica.is_whole()
-            && !self.resync.is_running()
-            && !self.handoff.is_asking()
+            && !self.deletes.resync().is_running()
+            && !self.gossip.handoff().is_asking()
     }
 
     pub(super) fn may_drop_elements(&self) -> bool {
@@ -73,21 +73,11 @@ impl<S: Storage> Node<S> {
     pub(super) fn patience_with_expired(&self) -> Option<Duration> {
         let may_write = self.cluster_level().has(Feature::DroppedValues) && self.may_drop();
         let is_any_away = || self.cx.membership.reachable().len() + 1 < self.cx.membership.count();
-        match self.room {
+        match self.space.room {
             _ if !may_write => None,
             DiskRoom::Ample => is_any_away().then_some(self.settings.timing.tombstone_grace),
             _ => Some(Duration::ZERO),
         }
-    }
-
-    /// Lets the survey visit the rows of the collections that have expired or were evicted.
-    pub(super) fn plan_element_drops(&mut self) -> Result<(), StorageError> {
-        for (owner, floor) in std::mem::take(&mut self.index.expired) {
-            let is_evicted =
-                Lives::load(&self.cx.store, &owner)?.is_ok_and(|lives| lives.is_evicted_at(floor));
-            self.cx.replica.chunks_mut().plan_element_drop(&owner, if is_evicted { 0 } else { floor });
-        }
-        Ok(())
     }
 
     /// The end of the value in a row, if a marker can take its place then.
@@ -134,7 +124,8 @@ impl<S: Storage> Node<S> {
                 let place = rows::place(&self.cx.store, version.dot)?.unwrap_or(u64::MAX);
                 let lifetime =
                     Duration::from_millis(deadline.0.checked_sub(version.stamp.millis).unwrap_or(NEVER / 2));
-                let unseen = lifetime.saturating_sub(self.surveyor.arrivals.age(self.cx.now.mono, place));
+                let unseen =
+                    lifetime.saturating_sub(self.space.surveyor.arrivals.age(self.cx.now.mono, place));
                 due = due.max(turn(end)).max(WallTime(by).after(unseen).0);
             }
         }
@@ -168,12 +159,12 @@ impl<S: Storage> Node<S> {
     ) -> Result<(), StorageError> {
         let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
         let marker = cx.replica.expired_at(reached, &mut cx.rng, key, seen, joined);
-        self.pushes.add(cx.replica.replace_row(&mut cx.store, marker, stored)?);
+        self.replication.push(cx.replica.replace_row(&mut cx.store, marker, stored)?);
         Ok(())
     }
 
     /// Writes the elements again whose markers name a deadline that does not hold here. This runs in the turn of their merge.
-    pub(super) fn keep_renewed_elements(&mut self) -> Result<(), StorageError> {
+    pub(in crate::node) fn keep_renewed_elements(&mut self) -> Result<(), StorageError> {
         for (key, former) in std::mem::take(&mut self.cx.replica.dropped_elements) {
             let (cx, owner) = (&mut self.cx, key.owner().expect("an element has an owner"));
             let markers = rows::head(&cx.store, &key)?;
@@ -191,7 +182,7 @@ impl<S: Storage> Node<S> {
                 let renewal =
                     cx.replica.renewed(cx.now, &mut cx.rng, &key, &former, cx.membership.me().joined);
                 cx.replica.merge(cx.now, &mut cx.store, &renewal)?;
-                self.pushes.add(renewal);
+                self.replication.push(renewal);
             }
         }
         Ok(())

@@ -1,0 +1,154 @@
+//! The part *deletes*: garbage collection, and the handshakes and resyncs that make it safe.
+
+use std::time::Duration;
+
+use super::{Node, is_due};
+use crate::model::{Feature, Key, Mode, NodeId, Now, Policy, Timing, Version};
+use crate::protocol::Message;
+use crate::protocol::context::Context;
+use crate::protocol::gc::collector::{self, Collector};
+use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::histories;
+use crate::protocol::gc::resync::Resync;
+use crate::protocol::gc::retirement::Retirement;
+use crate::protocol::wire::message::Handshake;
+use crate::storage::{DiskRoom, Storage, StorageError};
+
+#[derive(Debug)]
+pub(super) struct DeletePart {
+    resync: Resync,
+    collector: Collector,
+    retirement: Retirement,
+}
+
+impl DeletePart {
+    /// Continues a resync that a stop has interrupted.
+    pub fn load(
+        cx: &mut Context<impl Storage>,
+        handshakes: &mut Handshakes,
+        timing: &Timing,
+    ) -> Result<DeletePart, StorageError> {
+        let (mut resync, grace) = (Resync::new(timing.clone()), timing.tombstone_grace);
+        resync.resume(cx, handshakes)?;
+        let retirement = Retirement::new(collector::interval(grace), cx.now);
+        Ok(DeletePart { resync, collector: Collector::new(grace, cx.now), retirement })
+    }
+
+    pub fn resync(&self) -> &Resync {
+        &self.resync
+    }
+
+    pub fn collector(&self) -> &Collector {
+        &self.collector
+    }
+
+    pub fn retirement(&self) -> &Retirement {
+        &self.retirement
+    }
+
+    pub fn hurry(&mut self, now: Now) {
+        self.collector.hurry(now);
+    }
+
+    pub fn set_grace(&mut self, now: Now, grace: Duration) {
+        self.collector.set_grace(now, grace);
+    }
+
+    pub fn on_stream(&mut self, now: Now) {
+        self.collector.on_stream(now);
+    }
+
+    pub fn on_copied(&mut self, policy: Policy, key: &Key, versions: &[Version]) {
+        self.resync.on_copied(policy, key, versions);
+    }
+}
+
+impl<S: Storage> Node<S> {
+    pub(super) fn on_delete_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
+        let (cx, handshakes, resync) = (&mut self.cx, &mut self.handshakes, &mut self.deletes.resync);
+        match message {
+            Message::Handshake(handshake) => self.on_handshake(from, handshake)?,
+            Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
+            Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
+            // The peer would adopt the whole GC cut with only a part of its evidence. It asks again.
+            Message::GcWatermarksRequest(_)
+                if self.deletes.collector.is_removing() && !resync.is_running() && self.space.is_enough() =>
+            {
+                cx.out.count("gc_requests_late", 1);
+            }
+            Message::GcWatermarksRequest(request) => {
+                resync.on_gc_watermarks_request(cx, handshakes, from, request)?;
+            }
+            Message::GcWatermarks(part) => resync.on_gc_watermarks(cx, handshakes, from, part)?,
+            Message::EvidenceRequest(request) => resync.on_evidence_request(cx, handshakes, from, request)?,
+            Message::Evidence(part) => resync.on_evidence(cx, handshakes, from, &part)?,
+            Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,
+            Message::ResyncVerdicts(part) => resync.on_resync_verdicts(cx, handshakes, from, part)?,
+            _ => unreachable!("the table of kinds gives other messages to other parts"),
+        }
+        Ok(())
+    }
+
+    fn on_handshake(&mut self, from: &NodeId, handshake: Handshake) -> Result<(), StorageError> {
+        self.follow_level_in(handshake.policies)?;
+        if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
+            self.on_departure_question(from, handshake.question);
+        }
+        self.handshakes.on_handshake(&mut self.cx, from, handshake);
+        Ok(())
+    }
+
+    pub(super) fn tick_handshakes(&mut self) {
+        if is_due(self.handshakes.next_wakeup(), self.cx.now) {
+            self.handshakes.on_tick(&mut self.cx);
+        }
+    }
+
+    pub(super) fn collect_forgotten(&mut self) {
+        self.deletes.collector.collect_forgotten(&mut self.cx, &mut self.handshakes);
+    }
+
+    /// Retires origins, or resyncs, as the states of the peers require.
+    pub(super) fn follow_peer_states(&mut self) -> Result<(), StorageError> {
+        self.deletes.retirement.look(&mut self.cx, &mut self.handshakes)?;
+        self.deletes.resync.look(&mut self.cx, &mut self.handshakes)
+    }
+
+    /// Garbage-collects when that is due, unless the replica has gaps, or resyncs and so may hold versions that others have deleted.
+    /// It also waits on a full disk, because removing a row takes space in the write-ahead log.
+    pub(super) fn collect_garbage(&mut self) -> Result<(), StorageError> {
+        if !is_due(self.deletes.collector.next_wakeup(), self.cx.now) {
+            return Ok(());
+        }
+        let has_gaps = !self.cx.replica.is_whole() && !self.deletes.collector.is_removing();
+        if self.deletes.resync.is_running() || has_gaps || !self.space.is_enough() {
+            self.deletes.collector.put_off(self.cx.now);
+            return Ok(());
+        }
+        if self.replication.pulls().is_running() {
+            self.deletes.collector.on_stream(self.cx.now);
+        }
+        let removed = self.sync.take_removed_cells();
+        if self.cluster_level().has(Feature::CollectedHistories)
+            && self.settings.policies.rules().any(|(_, it)| it.is_history())
+        {
+            histories::index_removed(&mut self.cx.store, &removed)?;
+        }
+        self.deletes.collector.on_removed_by_peer(removed);
+        let is_urgent =
+            self.has_left_out() || self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room();
+        self.deletes.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);
+        let is_reference = self.deletes.resync.is_reference(self.cx.now.mono);
+        // A collection ends all handshakes, so the data in the pipes would have to cross again.
+        let has_bulk = !is_urgent && self.links().has_any_bulk();
+        self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference || has_bulk)
+    }
+
+    /// Finds out whether a replica holds anything for garbage collection. It cannot become dormant before it knows.
+    pub(crate) fn look_for_garbage(&mut self) -> Result<(), StorageError> {
+        if self.deletes.collector.is_idle(&self.cx.replica) {
+            return Ok(());
+        }
+        self.deletes.collector.has_candidates(&self.cx).map(drop)
+    }
+}

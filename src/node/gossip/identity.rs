@@ -1,0 +1,108 @@
+//! The identity of a node: on its disk, and in its own member record.
+
+use crate::model::{Member, MemberState, Now, QuorumState};
+use crate::node::{Level, Node, Settings};
+use crate::protocol::membership::OLD_NAMES_MAX;
+use crate::protocol::outbox::Outbox;
+use crate::storage::format::Format;
+use crate::storage::rows::Identity;
+use crate::storage::{Batch, Storage, StorageError, format, rows};
+
+/// Increases the stored boot count. It must be durable before the node sends anything.
+pub(in crate::node) fn start_run(
+    store: &mut impl Storage,
+    settings: &Settings,
+    format: Format,
+    now: Now,
+    out: &mut Outbox,
+) -> Result<Identity, StorageError> {
+    let id = settings.id.clone();
+    let mut batch = Batch::default();
+    let identity = match rows::identity(store)? {
+        None => Identity::first(id, now.wall),
+        Some(found) if found.id == id => Identity { boot_count: found.boot_count + 1, ..found },
+        Some(found) => {
+            // The data directory was copied, or the node was renamed. The versions stay valid, but the node
+            // needs an identity of its own.
+            let text = format!("the data directory belonged to node {}; node {id} uses it now", found.id);
+            out.event(Level::Warn, "data-of-another-node", text);
+            let mut names = rows::old_names(store)?;
+            names.retain(|name| *name != id && *name != found.id);
+            names.push(found.id.clone());
+            names.drain(..names.len().saturating_sub(OLD_NAMES_MAX));
+            rows::put_old_names(&mut batch, &names);
+            let before = rows::members(store)?.into_iter().find(|row| row.member.id == id);
+            rows::remove_member(&mut batch, &id);
+            let (boot_count, joined) =
+                before.map_or((0, now.wall), |row| (row.member.boot_count, row.member.joined));
+            Identity {
+                boot_count: found.boot_count.max(boot_count) + 1,
+                joined,
+                id,
+                quorum: QuorumState::Outside,
+                ..found
+            }
+        }
+    };
+    if settings.level_max < format.level() {
+        let (level, held) = (format.level(), settings.level_max);
+        let text = format!(
+            "`max_cluster_level` is {held}, but this node has reached level {level}, and a level never falls"
+        );
+        out.event(Level::Warn, "level-not-held", text);
+    }
+    if !settings.is_partition {
+        format::put(&mut batch, format);
+    }
+    rows::put_identity_in(&mut batch, &identity, format);
+    store.apply(batch)?;
+    Ok(identity)
+}
+
+pub(in crate::node) fn first_record(settings: &Settings, identity: &Identity, format: Format) -> Member {
+    Member {
+        id: settings.id.clone(),
+        address: settings.address.clone(),
+        boot_count: identity.boot_count,
+        incarnation: 0,
+        state: MemberState::Alive,
+        joined: identity.joined,
+        mode: settings.mode,
+        down_ms: 0,
+        quorum: identity.quorum,
+        origin: None,
+        policies: settings.data_digest(),
+        protocol: settings.levels(format.level()),
+        placement: None,
+    }
+}
+
+impl<S: Storage> Node<S> {
+    pub(in crate::node) fn save_identity(&mut self, batch: &mut Batch) {
+        let me = self.cx.membership.me();
+        let identity = Identity {
+            id: me.id.clone(),
+            boot_count: me.boot_count,
+            joined: me.joined,
+            high_water: self.cx.replica.clock().high_water(),
+            quorum: me.quorum,
+        };
+        // Each handshake advances the clock. Saving only that would use up the reserve of a full disk.
+        let can_wait = !self.space.is_enough()
+            && batch.is_empty()
+            && identity == Identity { high_water: identity.high_water, ..self.gossip.saved.clone() };
+        if identity != self.gossip.saved && !can_wait {
+            rows::put_identity_in(batch, &identity, self.gossip.format);
+            self.gossip.saved = identity;
+        }
+    }
+
+    /// Tells the other members the origin of this node's writes.
+    pub(in crate::node) fn announce_origin(&mut self) {
+        let cx = &mut self.cx;
+        let origin = cx.replica.origin();
+        if cx.membership.me().origin != origin {
+            cx.membership.update_me(cx.now, |me| me.origin = origin);
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Handles pushes, their confirmations, and streams.
+
+use std::collections::BTreeSet;
+
+use crate::model::{DotSet, Entry, NodeId, Origin};
+use crate::node::Node;
+use crate::node::buggify::RareBehavior;
+use crate::protocol::completeness::Testimony;
+use crate::protocol::peer_rows::RowRoute;
+use crate::protocol::replica::Merged;
+use crate::protocol::replication::{hubs, renewals, serve};
+use crate::protocol::wire::message::{Pull, Refuse, Renewal};
+use crate::protocol::{Message, peer_rows};
+use crate::storage::{Storage, StorageError};
+
+impl<S: Storage> Node<S> {
+    pub(in crate::node) fn on_replication_message(
+        &mut self,
+        from: &NodeId,
+        quorum: u64,
+        told: Testimony,
+        message: Message,
+    ) -> Result<(), StorageError> {
+        let cx = &mut self.cx;
+        match message {
+            Message::Push(push) => self.on_push(from, &push.entries)?,
+            Message::Renewal(renewal) => self.on_renewal(from, *renewal)?,
+            Message::DurableRequest(dots) => self.on_durable_request(from, dots),
+            Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
+            Message::Pull(pull) => self.on_pull(from, quorum, &pull)?,
+            Message::Step(step) => self.take_streamed(|pulls, cx| pulls.on_step(cx, from, step))?,
+            Message::RetiredRanges(part) => self.replication.pulls.on_retired_ranges(cx, from, part)?,
+            Message::StepEnd(end) => {
+                self.replication.pulls.on_testimony(from, &end, told);
+                self.take_streamed(|pulls, cx| pulls.on_step_end(cx, from, end));
+            }
+            _ => unreachable!("the table of kinds gives other messages to other parts"),
+        }
+        Ok(())
+    }
+
+    /// Compares the digest of a peer's `seen` with this node's.
+    pub(in crate::node) fn on_digest(
+        &mut self,
+        from: &NodeId,
+        digest: u64,
+        boot_count: Option<u64>,
+    ) -> Result<(), StorageError> {
+        if !self.cx.membership.takes_data_from(from) {
+            return Ok(());
+        }
+        let own = self.cx.replica.seen_digest();
+        if own != digest {
+            self.on_data_elsewhere()?;
+        } else if let Some(boot_count) = boot_count {
+            self.handshakes.is_equal(&self.cx, from, boot_count);
+        }
+        self.replication.pulls.on_digest(self.cx.now, from, digest, own);
+        Ok(())
+    }
+
+    fn on_push(&mut self, from: &NodeId, entries: &[Entry]) -> Result<(), StorageError> {
+        let cx = &mut self.cx;
+        let mut taken = peer_rows::take(cx, RowRoute::Push, entries)?;
+        if taken.len() < entries.len() {
+            self.replication.pulls.on_news(cx.now, from);
+        }
+        // A malformed entry may have a sequence number out of range.
+        taken.retain(|(_, merged)| *merged != Merged::Malformed);
+        let beyond = hubs::beyond(cx, from);
+        if !beyond.is_empty() {
+            let stored = taken.iter().filter(|(entry, merged)| {
+                *merged == Merged::Won && cx.replica.seen().contains(entry.version.dot)
+            });
+            let stored = stored.map(|(entry, _)| (*entry).clone()).collect();
+            self.replication.pushes.send(cx, &beyond, stored);
+        }
+        let theirs: DotSet = taken.iter().map(|(entry, _)| entry.version.dot).collect();
+        let new = taken.iter().filter(|(_, merged)| merged.is_new());
+        let origins: BTreeSet<Origin> = new.map(|(entry, _)| entry.version.dot.origin).collect();
+        self.handshakes.covers(from, &theirs);
+        let seen = cx.replica.seen();
+        self.replication.pushes.owe(from, &theirs.intersection(seen));
+        for origin in origins.into_iter().filter(|origin| seen.has_hole(*origin)) {
+            self.replication.pulls.on_hole(cx.now, from, origin);
+        }
+        Ok(())
+    }
+
+    fn on_renewal(&mut self, from: &NodeId, renewal: Renewal) -> Result<(), StorageError> {
+        match renewals::completed(&self.cx.store, renewal)? {
+            Some(entry) => self.on_push(from, &[entry])?,
+            None => self.replication.pulls.on_news(self.cx.now, from),
+        }
+        Ok(())
+    }
+
+    fn on_durable_request(&mut self, from: &NodeId, dots: DotSet) {
+        if !self.cx.replica.seen().includes(&dots) {
+            self.replication.pulls.on_news(self.cx.now, hubs::hub_of(&self.cx, from).unwrap_or(from));
+        }
+        self.replication.pushes.on_durable_request(from, dots);
+    }
+
+    fn on_durable(&mut self, from: &NodeId, quorum: u64, dots: &DotSet) {
+        self.handshakes.covers(from, dots);
+        self.cx.replica.note_delivered(dots);
+        self.replication.acks.on_durable(from, dots, quorum, &self.cx.membership, &mut self.cx.out);
+        self.replication.pushes.on_durable(self.cx.now.mono, from, dots);
+    }
+
+    fn on_pull(&mut self, from: &NodeId, quorum: u64, pull: &Pull) -> Result<(), StorageError> {
+        let cx = &mut self.cx;
+        if self.settings.buggify.strike(RareBehavior::DropPull, cx.now, &mut cx.rng) {
+            return Ok(());
+        }
+        let known = self.handshakes.learn(cx, from, &pull.seen);
+        // A peer reports a dot as seen only after the write is durable there, so this also acknowledges the write.
+        self.replication.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
+        if !known.includes(cx.replica.seen()) {
+            self.deletes.on_stream(cx.now);
+        }
+        if self.replication.pushes.are_under_way(&cx.out, from, &known)
+            || serve::offer_renewals(
+                cx,
+                from,
+                pull,
+                &known,
+                self.replication.pushes.offered.entry(from.clone()).or_default(),
+            )?
+        {
+            self.replication.pushes.on_step(from, Some(cx.now.mono));
+            serve::put_off(cx, from, pull);
+            return Ok(());
+        }
+        let (level, bookmarks) =
+            (self.cluster_level(), self.replication.pushes.bookmarks.entry(from.clone()).or_default());
+        let (corrupt, is_last) = serve::on_pull_at(level, &mut self.cx, from, pull, &known, Some(bookmarks))?;
+        self.replication.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
+        for key in corrupt {
+            self.quarantine(&key)?;
+        }
+        Ok(())
+    }
+
+    pub(in crate::node) fn on_refuse(&mut self, from: &NodeId, refuse: &Refuse) {
+        self.cx.membership.on_refused(from, &refuse.reason, &mut self.cx.out);
+        self.replication.pulls.on_refused(&mut self.cx, from);
+    }
+}

@@ -1,0 +1,158 @@
+//! The part *replication*: pushes and their confirmations, streams, and the catch-up of a replica that lacks data.
+
+mod bootstrap;
+pub(super) mod lag;
+mod messages;
+
+use std::time::Duration;
+
+use crate::model::{DotSet, Entry, Key, NodeId, Now, Reply, RequestId, Timing};
+use crate::node::buggify::RareBehavior;
+use crate::node::{Node, Settings, is_due};
+use crate::protocol::context::Context;
+use crate::protocol::membership::Copies;
+use crate::protocol::replication::acks::Acks;
+use crate::protocol::replication::pull::Pulls;
+use crate::protocol::replication::push::Pushes;
+use crate::storage::{Storage, StorageError};
+
+#[derive(Debug)]
+pub(super) struct ReplicationPart {
+    pushes: Pushes,
+    acks: Acks,
+    pulls: Pulls,
+    /// Set while the replica may lack keys.
+    catch_up: Option<bootstrap::CatchUp>,
+    stand_in: bootstrap::StandIn,
+    lag: lag::Lag,
+}
+
+impl ReplicationPart {
+    pub fn new(settings: &Settings, lag: lag::Lag, now: Now) -> ReplicationPart {
+        let pulls = Pulls::new(settings.timing.clone(), settings.stream_credit, now);
+        let (pushes, acks, catch_up) = Default::default();
+        ReplicationPart { pushes, acks, pulls, catch_up, stand_in: bootstrap::StandIn::Unneeded, lag }
+    }
+
+    pub fn acks(&self) -> &Acks {
+        &self.acks
+    }
+
+    pub fn pulls(&self) -> &Pulls {
+        &self.pulls
+    }
+
+    pub fn is_behind(&self) -> bool {
+        self.lag.is_behind
+    }
+
+    /// Sends a write of this node at the end of the turn.
+    pub fn push(&mut self, entry: Entry) {
+        self.pushes.add(entry);
+    }
+
+    pub fn pull_from(&mut self, now: Now, peer: &NodeId) {
+        self.pulls.on_news(now, peer);
+    }
+
+    pub fn read_log_for(&mut self, now: Now, peer: &NodeId, question: u64) {
+        self.pulls.on_question(now, peer, question);
+    }
+
+    pub fn ask_for_confirmation(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, dots: &DotSet) {
+        self.pushes.ask_for(cx, peer, dots);
+    }
+
+    pub fn follow_removals(&mut self, is_removing: impl Fn(&Key) -> bool) {
+        self.acks.follow_removals(is_removing);
+    }
+
+    pub fn begin_skimming(&mut self, now: Now) {
+        self.pulls.begin_skimming(now);
+    }
+
+    pub fn end_skimming(&mut self, now: Now) {
+        self.pulls.end_skimming(now);
+    }
+
+    pub fn on_gone(&mut self, member: &NodeId) {
+        self.pulls.on_gone(member);
+        self.pushes.on_gone(member);
+    }
+
+    pub fn set_timing(&mut self, now: Now, timing: Timing) {
+        self.pulls.set_timing(now, timing);
+    }
+}
+
+impl<S: Storage> Node<S> {
+    pub(super) fn confirm(&mut self, id: RequestId, entry: &Entry, needed: Copies, timeout: Duration) {
+        if needed.nodes <= 1 {
+            self.cx.out.reply(id, Reply::Written { id: entry.version.id(), acked: 1 });
+        } else {
+            self.replication.acks.wait(
+                self.cx.now.mono,
+                id,
+                entry.clone(),
+                needed,
+                self.cx.now.mono + timeout,
+            );
+            self.replication.acks.ask_soon(&self.cx, needed);
+        }
+    }
+
+    pub(super) fn push_writes(&mut self) {
+        if !self.settings.buggify.strike(RareBehavior::HoldPush, self.cx.now, &mut self.cx.rng) {
+            self.replication.pushes.send_fresh(&mut self.cx, &self.handshakes);
+        }
+    }
+
+    /// Tells the peers what the turn has made durable.
+    pub(super) fn confirm_turn(&mut self) {
+        self.replication.pulls.on_persisted(&mut self.cx);
+        for (peer, question) in self.replication.pulls.take_answered() {
+            self.handshakes.answer_question(&mut self.cx, &peer, question);
+        }
+        self.replication.pushes.follow_awaited(self.cx.replica.seen());
+        self.replication.pushes.on_persisted(&mut self.cx.out);
+    }
+
+    pub(super) fn tick_acks(&mut self) -> Result<(), StorageError> {
+        if is_due(self.replication.acks.next_wakeup(), self.cx.now) {
+            self.replication.acks.on_tick(&mut self.cx)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn tick_streams(&mut self) {
+        if is_due(self.replication.pulls.next_wakeup(), self.cx.now) {
+            self.replication.pulls.on_tick(&mut self.cx, &self.handshakes);
+        }
+    }
+
+    /// Begins a handshake with each peer that has become reachable.
+    pub(super) fn meet_peers(&mut self) {
+        for peer in self.cx.membership.take_met() {
+            self.replication.lag.on_met(self.cx.now.mono, &peer);
+            self.handshakes.on_met(&mut self.cx, &peer);
+        }
+    }
+
+    /// Starts or ends the streams and sync sessions with peers whose handshake changed in this turn.
+    pub(super) fn follow_handshakes(&mut self) -> Result<(), StorageError> {
+        for (peer, is_open) in self.handshakes.take_changed() {
+            self.replication.pulls.on_parted(&peer);
+            self.sync.on_handshake(&mut self.cx, &peer, is_open);
+            if is_open {
+                self.cx.replica.note_handshake();
+                self.note_lag(&peer);
+                let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
+                if behind > 0 {
+                    self.on_data_elsewhere()?;
+                }
+                self.replication.pulls.on_met(self.cx.now, &peer);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,94 @@
+//! Asks peers for one row, and answers their questions.
+
+use std::time::Duration;
+
+use crate::model::{Ack, Dot, Entry, Key, NodeId, Refusal, Reply, RequestId};
+use crate::node::Node;
+use crate::protocol::completeness::Testimony;
+use crate::protocol::peer_rows::RowRoute;
+use crate::protocol::replication::push::send_ahead;
+use crate::protocol::wire::message::{ReadReply, ReadRequest};
+use crate::protocol::{Message, peer_rows};
+use crate::storage::rows::Record;
+use crate::storage::{Storage, StorageError};
+
+impl<S: Storage> Node<S> {
+    /// Starts a read that compares the versions of several nodes.
+    pub(in crate::node) fn begin_read(&mut self, id: RequestId, key: Key, ack: Ack, timeout: Duration) {
+        let needed = self.copies(ack);
+        let asked = needed.nodes;
+        let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
+        let peers: Vec<NodeId> =
+            self.cx.membership.reachable().into_iter().filter(|peer| self.handshakes.is_open(peer)).collect();
+        if asked > members && !needed.is_majority {
+            self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
+        } else if !self.sync.reads.has_space() {
+            let limit = crate::protocol::replication::read_repair::READS_MAX;
+            self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
+        } else {
+            let ends_at = self.cx.now.mono + timeout;
+            self.sync.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
+        }
+    }
+
+    pub(super) fn on_read_request(
+        &mut self,
+        from: &NodeId,
+        ReadRequest { poll, key }: ReadRequest,
+    ) -> Result<(), StorageError> {
+        let record = self.salvaged(&key)?;
+        let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
+        let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
+        ahead.truncate(ahead.len() - entries.len());
+        let mut reply = ReadReply { poll, entries, ahead };
+        let is_damaged = !record.is_sound() || self.cx.replica.damaged().contains_key(&key);
+        // The key of a collection must not seem absent.
+        if self.shows_collection(&key, &record)? || is_damaged {
+            reply.mark_as_no_copy();
+        }
+        self.cx.out.send(from, Message::ReadReply(reply));
+        Ok(())
+    }
+
+    /// Merges the row that a peer has sent for a quorum read, the gate or a search.
+    pub(super) fn on_read_reply(
+        &mut self,
+        from: &NodeId,
+        quorum: u64,
+        told: Testimony,
+        reply: &ReadReply,
+    ) -> Result<(), StorageError> {
+        let Some(key) = self.sync.reads.key_of(reply.poll, from).cloned() else { return Ok(()) };
+        if reply.entries.iter().any(|entry| entry.key != key) {
+            self.cx.out.count("messages_malformed", 1);
+            return Ok(());
+        }
+        peer_rows::take(&mut self.cx, RowRoute::Read, &reply.entries)?;
+        let record = self.salvaged(&key)?;
+        let is_here = |dot| {
+            self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
+        };
+        if !reply.sent_ahead().all(is_here) {
+            // A part of the reply was lost, so this peer counts as silent.
+            self.cx.out.count("read_replies_incomplete", 1);
+            return Ok(());
+        }
+        let is_sound = reply.is_copy();
+        self.on_search_answer(&key, from, is_sound);
+        self.search_lost()?;
+        // A damaged row is no copy.
+        if is_sound
+            && record.is_sound()
+            && !self.cx.replica.damaged().contains_key(&key)
+            && let Some(id) =
+                self.sync.reads.on_read_reply(&mut self.cx, from, quorum, reply, &entries_of(&key, &record))
+        {
+            self.cx.out.reply(id, self.read(&key, &record));
+        }
+        self.on_fetched(reply.poll, from, is_sound && told.vouches())
+    }
+}
+
+fn entries_of(key: &Key, record: &Record) -> Vec<Entry> {
+    record.versions().iter().map(|version| Entry { key: key.clone(), version: version.clone() }).collect()
+}
