@@ -331,3 +331,15 @@
         .filter(|hub| can_pass_on(cx, hub))
       replace: |
         .filter(|hub| !IS_ON && can_pass_on(cx, hub))
+
+- id: read-asks-once
+  class: hard
+  scenario: read_of_two_after_a_restart
+  effect: A read of two nodes never asks again, so it fails although its peer returns in time.
+  edits:
+    - file: src/protocol/replication/read_repair.rs
+      after: fn needs_answer_of
+      find: |
+        id.is_some()
+      replace: |
+        id.is_some() && (needed.is_majority || !IS_ON)

@@ -392,7 +392,23 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
             put k mine
               reply #1: refused: this node is Syncing and takes no writes
             after 100s
+              32300 send b: read-ask
+              32600 send b: read-ask
+              32900 send b: read-ask
+              33200 send b: read-ask
+              33500 send b: read-ask
+              33800 send b: read-ask
+              34100 send b: read-ask
+              34400 send b: read-ask
+              34700 send b: read-ask
+              35000 send b: read-ask
+              35300 send b: read-ask
+              35600 send b: read-ask
+              35900 send b: read-ask
               36000 event member-down: b at b:7000
+              36200 send b: read-ask
+              36500 send b: read-ask
+              36800 send b: read-ask
               37000 reply #0: refused: this node is Syncing and takes no writes
               41000 send b: ping a/1.2 b/1.0-down
               51000 send b: ping a/1.2 b/1.0-down

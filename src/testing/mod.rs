@@ -18,7 +18,7 @@ pub mod golden;
 #[cfg(any(test, feature = "testing"))]
 mod notation;
 pub mod partitions;
-mod stepped;
+pub(crate) mod stepped;
 #[cfg(any(test, feature = "testing"))]
 pub mod transcript;
 
