@@ -12,6 +12,7 @@ mod deletes;
 mod follow_up;
 mod gossip;
 mod import;
+mod invariants;
 mod partition;
 mod peers;
 pub(crate) mod procedure;
@@ -227,6 +228,9 @@ impl<S: Storage> Node<S> {
         let persist_takes = self.cx.store.persist()?;
         self.queues.on_synced(now.mono, persist_takes + self.cx.store.take_sync_time());
         self.confirm_turn();
+        if cfg!(debug_assertions) {
+            self.assert_invariants();
+        }
         let actions = self.cx.out.take();
         let outputs = actions.into_iter().filter_map(|action| self.output(action)).collect();
         Ok(Flushed { persist_takes, outputs })

@@ -38,16 +38,18 @@ pub(crate) enum ReplicaEvent {
 impl Completeness {
     const ALL: [Completeness; 4] = [Self::Complete, Self::Empty, Self::Copying, Self::Resyncing];
 
-    /// All transitions.
-    pub fn after(self, event: ReplicaEvent) -> Completeness {
-        match (self, event) {
+    /// All transitions. `None` for an event that the node cannot raise in this state.
+    pub fn after(self, event: ReplicaEvent) -> Option<Completeness> {
+        Some(match (self, event) {
             (Self::Empty, ReplicaEvent::MetData) => Self::Copying,
             (Self::Empty, ReplicaEvent::StoredVersion) => Self::Complete,
             (Self::Empty | Self::Complete, ReplicaEvent::ResyncLeftGaps) => Self::Resyncing,
             (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: true }) => Self::Complete,
             (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: false }) => Self::Empty,
-            _ => self,
-        }
+            // The replica has data, or catches up already.
+            (_, ReplicaEvent::MetData | ReplicaEvent::ResyncLeftGaps) => self,
+            (_, ReplicaEvent::StoredVersion | ReplicaEvent::CaughtUp { .. }) => return None,
+        })
     }
 
     /// Whether a key that is missing here may have had a value all the time.

@@ -11,10 +11,10 @@ fn only_these_events_change_the_state() {
         [MetData, StoredVersion, ResyncLeftGaps, CaughtUp { has_data: true }, CaughtUp { has_data: false }];
     let row = |state: Completeness| format!("{state:?}: {:?}\n", events.map(|event| state.after(event)));
     expect![[r#"
-        Complete: [Complete, Complete, Resyncing, Complete, Complete]
-        Empty: [Copying, Complete, Resyncing, Empty, Empty]
-        Copying: [Copying, Copying, Copying, Complete, Empty]
-        Resyncing: [Resyncing, Resyncing, Resyncing, Complete, Empty]
+        Complete: [Some(Complete), None, Some(Resyncing), None, None]
+        Empty: [Some(Copying), Some(Complete), Some(Resyncing), None, None]
+        Copying: [Some(Copying), None, Some(Copying), Some(Complete), Some(Empty)]
+        Resyncing: [Some(Resyncing), None, Some(Resyncing), Some(Complete), Some(Empty)]
     "#]]
     .assert_eq(&Completeness::ALL.map(row).concat());
 }

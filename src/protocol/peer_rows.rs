@@ -83,6 +83,14 @@ pub(crate) fn take<'a>(
         if let Some(name) = route.counter_for(merged) {
             cx.out.count(name, 1);
         }
+        debug_assert!(
+            merged != Merged::Won
+                || cx.replica.seen().contains(entry.version.dot)
+                || cx.replica.has_unconfirmed()
+                || !cx.replica.is_whole(),
+            "no peer will learn of the stored version of {}",
+            entry.key
+        );
         if merged.is_new() {
             cx.replica.count_far(cx.now, entry, &mut cx.out);
         }

@@ -287,7 +287,7 @@ impl Replica {
 
     /// The only way to change the state.
     pub(crate) fn on_event(&mut self, event: ReplicaEvent) {
-        self.state = self.state.after(event);
+        self.state = self.state.after(event).expect("the caller has checked the state");
     }
 
     /// Whether others may count on this replica's data.

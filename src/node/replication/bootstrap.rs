@@ -125,6 +125,7 @@ impl<S: Storage> Node<S> {
     }
 
     fn begin_catch_up(&mut self) -> CatchUp {
+        debug_assert!(self.state().may_lack_keys(), "a complete replica begins to copy");
         let (now, is_copy) = (self.cx.now, self.cx.replica.state() == Completeness::Copying);
         if is_copy {
             let window = u64::try_from(self.settings.bootstrap_window.as_millis()).unwrap_or(u64::MAX);
@@ -311,5 +312,19 @@ impl<S: Storage> Node<S> {
         {
             self.cx.replica.begin_generation(latest.generation());
         }
+    }
+
+    pub(in crate::node) fn assert_catch_up(&self) {
+        let may_lack_keys = self.state().may_lack_keys();
+        assert_eq!(
+            self.replication.catch_up.is_some(),
+            may_lack_keys,
+            "exactly an incomplete replica catches up"
+        );
+        assert_eq!(
+            self.timers[NodeTimer::CatchUp].is_some(),
+            may_lack_keys,
+            "exactly a catch-up has a timer"
+        );
     }
 }

@@ -265,4 +265,20 @@ impl<S: Storage> Node<S> {
         let record = rows::record(&self.cx.store, key)?;
         self.on_key_request(id, request, &record)
     }
+
+    pub(in crate::node) fn assert_gate(&self) {
+        let Gate { waiting, keys } = &self.sync.gate;
+        assert_eq!(
+            waiting.is_empty(),
+            self.timers[NodeTimer::Gate].is_none(),
+            "exactly waiting requests have a timer"
+        );
+        for (key, _, poll) in waiting.iter().flat_map(|request| &request.rows) {
+            assert!(keys.contains(key), "later requests could overtake one for {key}");
+            assert!(
+                poll.is_none_or(|poll| self.sync.reads.get(poll).is_some()),
+                "the question for {key} is closed"
+            );
+        }
+    }
 }

@@ -7,6 +7,7 @@ use crate::node::Node;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replication::push::send_ahead;
+use crate::protocol::replication::read_repair::READS_MAX;
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::rows::Record;
@@ -23,7 +24,7 @@ impl<S: Storage> Node<S> {
         if asked > members && !needed.is_majority {
             self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
         } else if !self.sync.reads.has_space() {
-            let limit = crate::protocol::replication::read_repair::READS_MAX;
+            let limit = READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
         } else {
             let ends_at = self.cx.now.mono + timeout;

@@ -195,6 +195,7 @@ impl Votes {
 
     /// The writer of a value asks at once. Its result usually spares the other voters their polls.
     fn open(&mut self, now: Instant, own: Option<Origin>, key: Key, ballot: Version, rng: &mut impl Rng) {
+        debug_assert!(!self.polls.contains_key(&key), "{key} has a ballot already");
         let is_writer = own == Some(ballot.dot.origin);
         let at = if is_writer { now } else { now + self.vote_max.mul_f64(rng.random_range(0.5..1.0)) };
         let number = rng.next_u64();

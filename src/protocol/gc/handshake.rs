@@ -562,6 +562,25 @@ impl Handshakes {
         cx.out.set_handshake(peer, number);
         self.changed.push(peer.clone());
     }
+
+    pub(crate) fn assert_invariants(&self, out: &Outbox, is_resyncing: bool) {
+        assert_eq!(self.is_suspended, is_resyncing, "exactly a resync suspends the handshakes");
+        for (peer, handshake) in &self.by_peer {
+            assert_eq!(
+                out.has_handshake(peer),
+                handshake.number.is_some(),
+                "data for {peer} follows its handshake"
+            );
+            if handshake.number.is_some() {
+                assert!(!is_resyncing, "a resyncing node exchanges data with {peer}");
+                assert_eq!(
+                    handshake.number,
+                    self.number(peer),
+                    "the handshake with {peer} has outlived a collection"
+                );
+            }
+        }
+    }
 }
 
 impl PeerState {

@@ -223,6 +223,7 @@ impl Resync {
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
+        debug_assert!(!self.is_running(), "one resync runs at a time");
         let Some(peer) = handshakes.choose_reference(cx) else { return Ok(()) };
         let (Some(handshake_id), Some(collected)) =
             (handshakes.handshake_id_of(&peer), handshakes.behind(cx, &peer))

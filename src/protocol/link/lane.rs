@@ -37,6 +37,7 @@ impl ByteLane {
 
     /// Sends up to `most` bytes.
     pub fn take(&mut self, most: u64) -> LanePart {
+        debug_assert!(self.sent >= self.confirmed, "bytes that have arrived are sent again");
         let (at, length) = (self.sent, most.min(self.unsent()));
         let bytes =
             Bytes::copy_from_slice(&self.outgoing[(at - self.confirmed) as usize..][..length as usize]);

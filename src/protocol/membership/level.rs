@@ -49,6 +49,7 @@ impl Membership {
 
     /// Announces a higher level of this node. The caller must store it in the same turn.
     pub(crate) fn announce_level(&mut self, now: Now, level: ClusterLevel) {
+        debug_assert!(level.number() > self.me.protocol.min, "a level only rises");
         self.supported_since = None;
         self.update_me(now, |me| me.protocol.min = level.number());
     }

@@ -60,6 +60,7 @@ impl Membership {
         let repeats = if self.is_small_partition() { 0 } else { repeats(self.peers.len()) };
         let peer = self.peers.get_mut(id).expect("just merged");
         let after = peer.member.clone();
+        debug_assert!(rank(&after) > rank(before), "an older record of {id} has won");
         peer.repeats = repeats;
         peer.suspicion = None;
         let run = |member: &Member| (member.boot_count, member.incarnation);

@@ -93,6 +93,7 @@ impl Replica {
         let wins = held.is_none_or(|current| order::beats(&entry.version, current));
         if let Some(held) = held {
             let (winner, loser) = if wins { (&entry.version, held) } else { (held, &entry.version) };
+            debug_assert!(!order::beats(loser, winner), "the order of arrival decides {}", entry.key);
             self.decisions.note(&entry.key, winner, loser);
         }
         if !wins {

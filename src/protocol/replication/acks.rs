@@ -84,7 +84,8 @@ impl Acks {
         let first_push = Asking::sent(now, PUSH_AGAIN);
         let pending =
             Pending { id, entry, needed, by: BTreeMap::new(), first_push, deadline, is_removing: false };
-        self.pending.insert(pending.entry.version.dot, pending);
+        let earlier = self.pending.insert(pending.entry.version.dot, pending);
+        debug_assert!(earlier.is_none(), "two writes have one dot");
     }
 
     /// Notes under which keys a removal still lacks tombstones.

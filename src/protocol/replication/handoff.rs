@@ -93,6 +93,7 @@ impl Handoff {
         if let Some(question) = self.question {
             let is_described = !cx.replica.has_unconfirmed() || self.log_end == Some(cx.replica.log().end());
             if is_described && missing(cx, handshakes, owners, Some(question)).is_none() {
+                debug_assert!(!self.awaits_comparison, "a replica is dropped before its last comparison");
                 return true;
             }
             if now >= self.next {
