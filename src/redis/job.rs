@@ -92,6 +92,33 @@ impl RedisCommand {
         self.is_script() || self.spec.collection().is_some() && self.spec.writes()
     }
 
+    /// Whether a read finds one string, element or count, whatever the size of a collection.
+    pub fn reads_one_value(&self) -> bool {
+        const NAMES: [&str; 20] = [
+            "exists",
+            "expiretime",
+            "get",
+            "getrange",
+            "hexists",
+            "hget",
+            "hlen",
+            "hstrlen",
+            "llen",
+            "pexpiretime",
+            "pttl",
+            "scard",
+            "sismember",
+            "strlen",
+            "substr",
+            "ttl",
+            "type",
+            "xlen",
+            "zcard",
+            "zscore",
+        ];
+        NAMES.contains(&self.spec.name) && self.spec.key_names(&self.words).count() == 1
+    }
+
     pub fn may_block(&self) -> bool {
         self.spec.collection().is_some() && (self.spec.name.starts_with('b') || self.spec.name == "xread")
     }

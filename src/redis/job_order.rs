@@ -14,20 +14,28 @@ pub(super) struct JobOrder {
     order: TransactionOrder,
     replies: Arc<AtomicUsize>,
     bytes_max: usize,
+    /// Whether reads begin here. Any other read is counted where it has begun.
+    counts_reads: bool,
 }
 
 impl JobOrder {
     pub fn new(bytes_max: usize) -> JobOrder {
-        JobOrder { order: TransactionOrder::default(), replies: Arc::default(), bytes_max }
+        JobOrder {
+            order: TransactionOrder::default(),
+            replies: Arc::default(),
+            bytes_max,
+            counts_reads: false,
+        }
     }
 
     /// For the pipeline of a client of this node.
     pub fn of_pipeline(shared: &RedisShared) -> JobOrder {
-        JobOrder::new(shared.store.byte_budget().pipeline_bytes_max())
+        JobOrder { counts_reads: true, ..JobOrder::new(shared.store.byte_budget().pipeline_bytes_max()) }
     }
 
     pub fn begin(&self, shared: &Arc<RedisShared>, job: Arc<ClientJob>) -> PendingTransaction<JobOutcome> {
         let (own, replies, bytes_max) = (Arc::clone(shared), Arc::clone(&self.replies), self.bytes_max);
+        let is_counted = self.counts_reads || !job.job.is_read();
         shared.store.begin(&self.order, job.job.size(), move |transaction: &mut KeyTransaction<'_>| {
             let outcome = job.run(transaction, &own);
             let size = outcome.reply.size() + outcome.effects.published_bytes;
@@ -38,8 +46,7 @@ impl JobOrder {
             } else if !job.room.try_reserve(size) && may_wait {
                 Detour::Room(size).into()
             } else {
-                // A read is counted where it has begun.
-                job.room.add(if job.job.is_read() { 0 } else { size });
+                job.room.add(if is_counted { size } else { 0 });
                 return outcome;
             };
             transaction.fail(error);

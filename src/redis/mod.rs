@@ -83,6 +83,8 @@ mod cost_tests;
 #[cfg(test)]
 mod memory_tests;
 #[cfg(test)]
+mod pipeline_tests;
+#[cfg(test)]
 mod serve_jobs_tests;
 #[cfg(all(test, feature = "lua"))]
 mod refusal_tests;

@@ -1,5 +1,5 @@
-//! The commands of a client that are on their way. Consecutive writes wait for the disk together, and their replies keep
-//! their order.
+//! The commands of a client that are on their way. Its writes, and the short reads between them, wait for the disk together.
+//! Their replies keep their order.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -16,14 +16,16 @@ use super::shared::RedisShared;
 use super::strings::sum_reply;
 use super::{forward, split};
 use crate::driver::PendingReply;
-use crate::model::Reply;
 use crate::model::notice::Notice;
+use crate::model::{Reply, Version};
 use crate::store::{Cause, PendingTransaction, StoreError};
 
 /// Maximum number of commands that are on their way.
 const PIPELINED_MAX: usize = 512;
 /// A longer write runs as a transaction, because other clients can overtake only those.
 const BLIND_WORDS_MAX: usize = 64;
+/// Maximum number of consecutive reads that travel. Further ones are cheaper on a snapshot, even after a wait.
+const READS_IN_A_ROW_MAX: usize = 4;
 
 pub(super) struct Pipeline<'a> {
     shared: &'a Arc<RedisShared>,
@@ -32,6 +34,8 @@ pub(super) struct Pipeline<'a> {
     pending: VecDeque<PendingJob<'a>>,
     /// Set while transactions are on their way.
     transactions: Option<JobOrder>,
+    /// The number of reads among them.
+    reads: usize,
     /// Messages that the other nodes have yet to get.
     notices: Vec<Notice>,
 }
@@ -43,6 +47,16 @@ enum PendingJob<'a> {
     Transaction(Arc<ClientJob>, PendingTransaction<JobOutcome>, SemaphorePermit<'a>),
 }
 
+impl PendingJob<'_> {
+    fn is_write(&self) -> bool {
+        match self {
+            PendingJob::Done(..) => false,
+            PendingJob::Blind(..) => true,
+            PendingJob::Transaction(job, ..) => !job.job.is_read(),
+        }
+    }
+}
+
 impl<'a> Pipeline<'a> {
     pub fn new(shared: &'a Arc<RedisShared>, counters: &'a ClientCounters, client_id: u64) -> Pipeline<'a> {
         Pipeline {
@@ -51,6 +65,7 @@ impl<'a> Pipeline<'a> {
             client_id,
             pending: VecDeque::new(),
             transactions: None,
+            reads: 0,
             notices: Vec::new(),
         }
     }
@@ -66,6 +81,19 @@ impl<'a> Pipeline<'a> {
     /// Adds a reply that is known already.
     pub fn add_reply(&mut self, reply: RedisReply) {
         self.pending.push_back(PendingJob::Done(reply, CallEffects::default()));
+    }
+
+    /// Whether a read travels with the writes before it. Otherwise it waits until they are durable, and reads a snapshot.
+    pub fn takes_read(&self, read: &RedisCommand) -> bool {
+        let store = &self.shared.store;
+        // The reply to a read must never be the one that exceeds the limit of a pipeline.
+        let reads_max = store.byte_budget().pipeline_bytes_max() / 2 / Version::VALUE_BYTES_MAX;
+        let mut last_jobs = self.pending.iter().rev().take(READS_IN_A_ROW_MAX);
+        // With placement rules, a key of another node would make each later write wait alone.
+        last_jobs.any(PendingJob::is_write)
+            && self.reads < reads_max
+            && read.reads_one_value()
+            && !store.is_partitioned()
     }
 
     /// Sends a job to the node. If too many requests wait for it, the earlier replies go to `out` first.
@@ -99,6 +127,7 @@ impl<'a> Pipeline<'a> {
             return self.pending.push_back(pending);
         }
         let order = self.transactions.get_or_insert_with(|| JobOrder::of_pipeline(self.shared));
+        self.reads += usize::from(job.is_read());
         let job = ClientJob::new(job, client);
         let transaction = order.begin(self.shared, Arc::clone(&job));
         self.pending.push_back(PendingJob::Transaction(job, transaction, permit));
@@ -171,7 +200,7 @@ impl<'a> Pipeline<'a> {
             });
             out(reply.into());
         }
-        self.transactions = None;
+        (self.transactions, self.reads) = (None, 0);
         if !self.notices.is_empty() {
             Box::pin(self.send_notices()).await;
         }

@@ -457,6 +457,9 @@ impl<S: ReplySink> SessionRun<'_, S> {
             {
                 self.reply(Err("LOADING this node is catching up with its peers".into()));
             }
+            CommandKind::Reads(_) if self.pipeline.takes_read(&command) => {
+                self.send(RedisJob::Single(command)).await;
+            }
             CommandKind::Reads(_) => {
                 // A client must read what it has written.
                 self.finish().await;

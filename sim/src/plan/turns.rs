@@ -73,7 +73,8 @@ impl WorkStory {
     fn round(&mut self, is_calm: bool) {
         let count = self.rng.number(5, 25) as usize;
         let half = vec![*self.rng.pick(&LONG); count].join(" and ");
-        let all = format!("APPEND $v 1 and {half} and APPEND $v 2 and {half} and APPEND $v 3");
+        let all =
+            format!("SET $v 1 and GET $v and {half} and APPEND $v 2 and LLEN big and {half} and APPEND $v 3");
         let work = match self.rng.chance(40) {
             true => format!("MULTI and {half} and {half} and EXEC"),
             false if is_calm => format!("{all} and GET $v is 123"),
