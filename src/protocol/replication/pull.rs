@@ -52,6 +52,8 @@ pub const GAP_PATIENCE: Duration = Duration::from_millis(50);
 
 /// Time for which an incomplete replica reads only from its hub.
 const HUB_PATIENCE: Duration = Duration::from_secs(30);
+/// Clients wait for the first copy of a node. Its pause after a failed stream from a near peer grows only up to this many failures.
+const COPY_FAILURES_MAX: u32 = 3;
 
 /// The streams from all peers to this node.
 #[derive(Debug)]
@@ -582,7 +584,9 @@ impl Pulls {
         let pull = self.by_peer.get_mut(peer).expect("the caller has just found it");
         pull.become_state(StreamState::Error);
         pull.failures += 1;
-        let wait = backoff(&self.timing, pull.failures, &mut cx.rng);
+        let is_urgent = self.filling.is_some() && !cx.out.links.is_far(peer);
+        let failures = if is_urgent { pull.failures.min(COPY_FAILURES_MAX) } else { pull.failures };
+        let wait = backoff(&self.timing, failures, &mut cx.rng);
         pull.retry_at = Some(cx.now.mono + wait);
         cx.out.count("pulls_failed", 1);
     }
