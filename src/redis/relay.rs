@@ -114,9 +114,9 @@ pub(super) async fn pubsub(
 }
 
 /// Removes a question, also if its client stops waiting.
-struct OpenQuestion<'a>(&'a RedisShared, u64);
+struct RelayQuestion<'a>(&'a RedisShared, u64);
 
-impl Drop for OpenQuestion<'_> {
+impl Drop for RelayQuestion<'_> {
     fn drop(&mut self) {
         self.0.questions.lock().remove(&self.1);
     }
@@ -125,7 +125,7 @@ impl Drop for OpenQuestion<'_> {
 /// The numbers of subscribers on all nodes that answer.
 async fn subscriptions(shared: &RedisShared, query: TopicQuery) -> Result<BTreeMap<Bytes, u64>, ReplyError> {
     let mut sums = BTreeMap::from_iter(shared.channels.lock().answer(&query));
-    let (open, (sender, mut answers)) = (OpenQuestion(shared, shared.draw()), mpsc::unbounded_channel());
+    let (open, (sender, mut answers)) = (RelayQuestion(shared, shared.draw()), mpsc::unbounded_channel());
     let question = Notice::Question { id: open.1, query };
     if question.size() > NOTICE_BYTES_MAX {
         return Err(TOO_MANY.into());
