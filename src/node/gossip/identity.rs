@@ -1,11 +1,14 @@
 //! The identity of a node: on its disk, and in its own member record.
 
-use crate::model::{Member, MemberState, Now, QuorumState};
+use std::ops::Bound::Unbounded;
+
+use crate::model::{Member, MemberState, Now, QuorumState, Stamp};
 use crate::node::{Level, Node, Settings};
 use crate::protocol::membership::OLD_NAMES_MAX;
 use crate::protocol::outbox::Outbox;
 use crate::storage::format::Format;
 use crate::storage::rows::Identity;
+use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Storage, StorageError, format, rows};
 
 /// Increases the stored boot count. It must be durable before the node sends anything.
@@ -19,7 +22,9 @@ pub(in crate::node) fn start_run(
     let id = settings.id.clone();
     let mut batch = Batch::default();
     let identity = match rows::identity(store)? {
-        None => Identity::first(id, now.wall),
+        None => {
+            Identity { high_water: restored_clock(store, settings, now), ..Identity::first(id, now.wall) }
+        }
         Some(found) if found.id == id => Identity { boot_count: found.boot_count + 1, ..found },
         Some(found) => {
             // The data directory was copied, or the node was renamed. The versions stay valid, but the node
@@ -57,6 +62,19 @@ pub(in crate::node) fn start_run(
     rows::put_identity_in(&mut batch, &identity, format);
     store.apply(batch)?;
     Ok(identity)
+}
+
+/// A restored backup has versions, but no hybrid clock. The clock begins at the latest one that is ahead of the wall clock,
+/// within the allowed drift. Later reads report the rows that this cannot read.
+fn restored_clock(store: &impl Storage, settings: &Settings, now: Now) -> Stamp {
+    let ahead = now.wall.0..=now.wall.after(settings.clock_drift_max).0;
+    let mut latest = Stamp::default();
+    for (_, record) in RecordWalk::new(store, (Unbounded, Unbounded), false, RecordNeed::HEADS, 16).flatten()
+    {
+        let stamps = record.versions().iter().map(|version| version.stamp);
+        latest = stamps.filter(|stamp| ahead.contains(&stamp.millis)).fold(latest, Stamp::max);
+    }
+    latest
 }
 
 pub(in crate::node) fn first_record(settings: &Settings, identity: &Identity, format: Format) -> Member {
