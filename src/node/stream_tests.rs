@@ -376,15 +376,20 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
               8642 send b: pull after 1
               9000 send b: news a/1.1
               11000 send b: ping a/1.1
-              12565 send b: pull after 1
+              11603 send b: pull after 1
+              14600 send b: pull after 1
               16000 send b: ping a/1.1
-              18550 send b: pull after 1
+              17552 send b: pull after 1
+              20541 send b: pull after 1
               21000 send b: ping a/1.1
+              23325 send b: pull after 1
               26000 send b: ping a/1.1
-              28164 send b: pull after 1
+              26192 send b: pull after 1
+              28979 send b: pull after 1
               31000 event member-suspect: b at b:7000
               31000 send b: ping a/1.1 b/1.0-suspect
               31000 event bootstrap-stalled: no entry has arrived for 30 s; keys that are missing here are read from other members
+              31668 send b: pull after 1
             b: ping ahead
               send b: pong a/1.1 b/1.0-suspect
             get k
@@ -399,6 +404,7 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
               33500 send b: read-ask
               33800 send b: read-ask
               34100 send b: read-ask
+              34295 send b: pull after 1
               34400 send b: read-ask
               34700 send b: read-ask
               35000 send b: read-ask
