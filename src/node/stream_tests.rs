@@ -345,6 +345,7 @@ fn a_stream_that_has_delivered_something_is_retried_soon() {
 }
 
 #[test]
+#[expect(clippy::too_many_lines, reason = "it is one transcript")]
 fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
     check(
         "
