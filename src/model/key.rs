@@ -166,14 +166,14 @@ impl TryFrom<Bytes> for Key {
     // Keys from peers and disks are in normal form already, so this function removes no leading `/`. Only they can be
     // rows of collections.
     fn try_from(bytes: Bytes) -> Result<Key, KeyError> {
-        check(&bytes).or_else(|error| match key_space::split_row(&bytes) {
+        match key_space::split_row(&bytes) {
             Some((owner, [] | [b'a'..=b'z', ..]))
-                if error == KeyError::Nul && owner.len() <= key_space::OWNER_BYTES_MAX =>
+                if bytes.len() <= Key::BYTES_MAX && owner.len() <= key_space::OWNER_BYTES_MAX =>
             {
-                check(owner)
+                check(owner)?
             }
-            _ => Err(error),
-        })?;
+            _ => check(&bytes)?,
+        }
         Ok(Key(bytes))
     }
 }

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use arc_swap::{ArcSwap, Guard};
 
+use super::block::is_state;
 use super::database::OpenDatabase;
 use super::key_filter::KeyFilter;
 use super::lane;
@@ -289,7 +290,8 @@ impl Read for Snapshot {
             return Ok(None);
         }
         let read = || durable.get(table, key);
-        let is_cached = self.has_row_cache && durable.block_count(table)? > 0;
+        // Each read of an absent key asks for the same few rows of the node's state.
+        let is_cached = (self.has_row_cache || is_state(table, key)) && durable.block_count(table)? > 0;
         if is_cached { cache.get_or_read(table, key, read) } else { read() }
     }
 
