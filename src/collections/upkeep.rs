@@ -174,8 +174,10 @@ impl<S: Storage> OwnerEdit<'_, S> {
             self.step_rows,
             false,
         )?;
-        // The section then searches its new first entry only once.
+        // The section searches for a new end whenever it loses one, so the ends come last.
         places.reverse();
+        let last = places.len().min(1);
+        places.rotate_left(last);
         Ok(Some(places.iter().map(|place| section.id.row(self.owner, place)).collect()))
     }
 }

@@ -96,7 +96,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "redis_max_script_time",
-        about: "Processor time after which the scripts of a command or transaction fail, up to 20s. The node does nothing else meanwhile, so keep it below suspect_timeout [default: 1s]",
+        about: "Processor time after which the scripts of a command or transaction fail, up to 20s. Each 4,096 changes add it once more. Other writes wait meanwhile [default: 1s]",
         list: false,
         sets: &[],
         set: |draft, given| {

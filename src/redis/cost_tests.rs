@@ -214,6 +214,19 @@ fn a_long_pipeline_keeps_its_order_and_lets_other_clients_pass() {
 }
 
 #[test]
+fn the_tombstones_of_many_small_hashes_follow_their_script() {
+    let node = CountedNode::new("");
+    let fields = (0..12).map(|number| format!("'f{number}', 1")).join(", ");
+    let each = |call: &str| format!("EVAL \"for i = 1, 600 do redis.call({call}) end\" 0");
+    node.measure(&each(&format!("'HSET', i, {fields}")));
+
+    let (_, rows) = node.measure(&each("'DEL', i"));
+
+    assert!(rows < TURN_ROWS_MAX + 600 * 70, "{rows} rows in one turn");
+    assert_eq!(node.ask("EXISTS 1 300 600"), ":0");
+}
+
+#[test]
 fn a_command_that_must_be_refused_reads_no_elements() {
     let node = CountedNode::new("");
     node.fill("l", LARGE);

@@ -149,6 +149,26 @@ async fn time_without_a_processor_does_not_count() {
 }
 
 #[tokio::test]
+async fn a_script_that_changes_further_keys_gets_more_time() {
+    thread_local!(static LOOKS_LEFT: Cell<i64> = const { Cell::new(0) });
+    // This clock jumps to twice the limit. Each script reaches that look after its writes.
+    let clock = || Duration::from_nanos(if LOOKS_LEFT.replace(LOOKS_LEFT.get() - 1) < 0 { 2 } else { 0 });
+    let bed = Bed::new();
+    let mut client = with_clock(&bed, Duration::from_nanos(1), clock);
+    let script = |key, rounds| {
+        format!("for i = 1, 4096 do redis.call('SET', {key}, 1) end for i = 1, {rounds} do end return 1")
+    };
+    LOOKS_LEFT.set(i64::MAX);
+    assert_eq!(eval(&mut client, &script("1", 1000)).await, "1");
+    let looks = i64::MAX - LOOKS_LEFT.get();
+    for (key, reply) in [("1", "exceeded its limit"), ("i", "1")] {
+        LOOKS_LEFT.set(looks);
+        let found = eval(&mut client, &script(key, 100_000)).await;
+        assert!(found.contains(reply) && found.contains("limit") == (key == "1"), "{key}: {found}");
+    }
+}
+
+#[tokio::test]
 async fn the_compiler_and_each_long_function_look_at_the_clock() {
     thread_local!(static LOOKS: Cell<u64> = const { Cell::new(0) });
     // This clock moves after 1,000 looks. The instructions of these scripts cause fewer than 50.

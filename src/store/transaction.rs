@@ -216,6 +216,12 @@ impl<'a> KeyTransaction<'a> {
         if count > TRANSACTION_STEPS_MAX as u64 { Err(self.fail(too_large())) } else { Ok(()) }
     }
 
+    /// The number of keys and elements that it has changed so far.
+    #[cfg(feature = "lua")]
+    pub fn changes(&self) -> usize {
+        self.edits.len()
+    }
+
     /// Whether nothing that the code still does can count.
     pub fn has_failed(&self) -> bool {
         self.failure.is_some()

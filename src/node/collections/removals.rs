@@ -15,7 +15,7 @@ use crate::storage::{Storage, StorageError, rows};
 impl<S: Storage> Node<S> {
     /// The number of elements that a removal may give their tombstones at once.
     pub(crate) fn removals_max(&self) -> u64 {
-        self.collections.index.step_rows as u64 / if self.cx.store.is_turn_long() { 16 } else { 1 }
+        self.collections.index.step_rows as u64 / if self.cx.store.is_turn_long() { 128 } else { 1 }
     }
 
     /// Removes the elements under a key or a head, also hidden ones.

@@ -18,6 +18,10 @@ pub(super) const MEMORY_BYTES_MAX: usize = 64 << 20;
 pub(super) const DEPTH_MAX: usize = 100;
 /// Maximum time of a script, with its waits for a processor or the disk.
 const WALL_TIME_MAX: Duration = Duration::from_secs(30);
+/// For each so many changes, a script gets its time once more. It cannot change further keys for ever, and clearing a backlog takes long.
+const CHANGES_PER_TIME: u32 = 4096;
+/// Changes extend the time up to this much.
+const EARNED_TIME_MAX: Duration = Duration::from_secs(20);
 /// Number of steps that count as one row of a turn.
 const ROW_STEPS: u64 = 64;
 /// Maximum number of steps between two looks at the clock.
@@ -32,6 +36,8 @@ pub(super) struct ScriptBudget {
     limits: Cell<ScriptLimits>,
     steps: Cell<u64>,
     before: Cell<ScriptUse>,
+    /// The changes of the transaction so far.
+    pub changes: Cell<usize>,
     /// The clock, and the earliest moment at which the time can be used up, while a script runs.
     timer: RefCell<Option<(Store, Instant)>>,
     /// The steps count as rows of this turn, which shows that the node works.
@@ -97,8 +103,10 @@ impl ScriptBudget {
         let (now, limits, before) = (store.uptime(), self.limits.get(), self.before.get());
         let passed = now.since(before.began);
         let used = limits.processor_time.map_or(passed, |read| read().saturating_sub(before.processor_began));
-        *due = now + limits.time_max.saturating_sub(used);
-        if used > limits.time_max {
+        let earned = limits.time_max * self.changes.get() as u32 / CHANGES_PER_TIME;
+        let allowed = (limits.time_max + earned).min(limits.time_max.max(EARNED_TIME_MAX));
+        *due = now + allowed.saturating_sub(used);
+        if used > allowed {
             return Err(self.exceed(TIME));
         }
         if passed > WALL_TIME_MAX { Err(self.exceed("30 seconds with all waits")) } else { Ok(()) }

@@ -96,6 +96,7 @@ fn within_limits<T>(
         None => Interpreter::new().map_err(|error| ReplyError(format!("ERR cannot start Lua: {error}")))?,
     };
     interpreter.budget.turn.replace(call.transaction.budget().cloned());
+    interpreter.budget.changes.set(call.transaction.changes());
     interpreter.budget.begin(call.shared.store.clone(), call.shared.settings.scripts, call.script_use);
     let result = work(&mut interpreter, call);
     let (used, exceeded) = interpreter.budget.end();
@@ -186,6 +187,7 @@ impl Interpreter {
                     if call.transaction.has_failed() {
                         return Err(budget.exceed("reads and writes"));
                     }
+                    budget.changes.set(call.transaction.changes());
                     budget.check(COMMAND_STEPS)?;
                     if let Err(error) = &reply {
                         *failed = current_line(lua).map(|line| (error.0.clone(), line));
