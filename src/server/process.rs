@@ -1,8 +1,5 @@
 //! The parts of a running node, in the order of their start and their shutdown.
 
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -239,12 +236,6 @@ fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerE
     Ok((listener, config.redis_listen().map(|address| listen(address, " for Redis clients")).transpose()?))
 }
 
-/// Hides a directory from the other users of this host.
-fn keep_private(directory: &Path) -> Result<(), ServerError> {
-    std::fs::set_permissions(directory, Permissions::from_mode(0o700))
-        .map_err(|error| ServerError::start(&format!("hide {} from other users", directory.display()), error))
-}
-
 /// Lets new connections read the stored member table.
 fn show_members(peers: &Peers, reader: SharedReader) {
     peers.find_members_with(move |id| {
@@ -319,13 +310,9 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
 /// Reads the identity of the cluster, or creates one. If the node has seed nodes, a new identity is provisional: the
 /// node gives it up when it joins their cluster. Data of format 1 is converted first, and its members count like seed nodes.
 fn open_identity(config: &Config) -> Result<ClusterIdentity, ServerError> {
-    let is_new = !config.data_dir.exists();
     let has_members = conversion::convert(&config.data_dir, &config.policies).map_err(|error| {
         ServerError::start(&format!("open the data in {}", config.data_dir.display()), error)
     })?;
-    if is_new {
-        keep_private(&config.data_dir)?;
-    }
     let own = OwnPlace::new(&config.node_id, &config.advertise_address, &config.seed_nodes);
     let identity = ClusterIdentity::open_with(&config.data_dir, |stored| match stored {
         Some(stored) => stored.restarted(own),

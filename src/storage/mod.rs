@@ -6,7 +6,6 @@
 
 pub mod backup;
 mod batch;
-mod durable_names;
 pub mod engine;
 pub(crate) mod format;
 #[cfg_attr(
@@ -29,7 +28,7 @@ use crate::model::PlacementError;
 use crate::model::turn_budget::TurnBudget;
 pub use batch::{Batch, RowChange};
 #[cfg(feature = "server")]
-pub(crate) use durable_names::sync_parent;
+pub(crate) use reknit_actor::parts::sync_parent;
 pub use table::Table;
 
 /// A storage failure. It ends the current run of the node. A restart reads the data that survived.

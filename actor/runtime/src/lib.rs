@@ -69,6 +69,7 @@ mod roles;
 mod world;
 #[doc(hidden)]
 pub mod dialling;
+mod files;
 mod mailbox;
 mod run;
 mod terminal;
@@ -84,10 +85,10 @@ pub use actor::{Actor, Fatal, Input, MESSAGE_BYTES_MAX, Output, Start};
 pub use backlog::{QUEUE_BYTES_MAX, QUEUE_MESSAGES_MAX};
 pub use disk::Disk;
 pub use event::{Event, Level};
-pub use mailbox::NoAnswer;
+pub use mailbox::{NoAnswer, RemoteError};
 pub use names::{Address, NameError, NodeId, RequestId};
 #[cfg(feature = "serve")]
-pub use serve::{Remote, RemoteError, Running, Service, serve};
+pub use serve::{Remote, Running, Service, serve};
 pub use time::{Instant, Now, WallTime};
 pub use timers::Timers;
 pub use world::{Clock, Network};
@@ -99,6 +100,7 @@ pub mod parts {
     pub use crate::backlog::Backlog;
     pub use crate::dialling;
     pub use crate::disk::{Changes, Device, Rows, apply, open_disk};
+    pub use crate::files::{create_whole, lock_directory, sync_directory, sync_parent};
     pub use crate::mailbox::{MAILBOX_MAX, Mailbox, PendingReply, RequestEnvelope, mailbox};
     pub use crate::roles::{input_as, outputs_as};
     pub use crate::run::{

@@ -37,6 +37,18 @@ pub enum NoAnswer {
     Stopped,
 }
 
+/// The reason why a request to another process got no reply.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RemoteError {
+    /// The node is unreachable or busy, or it has refused. The request had no effect.
+    #[error("{0}")]
+    NotCarriedOut(String),
+    /// The connection or the actor ended. The request may have been carried out.
+    #[error("{0}; the request may have been carried out")]
+    OutcomeUnknown(String),
+}
+
 impl<Q, R> Clone for Mailbox<Q, R> {
     fn clone(&self) -> Self {
         Mailbox { sender: self.sender.clone() }

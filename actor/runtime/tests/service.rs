@@ -300,3 +300,24 @@ async fn values_beyond_the_cache_are_read_from_the_file_and_checked() {
     }
     assert!(a.stop().await.unwrap_err().to_string().contains("is damaged on the disk"));
 }
+
+#[cfg(unix)]
+#[tokio::test]
+async fn files_are_private_and_an_interrupted_first_start_does_no_harm() {
+    use std::os::unix::fs::PermissionsExt;
+    let (folder, a, b) = pair().await;
+    let mode = |path: &str| folder.path().join(path).metadata().unwrap().permissions().mode() & 0o777;
+    assert_eq!(["a", "a/actor.redb", "a/members"].map(mode), [0o700, 0o600, 0o600]);
+    a.ask(Order::Put(1, 5)).await.unwrap();
+    a.stop().await.unwrap();
+    b.stop().await.unwrap();
+    std::fs::set_permissions(folder.path().join("a/actor.redb"), PermissionsExt::from_mode(0o644)).unwrap();
+    std::fs::create_dir(folder.path().join("c")).unwrap();
+    std::fs::write(folder.path().join("c/actor.redb.new"), [0; 9000]).unwrap();
+
+    for (id, bytes) in [("a", 5), ("c", 0)] {
+        let node = service(id, folder.path()).start(()).await.unwrap();
+        assert_eq!(node.ask(Order::Get(1)).await, Ok(bytes));
+        assert_eq!(mode(&format!("{id}/actor.redb")), 0o600);
+    }
+}

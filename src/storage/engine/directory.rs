@@ -6,10 +6,11 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use reknit_actor::parts::{lock_directory, sync_directory, sync_parent};
+
 use super::data_file::DataFile;
 use super::place::Place;
 use crate::storage::StorageError;
-use crate::storage::durable_names::{sync_directory, sync_parent};
 
 /// The file name of the store.
 pub(super) const FILE: &str = "reknit.redb";
@@ -39,15 +40,12 @@ pub(super) struct Directory {
 }
 
 impl Directory {
-    /// Locks the directory, and creates it if necessary.
+    /// Locks the directory, and creates it if necessary, hidden from other users.
     pub(super) fn lock(shown: &Path) -> Result<Directory, StorageError> {
         let failed = |error: io::Error| StorageError::Disk(format!("{}: {error}", shown.display()));
         let path = std::path::absolute(Path::new(".").join(shown)).map_err(failed)?;
-        std::fs::create_dir_all(&path).map_err(failed)?;
-        let lock = OpenOptions::new().create(true).truncate(false).write(true).open(path.join(LOCK));
-        let lock = lock.map_err(failed)?;
-        match lock.try_lock() {
-            Ok(()) => Ok(Directory {
+        match lock_directory(&path, LOCK) {
+            Ok(lock) => Ok(Directory {
                 shown: shown.to_owned(),
                 store_path: path.join(FILE),
                 log_paths: LOG.map(|name| path.join(name)),

@@ -4,15 +4,19 @@
 //! new one. So the file also holds a total of the checksums that its values had when the actor wrote them.
 
 use std::borrow::Cow;
+use std::fs::TryLockError;
 use std::io;
 use std::path::Path;
 
+use redb::backends::FileBackend;
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition, WriteTransaction};
 
 use crate::disk::{Changes, Checksums, Medium, checksum, total};
+use crate::files::{create_whole, lock_directory, sync_parent};
 use crate::{Disk, Fatal, NodeId};
 
 const FILE: &str = "actor.redb";
+const LOCK: &str = "actor.lock";
 const VALUES: TableDefinition<&str, &[u8]> = TableDefinition::new("values");
 const CACHE_BYTES_MAX: usize = 16 << 20;
 /// One row: the id of the node that created the file, and the total of all checksums.
@@ -27,10 +31,17 @@ pub(crate) fn open(folder: &Path, id: &NodeId) -> Result<Disk, Fatal> {
 }
 
 fn load(folder: &Path, path: &Path, id: &NodeId) -> Result<Disk, Fatal> {
-    #[cfg(unix)]
-    let created =
-        folder.ancestors().take_while(|above| !above.as_os_str().is_empty() && !above.exists()).count();
-    std::fs::create_dir_all(folder)?;
+    // Later on, redb locks its file.
+    let _lock = lock_directory(folder, LOCK).map_err(|error| match error {
+        TryLockError::WouldBlock => io::Error::other("another process is opening it"),
+        TryLockError::Error(error) => error,
+    })?;
+    if path.symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
+        create_whole(path, |file| -> Result<(), Fatal> {
+            Ok(begin(&Database::builder().create_with_backend(FileBackend::new(file)?)?)?.commit()?)
+        })?;
+    }
+    hide(path);
     let database =
         Database::builder().set_cache_size(CACHE_BYTES_MAX).set_check_integrity_on_open(true).create(path)?;
     let transaction = begin(&database)?;
@@ -53,12 +64,21 @@ fn load(folder: &Path, path: &Path, id: &NodeId) -> Result<Disk, Fatal> {
         return Err("a value is damaged; restore the folder from a backup".into());
     }
     transaction.commit()?;
-    // A new file or folder survives a power failure only if the folder above it is synced.
-    #[cfg(unix)]
-    for folder in folder.canonicalize()?.ancestors().take(1 + created.max(1)) {
-        std::fs::File::open(folder)?.sync_all()?;
-    }
+    // An earlier process may have ended between its rename and its sync.
+    sync_parent(path)?;
     Ok(Disk::new(sums, Box::new(DiskFile(database, id.clone()))))
+}
+
+/// Releases up to 0.1.7 have left their file readable for all users of the host.
+fn hide(path: &Path) {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::PermissionsExt;
+        if path.metadata().is_ok_and(|file| file.permissions().mode() & 0o004 != 0) {
+            // Some file systems have no permissions.
+            let _ = std::fs::set_permissions(path, PermissionsExt::from_mode(0o600));
+        }
+    }
 }
 
 fn begin(database: &Database) -> Result<WriteTransaction, Fatal> {

@@ -1,11 +1,11 @@
 //! The members that one node knows: those of its start, and the later changes, which it keeps in a file.
 
 use std::collections::BTreeMap;
-use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use super::wire::{pack, unpack};
+use crate::files::create_whole;
 use crate::{Address, NodeId};
 
 const FILE: &str = "members";
@@ -54,20 +54,9 @@ impl Members {
             true => changes.remove(id),
             false => changes.insert(id.clone(), address.cloned()),
         };
-        self.store(&pack(&changes))
+        create_whole(&self.folder.join(FILE), |mut file| file.write_all(&pack(&changes)))
             .map_err(|error| format!("cannot store the members in {}: {error}", self.folder.display()))?;
         self.changes = changes;
-        Ok(())
-    }
-
-    fn store(&self, bytes: &[u8]) -> io::Result<()> {
-        let path = self.folder.join(FILE);
-        let mut file = File::create(path.with_extension("new"))?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        std::fs::rename(path.with_extension("new"), path)?;
-        #[cfg(unix)]
-        File::open(&self.folder)?.sync_all()?;
         Ok(())
     }
 }

@@ -15,6 +15,6 @@ mod supervisor;
 mod running;
 mod service;
 
-pub use remote::{Remote, RemoteError};
+pub use remote::Remote;
 pub use running::Running;
 pub use service::{Service, serve};

@@ -1,6 +1,6 @@
 //! A served node apart from its actor: its members and its connections. It outlives the restarts of the actor.
 
-use std::io;
+use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -12,6 +12,7 @@ use super::credentials::{Credentials, Stream};
 use super::handshake::{self, Greeting};
 use super::members::{Addresses, Members};
 use super::wire::{Messages, PACE};
+use crate::terminal::printable;
 use crate::transport::{Connection, DialError, Endpoint, Inbox, Peer, Transport};
 use crate::{Address, NodeId};
 
@@ -82,6 +83,14 @@ impl Node {
         let count = self.refusals.fetch_add(1, Ordering::Relaxed) + 1;
         if count.is_power_of_two() {
             tracing::warn!(node = %self.id(), event = "connection-refused", count, "no connection with {other}: {reason}");
+            self.warn_unheard(format_args!("no connection with {other}: {reason}"));
+        }
+    }
+
+    /// Writes a warning to standard error if the program has no subscriber of `tracing`.
+    pub fn warn_unheard(&self, text: impl std::fmt::Display) {
+        if tracing::dispatcher::get_default(|current| current.is::<tracing::subscriber::NoSubscriber>()) {
+            let _ = writeln!(io::stderr(), "warning: node {}: {}", self.id(), printable(text.to_string()));
         }
     }
 }

@@ -20,7 +20,7 @@ use crate::actor::{decode, encode};
 use crate::dialling::CONNECT_MAX;
 use crate::terminal::printable;
 use crate::transport::Frames;
-use crate::{Actor, Address, Fatal, NodeId};
+use crate::{Actor, Address, Fatal, NodeId, RemoteError};
 
 /// Maximum number of requests in flight. Each has a connection.
 const IN_FLIGHT_MAX: usize = 64;
@@ -36,18 +36,6 @@ pub struct Remote<A> {
     idle: Mutex<Vec<(Instant, Frames<Stream>)>>,
     room: Semaphore,
     actor: PhantomData<fn() -> A>,
-}
-
-/// The reason why a request to another process got no reply.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum RemoteError {
-    /// The node is unreachable or busy, or it has refused. The request had no effect.
-    #[error("{0}")]
-    NotCarriedOut(String),
-    /// The connection or the actor ended. The request may have been carried out.
-    #[error("{0}; the request may have been carried out")]
-    OutcomeUnknown(String),
 }
 
 impl<A> Remote<A> {

@@ -49,6 +49,7 @@ impl<A: Actor> Supervisor<A> {
             if self.opened.is_some() || in_a_row == restarts_max || !self.back_off(in_a_row) {
                 return Err(error);
             }
+            self.node.warn_unheard(format_args!("the actor has failed, and opens again: {error}"));
             in_a_row += 1;
             self.node.restarts.fetch_add(1, Ordering::Relaxed);
         }

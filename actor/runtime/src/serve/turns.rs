@@ -132,6 +132,7 @@ fn report_full_queue(node: &Node, to: &Address) {
     let count = node.transport.counters.next(PeerCounter::DroppedFull);
     if count.is_power_of_two() {
         tracing::warn!(node = %node.id(), event = "queue-full", count, "dropped a message, because too many wait for {to}");
+        node.warn_unheard(format_args!("dropped a message, because too many wait for {to}"));
     }
 }
 
