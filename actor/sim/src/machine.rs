@@ -43,7 +43,8 @@ pub(crate) struct Machine<A: Actor> {
 /// The part of a machine that a crash destroys, apart from the actor.
 pub(crate) struct Process<A: Actor> {
     pub started: Duration,
-    pub is_paused: bool,
+    /// The beginning of its pause.
+    pub paused: Option<Duration>,
     /// Whether the members have changed since the last turn.
     pub has_new_peers: bool,
     /// The kind of output after which the power fails.
@@ -66,7 +67,7 @@ impl<A: Actor> Process<A> {
     pub fn new(started: Duration) -> Self {
         Process {
             started,
-            is_paused: false,
+            paused: None,
             has_new_peers: false,
             crash_on: None,
             frames: VecDeque::new(),
@@ -78,10 +79,15 @@ impl<A: Actor> Process<A> {
         }
     }
 
+    /// The positions in the history of all requests that have reached it and have no reply.
+    pub fn open_requests(&self) -> Vec<usize> {
+        self.unanswered.values().chain(&self.requests).copied().collect()
+    }
+
     /// The time at which the process begins or ends its next turn.
     pub fn acts_at(&self, now: Duration) -> Option<Duration> {
         match &self.syncing {
-            _ if self.is_paused => None,
+            _ if self.paused.is_some() => None,
             Some((until, _)) => Some(*until),
             None if self.frames.is_empty() && self.requests.is_empty() && !self.has_new_peers => self.wakeup,
             None => Some(now),

@@ -3,18 +3,31 @@
 use std::ops::Range;
 use std::path::PathBuf;
 
+use crate::density::Density;
 use crate::parts::arguments::{arguments, seed, seeds};
 use crate::parts::suggest::instead;
 
 /// Maximum number of seeds in one sweep.
 const SEEDS_MAX: u64 = 1_000_000;
-const NAMES: [&str; 10] =
-    ["seeds=", "seed=", "scenario=", "out=", "keep-going", "shrink", "no-shrink", "quiet", "help", "schema"];
+const NAMES: [&str; 11] = [
+    "seeds=",
+    "seed=",
+    "density=",
+    "scenario=",
+    "out=",
+    "keep-going",
+    "shrink",
+    "no-shrink",
+    "quiet",
+    "help",
+    "schema",
+];
 
 pub(crate) const USAGE: &str = "\
 Arguments, also as --seed 7:
   seeds=0..100    Plays these random runs, up to the first one that fails. This is the default.
   seed=7          Plays one run, and writes its files even if it passes.
+  density=storm   Gives all random runs this density of faults and requests: calm, rough or storm. By default, each seed draws its own.
   scenario=FILE   Plays a YAML scenario with its own seed, or with those of seed= or seeds=.
   keep-going      Plays all seeds, and groups the failures.
   no-shrink       Leaves a failing run as it is.
@@ -27,6 +40,7 @@ Arguments, also as --seed 7:
 #[derive(Default)]
 pub(crate) struct Options {
     pub seeds: Option<Range<u64>>,
+    pub density: Option<Density>,
     pub scenario: Option<PathBuf>,
     pub out: Option<PathBuf>,
     pub keeps_going: bool,
@@ -41,13 +55,16 @@ pub(crate) struct Options {
 impl Options {
     pub fn read(words: &[String]) -> Result<Options, String> {
         let mut options = Options::default();
-        for (name, value) in arguments(words.iter().cloned(), &["seed", "seeds", "scenario", "out"]) {
+        for (name, value) in
+            arguments(words.iter().cloned(), &["seed", "seeds", "density", "scenario", "out"])
+        {
             match (name.as_str(), value) {
                 ("seed", Some(value)) => options.seeds = Some(seed(&value).map(|seed| seed..seed + 1)?),
                 ("seeds", Some(value)) => {
                     let limit = |error| format!("{error}; a sweep works with 1 to {SEEDS_MAX} seeds");
                     options.seeds = Some(seeds(&value, SEEDS_MAX).map_err(limit)?);
                 }
+                ("density", Some(value)) => options.density = Some(Density::read(&value)?),
                 ("scenario", Some(value)) => options.scenario = Some(value.into()),
                 ("out", Some(value)) => options.out = Some(value.into()),
                 ("keep-going", None) => options.keeps_going = true,
@@ -64,6 +81,9 @@ impl Options {
                     ));
                 }
             }
+        }
+        if options.density.is_some() && options.scenario.is_some() {
+            return Err("density= applies to random runs, but a scenario has its own steps".to_owned());
         }
         Ok(options)
     }

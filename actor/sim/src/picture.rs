@@ -15,9 +15,10 @@ const KINDS_MAX: usize = 32;
 /// Maximum number of steps that the page lists before a violation.
 const STORY_STEPS_MAX: usize = 24;
 
-/// The names and contents of the files that draw a run. `again` is the command that repeats it.
+/// The names and contents of the files that draw a run. `seed` is the one in the report of its sweep, and `again` the command that repeats it.
 pub(crate) fn pictures(
     name: &str,
+    seed: u64,
     scenario: &Scenario,
     outcome: &Outcome,
     again: &str,
@@ -31,7 +32,7 @@ pub(crate) fn pictures(
         scenario: name,
         about: &scenario.about,
         world: "simulated",
-        seed: scenario.seed,
+        seed,
         verdict: if broken.is_some() { "failed" } else { "passed" },
         again: again.to_owned(),
         hash: format!("{:016x}", trace.hash),

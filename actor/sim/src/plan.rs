@@ -5,9 +5,13 @@ use std::time::Duration;
 use reknit_actor::NodeId;
 
 use crate::action::marked;
+use crate::density::{Density, Gusts};
 use crate::parts::draws::Draws;
+use crate::parts::faults::DrawnStep;
 use crate::parts::figures::{show_duration, show_offset, show_ordinal};
+use crate::parts::links::NetworkModel;
 use crate::parts::patterns::{Chance, Partitions, Timeline};
+use crate::parts::storm::StormStep;
 use crate::parts::verbs::MOMENTS;
 use crate::scenario::{STEPS_MAX, Scenario, Step};
 use crate::system::{Fault, System};
@@ -16,7 +20,7 @@ const MILLI: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
 
 /// The scenario of a seed. It fails if [`System::draw`] returns an invalid operation.
-pub(crate) fn random_run<S: System>(system: &mut S, seed: u64) -> Result<Scenario, String> {
+pub(crate) fn random_run<S: System>(system: &mut S, seed: u64, density: Density) -> Result<Scenario, String> {
     let mut draws = Draws::of(seed, "cluster");
     let count = draws.number(*S::NODES.start() as u64, *S::NODES.end() as u64) as usize;
     let letters = ('a'..='z').map(String::from).filter(|letter| !S::NAMES.contains(&letter.as_str()));
@@ -30,14 +34,17 @@ pub(crate) fn random_run<S: System>(system: &mut S, seed: u64) -> Result<Scenari
         nodes,
         later,
         drawn,
+        density,
         ..Scenario::default()
     };
-    let faults: Vec<Fault> = S::FAULTS.iter().copied().filter(|_| draws.chance(55)).collect();
+    let faults: Vec<Fault> =
+        S::FAULTS.iter().copied().filter(|_| draws.chance(density.fault_percent())).collect();
     if faults.contains(&Fault::Clock) {
         scenario.drift = draws.share(0, 50);
     }
     let changes = member_changes(&scenario, faults.contains(&Fault::Leave), S::RUN_TIME);
-    add_requests(system, &mut scenario, &changes)?;
+    let gusts = density.gusts(seed, S::RUN_TIME);
+    add_requests(system, &mut scenario, &changes, &gusts)?;
     let requests = scenario.timeline.len();
     scenario
         .timeline
@@ -61,6 +68,7 @@ pub(crate) fn random_run<S: System>(system: &mut S, seed: u64) -> Result<Scenari
             "a random run has more than {STEPS_MAX} steps; lower RUN_TIME or REQUESTS_PER_SECOND"
         ));
     }
+    add_storm(&mut scenario, S::FAULTS, &gusts);
     scenario.timeline[requests..].iter_mut().for_each(|step| step.line = marked(&step.line, S::VERBS));
     scenario.timeline.sort_by_key(|step| step.at);
     Ok(scenario)
@@ -93,15 +101,17 @@ fn add_requests<S: System>(
     system: &mut S,
     scenario: &mut Scenario,
     changes: &[MemberChange],
+    gusts: &Gusts,
 ) -> Result<(), String> {
     let Some(usual) = SECOND.checked_div(S::REQUESTS_PER_SECOND) else { return Ok(()) };
     let mut draws = Draws::of(scenario.seed, "requests");
-    let gap = draws.log_between(usual / 2, usual * 3);
-    let mut at = draws.exponential(gap);
+    let gap = scenario.density.request_gap(&mut draws, usual, S::RUN_TIME);
+    let mut even = draws.exponential(gap);
     for _ in 0..=STEPS_MAX {
-        if at >= S::RUN_TIME {
+        if even >= S::RUN_TIME {
             break;
         }
+        let at = gusts.gather(even);
         if let Some((node, operation)) = system.draw_request(&members_at(at, scenario, changes), &mut draws) {
             let (verb, operands) = operation.split_once(' ').unwrap_or((&operation, ""));
             let line = format!("{verb} {node} {operands}").trim().to_owned();
@@ -110,9 +120,31 @@ fn add_requests<S: System>(
                 .map_err(|error| format!("System::draw returned '{operation}': {error}"))?;
             scenario.timeline.push(Step { at, line });
         }
-        at += draws.exponential(gap);
+        even += draws.exponential(gap);
     }
     Ok(())
+}
+
+/// Adds the faults of the gusts, unless the run would get too many steps.
+fn add_storm(scenario: &mut Scenario, faults: &[Fault], gusts: &Gusts) {
+    let mut draws = Draws::of(scenario.seed, "storm");
+    let Some(storm) = scenario.density.storm(&mut draws, faults) else { return };
+    let mut steps = Vec::new();
+    for (at, step) in storm.draw(&mut draws, &scenario.nodes, &gusts.periods(), &NetworkModel::default()) {
+        match step {
+            StormStep::Links(step) => steps.push(Step { at, line: DrawnStep::Links(step).to_string() }),
+            StormStep::Hold(fault) => steps.push(Step { at, line: fault.to_string() }),
+            StormStep::Restart { node, moment, until } => {
+                let word =
+                    MOMENTS.iter().find(|(_, known)| Some(*known) == moment).map_or("", |(word, _)| word);
+                steps.push(Step { at, line: format!("crash {node} {word}").trim_end().to_owned() });
+                steps.push(Step { at: until, line: format!("restart {node}") });
+            }
+        }
+    }
+    if scenario.timeline.len() + steps.len() <= STEPS_MAX {
+        scenario.timeline.extend(steps);
+    }
 }
 
 /// Adds faults of one kind, each with the step that ends it. Faults of nodes may overlap.

@@ -8,6 +8,7 @@ use reknit_actor::NodeId;
 use serde_saphyr::Spanned;
 
 use crate::action::{Action, marked};
+use crate::density::Density;
 use crate::parts::arguments::seed;
 use crate::parts::figures::{self, show_duration, show_share};
 use crate::parts::panics::catch_panic;
@@ -22,18 +23,19 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 const DRIFT_MAX: f64 = 0.5;
 
 /// The keys of a file, with their meanings.
-pub(crate) const KEYS: [(&str, &str); 10] = [
+pub(crate) const KEYS: [(&str, &str); 11] = [
     ("about", "A description."),
     ("seed", "Decides delays, losses and the seeds of the actors. The default is 0."),
     (
         "node_seed",
-        "Decides the seeds and the drifts of the actors in place of seed, such as who wins an election.",
+        "Decides the seeds and the drifts of the actors and the draws of clients in place of seed, such as who wins an election.",
     ),
     ("nodes", "The names of 1 to 26 nodes, separated by blanks."),
     ("later", "The names of further nodes, which start with a step `join`."),
     ("cluster", "May enclose nodes and later, as in the scenarios of the store."),
     ("network", "The settings of `set` from the beginning, such as { loss: 1% }."),
     ("drawn", "The seed of a random run. The checks see the notes that System::draw makes in it."),
+    ("density", "The density of that random run: calm, rough or storm. The default is calm."),
     ("drift", "The clocks of each node run fast or slow by up to this share, such as 1%."),
     (
         "timeline",
@@ -50,6 +52,7 @@ pub(crate) struct Scenario {
     pub nodes: Vec<String>,
     pub later: Vec<String>,
     pub drawn: Option<u64>,
+    pub density: Density,
     pub drift: f64,
     pub timeline: Vec<Step>,
 }
@@ -164,6 +167,7 @@ impl Scenario {
             }
             "node_seed" => self.node_seed = Some(seed(text(value)?)?),
             "drawn" => self.drawn = Some(seed(text(value)?)?),
+            "density" => self.density = Density::read(text(value)?)?,
             "nodes" | "later" => {
                 let names: Vec<&str> = match value {
                     Tree::List(items) => {
@@ -219,7 +223,7 @@ impl Scenario {
         lines.extend(self.node_seed.map(|seed| format!("node_seed: {seed}")));
         lines.push(format!("nodes: {}", scalar(&self.first_nodes().join(" "))));
         lines.extend((!self.later.is_empty()).then(|| format!("later: {}", scalar(&self.later.join(" ")))));
-        lines.extend(self.drawn.map(|seed| format!("drawn: {seed}")));
+        lines.extend(self.drawn.map(|seed| format!("drawn: {seed}\ndensity: {}", self.density.word())));
         lines.extend((self.drift > 0.0).then(|| format!("drift: {}", show_share(self.drift))));
         lines.push("timeline:".to_owned());
         lines.extend(self.steps().iter().map(|step| format!("  - {}", scalar(step))));

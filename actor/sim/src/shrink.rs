@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::action::{FAULT, is_request, marked};
 use crate::cluster::Violation;
-use crate::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain};
+use crate::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain, failing_probes};
 use crate::parts::page::Delivery;
 use crate::parts::search::{Attempts, Shrinker};
 use crate::play::{HANG, play};
@@ -14,9 +14,10 @@ use crate::scenario::{Scenario, Step};
 use crate::system::System;
 use crate::trace::{EntryKind, kind_name};
 
-/// Maximum number of runs of each of the three stages of a search.
+const SECOND: Duration = Duration::from_secs(1);
+/// Maximum number of runs of each stage of a search.
 const RUNS_MAX: usize = 2_500;
-/// Maximum number of events in the runs of the first stage, and of the other two. It ends the search of a system with very long runs.
+/// Maximum number of events in the runs of the first stage, and of all others. It ends the search of a system with very long runs.
 const EVENTS_MAX: u64 = 5_000_000;
 /// The number of other seeds with which the result should fail.
 const PROBES: u64 = 50;
@@ -26,13 +27,18 @@ const REQUEST: &str = "request ";
 const FEW_STEPS: usize = 20;
 /// Such a candidate gets its own seed, and those from 1 to below this one.
 const SEEDS_END: u64 = 4;
+/// The same bound for a story that still depends on its seed. Few seeds then fail without a needless step.
+const LUCKY_SEEDS_END: u64 = 16;
+/// Maximum number of attempts to make a story hold.
+const ROUNDS_MAX: usize = 4;
 
 /// The smallest scenario that was found, the number of runs, and the end of the search.
 pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (Scenario, usize, SearchEnd) {
-    let (best, attempts) = (scenario.clone(), Attempts::of(RUNS_MAX));
+    let (best, attempts, seeds_end) = (scenario.clone(), Attempts::of(RUNS_MAX), SEEDS_END);
     let mut search =
-        Search::<S> { best, violation, attempts, events: 0, has_hung: false, system: PhantomData };
+        Search::<S> { best, violation, attempts, seeds_end, events: 0, has_hung: false, system: PhantomData };
     search.drop_notes();
+    search.drop_tail();
     search.exhaust(&[
         Search::drop_drift,
         Search::drop_verbs,
@@ -45,18 +51,7 @@ pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (
         Search::simplify_operands,
     ]);
     let is_exhausted = std::mem::take(&mut search.events) > EVENTS_MAX;
-    let mut end = explain(&mut search, RUNS_MAX, PROBES);
-    // The failure may depend on the random numbers of the actors themselves.
-    if end.failing < end.probes && !search.is_over() {
-        let free = search.best.clone();
-        search.best.node_seed.get_or_insert(free.seed);
-        match explain(&mut search, RUNS_MAX, PROBES) {
-            pinned if pinned.failing > end.failing => {
-                end = SearchEnd { gave_up: end.gave_up || pinned.gave_up, ..pinned }
-            }
-            _ => search.best = free,
-        }
-    }
+    let mut end = search.steady();
     // The drift may have served only to let a random fault hit the right message.
     let even = Scenario { drift: 0.0, ..search.best.clone() };
     if even != search.best
@@ -65,6 +60,7 @@ pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (
     {
         search.best = even;
     }
+    search.show_restarts(&mut end);
     (search.best, search.attempts.runs(), SearchEnd { gave_up: end.gave_up || is_exhausted, ..end })
 }
 
@@ -72,6 +68,7 @@ struct Search<'a, S> {
     best: Scenario,
     violation: &'a Violation,
     attempts: Attempts,
+    seeds_end: u64,
     events: u64,
     has_hung: bool,
     system: PhantomData<S>,
@@ -101,7 +98,7 @@ impl<S: System> Shrinker for Search<'_, S> {
         if self.is_over() || candidate == self.best || !self.is_valid(&candidate) {
             return false;
         }
-        let among = if candidate.timeline.len() <= FEW_STEPS { SEEDS_END } else { 1 };
+        let among = if candidate.timeline.len() <= FEW_STEPS { self.seeds_end } else { 1 };
         candidate.seed = 0;
         let text = candidate.yaml();
         while !self.has_hung
@@ -189,6 +186,79 @@ impl<S: System> Search<'_, S> {
             && [&self.best, &calm, &Self::without(&calm, |_| true)].into_iter().all(is_same)
         {
             self.best.drawn = None;
+        }
+    }
+
+    /// Varies the story until it fails with all other seeds, and keeps the best one.
+    fn steady(&mut self) -> SearchEnd {
+        let mut best: Option<(Scenario, SearchEnd)> = None;
+        for round in 1..=ROUNDS_MAX {
+            self.reach_failure();
+            let end = explain(self, RUNS_MAX, PROBES);
+            if best.as_ref().is_none_or(|(_, best)| end.failing > best.failing) {
+                best = Some((self.best.clone(), end));
+            }
+            if end.failing == end.probes || self.has_hung || self.events > EVENTS_MAX || round == ROUNDS_MAX {
+                break;
+            }
+            self.attempts.renew(RUNS_MAX);
+            if round % 2 == 1 {
+                // Some steps may only have served to shift the timing of one seed.
+                self.seeds_end = LUCKY_SEEDS_END;
+                self.exhaust(&[Search::drop_steps]);
+            }
+            if round == 2 {
+                // The failure may depend on the random numbers of the actors and clients themselves.
+                self.best.node_seed.get_or_insert(self.best.seed);
+            }
+        }
+        let end;
+        (self.best, end) = best.expect("there was a first round");
+        end
+    }
+
+    /// Lets the faults last until the failure, so that further steps can name its messages.
+    fn reach_failure(&mut self) {
+        if self.has_hung {
+            return;
+        }
+        let (at, last) = (play::<S>(&self.best, false).trace.activity.at, self.best.end());
+        if (last + SECOND..last + SECOND + S::SETTLE_TIME).contains(&at) {
+            self.show_restarts(&mut SearchEnd { probes: 0, failing: 0, gave_up: false });
+            let mut longer = self.best.clone();
+            longer.timeline.push(Step {
+                at: longer.end().max(Duration::from_secs(at.as_secs() + 1)),
+                line: marked("wait", S::VERBS),
+            });
+            if self.fails_with(&longer, longer.seed) {
+                self.best = longer;
+            }
+        }
+    }
+
+    /// Writes down the restarts at the end of the faults, if the failure comes after them.
+    fn show_restarts(&mut self, end: &mut SearchEnd) {
+        let revived = if self.has_hung { Vec::new() } else { play::<S>(&self.best, false).trace.revived };
+        let (last, mut shown) = (self.best.end(), Vec::new());
+        let restarts = revived.iter().map(|node| format!("restart {}", self.best.nodes[*node]));
+        let restarts = Vec::from_iter(restarts);
+        // Further steps let the other faults last longer.
+        for (wait, heals) in
+            [(1000, false), (1000, true), (10, false)].into_iter().filter(|_| !restarts.is_empty())
+        {
+            let (at, mut candidate) = (last + Duration::from_millis(wait), self.best.clone());
+            let lines = heals.then_some("heal").into_iter().chain(restarts.iter().map(String::as_str));
+            candidate.timeline.extend(lines.map(|line| Step { at, line: marked(line, S::VERBS) }));
+            if self.fails_with(&candidate, candidate.seed) {
+                let failing = failing_probes(self, &candidate, end.probes);
+                shown.push((failing, candidate));
+                if failing >= end.failing {
+                    break;
+                }
+            }
+        }
+        if let Some(best) = shown.into_iter().rev().max_by_key(|(failing, _)| *failing) {
+            (end.failing, self.best) = best;
         }
     }
 

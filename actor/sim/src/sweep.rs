@@ -1,13 +1,17 @@
 //! Plays the seeds of a sweep, shrinks its failures, and writes their files and the report.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::ops::{ControlFlow, Range};
 use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 
 use reknit_actor::parts::printable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::cluster::Violation;
+use crate::density::Density;
+use crate::effort::Effort;
 use crate::options::Options;
 use crate::parts::figures::show_share;
 use crate::parts::panics::catch_panic;
@@ -69,6 +73,8 @@ pub(crate) struct Sweep<'a> {
     written: Option<Scenario>,
     seeds: Range<u64>,
     name: String,
+    /// The sum of all runs so far.
+    effort: Mutex<Effort>,
     /// Returns the command that runs the simulator with these arguments.
     command: &'a (dyn Fn(&[String]) -> String + Sync),
 }
@@ -91,7 +97,7 @@ impl<'a> Sweep<'a> {
         let file =
             options.scenario.as_deref().and_then(Path::file_stem).map(|stem| format!("-{}", stem.display()));
         let name = names.join("-") + &file.unwrap_or_default();
-        Ok(Sweep { options, written, seeds, name, command })
+        Ok(Sweep { options, written, seeds, name, effort: Mutex::default(), command })
     }
 
     pub fn run<S: System>(&self) -> Result<Report, String> {
@@ -123,11 +129,14 @@ impl<'a> Sweep<'a> {
                     .iter()
                     .map(|step| format!("warning `{step}` met no message before the faults ended")),
             );
-            self.write(&folder, &scenario, &outcome, &self.again(&format!("seed={start}")))?;
+            self.write(start, &scenario, &outcome, &self.again(&format!("seed={start}")))?;
             lines.push(format!("picture {}", folder.join("report.html").display()));
         }
         let is_due = failed == 0 && end - start >= SEEDS_FOR_COVERAGE && self.written.is_none();
         let never = never_happened(S::SOMETIMES.iter().map(|name| (*name, counts[name]))).filter(|_| is_due);
+        if failed == 0 && self.written.is_none() {
+            lines.extend(self.effort.lock().expect("no panic with the lock held").lines::<S>());
+        }
         if !counts.is_empty() {
             let counts: Vec<String> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
             lines.push(format!("counted {}", counts.join(", ")));
@@ -148,7 +157,8 @@ impl<'a> Sweep<'a> {
         match &self.written {
             Some(written) => Ok(Scenario { seed, ..written.clone() }),
             None => {
-                let drawn = catch_panic(|| random_run(&mut S::default(), seed))
+                let density = self.options.density.unwrap_or_else(|| Density::of(seed));
+                let drawn = catch_panic(|| random_run(&mut S::default(), seed, density))
                     .unwrap_or_else(|panic| Err(format!("System::draw or a verb {panic}")));
                 drawn.map_err(|error| format!("{error}\nagain   {}", self.again(&format!("seed={seed}"))))
             }
@@ -180,6 +190,8 @@ impl<'a> Sweep<'a> {
             Some(once) if matches!(once.code(), None | Some(HANG)) => once,
             once => play_twice::<S>(&scenario, once.as_ref()),
         };
+        let effort = Effort::of::<S>(&scenario, outcome.trace.fates);
+        self.effort.lock().expect("no panic with the lock held").add(&effort);
         Ok(Played { seed, hash: outcome.trace.hash, counts: outcome.counts, violation: outcome.violation })
     }
 
@@ -194,9 +206,21 @@ impl<'a> Sweep<'a> {
         let (mut scenario, folder) = (self.scenario::<S>(seed)?, self.folder(seed));
         let more = if seeds.len() > 1 { format!(" and {} more", seeds.len() - 1) } else { String::new() };
         lines.push(format!("{code} in seed {seed}{more}"));
+        let file = folder.join("scenario.yaml");
+        let replay = (self.command)(&[format!("scenario={}", file.display()), "no-shrink".to_owned()]);
         // Any smaller scenario would trivially miss an expected reply.
         if !self.options.skips_shrinking && ![HANG, NOT_DETERMINISTIC, "expect"].contains(&code) {
             let before = scenario.timeline.len();
+            // The user may interrupt a long search.
+            self.write(seed, &scenario, &play::<S>(&scenario, true), &replay)?;
+            if self.options.shows_progress {
+                let _ = writeln!(
+                    std::io::stderr(),
+                    "{} in seed {seed}; shrinking {}",
+                    printable(code),
+                    file.display()
+                );
+            }
             let (shrunk, runs, end) = shrink::<S>(&scenario, found);
             lines.push(format!("shrunk  from {before} to {} steps in {runs} runs", shrunk.timeline.len()));
             lines.push(format!("        {end}"));
@@ -218,9 +242,7 @@ impl<'a> Sweep<'a> {
             );
         }
         let violation = outcome.violation.insert(repeated.unwrap_or_else(|| found.clone())).clone();
-        let file = folder.join("scenario.yaml");
-        let replay = (self.command)(&[format!("scenario={}", file.display()), "no-shrink".to_owned()]);
-        self.write(&folder, &scenario, &outcome, &replay)?;
+        self.write(seed, &scenario, &outcome, &replay)?;
 
         let steps = scenario.steps();
         lines.push(format!("        nodes: {}", scenario.first_nodes().join(" ")));
@@ -250,27 +272,23 @@ impl<'a> Sweep<'a> {
     /// The command that repeats these seeds.
     fn again(&self, seeds: &str) -> String {
         let scenario = self.options.scenario.iter().map(|path| format!("scenario={}", path.display()));
-        (self.command)(&scenario.chain([seeds.to_owned()]).collect::<Vec<_>>())
+        let density = self.options.density.map(|density| format!("density={}", density.word()));
+        (self.command)(&scenario.chain(density).chain([seeds.to_owned()]).collect::<Vec<_>>())
     }
 
     fn folder(&self, seed: u64) -> PathBuf {
         self.options.out.as_deref().unwrap_or(Path::new("target/sim")).join(format!("{}-{seed}", self.name))
     }
 
-    fn write(
-        &self,
-        folder: &Path,
-        scenario: &Scenario,
-        outcome: &Outcome,
-        again: &str,
-    ) -> Result<(), String> {
+    fn write(&self, seed: u64, scenario: &Scenario, outcome: &Outcome, again: &str) -> Result<(), String> {
         let trace: String = outcome.trace.lines(&scenario.nodes).map(|line| printable(line) + "\n").collect();
         let mut files = vec![("scenario.yaml", scenario.yaml()), ("trace.txt", trace)];
-        files.extend(pictures(&self.name, scenario, outcome, again));
+        files.extend(pictures(&self.name, seed, scenario, outcome, again));
+        let folder = &self.folder(seed);
         std::fs::create_dir_all(folder)
             .and_then(|()| files.iter().try_for_each(|(name, text)| std::fs::write(folder.join(name), text)))
             .map_err(|error| {
-                format!("cannot write the files of seed {} to {}: {error}", scenario.seed, folder.display())
+                format!("cannot write the files of seed {seed} to {}: {error}", folder.display())
             })
     }
 }

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use reknit_actor::{Actor, NodeId, Output};
+use reknit_actor::{Actor, NodeId, Output, RemoteError};
 
 use crate::cluster::{Call, Cluster, Violation};
 use crate::follow_up::FollowUp;
@@ -31,11 +31,11 @@ pub trait System: Default + 'static {
     const LATER: usize = 0;
     /// The time after which a client gives up a request. A later reply is not in the history. By default, clients wait forever.
     const TIMEOUT: Option<Duration> = None;
-    /// The faults of random runs. Each run has about half of them.
+    /// The faults of random runs. Each run has some of them.
     const FAULTS: &[Fault] = Fault::USUAL;
     /// The time of a random run in which there are faults and requests.
     const RUN_TIME: Duration = Duration::from_secs(30);
-    /// The typical number of requests per second in a random run.
+    /// The typical number of requests per second in a random run. A storm has up to five times as many.
     const REQUESTS_PER_SECOND: u32 = 3;
     /// The time without faults at the end of each run.
     const SETTLE_TIME: Duration = Duration::from_secs(30);
@@ -65,6 +65,21 @@ pub trait System: Default + 'static {
     fn react(
         &mut self,
         _call: &Call<Request<Self>, Reply<Self>>,
+        _attempt: u32,
+        _cluster: &Cluster<Self::Actor>,
+        _draws: &mut Draws,
+    ) -> Option<FollowUp<Request<Self>>> {
+        None
+    }
+
+    /// Lets a client react at once to an error that a real `Remote` gets, too. Without a reaction, it waits for [`System::TIMEOUT`].
+    ///
+    /// A node that is down or busy gives [`RemoteError::NotCarriedOut`], and the call is not in the history. One that ends before its
+    /// reply, or is paused for 5 s, gives [`RemoteError::OutcomeUnknown`].
+    fn react_to_error(
+        &mut self,
+        _call: &Call<Request<Self>, Reply<Self>>,
+        _error: &RemoteError,
         _attempt: u32,
         _cluster: &Cluster<Self::Actor>,
         _draws: &mut Draws,
@@ -149,4 +164,8 @@ impl Fault {
         Fault::DiskError,
         Fault::SlowDisk,
     ];
+
+    /// Those that are not usual.
+    pub(crate) const OPTIONAL: [Fault; 5] =
+        [Fault::Wipe, Fault::ComplexPartition, Fault::RollingRestart, Fault::CrashLoop, Fault::Leave];
 }

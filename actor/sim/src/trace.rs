@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use crate::effort::MessageFates;
 use crate::parts::messages::ANY_KIND;
 use crate::parts::page::Delivery;
 use crate::parts::random::nanos;
@@ -27,6 +28,9 @@ pub(crate) struct Trace {
     pub logs: usize,
     /// The steps that named a message which did not come before the faults ended.
     pub unmet: Vec<String>,
+    pub fates: MessageFates,
+    /// The nodes that were down when the faults ended.
+    pub revived: Vec<usize>,
     /// The last call of the user's code.
     pub activity: Activity,
 }

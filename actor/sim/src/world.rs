@@ -83,7 +83,7 @@ impl<S: System> World<S> {
             links: SimLinks::new(&NetworkModel::default(), &scenario.nodes, scenario.seed),
             frames: EventLoop::new(),
             bytes_in_transit: 0,
-            clients: clients::Clients::new(scenario.seed),
+            clients: clients::Clients::new(scenario.node_seed.unwrap_or(scenario.seed)),
             events: 0,
             end: (scenario.end() + SECOND).saturating_add(S::SETTLE_TIME),
             trace,
@@ -94,7 +94,8 @@ impl<S: System> World<S> {
     pub fn play(&mut self, scenario: &Scenario) -> Checked {
         if let Some(seed) = scenario.drawn {
             self.begin(None, "System::draw");
-            random_run(&mut self.system, seed).map_err(|error| Violation::new("error", error))?;
+            random_run(&mut self.system, seed, scenario.density)
+                .map_err(|error| Violation::new("error", error))?;
         }
         self.begin(None, "a verb");
         let read =

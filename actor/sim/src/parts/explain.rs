@@ -179,7 +179,8 @@ fn takes(search: &mut impl Explainer, lines: &Lines, score: &mut Score, must_gai
         return false;
     }
     // A small gain is probably luck.
-    let passing_max = if must_gain { score.passing.len() * 2 / 3 } else { score.passing.len() };
+    let gain = score.passing.len().div_ceil(3).min(2 + score.failing.len() / 3);
+    let passing_max = score.passing.len() - if must_gain { gain } else { 0 };
     let mut new = Score::default();
     for &seed in score.passing.iter().chain(&score.failing) {
         if probe(search, &candidate, seed) { &mut new.failing } else { &mut new.passing }.push(seed);
@@ -191,6 +192,11 @@ fn takes(search: &mut impl Explainer, lines: &Lines, score: &mut Score, must_gai
     search.adopt(candidate, if keeps_seed { search.seed() } else { new.failing[0] });
     *score = new;
     true
+}
+
+/// The number of those seeds with which a scenario fails that have measured the result of [`explain`].
+pub(crate) fn failing_probes<E: Explainer>(search: &mut E, scenario: &E::Scenario, probes: usize) -> usize {
+    (FIRST_PROBE..).take(probes).filter(|seed| probe(search, scenario, *seed)).count()
 }
 
 fn measure<E: Explainer>(search: &mut E, scenario: &E::Scenario, probes: u64) -> Score {

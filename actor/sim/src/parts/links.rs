@@ -26,7 +26,7 @@ const QUEUE_MAX: Duration = Duration::from_millis(500);
 /// Maximum number of flipped bits in a damaged frame.
 const FLIPS_MAX: u64 = 4;
 /// Delay of links without faults.
-pub(super) const BENIGN_DELAY: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_millis(5);
+pub(crate) const BENIGN_DELAY: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_millis(5);
 
 /// The links between nodes.
 #[derive(Clone, Debug, PartialEq)]
@@ -257,10 +257,6 @@ impl SimLinks {
     /// Lets a fault wait for the next messages between the nodes with these numbers.
     pub fn aim(&mut self, from: usize, to: usize, fault: MessageFault) {
         self.links[from * self.nodes + to].faults.push((fault, 0));
-    }
-
-    pub(crate) fn is_aimed_at(&self, from: usize, to: usize) -> bool {
-        !self.links[from * self.nodes + to].faults.is_empty()
     }
 
     /// The faults that still wait for their first message.

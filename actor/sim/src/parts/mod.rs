@@ -16,6 +16,7 @@ pub mod disk_timing;
 pub mod faults;
 pub mod verbs;
 pub mod patterns;
+pub mod storm;
 pub mod event_loop;
 pub mod panics;
 #[cfg(all(feature = "madsim", madsim))]

@@ -32,7 +32,7 @@ impl Attempts {
     }
 
     /// Allows this many runs from now on.
-    pub(super) fn renew(&mut self, runs: usize) {
+    pub(crate) fn renew(&mut self, runs: usize) {
         self.runs_max = self.runs() + runs;
     }
 

@@ -13,6 +13,8 @@ const MILLI: Duration = Duration::from_millis(1);
 const NAMED_MAX: usize = 1000;
 /// Maximum number of messages that are delayed, one at a time, to settle a race.
 const RACES_MAX: usize = 30;
+/// Chance decides the order of two messages that arrive within this time.
+const RACE: Duration = Duration::from_millis(12);
 
 /// The steps of a scenario as text, each with its time.
 #[derive(Clone, Debug, PartialEq)]
@@ -172,6 +174,15 @@ impl Lines {
     /// Timelines that leave less to the timing of one seed.
     pub(super) fn steadier(&self, sent: &[Sent]) -> Vec<Lines> {
         let mut forms = Vec::new();
+        let lost = Vec::from_iter(lost_races(sent).take(RACES_MAX));
+        for (first, (index, _)) in lost.iter().enumerate() {
+            // Among three runners, one delay does not settle the order.
+            let rivals = lost[first..].iter().filter(|(other, _)| are_rivals(&sent[*index], &sent[*other]));
+            let delays = rivals
+                .map(|(other, winners)| self.aimed_at(&sent[..=*other], Fate::Delay(50 * MILLI * *winners)));
+            forms.push(self.changed(|steps| drop(steps.splice(..0, delays))));
+            forms.push(self.changed(|steps| steps.insert(0, self.aimed_at(&sent[..=*index], Fate::Drop))));
+        }
         for vary in [Lines::other_messages, Lines::other_moments, Lines::other_times, Lines::other_routes] {
             forms.extend((0..self.steps.len()).flat_map(|step| vary(self, step)));
         }
@@ -201,6 +212,7 @@ impl Lines {
             1..=later.saturating_mul(2),
             EVERY,
         ];
+        faults.push(MessageFault { fate: Fate::Drop, ..fault.clone() });
         faults.extend(wider.map(|positions| MessageFault { positions, ..fault.clone() }));
         faults.into_iter().map(|fault| self.replaced(step, fault)).collect()
     }
@@ -252,17 +264,36 @@ impl Lines {
         forms
     }
 
-    /// Moves a step, with all later ones.
+    /// Moves a step, with all later ones or alone.
     fn other_times(&self, step: usize) -> Vec<Lines> {
         let gap =
             self.steps[step].0 - step.checked_sub(1).map_or(Duration::ZERO, |before| self.steps[before].0);
         let longer = [1000, 100, 10, 5000].map(|millis| gap + millis * MILLI);
         let gaps = longer.into_iter().chain([100, 10, 1].map(|millis| gap.saturating_sub(millis * MILLI)));
-        gaps.map(|new| {
+        let shifted = gaps.map(|new| {
             self.changed(|steps| steps[step..].iter_mut().for_each(|(at, _)| *at = *at - gap + new))
-        })
-        .collect()
+        });
+        let at = self.steps[step].0;
+        let alone = [at + 20 * MILLI, at.saturating_sub(20 * MILLI)]
+            .map(|new| self.changed(|steps| steps[step].0 = new));
+        shifted.chain(alone).collect()
     }
+}
+
+/// The last messages that have arrived just after their rivals, each with the number of those. With another seed, they may come first.
+fn lost_races(sent: &[Sent]) -> impl Iterator<Item = (usize, u32)> {
+    let latest = &sent[sent.len().saturating_sub(NAMED_MAX)..];
+    (sent.len() - latest.len()..sent.len()).rev().filter_map(move |index| {
+        let has_won =
+            |other: &&Sent| are_rivals(other, &sent[index]) && other.arrives[0] < sent[index].arrives[0];
+        Some((index, latest.iter().filter(has_won).count() as u32)).filter(|(_, winners)| *winners > 0)
+    })
+}
+
+/// Whether two messages reach one node at nearly the same time.
+fn are_rivals(one: &Sent, other: &Sent) -> bool {
+    one.to == other.to
+        && one.arrives[0].zip(other.arrives[0]).is_some_and(|(one, other)| one.abs_diff(other) < RACE)
 }
 
 /// The fault with other times. None makes a message later than random runs do, since it could then outlast the run.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use reknit_actor::RemoteError;
 use reknit_actor::parts::MAILBOX_MAX;
 
 use super::{Checked, World};
@@ -11,6 +12,9 @@ use crate::follow_up::FollowUp;
 use crate::parts::draws::Draws;
 use crate::system::{Reply, Request, System};
 use crate::trace::{EntryKind, described};
+
+/// A `Remote` gives up a node that is silent for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 pub(super) struct Clients<S: System> {
     /// The clients that wait for a reply, by the position of their request in the history.
@@ -29,10 +33,21 @@ struct Client {
     expected: Option<String>,
 }
 
+/// A position in the history, or a call that is not in it.
+type CallPlace<'a, S> = Result<usize, &'a Call<Request<S>, Reply<S>>>;
+
 enum Deed<S: System> {
     Send(Client, usize, Request<S>),
     /// Gives up the request with this position in the history, unless it has its reply.
     GiveUp(usize),
+    /// The process that had the request with this position has ended.
+    Break(usize),
+    /// Looks whether this node is still in the pause that it was in.
+    Listen {
+        position: usize,
+        node: usize,
+        paused: Duration,
+    },
     /// Gives up a request that its node has missed.
     GiveUpMissed(Client, Call<Request<S>, Reply<S>>),
 }
@@ -76,6 +91,10 @@ impl<S: System> World<S> {
         let end = if is_down || self.machines[node].process.requests.len() == MAILBOX_MAX {
             let state = if is_down { "down" } else { "busy" };
             self.note(Some(node), "log", &format!("is {state}, and misses: {line}"));
+            let error = RemoteError::NotCarriedOut(format!("cannot ask node {}: it is {state}", call.node));
+            if let Some(next) = self.reaction(client.attempt, Err(&call), Some(&error)) {
+                return self.follow(client, Err(&call), Some(next));
+            }
             if S::TIMEOUT.is_none() && client.expected.is_some() {
                 return Err(Violation::new("expect", format!("node {} is {state} at `{line}`", call.node)));
             }
@@ -85,12 +104,48 @@ impl<S: System> World<S> {
             self.cluster.history.push(call);
             self.clients.waiting.insert(position, client);
             self.machines[node].process.requests.push_back(position);
+            self.listen(position, node);
             Deed::GiveUp(position)
         };
         if let Some(timeout) = S::TIMEOUT {
             self.clients.plan(asked.saturating_add(timeout), end);
         }
         Ok(())
+    }
+
+    /// Tells the clients of a process that it has ended.
+    pub(super) fn break_connections(&mut self, node: usize) {
+        for position in self.machines[node].process.open_requests() {
+            self.clients.plan(self.cluster.now, Deed::Break(position));
+        }
+    }
+
+    /// Lets the clients of a process notice a long pause.
+    pub(super) fn watch_silence(&mut self, node: usize) {
+        for position in self.machines[node].process.open_requests() {
+            self.listen(position, node);
+        }
+    }
+
+    fn listen(&mut self, position: usize, node: usize) {
+        if let Some(paused) = self.machines[node].process.paused {
+            self.clients.plan(self.cluster.now + SILENCE_MAX, Deed::Listen { position, node, paused });
+        }
+    }
+
+    /// Tells a waiting client that it will not learn the outcome. If it does not react, it goes on waiting.
+    fn lose(&mut self, position: usize, reason: &str) -> Checked {
+        let Some(attempt) = self.clients.waiting.get(&position).map(|client| client.attempt) else {
+            return Ok(());
+        };
+        let text = format!("no reply from node {}: {reason}", self.cluster.history[position].node);
+        let Some(next) = self.reaction(attempt, Ok(position), Some(&RemoteError::OutcomeUnknown(text)))
+        else {
+            return Ok(());
+        };
+        self.note(None, "log", &format!("request {position} fails: {reason}"));
+        let client = self.clients.waiting.remove(&position).expect("it waits");
+        self.follow(client, Ok(position), Some(next))
     }
 
     /// Carries out the earliest deed of the agenda.
@@ -108,6 +163,11 @@ impl<S: System> World<S> {
                 self.note(None, "log", &format!("request {position} times out"));
                 self.react(client, Ok(position))
             }
+            Deed::Break(position) => self.lose(position, "it has closed the connection"),
+            Deed::Listen { position, node, paused } if self.machines[node].process.paused == Some(paused) => {
+                self.lose(position, "it is silent")
+            }
+            Deed::Listen { .. } => Ok(()),
             Deed::GiveUpMissed(client, call) => self.react(client, Err(&call)),
         }
     }
@@ -123,11 +183,35 @@ impl<S: System> World<S> {
         self.react(client, Ok(position))
     }
 
-    /// `call` is a position in the history, or a call that is not in it.
-    fn react(&mut self, client: Client, call: Result<usize, &Call<Request<S>, Reply<S>>>) -> Checked {
+    fn react(&mut self, client: Client, call: CallPlace<'_, S>) -> Checked {
+        let next = self.reaction(client.attempt, call, None);
+        self.follow(client, call, next)
+    }
+
+    /// Asks the system what a client does after a reply, a timeout or an error.
+    fn reaction(
+        &mut self,
+        attempt: u32,
+        call: CallPlace<'_, S>,
+        error: Option<&RemoteError>,
+    ) -> Option<FollowUp<Request<S>>> {
         let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
         self.begin(self.cluster.ids.iter().position(|id| *id == call.node), "System::react");
-        let next = self.system.react(call, client.attempt, &self.cluster, &mut self.clients.draws);
+        match error {
+            Some(error) => {
+                self.system.react_to_error(call, error, attempt, &self.cluster, &mut self.clients.draws)
+            }
+            None => self.system.react(call, attempt, &self.cluster, &mut self.clients.draws),
+        }
+    }
+
+    fn follow(
+        &mut self,
+        client: Client,
+        call: CallPlace<'_, S>,
+        next: Option<FollowUp<Request<S>>>,
+    ) -> Checked {
+        let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
         let Some(FollowUp { node, request, wait, is_retry }) =
             next.filter(|next| next.is_retry || !self.clients.are_finishing)
         else {
@@ -157,7 +241,7 @@ impl<S: System> World<S> {
                 answer: None,
             }),
             Deed::GiveUpMissed(client, call) => client.compare(call),
-            Deed::GiveUp(_) => Ok(()),
+            Deed::GiveUp(_) | Deed::Break(_) | Deed::Listen { .. } => Ok(()),
         })
     }
 }

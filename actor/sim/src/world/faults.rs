@@ -77,6 +77,8 @@ impl<S: System> World<S> {
             self.change_clock(node, ClockStep::Skew(0));
             self.resume(node);
             if !self.machines[node].has_stopped {
+                let is_down = self.cluster.actors[node].is_none() && self.cluster.is_member[node];
+                self.trace.get().revived.extend(is_down.then_some(node));
                 self.restart(node)?;
             }
         }
@@ -106,9 +108,10 @@ impl<S: System> World<S> {
         let (is_running, machine) = (self.cluster.actors[node].is_some(), &mut self.machines[node]);
         match step {
             MachineStep::Restart => return self.restart(node),
-            MachineStep::Pause if is_running && !machine.process.is_paused => {
-                machine.process.is_paused = true;
+            MachineStep::Pause if is_running && machine.process.paused.is_none() => {
+                machine.process.paused = Some(self.cluster.now);
                 self.note(Some(node), "pause", "is paused");
+                self.watch_silence(node);
             }
             MachineStep::Pause => {}
             MachineStep::Resume => self.resume(node),
@@ -162,7 +165,7 @@ impl<S: System> World<S> {
     }
 
     fn resume(&mut self, node: usize) {
-        if std::mem::take(&mut self.machines[node].process.is_paused) {
+        if self.machines[node].process.paused.take().is_some() {
             self.note(Some(node), "resume", "resumes");
         }
     }

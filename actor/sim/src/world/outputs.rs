@@ -6,6 +6,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Checked, Frame, SECOND, World};
 use crate::cluster::Violation;
+use crate::effort::beginning;
 use crate::parts::faults::LinkStep;
 use crate::parts::messages::covers;
 use crate::parts::page::Delivery;
@@ -60,8 +61,8 @@ impl<S: System> World<S> {
             let (count, last) = &mut self.machines[from].last_second;
             (*count, *last) = (*count + 1, bytes.clone());
         }
-        let needs_text = self.trace.get().has_room() || self.links.is_aimed_at(from, to);
-        let text = if needs_text { format!("{message:?}") } else { String::new() };
+        let is_listed = self.trace.get().has_room();
+        let text = if is_listed { format!("{message:?}") } else { beginning(message) };
         if !self.machines[to].backlogs[from].has_room(bytes.len()) {
             self.cluster.sometimes("queue-full", true);
             self.note(
@@ -81,6 +82,7 @@ impl<S: System> World<S> {
         let sum = xxh3_64_with_seed(&bytes, to as u64);
         let mut trace = self.trace.get();
         trace.add_to_hash(at, Some(from), sum);
+        trace.fates.note(kind_name(&text), arrives.map(|arrives| Some(arrives? - at)));
         let entry = trace.list(
             at,
             Some(from),
@@ -114,7 +116,7 @@ impl<S: System> World<S> {
 /// Whether an output is the one that `on POINT` waits for.
 pub(super) fn is_point<A: Actor>(point: &str, output: &Output<A>) -> bool {
     match output {
-        Output::Send { message, .. } => covers(point, kind_name(&format!("{message:?}"))),
+        Output::Send { message, .. } => covers(point, kind_name(&beginning(message))),
         Output::Reply { .. } => point == "reply",
         Output::Event(event) => point == event.name,
         Output::Stop => false,

@@ -166,6 +166,7 @@ impl<S: System> World<S> {
     }
 
     pub(super) fn power_off(&mut self, node: usize, what: &'static str, text: &str) {
+        self.break_connections(node);
         let machine = &mut self.machines[node];
         // Without power, a sync in the actor's `Drop` does not reach the disk.
         machine.disk.get().sprung = Some(Moment::BeforeSync).filter(|_| what == "crash");

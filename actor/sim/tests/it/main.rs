@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a failure fails the test")]
 
 mod bad_actors;
+mod densities;
 mod patterns;
 mod probe;
 mod scenarios;

@@ -19,6 +19,10 @@ impl Drop for Probe {
 }
 
 impl Probe {
+    pub fn has_stored(&self) -> bool {
+        self.start.disk.names("stored").next().is_some()
+    }
+
     fn send(&mut self, message: &str) {
         let sends =
             self.start.peers.iter().map(|to| Output::Send { to: to.clone(), message: message.to_owned() });

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use reknit_actor::{Actor, Disk, Fatal, Input, NodeId, Now, Output, Start};
+use reknit_actor::{Actor, Disk, Fatal, Input, NodeId, Now, Output, RemoteError, Start};
 use reknit_actor_sim::{Call, Cluster, Draws, Fault, FollowUp, System, Verb, Violation};
 
 use crate::probe::{Probe, Probes, sweep};
@@ -46,6 +46,42 @@ fn clients_time_out_retry_and_react_to_replies() {
     ] {
         let report = sweep::<Retrying>("", &format!("nodes: a b\ntimeline: [{steps}]")).0.unwrap();
         assert_eq!(report.has_passed, passes, "{steps}: {}", report.text);
+    }
+}
+
+/// After an error, a client asks node b: for its time if the request had no effect, and else for its peers.
+#[derive(Default)]
+struct Discerning;
+
+impl System for Discerning {
+    type Actor = Probe;
+    const VERBS: &[Verb<String>] = <Probes>::VERBS;
+
+    fn config(_: &NodeId) {}
+
+    fn react_to_error(
+        &mut self,
+        _: &Call<String, u64>,
+        error: &RemoteError,
+        _: u32,
+        cluster: &Cluster<Probe>,
+        _: &mut Draws,
+    ) -> Option<FollowUp<String>> {
+        let order = if matches!(error, RemoteError::NotCarriedOut(_)) { "mono" } else { "peers" };
+        Some(FollowUp::retry(cluster.members().last()?.clone(), order.into()))
+    }
+}
+
+#[test]
+fn clients_meet_the_errors_of_a_real_remote() {
+    for steps in [
+        "0s crash a, 3s do a read is 3",
+        "0s crash a after-sync, 3s do a sync is 1",
+        "0s pause a, 3s do a read is 1, 9s resume a",
+        "0s pause a, 3s do a read is 0, 7s resume a, 7.5s pause a, 20s wait",
+    ] {
+        let report = sweep::<Discerning>("", &format!("nodes: a b\ntimeline: [{steps}]")).0.unwrap();
+        assert!(report.has_passed, "{steps}: {}", report.text);
     }
 }
 

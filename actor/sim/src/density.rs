@@ -1,0 +1,106 @@
+//! The density of a random run: how closely its faults and requests follow each other.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use crate::parts::draws::{Draws, readable};
+use crate::parts::storm::Storm;
+use crate::parts::suggest::instead;
+use crate::system::Fault;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Density {
+    /// Single faults, some of them long.
+    #[default]
+    Calm,
+    /// The same, with gusts.
+    Rough,
+    /// Strong gusts, and few long faults.
+    Storm,
+}
+
+/// A storm raises the number of requests up to this one. A check of a longer history could take too long.
+const STORM_REQUESTS_MAX: u32 = 400;
+
+const WORDS: [(&str, Density); 3] =
+    [("calm", Density::Calm), ("rough", Density::Rough), ("storm", Density::Storm)];
+
+/// The periods of a run that have its requests. Each begins an equal part of the run.
+pub(crate) struct Gusts {
+    count: u32,
+    part: Duration,
+    /// A part is this many times as long as its gust.
+    squeeze: u32,
+}
+
+impl Density {
+    pub fn of(seed: u64) -> Density {
+        Draws::of(seed, "density").weighted(&[
+            (35, Density::Calm),
+            (20, Density::Rough),
+            (45, Density::Storm),
+        ])
+    }
+
+    pub fn read(word: &str) -> Result<Density, String> {
+        let found = WORDS.into_iter().find(|(known, _)| *known == word).map(|(_, density)| density);
+        found.ok_or_else(|| {
+            format!("unknown density '{word}', {}", instead(word, WORDS.map(|(known, _)| known)))
+        })
+    }
+
+    pub fn word(self) -> &'static str {
+        WORDS[self as usize].0
+    }
+
+    /// The chance of each kind of single faults, in percent.
+    pub fn fault_percent(self) -> u32 {
+        if self == Density::Storm { 15 } else { 55 }
+    }
+
+    /// The mean time between two requests, before the gusts gather them. `usual` is the one that the system asks for.
+    pub fn request_gap(self, draws: &mut Draws, usual: Duration, run_time: Duration) -> Duration {
+        match self {
+            Density::Calm | Density::Rough => draws.log_between(usual / 2, usual * 3),
+            Density::Storm => {
+                draws.log_between(usual / 5, usual / 2).max(usual.min(run_time / STORM_REQUESTS_MAX))
+            }
+        }
+    }
+
+    pub fn gusts(self, seed: u64, run_time: Duration) -> Gusts {
+        let mut draws = Draws::of(seed, "gusts");
+        let (count, squeeze) = match self {
+            Density::Calm => (1, 1),
+            Density::Rough => (draws.number(1, 4), draws.number(1, 2)),
+            Density::Storm => (draws.number(1, 4), draws.number(1, 3)),
+        };
+        Gusts { count: count as u32, part: run_time / count as u32, squeeze: squeeze as u32 }
+    }
+
+    /// The storm of a run whose system can have these faults.
+    pub fn storm(self, draws: &mut Draws, faults: &[Fault]) -> Option<Storm> {
+        let (percent, gaps) = match self {
+            Density::Calm => return None,
+            Density::Rough => (55, [200, 2000]),
+            Density::Storm => (85, [20, 200]),
+        };
+        let [loses, duplicates, delays, restarts] =
+            [Fault::Loss, Fault::Duplicate, Fault::Delay, Fault::Crash]
+                .map(|it| draws.chance(percent) && faults.contains(&it));
+        Some(Storm { loses, duplicates, delays, restarts, gaps: gaps.map(Duration::from_millis) })
+    }
+}
+
+impl Gusts {
+    /// Moves a time into the gust of its part.
+    pub fn gather(&self, at: Duration) -> Duration {
+        let within = Duration::from_nanos((at.as_nanos() % self.part.as_nanos().max(1)) as u64);
+        readable(at - within + within / self.squeeze)
+    }
+
+    pub fn periods(&self) -> Vec<Range<Duration>> {
+        let period = |start| readable(start)..readable(start + self.part / self.squeeze);
+        (0..self.count).map(|number| period(self.part * number)).collect()
+    }
+}
