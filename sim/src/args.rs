@@ -255,6 +255,7 @@ Words, in any order, also as --word value or --word=value:
   seeds=N..M         every seed from N to M - 1
   scenario=NAME      a scenario of scenarios/ or scenarios/regressions/, or the path of a file, such as a plan.yaml
                      random-placement: random runs with placement rules; random-dense: with several rare faults;
+                     random-storm: with gusts of bad links and instant restarts
                      random-tiny: short stories about one key
                      random-costs: large values that expire, and disks that fill
                      random-service: one small disk, or a new node that is cut off while it copies

@@ -60,6 +60,8 @@ pub const MEMBERSHIP_PERCENT: u32 = 30;
 pub(super) const UPGRADE_PERCENT: u32 = 25;
 /// Percentage of the random runs with partitions and three nodes or more in which one link stays broken.
 pub(super) const BROKEN_LINK_PERCENT: u32 = 10;
+/// Percentage of random runs with a storm.
+pub(super) const STORM_PERCENT: u32 = 10;
 /// Percentage of random runs in which clients also call the stores of nodes.
 pub(super) const CALLS_PERCENT: u32 = 30;
 /// Percentage of those in which a listing is larger than a message.
@@ -182,6 +184,13 @@ pub const CATALOGUE: &[Fault] = &[
         FaultKind::CrashLoop,
         10,
         "of process faults: 3 to 8 restarts, up for 10 ms to 1 s each",
+    ),
+    always(
+        PROCESS,
+        "storm",
+        STORM_PERCENT,
+        "of runs: for a quarter of the time, bad links and a restart within 80 ms per 0.1 s to 1 s, often just after a send or \
+         a sync; some messages are held until after it",
     ),
     fault(PROCESS, "rolling restart", FaultKind::Rolling, 25, "of runs"),
     fault(

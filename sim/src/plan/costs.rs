@@ -13,8 +13,8 @@ pub(super) fn costs_run(seed: u64) -> Scenario {
     let mut run = match rng.number(0, 9) {
         0..=2 => return cache_run(seed, &mut rng),
         3..=6 => super::tiny::tiny_run(seed),
-        7 | 8 => super::random_run(seed),
-        _ => super::random_run_with_placement(seed),
+        7 | 8 => super::run_without_storm(seed, false),
+        _ => super::run_without_storm(seed, true),
     };
     for timed in &mut run.timeline {
         if let Step::Put { value, options, .. } = &mut timed.step

@@ -24,6 +24,7 @@ mod placement;
 pub(crate) mod queues;
 pub(crate) mod service;
 mod sites;
+mod storm;
 mod surroundings;
 mod tiny;
 pub(crate) mod turns;
@@ -69,6 +70,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         queues::NAME => Some(queues::queues_run),
         turns::NAME => Some(turns::turns_run),
         service::NAME => Some(service::service_run),
+        storm::NAME => Some(storm::storm_run),
         RANDOM_SITES => Some(sites::sites_run),
         RANDOM_MIXED => Some(mixed::mixed_run),
         RANDOM_DENSE => Some(dense::dense_run),
@@ -87,17 +89,24 @@ pub struct Faults {
 
 /// The random run of this seed.
 pub fn random_run(seed: u64) -> Scenario {
-    let mut rng = Draws::of(seed, "faults");
-    random_run_with(seed, Faults { disk_loss: rng.chance(40), membership: rng.chance(30) })
+    storm::add_by_chance(seed, run_without_storm(seed, false))
 }
 
-/// The random run of this seed with placement rules. Nodes join and leave more often, because that moves partitions.
+/// The random run of this seed with placement rules.
 pub fn random_run_with_placement(seed: u64) -> Scenario {
+    storm::add_by_chance(seed, run_without_storm(seed, true))
+}
+
+/// With placement rules, nodes join and leave more often, because that moves partitions.
+fn run_without_storm(seed: u64, has_placement: bool) -> Scenario {
     let mut rng = Draws::of(seed, "faults");
-    let mut scenario =
-        random_run_with(seed, Faults { disk_loss: rng.chance(40), membership: rng.chance(60) });
-    placement::add(seed, &mut scenario);
-    scenario.about = scenario.about.replacen(" nodes,", " nodes with placement rules,", 1);
+    let faults =
+        Faults { disk_loss: rng.chance(40), membership: rng.chance(if has_placement { 60 } else { 30 }) };
+    let mut scenario = random_run_with(seed, faults);
+    if has_placement {
+        placement::add(seed, &mut scenario);
+        scenario.about = scenario.about.replacen(" nodes,", " nodes with placement rules,", 1);
+    }
     scenario
 }
 

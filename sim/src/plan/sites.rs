@@ -51,8 +51,7 @@ pub(super) fn sites_run(seed: u64) -> Scenario {
 
 /// A plain random run, with all its faults of machines and disks, through the link layer. Its cuts call for relays.
 fn rough_run(seed: u64, rng: &mut Draws) -> Scenario {
-    let mut run =
-        if rng.chance(40) { super::random_run_with_placement(seed) } else { super::random_run(seed) };
+    let mut run = super::run_without_storm(seed, rng.chance(40));
     let all = Vec::from_iter(run.all_nodes().cloned()).join(" ");
     run.sites.links = SiteLink::read_all(&format!("{all} <-> {all}")).expect("it is a link");
     run.timeline.retain(|timed| !shapes_network(&timed.step));
