@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use reknit::storage::engine::{Engine, LAYER_AGE_MAX};
+use reknit::storage::engine::{Engine, FlushClock, LAYER_AGE_MAX};
 use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::PoweredDisk;
 
 /// Four in this many turns let the active layer of a [`SimEngine`] reach its maximum age.
 const LONG_TURN_INTERVAL: u64 = 64;
+const RARE_FLUSH_FACTOR: u32 = 16;
 
 /// The real storage engine on a simulated disk. Persisting takes virtual time.
 pub struct SimEngine {
@@ -39,19 +40,13 @@ impl SimEngine {
             let has_flushed = disk.state().store_writes > store_writes;
             if has_flushed && !has_stopped.swap(true, Ordering::Relaxed) { 0 } else { u64::MAX }
         }));
-        // Layers age by turns of uneven length, so that some are flushed for their size and some for their age.
-        let (mut turns, mut now) = (0, Duration::ZERO);
-        engine.set_flush_clock(Box::new(move || {
-            turns += 1;
-            now += match turns % LONG_TURN_INTERVAL {
-                4..8 => LAYER_AGE_MAX,
-                // A log file that fills up in no time grows.
-                8..20 => Duration::ZERO,
-                _ => LAYER_AGE_MAX / 30,
-            };
-            now
-        }));
+        engine.set_flush_clock(flush_clock(1));
         Ok(SimEngine { engine, persist_duration: Box::new(persist_duration), is_dirty: false })
+    }
+
+    /// Lets layers live longer, as they do in a real node. Frequent flushes take half the time of a run.
+    pub(crate) fn flush_rarely(&mut self) {
+        self.engine.set_flush_clock(flush_clock(RARE_FLUSH_FACTOR));
     }
 
     /// Whether there are writes that are not persisted.
@@ -63,6 +58,21 @@ impl SimEngine {
     pub fn engine(&self) -> &Engine {
         &self.engine
     }
+}
+
+/// Layers age by turns of uneven length, so that some are flushed for their size and some for their age.
+fn flush_clock(slowness: u32) -> FlushClock {
+    let (mut turns, mut now) = (0, Duration::ZERO);
+    Box::new(move || {
+        turns += 1;
+        now += match turns % (LONG_TURN_INTERVAL * u64::from(slowness)) {
+            4..8 => LAYER_AGE_MAX,
+            // A log file that fills up in no time grows.
+            8..20 => Duration::ZERO,
+            _ => LAYER_AGE_MAX / 30 / slowness,
+        };
+        now
+    })
 }
 
 impl std::fmt::Debug for SimEngine {

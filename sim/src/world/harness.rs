@@ -195,6 +195,12 @@ impl Harness {
         self.has_node_failed || is_stopped || self.limits.stops_at_violation && has_violation()
     }
 
+    /// Whether the engines flush every few turns. They do with every third seed, and with the own seed of a written scenario.
+    pub(crate) fn flushes_often(&self) -> bool {
+        self.seed % 3 == 1
+            || self.scenario.seed == Some(self.seed) && !self.scenario.name.starts_with("random")
+    }
+
     /// The seed of all random draws.
     pub fn seed(&self) -> u64 {
         self.seed

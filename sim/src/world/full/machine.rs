@@ -66,6 +66,9 @@ impl Process {
             }
         };
         let mut store = SimEngine::open(&disk, persist_duration)?;
+        if !world.state().harness.flushes_often() {
+            store.flush_rarely();
+        }
         if let Some(past) = start.past.take() {
             store.apply(past)?;
             store.persist()?;
