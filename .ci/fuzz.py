@@ -134,6 +134,7 @@ def parse() -> argparse.Namespace:
     parser.add_argument("--seconds", type=int, help="time for each target")
     parser.add_argument("--seed", type=int, help="by default a new one, or 1 for a fixed number of inputs")
     parser.add_argument("--engine", choices=["libfuzzer", "replay"], default="libfuzzer")
+    parser.add_argument("--build", action="store_true", help="only build the targets for libFuzzer")
     parser.add_argument("--minimize", action="store_true", help="only merge fuzz/found into the corpus")
     parser.add_argument("--input", type=Path, metavar="FILE", help="run only this input")
     arguments = parser.parse_args()
@@ -152,6 +153,9 @@ def main() -> bool:
     targets: list[str] = arguments.targets or CORE
     if arguments.input:
         return replay(build_replay(targets), targets[0], [str(arguments.input.resolve())])
+    if arguments.build:
+        build_libfuzzer(targets)
+        return True
     if arguments.minimize:
         built = build_libfuzzer(targets)
         for target in targets:
