@@ -60,13 +60,13 @@ soak minutes="30":
 upgrade-test *args:
     @.ci/upgrade/main.py "$@"
 
-# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench plain speed | just bench counts | just bench collections | just bench against PROGRAM
+# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench plain speed | just bench counts | just bench collections | just bench slow_disk | just bench against PROGRAM
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
-    if [[ "${1-}" == links || "${1-}" == workloads ]]; then
+    if [[ "${1-}" == links || "${1-}" == workloads || "${1-}" == slow_disk ]]; then
         cargo build --quiet --release --bin reknit
-        exec "bench/$1.py" target/release/reknit "${@:2}"
+        PATH=$PATH:$PWD/target/tools/bin exec "bench/$1.py" target/release/reknit "${@:2}"
     fi
     if [[ "${1-}" == collections ]]; then
         cargo build --quiet --release --bin reknit

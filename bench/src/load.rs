@@ -28,6 +28,8 @@ const RESPONSE_MICROS_MAX: u64 = 60_000_000;
 pub enum Protocol {
     /// `PUT` and `GET /kv/{key}`.
     Rest,
+    /// The same, and a majority of the nodes confirms each write.
+    RestMajority,
     /// The gRPC service of etcd.
     Etcd,
     /// The protocol of redis.
@@ -145,7 +147,8 @@ async fn one(mut client: LoadClient, at: u64, load: &Load, began: Instant) -> Re
 
 /// One connection.
 pub enum LoadClient {
-    Rest(SendRequest<Full<Bytes>>),
+    /// With the query of its writes.
+    Rest(SendRequest<Full<Bytes>>, &'static str),
     Etcd(EtcdClient),
     Redis(BufStream<TcpStream>),
 }
@@ -163,13 +166,14 @@ impl LoadClient {
         let (sender, connection) = handshake(TokioIo::new(stream)).await?;
         // The task ends with the connection. If the connection fails, the next request returns an error.
         tokio::spawn(connection);
-        Ok(LoadClient::Rest(sender))
+        Ok(LoadClient::Rest(sender, if protocol == Protocol::RestMajority { "?ack=majority" } else { "" }))
     }
 
     pub async fn put(&mut self, key: &str, value: &Bytes) -> Result<()> {
         match self {
-            LoadClient::Rest(sender) => {
-                let (status, _) = ask(sender, Method::PUT, &format!("/kv/{key}"), value.clone()).await?;
+            LoadClient::Rest(sender, query) => {
+                let (status, _) =
+                    ask(sender, Method::PUT, &format!("/kv/{key}{query}"), value.clone()).await?;
                 ensure!(status == StatusCode::OK, "a write was answered with {status}");
             }
             LoadClient::Etcd(client) => client.put(key, value).await?,
@@ -183,14 +187,14 @@ impl LoadClient {
 
     /// Writes over HTTP and returns the status of the response.
     pub async fn try_put(&mut self, key: &str, value: &Bytes) -> Result<StatusCode> {
-        let LoadClient::Rest(sender) = self else { bail!("only HTTP servers return a status") };
+        let LoadClient::Rest(sender, _) = self else { bail!("only HTTP servers return a status") };
         Ok(ask(sender, Method::PUT, &format!("/kv/{key}"), value.clone()).await?.0)
     }
 
     /// Whether the key has a value.
     pub async fn get(&mut self, key: &str) -> Result<bool> {
         match self {
-            LoadClient::Rest(sender) => {
+            LoadClient::Rest(sender, _) => {
                 let (status, body) = ask(sender, Method::GET, &format!("/kv/{key}"), Bytes::new()).await?;
                 Ok(status == StatusCode::OK && body.len() == VALUE_BYTES)
             }

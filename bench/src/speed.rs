@@ -88,6 +88,7 @@ pub fn run(size: &BenchSize) -> Result<Vec<ResultTable>> {
 
 const ONE: &str = "reknit, 1 node";
 const THREE: &str = "reknit, 3 nodes";
+const MAJORITY: &str = "reknit, 3 nodes, ack=majority";
 const CONSTANT: &str = "axum, a constant";
 const REDB: &str = "axum + redb, group commit";
 const RAW: &str = "redb, group commit, no network";
@@ -100,11 +101,13 @@ fn subjects(folder: &Path) -> Result<Vec<Subject>> {
     let rest = |name, servers, operations| Subject { name, protocol: Protocol::Rest, servers, operations };
     let one = Server::node(&fresh(folder)?, "one", free_port()?, &[])?;
     let three = process::cluster(&fresh(folder)?, 3)?;
+    let majority = process::cluster(&fresh(folder)?, 3)?;
     let constant = bare(&["constant".into(), String::new()], folder)?;
     let redb = bare(&["redb".into(), fresh(folder)?.display().to_string()], folder)?;
     let mut subjects = vec![
         rest(ONE, vec![one], BOTH),
         rest(THREE, three, BOTH),
+        Subject { protocol: Protocol::RestMajority, ..rest(MAJORITY, majority, &[LoadOperation::Put]) },
         rest(CONSTANT, vec![constant], &[LoadOperation::Get]),
         rest(REDB, vec![redb], BOTH),
     ];
@@ -273,6 +276,7 @@ fn ratios(all: &[Measured]) -> ResultTable {
     line(ONE, put, REDB, [NONE; 3]);
     line(ONE, put, ETCD, [2.0, NONE, 4.0]);
     line(THREE, put, ETCD_THREE, [NONE, NONE, 3.0]);
+    line(MAJORITY, put, ETCD_THREE, [NONE, NONE, 2.5]);
     line(ONE, put, REDIS, [NONE, NONE, 0.6]);
     let get = LoadOperation::Get;
     line(ONE, get, CONSTANT, [NONE, NONE, 0.7]);
