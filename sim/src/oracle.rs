@@ -534,6 +534,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Offer(_)
         | Request::Keeper(_)
         | Request::Copies { .. }
+        | Request::AwaitCopies { .. }
         | Request::CountCopies { .. }
         | Request::RecentWrites { .. }
         | Request::AwaitChanges { .. }

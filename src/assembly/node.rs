@@ -104,6 +104,10 @@ impl<S: Storage> StateMachine for AssembledNode<S> {
         either!(self, node => node.is_turn_long())
     }
 
+    fn sync_time(&self) -> std::time::Duration {
+        either!(self, node => node.sync_time())
+    }
+
     fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
         either!(self, node => node.pulse(switch))
     }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit_actor::parts::{self, Emitted, Turns};
+use reknit_actor::parts::{self, Emitted, ReplyBatch, Turns};
 use tokio::sync::mpsc;
 
 use super::{Clock, LoopEnd, Network, RequestEnvelope};
@@ -36,6 +36,12 @@ pub trait TurnObserver: Send {
     /// The node's current pulse. The observer sends it while a turn takes long.
     #[doc(hidden)]
     fn set_pulse(&mut self, _pulse: Pulse) {}
+
+    /// Lets the replies of a turn reach their clients.
+    #[doc(hidden)]
+    fn deliver(&mut self, replies: ReplyBatch<Reply>) {
+        replies.deliver();
+    }
 
     /// A peer sent an invalid frame.
     fn invalid_frame(&mut self, _from: &NodeId, _error: &WireError) {}
@@ -276,6 +282,14 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
             }
         }
         Emitted::Done
+    }
+
+    fn deliver(&mut self, replies: ReplyBatch<Reply>) {
+        self.observer.deliver(replies);
+    }
+
+    fn sync_time(&self) -> Duration {
+        self.node.sync_time()
     }
 
     fn after_outputs(&mut self, clock: &dyn Clock, network: &mut dyn Network) {

@@ -167,6 +167,61 @@ async fn a_burst_of_writes_is_answered_after_one_persist() {
     }
 }
 
+/// A clock that lets clients run while the loop waits for its disk.
+struct SharingClock(IdleClock);
+
+#[async_trait]
+impl Clock for SharingClock {
+    fn now(&self) -> Now {
+        self.0.now()
+    }
+
+    async fn sleep_until(&self, deadline: Option<Instant>) {
+        self.0.sleep_until(deadline).await;
+    }
+
+    async fn wait(&self, duration: Duration) {
+        self.0.wait(duration).await;
+        for _ in 0..3 {
+            tokio::task::yield_now().await;
+        }
+    }
+}
+
+/// The number of syncs in which each client makes 20 writes, and the time that the loop has waited for clients.
+async fn syncs_of_clients(sync: Duration, has_second: bool) -> (u32, Duration) {
+    let mut disk = Memory::default();
+    disk.set_persist_takes(sync);
+    let (clock, (first, mut envelopes)) = (SharingClock(IdleClock::default()), mailbox());
+    let write = async |clients: Mailbox| {
+        for _ in 0..20 {
+            clients.ask(put("k")).await.unwrap();
+        }
+    };
+    let (second, mut node, mut network) = (first.clone(), node(disk), TestNetwork::default());
+    let late = async {
+        tokio::task::yield_now().await;
+        if has_second { write(second).await } else { drop(second) }
+    };
+    let ((), (), ended) =
+        tokio::join!(biased; write(first), late, run(&mut node, &clock, &mut network, &mut envelopes));
+    ended.unwrap();
+    let state = clock.0.0.lock().unwrap();
+    let syncs = state.waited.iter().filter(|time| **time == sync).count() as u32;
+    (syncs, state.mono - sync * syncs)
+}
+
+#[tokio::test]
+async fn clients_share_slow_syncs_and_neither_a_lone_client_nor_a_fast_disk_waits() {
+    let (slow, fast) = (Duration::from_millis(8), Duration::from_millis(1));
+    let (syncs, waited) = syncs_of_clients(slow, true).await;
+    assert!(syncs <= 23 && waited <= slow / 4, "{syncs} syncs, {waited:?}");
+    for (sync, has_second, writes) in [(slow, false, 20), (fast, true, 40)] {
+        let (syncs, waited) = syncs_of_clients(sync, has_second).await;
+        assert!((writes..=writes + 1).contains(&syncs) && waited.is_zero(), "{syncs} syncs, {waited:?}");
+    }
+}
+
 #[tokio::test]
 async fn turns_are_smaller_after_a_long_pause() {
     let mut disk = Memory::default();

@@ -377,6 +377,16 @@ pub enum Request {
     /// Calls another node, or serves its calls.
     #[serde(skip)]
     Keeper(KeeperRequest),
+    /// Like [`Request::Copies`], but the reply waits a short time for confirmations.
+    #[serde(skip)]
+    AwaitCopies {
+        /// The last write of interest; `None` for the latest one.
+        through: Option<Dot>,
+        /// The number of other members that ends the wait.
+        wanted: usize,
+        /// The longest wait. The node may answer sooner.
+        patience: Duration,
+    },
 }
 
 /// A range of records in key order.

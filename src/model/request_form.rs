@@ -114,6 +114,7 @@ impl Request {
             | Request::Broadcast(_)
             | Request::Listen
             | Request::Copies { .. }
+            | Request::AwaitCopies { .. }
             | Request::RecentWrites { .. }
             | Request::AwaitChanges { .. }
             | Request::Offer(_)

@@ -110,7 +110,10 @@ impl<S: Storage> Node<S> {
             Request::Procedure(_) => self.on_request(id, request)?,
             Request::Broadcast(notices) => self.broadcast(id, notices),
             Request::Listen => self.listen(id),
-            Request::Copies { through } => self.on_copies(id, through),
+            Request::Copies { through } => self.await_copies(id, through, 0, Duration::ZERO),
+            Request::AwaitCopies { through, wanted, patience } => {
+                self.await_copies(id, through, wanted, patience)
+            }
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
             Request::Keeper(request) => self.on_keeper_request(id, request),
             Request::RecentWrites { since } => self.on_recent_writes(id, since),

@@ -34,6 +34,55 @@ fn a_put_with_ack_2_is_acknowledged_once_two_nodes_have_it() {
 }
 
 #[test]
+fn writes_in_quick_succession_share_a_push_until_a_client_awaits_copies() {
+    check(
+        "
+        meet b
+        put k one
+        after 1ms
+        put l two
+        put m three
+        after 5ms
+        put n four
+        wait 1
+        after 1ms
+        put o five
+        b: durable a1..3
+        b: durable a4
+        wait 2
+        after 60ms
+        ",
+        expect![[r#"
+            meet b
+            put k one
+              reply #0: ok @1000.1.a1 on 1
+              send b: push k=one @1000.1.a1
+            after 1ms
+            put l two
+              reply #1: ok @1001.0.a2 on 1
+            put m three
+              reply #2: ok @1001.1.a3 on 1
+            after 5ms
+              1005 send b: push l=two @1001.0.a2, m=three @1001.1.a3
+            put n four
+              reply #3: ok @1006.0.a4 on 1
+            wait 1
+              send b: push n=four @1006.0.a4
+            after 1ms
+            put o five
+              reply #5: ok @1007.0.a5 on 1
+              send b: push o=five @1007.0.a5
+            b: durable a1..3
+            b: durable a4
+              reply #4: 1 copies
+            wait 2
+            after 60ms
+              1057 reply #6: 0 copies
+        "#]],
+    );
+}
+
+#[test]
 fn repeated_confirmations_of_one_node_count_once() {
     check(
         "

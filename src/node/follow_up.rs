@@ -17,7 +17,10 @@ impl Touched {
     pub fn by(input: &Input) -> Touched {
         match input {
             Input::Message { message, .. } if message.part() == NodePart::Gossip => Touched::Members,
-            Input::Request { request: Request::Procedure(_) | Request::Atomic { .. }, .. } => Touched::Rows,
+            Input::Request {
+                request: Request::Procedure(_) | Request::Atomic { .. } | Request::AwaitCopies { .. },
+                ..
+            } => Touched::Rows,
             Input::Request { request, .. } if request.key().is_some() => Touched::Rows,
             _ => Touched::Everything,
         }
@@ -43,6 +46,7 @@ impl<S: Storage> Node<S> {
             self.run_repairs()?;
             self.tick_handshakes();
         }
+        self.tick_pushes();
         self.search_lost()?;
         self.follow_state()?;
         self.follow_lag()?;

@@ -29,6 +29,7 @@ mod sync;
 mod timers;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
@@ -105,6 +106,10 @@ impl<S: Storage> StateMachine for Node<S> {
 
     fn is_turn_long(&self) -> bool {
         self.cx.store.is_turn_long()
+    }
+
+    fn sync_time(&self) -> Duration {
+        self.queues.last_sync()
     }
 
     fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {

@@ -42,6 +42,12 @@ pub trait StateMachine {
         false
     }
 
+    /// The time for which the last turn has waited for the disk. Zero if it has written nothing.
+    #[doc(hidden)]
+    fn sync_time(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// The frames that tell the peers that this node lives while one input takes long.
     #[doc(hidden)]
     fn pulse(&self, _switch: Option<&Switch>) -> Option<Pulse> {

@@ -21,6 +21,9 @@ pub(super) enum NodeTimer {
     /// The pass after a step of the clock goes on.
     ExpiryPage,
     SurveyStep,
+    /// Set while writes wait for further ones, to share a push.
+    Push,
+    CopyWait,
     /// The only periodic one. It stands last.
     Scrub,
 }

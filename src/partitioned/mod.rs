@@ -452,6 +452,10 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
         self.store().is_turn_long()
     }
 
+    fn sync_time(&self) -> std::time::Duration {
+        self.main.sync_time()
+    }
+
     fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
         self.main.pulse(switch)
     }

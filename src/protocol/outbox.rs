@@ -66,6 +66,11 @@ impl Outbox {
         self.handshakes.contains_key(with)
     }
 
+    /// Whether this turn sends anything.
+    pub(crate) fn has_messages(&self) -> bool {
+        self.actions.iter().any(|action| matches!(action, Action::Send(..) | Action::SendTo(..)))
+    }
+
     /// Sets the digest of the quorum as this node knows it.
     pub fn set_quorum(&mut self, digest: u64) {
         self.quorum = digest;

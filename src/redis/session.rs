@@ -30,8 +30,6 @@ const QUEUED_BYTES_MAX: usize = 32 << 20;
 const WATCHED_MAX: usize = 65_536;
 /// Number of keys in each part of a `DEL` or an `MSET` that is too large for one transaction.
 const PART_KEYS: usize = 1000;
-/// The first and the longest pause between two looks of `WAIT` at the other nodes.
-const WAIT_PAUSES: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(50));
 
 /// The Redis protocol of one node, without a socket. Clones share scripts, cursors and subscriptions.
 #[derive(Clone)]
@@ -736,14 +734,12 @@ impl<S: ReplySink> SessionRun<'_, S> {
 
 /// Waits until this many other nodes have all writes that this node has made so far. Returns their number.
 async fn wait(store: &Store, connected: Instant, nodes: i64, deadline: Option<Instant>) -> ReplyResult {
-    let (mut writes, mut pause) = (AwaitedWrites::since(connected), WAIT_PAUSES.0);
+    let (mut writes, wanted) = (AwaitedWrites::since(connected), usize::try_from(nodes).unwrap_or(0));
     loop {
-        let copies = store.copies(&mut writes).await?;
         let left = deadline.map_or(Duration::MAX, |deadline| deadline.since(store.uptime()));
-        if copies as i64 >= nodes || left.is_zero() {
+        let copies = store.copies(&mut writes, wanted, left).await?;
+        if copies >= wanted || left.is_zero() {
             return Ok(count(copies));
         }
-        store.sleep(pause.min(left)).await;
-        pause = (pause * 3 / 2).min(WAIT_PAUSES.1);
     }
 }

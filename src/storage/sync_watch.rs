@@ -13,6 +13,8 @@ const MEMORY: Duration = Duration::from_secs(15);
 
 #[derive(Debug, Default)]
 pub(crate) struct SyncWatch {
+    /// The time of the last turn.
+    pub last: Duration,
     streak: Duration,
     forgets_at: Instant,
 }
@@ -20,6 +22,7 @@ pub(crate) struct SyncWatch {
 impl SyncWatch {
     /// A turn that began at this time has waited for the disk. One without writes takes no time.
     pub fn on_turn(&mut self, began: Instant, time: Duration) {
+        self.last = time;
         let is_quick = !time.is_zero() && time < SYNC_TIME_MAX;
         if began >= self.forgets_at || is_quick && !self.is_slow() {
             self.streak = Duration::ZERO;

@@ -7,6 +7,9 @@ use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::model::{Dot, Instant, PartitionId, Refusal, Reply, Request};
 
+/// The first and the longest time between two counts.
+const PAUSES: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(50));
+
 /// The writes that a node has accepted before the first count. Later ones do not matter.
 pub(crate) struct AwaitedWrites {
     /// The time at which the client connected.
@@ -14,19 +17,43 @@ pub(crate) struct AwaitedWrites {
     /// The last write without a partition.
     through: Option<Dot>,
     placed: Option<Vec<(PartitionId, Dot)>>,
+    pause: Duration,
 }
 
 impl AwaitedWrites {
     /// The writes of a client that has connected at this time of [`Store::uptime`].
     pub fn since(since: Instant) -> AwaitedWrites {
-        AwaitedWrites { since, through: None, placed: None }
+        AwaitedWrites { since, through: None, placed: None, pause: PAUSES.0 }
     }
 }
 
 impl Store {
     /// The number of reachable nodes that have the writes, apart from the first one. With placement rules, the partition with
     /// the fewest such replicas counts.
-    pub(crate) async fn copies(&self, awaited: &mut AwaitedWrites) -> Result<usize, StoreError> {
+    ///
+    /// Waits for `wanted` nodes, but no longer than `patience`. The caller asks again if it gets fewer.
+    pub(crate) async fn copies(
+        &self,
+        awaited: &mut AwaitedWrites,
+        wanted: usize,
+        patience: Duration,
+    ) -> Result<usize, StoreError> {
+        let (began, pause) = (self.uptime(), awaited.pause.min(patience));
+        let copies = self.count_copies(awaited, wanted, patience).await?;
+        if copies < wanted {
+            // Other nodes count at once.
+            self.0.clock.sleep_until(Some(began + pause)).await;
+            awaited.pause = (awaited.pause * 3 / 2).min(PAUSES.1);
+        }
+        Ok(copies)
+    }
+
+    async fn count_copies(
+        &self,
+        awaited: &mut AwaitedWrites,
+        wanted: usize,
+        patience: Duration,
+    ) -> Result<usize, StoreError> {
         let may_forward = self.is_partitioned() || self.0.has_called.load(Ordering::Relaxed);
         if may_forward && awaited.placed.is_none() && awaited.through.is_none() {
             match self.ask(Request::RecentWrites { since: awaited.since }, Duration::ZERO).await? {
@@ -36,7 +63,7 @@ impl Store {
         }
         let request = match awaited.placed.clone().filter(|writes| !writes.is_empty()) {
             Some(writes) => Request::CountCopies { writes },
-            None => Request::Copies { through: awaited.through },
+            None => Request::AwaitCopies { through: awaited.through, wanted, patience },
         };
         match self.ask(request, Duration::ZERO).await {
             Ok(Reply::Copies { through, members }) => {

@@ -195,6 +195,7 @@ pub(super) fn request(line: &str, names: &mut Names) -> Request {
         ["delete", at] => Request::Delete { key: key(at), condition, ack, timeout },
         ["get", at] if option("ack").is_some() => Request::Read { key: key(at), asked: ack, timeout },
         ["get", at] => Request::Get { key: key(at) },
+        ["wait", nodes] => Request::AwaitCopies { through: None, wanted: number(nodes), patience: timeout },
         ["status"] => Request::Status,
         ["leave"] => Request::Leave { force: false },
         ["leave", "force"] => Request::Leave { force: true },

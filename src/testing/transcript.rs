@@ -7,7 +7,7 @@
 //! ```text
 //! set probe 500ms | set read-only | set credit 1 | set oldest      before everything else
 //! meet b c                          connects peers without new data; not shown
-//! put k red [ack=2] [ttl=10s] [timeout=1s], delete k, get k [ack=2], status, leave
+//! put k red [ack=2] [ttl=10s] [timeout=1s], delete k, get k [ack=2], wait 1, status, leave
 //! after 500ms                       fires timers; each output shows its millisecond
 //! b: table [answer] [member…]       b's own record is included, as b/1.0 by default
 //! b: ping [ahead] [member…]         with the digest of a's `seen`, or with another one
@@ -538,6 +538,7 @@ impl Play {
                 format!("synced {}, sent {}, took {}", report.ended, report.sent, report.took)
             }
             Reply::Members(_) | Reply::Done => "done".into(),
+            Reply::Copies { members, .. } => format!("{members} copies"),
             Reply::Imported(imported) => format!("{imported:?}"),
             Reply::Records { .. }
             | Reply::Changes(_)
@@ -550,7 +551,6 @@ impl Play {
             | Reply::Notices(_)
             | Reply::Offers(_)
             | Reply::Keeper(_)
-            | Reply::Copies { .. }
             | Reply::RecentWrites(_)
             | Reply::Partitions(_) => {
                 format!("{reply:?}")

@@ -71,6 +71,7 @@ mod world;
 pub mod dialling;
 mod files;
 mod mailbox;
+mod gathering;
 mod run;
 mod terminal;
 #[cfg(feature = "serve")]
@@ -104,7 +105,8 @@ pub mod parts {
     pub use crate::mailbox::{MAILBOX_MAX, Mailbox, PendingReply, RequestEnvelope, mailbox};
     pub use crate::roles::{input_as, outputs_as};
     pub use crate::run::{
-        Emitted, LoopEnd, SLEEP_MIN, TURN_BYTES_MAX, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, Turns, run,
+        Emitted, LoopEnd, ReplyBatch, SLEEP_MIN, TURN_BYTES_MAX, TURN_FRAMES_MAX, TURN_REQUESTS_MAX, Turns,
+        run,
     };
     #[cfg(feature = "serve")]
     pub use crate::system_clock::SystemClock;

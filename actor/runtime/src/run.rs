@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::{mpsc, oneshot};
 
+use crate::gathering::Gathering;
 use crate::mailbox::RequestEnvelope;
 use crate::{Clock, Instant, Network, NodeId, Now, RequestId};
 
@@ -93,6 +94,16 @@ pub trait Turns {
     /// Sends a message or logs an event. Returns the other outputs to the loop.
     fn emit(&mut self, output: Self::Output, network: &mut dyn Network) -> Emitted<Self::Reply>;
 
+    /// Lets the replies of a turn reach their clients.
+    fn deliver(&mut self, replies: ReplyBatch<Self::Reply>) {
+        replies.deliver();
+    }
+
+    /// The time for which the last turn has waited for the disk. Zero if it has written nothing, or if that time is unknown.
+    fn sync_time(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// All outputs of a turn were emitted.
     fn after_outputs(&mut self, _clock: &dyn Clock, _network: &mut dyn Network) {}
 
@@ -109,6 +120,25 @@ pub enum Emitted<R> {
     Reply(RequestId, R),
     /// End after this turn.
     Stop,
+}
+
+/// The replies of one turn. They can travel to the thread of their clients together, which then wakes only once.
+#[derive(Debug)]
+pub struct ReplyBatch<R>(Vec<(oneshot::Sender<R>, R)>);
+
+impl<R> ReplyBatch<R> {
+    /// The number of replies.
+    pub fn count(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Wakes the clients.
+    pub fn deliver(self) {
+        for (answer, reply) in self.0 {
+            // The client may have stopped waiting.
+            drop(answer.send(reply));
+        }
+    }
 }
 
 type Envelope<T> = RequestEnvelope<<T as Turns>::Request, <T as Turns>::Reply>;
@@ -128,10 +158,10 @@ pub async fn run<T: Turns>(
     // The first turn does not wait, because opening the actor may have produced outputs.
     let mut ready = TurnInputs::new();
     let mut pause = Duration::ZERO;
-    let mut has_network = true;
+    let mut gathering = Gathering::default();
     loop {
         ready.fill(network, mailbox, if actor.takes_requests() { requests_after(pause) } else { 0 });
-        let closed = ready.closed;
+        let (closed, network_ended) = (ready.closed, ready.network_ended);
         let now = clock.now();
         let inputs = pending.inputs(actor, ready);
         let outputs;
@@ -140,7 +170,9 @@ pub async fn run<T: Turns>(
 
         let fails_after = actor.before_outputs(now, &outputs);
         let count = fails_after.unwrap_or(outputs.len());
-        let stop = pending.send_outputs(actor, outputs.into_iter().take(count), network);
+        let (replies, stop) = pending.send_outputs(actor, outputs.into_iter().take(count), network);
+        let (waiting, answered) = (mailbox.len(), replies.count());
+        actor.deliver(replies);
         if fails_after.is_some() {
             return Ok(LoopEnd::PowerFailed);
         }
@@ -154,38 +186,23 @@ pub async fn run<T: Turns>(
         }
         let wakeup = if has_requests { Some(now.mono) } else { actor.next_wakeup() };
         let deadline = wakeup.map(|at| at.max(now.mono + SLEEP_MIN));
-        ready = wait(clock, deadline, network, mailbox, has_network).await;
-        has_network &= !ready.network_ended;
+        ready = TurnInputs { network_ended, ..TurnInputs::new() };
+        let patience = gathering.after_turn(actor.sync_time(), waiting);
+        if let Some(patience) = patience.filter(|_| answered > 0 && !has_requests) {
+            let wanted = (waiting + answered).min(requests_after(pause));
+            if !ready.gather(clock, clock.now().mono + patience, network, mailbox, wanted).await {
+                gathering.on_timeout();
+            }
+        }
+        if ready.frames.is_empty() && ready.envelopes.is_empty() {
+            ready.wait(clock, deadline, network, mailbox).await;
+        }
     }
 }
 
 /// The maximum number of requests in the turn after a pause.
 fn requests_after(pause: Duration) -> usize {
     TURN_REQUESTS_MAX >> (pause.as_millis() / HALVING_PAUSE.as_millis()).min(HALVINGS_MAX)
-}
-
-/// Waits for a timer, a frame or a request. Takes at most one of them.
-async fn wait<T: Turns>(
-    clock: &dyn Clock,
-    deadline: Option<Instant>,
-    network: &mut dyn Network,
-    mailbox: &mut mpsc::Receiver<Envelope<T>>,
-    has_network: bool,
-) -> TurnInputs<T> {
-    let mut ready = TurnInputs::new();
-    tokio::select! {
-        biased;
-        () = clock.sleep_until(deadline) => {}
-        frame = network.recv(), if has_network => match frame {
-            Some((from, frame)) => ready.take_frame(from, frame),
-            None => ready.network_ended = true,
-        },
-        envelope = mailbox.recv() => match envelope {
-            Some(envelope) => ready.take_envelope(envelope),
-            None => ready.closed = true,
-        },
-    }
-    ready
 }
 
 /// The messages and requests of one turn.
@@ -209,6 +226,51 @@ impl<T: Turns> TurnInputs<T> {
             envelope_bytes: 0,
             closed: false,
             network_ended: false,
+        }
+    }
+
+    /// Waits for a frame or a request, and takes one. Returns `false` at the deadline.
+    async fn wait(
+        &mut self,
+        clock: &dyn Clock,
+        deadline: Option<Instant>,
+        network: &mut dyn Network,
+        mailbox: &mut mpsc::Receiver<Envelope<T>>,
+    ) -> bool {
+        tokio::select! {
+            biased;
+            () = clock.sleep_until(deadline) => return false,
+            frame = network.recv(), if !self.network_ended => match frame {
+                Some((from, frame)) => self.take_frame(from, frame),
+                None => self.network_ended = true,
+            },
+            envelope = mailbox.recv() => match envelope {
+                Some(envelope) => self.take_envelope(envelope),
+                None => self.closed = true,
+            },
+        }
+        true
+    }
+
+    /// Waits until the turn has this many requests, or is full. Returns `false` at the deadline.
+    async fn gather(
+        &mut self,
+        clock: &dyn Clock,
+        deadline: Instant,
+        network: &mut dyn Network,
+        mailbox: &mut mpsc::Receiver<Envelope<T>>,
+        wanted: usize,
+    ) -> bool {
+        loop {
+            self.fill(network, mailbox, wanted);
+            let is_full = self.frames.len() >= TURN_FRAMES_MAX
+                || self.frame_bytes.max(self.envelope_bytes) >= TURN_BYTES_MAX;
+            if self.envelopes.len() >= wanted || is_full || self.closed {
+                return true;
+            }
+            if !self.wait(clock, Some(deadline), network, mailbox).await {
+                return false;
+            }
         }
     }
 
@@ -275,25 +337,24 @@ impl<T: Turns> PendingRequests<T> {
         inputs
     }
 
-    /// Sends all outputs. Returns whether the actor wants to stop.
+    /// Sends all outputs but the replies. Returns those, and whether the actor wants to stop.
     fn send_outputs(
         &mut self,
         actor: &mut T,
         outputs: impl Iterator<Item = T::Output>,
         network: &mut dyn Network,
-    ) -> bool {
-        let mut stop = false;
+    ) -> (ReplyBatch<T::Reply>, bool) {
+        let (mut replies, mut stop) = (Vec::new(), false);
         for output in outputs {
             match actor.emit(output, network) {
                 Emitted::Done => {}
                 Emitted::Reply(id, reply) => match self.answers.remove(&id) {
-                    // The client may have stopped waiting.
-                    Some(answer) => drop(answer.send(reply)),
+                    Some(answer) => replies.push((answer, reply)),
                     None => assert!(id.0 <= self.swept, "one reply per request"),
                 },
                 Emitted::Stop => stop = true,
             }
         }
-        stop
+        (ReplyBatch(replies), stop)
     }
 }

@@ -204,6 +204,10 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
         self.0.is_turn_long()
     }
 
+    fn sync_time(&self) -> Duration {
+        self.0.sync_time()
+    }
+
     fn pulse(&self, switch: Option<&Switch>) -> Option<Pulse> {
         self.0.pulse(switch)
     }

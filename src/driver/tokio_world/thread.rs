@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use reknit_actor::parts::ReplyBatch;
 use reknit_actor::parts::transport::{PeerCounter, send};
+use tokio::runtime::RuntimeFlavor;
 use tokio::sync::{mpsc, oneshot};
 
 use super::network::TcpNetwork;
@@ -14,7 +16,7 @@ use super::{SystemClock, pulse};
 use crate::driver::ballast::{self, Ballast};
 use crate::driver::storage_metrics::StorageMetrics;
 use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
-use crate::model::{Address, NodeId, Now};
+use crate::model::{Address, NodeId, Now, Reply};
 use crate::node::{Output, Pulse, StateMachine};
 use crate::protocol::link::Notary;
 use crate::protocol::wire::codec::WireError;
@@ -234,6 +236,16 @@ impl TurnObserver for TurnReporter {
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
         self.notifier.turn_persisted(now, outputs);
         None
+    }
+
+    fn deliver(&mut self, replies: ReplyBatch<Reply>) {
+        let runtime = &self.peers.transport.runtime;
+        // A runtime without threads of its own may rest while the embedding program waits for a reply.
+        if replies.count() > 1 && runtime.runtime_flavor() == RuntimeFlavor::MultiThread {
+            runtime.spawn(async { replies.deliver() });
+        } else {
+            replies.deliver();
+        }
     }
 
     fn queue_full(&mut self, to: &Address) {

@@ -11,12 +11,6 @@ impl<S: Storage> Node<S> {
         self.cx.out.reply(id, Reply::RecentWrites(self.queues.writes.since(since)));
     }
 
-    pub(in crate::node) fn on_copies(&mut self, id: RequestId, through: Option<Dot>) {
-        let through = through.or(self.last_write());
-        let members = self.count_peers_with(through.into_iter(), false);
-        self.cx.out.reply(id, Reply::Copies { through, members });
-    }
-
     /// The number of reachable members that have these writes and all earlier ones of their origins, with this node.
     pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> u64 {
         let writes = Vec::from_iter(writes);
@@ -25,7 +19,11 @@ impl<S: Storage> Node<S> {
     }
 
     /// Any of the writes may have begun a removal, so a peer also needs all tombstones of these.
-    fn count_peers_with(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> usize {
+    pub(in crate::node) fn count_peers_with(
+        &mut self,
+        writes: impl Iterator<Item = Dot>,
+        asks_all: bool,
+    ) -> usize {
         if self.is_removing() {
             return 0;
         }
@@ -46,6 +44,7 @@ impl<S: Storage> Node<S> {
 
     /// The peers that have not confirmed these dots. A near one confirms the pushes of this node unasked, but no others.
     fn lacking(&mut self, dots: &DotSet, asks_all: bool) -> Vec<NodeId> {
+        self.replication.on_awaited(self.cx.now.mono);
         let mut peers = self.cx.membership.data_peers();
         peers.retain(|peer| self.handshakes.apart(peer, dots).0 > 0);
         for peer in &peers {

@@ -67,6 +67,10 @@ impl QueueState {
         self.syncs.on_turn(now, time);
     }
 
+    pub(super) fn last_sync(&self) -> Duration {
+        self.syncs.last
+    }
+
     pub(super) fn on_changed(&mut self, owner: Key) {
         self.changed.push(owner);
     }

@@ -107,6 +107,7 @@ impl<S: Storage> Node<S> {
         self.cx.replica.note_delivered(dots);
         self.replication.acks.on_durable(from, dots, quorum, &self.cx.membership, &mut self.cx.out);
         self.replication.pushes.on_durable(self.cx.now.mono, from, dots);
+        self.follow_copy_waits(dots);
     }
 
     fn on_pull(&mut self, from: &NodeId, quorum: u64, pull: &Pull) -> Result<(), StorageError> {

@@ -1,13 +1,15 @@
 //! The part *replication*: pushes and their confirmations, streams, and the catch-up of a replica that lacks data.
 
 mod bootstrap;
+mod copy_waits;
 pub(super) mod lag;
 mod messages;
 
 use std::time::Duration;
 
-use crate::model::{DotSet, Entry, Key, NodeId, Now, Reply, RequestId, Timing};
+use crate::model::{DotSet, Entry, Instant, Key, Mode, NodeId, Now, Reply, RequestId, Timing};
 use crate::node::buggify::RareBehavior;
+use crate::node::timers::NodeTimer;
 use crate::node::{Node, Settings, is_due};
 use crate::protocol::context::Context;
 use crate::protocol::membership::Copies;
@@ -20,6 +22,7 @@ use crate::storage::{Storage, StorageError};
 pub(super) struct ReplicationPart {
     pushes: Pushes,
     acks: Acks,
+    copy_waits: Vec<copy_waits::CopyWait>,
     pulls: Pulls,
     /// Set while the replica may lack keys.
     catch_up: Option<bootstrap::CatchUp>,
@@ -30,8 +33,16 @@ pub(super) struct ReplicationPart {
 impl ReplicationPart {
     pub fn new(settings: &Settings, lag: lag::Lag, now: Now) -> ReplicationPart {
         let pulls = Pulls::new(settings.timing.clone(), settings.stream_credit, now);
-        let (pushes, acks, catch_up) = Default::default();
-        ReplicationPart { pushes, acks, pulls, catch_up, stand_in: bootstrap::StandIn::Unneeded, lag }
+        let (pushes, acks, copy_waits, catch_up) = Default::default();
+        ReplicationPart {
+            pushes,
+            acks,
+            copy_waits,
+            pulls,
+            catch_up,
+            stand_in: bootstrap::StandIn::Unneeded,
+            lag,
+        }
     }
 
     pub fn acks(&self) -> &Acks {
@@ -49,6 +60,11 @@ impl ReplicationPart {
     /// Sends a write of this node at the end of the turn.
     pub fn push(&mut self, entry: Entry) {
         self.pushes.add(entry);
+    }
+
+    /// A client waits for copies of the writes of this node.
+    pub fn on_awaited(&mut self, now: Instant) {
+        self.pushes.on_awaited(now);
     }
 
     pub fn pull_from(&mut self, now: Now, peer: &NodeId) {
@@ -97,13 +113,30 @@ impl<S: Storage> Node<S> {
                 needed,
                 self.cx.now.mono + timeout,
             );
+            self.replication.on_awaited(self.cx.now.mono);
             self.replication.acks.ask_soon(&self.cx, needed);
         }
     }
 
     pub(super) fn push_writes(&mut self) {
-        if !self.settings.buggify.strike(RareBehavior::HoldPush, self.cx.now, &mut self.cx.rng) {
+        // Any other message may tell of the writes.
+        let may_wait = self.cx.membership.me().mode == Mode::Normal && !self.cx.out.has_messages();
+        self.timers[NodeTimer::Push] =
+            self.replication.pushes.pause_end(self.cx.now.mono).filter(|_| may_wait);
+        if self.timers[NodeTimer::Push].is_none()
+            && !self.settings.buggify.strike(RareBehavior::HoldPush, self.cx.now, &mut self.cx.rng)
+        {
             self.replication.pushes.send_fresh(&mut self.cx, &self.handshakes);
+        }
+    }
+
+    pub(super) fn tick_pushes(&mut self) {
+        if self.is_due(NodeTimer::Push) {
+            // The end of this turn sends them.
+            self.timers[NodeTimer::Push] = None;
+        }
+        if self.is_due(NodeTimer::CopyWait) {
+            self.follow_copy_waits(&DotSet::default());
         }
     }
 

@@ -1,4 +1,5 @@
-//! Live replication: a node pushes each of its writes to all reachable peers at once.
+//! Live replication: a node pushes each of its writes to all reachable peers. Writes that follow each other closely, and
+//! that nobody awaits, share a push, and so a sync of each peer.
 //!
 //! A push may be lost. A node also skips pushes to a peer while too many earlier ones are unconfirmed. The peer
 //! detects this by a gap in the sequence numbers or by the digest of `seen`, and pulls the missing versions.
@@ -25,11 +26,20 @@ pub const WINDOW_BYTES_MAX: usize = 8 << 20;
 /// Time without a confirmation after which unconfirmed entries count as lost.
 pub const WINDOW_PATIENCE: Duration = Duration::from_secs(2);
 
+/// The time after a push for which further writes wait.
+const PUSH_PAUSE: Duration = Duration::from_millis(5);
+/// No write waits for this long after a client has awaited copies. It will probably do so again.
+const AWAITED_MEMORY: Duration = Duration::from_secs(1);
+/// Maximum number of writes that wait.
+const PAUSED_MAX: usize = 256;
+
 /// Unconfirmed pushes to peers, and confirmations that this node must send.
 #[derive(Debug, Default)]
 pub struct Pushes {
-    /// This node's writes of the current turn, in dot order.
+    /// This node's writes that it has not pushed yet, in dot order.
     fresh: Vec<Entry>,
+    last_push: Option<Instant>,
+    eager_until: Instant,
     windows: BTreeMap<NodeId, Window>,
     /// Dots that this node must confirm once the current turn is durable, by the peer that pushed them.
     owed: BTreeMap<NodeId, DotSet>,
@@ -58,7 +68,21 @@ impl Pushes {
         self.fresh.push(entry);
     }
 
-    /// Sends the writes of the current turn to all reachable members with an open handshake.
+    /// A client waits for copies of the writes of this node.
+    pub(crate) fn on_awaited(&mut self, now: Instant) {
+        self.eager_until = now + AWAITED_MEMORY;
+    }
+
+    /// The time until which the fresh writes may wait for further ones. The next keeper of a queue must not miss its pops, so rows of
+    /// collections never wait.
+    pub(crate) fn pause_end(&self, now: Instant) -> Option<Instant> {
+        let end = self.last_push.filter(|last| *last < now && self.eager_until <= now)? + PUSH_PAUSE;
+        let is_plain = |entry: &Entry| entry.key.row_part().is_none() && size(entry) < BATCH_BYTES_MAX;
+        (now < end && (1..PAUSED_MAX).contains(&self.fresh.len()) && self.fresh.iter().all(is_plain))
+            .then_some(end)
+    }
+
+    /// Sends the fresh writes to all reachable members with an open handshake.
     pub fn send_fresh(&mut self, cx: &mut Context<impl Storage>, handshakes: &Handshakes) {
         if self.fresh.is_empty() {
             return;
@@ -70,6 +94,7 @@ impl Pushes {
             return self.fresh.clear();
         }
         let fresh = std::mem::take(&mut self.fresh);
+        self.last_push = Some(cx.now.mono);
         self.send(cx, &peers, fresh);
     }
 
