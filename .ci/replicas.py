@@ -33,7 +33,7 @@ def simulate() -> None:
     report = output("seeds=0..30")
     check("PASSED" in report, report)
     report = output(BUG="1")
-    check("drop 1st Entries primary -> a" in report and "fails with 50 of 50" in report, report)
+    check("drop 1st Entries primary -> b" in report and "fails with 50 of 50" in report, report)
 
 
 def kill_under_load(nodes: dict[str, subprocess.Popen[str]]) -> None:

@@ -56,22 +56,23 @@ fn writes_in_quick_succession_share_a_push_until_a_client_awaits_copies() {
             meet b
             put k one
               reply #0: ok @1000.1.a1 on 1
+              send b: news a/1.1
               send b: push k=one @1000.1.a1
             after 1ms
             put l two
-              reply #1: ok @1001.0.a2 on 1
+              reply #1: ok @1001.1.a2 on 1
             put m three
-              reply #2: ok @1001.1.a3 on 1
+              reply #2: ok @1001.2.a3 on 1
             after 5ms
-              1005 send b: push l=two @1001.0.a2, m=three @1001.1.a3
+              1005 send b: push l=two @1001.1.a2, m=three @1001.2.a3
             put n four
-              reply #3: ok @1006.0.a4 on 1
+              reply #3: ok @1006.1.a4 on 1
             wait 1
-              send b: push n=four @1006.0.a4
+              send b: push n=four @1006.1.a4
             after 1ms
             put o five
-              reply #5: ok @1007.0.a5 on 1
-              send b: push o=five @1007.0.a5
+              reply #5: ok @1007.1.a5 on 1
+              send b: push o=five @1007.1.a5
             b: durable a1..3
             b: durable a4
               reply #4: 1 copies
