@@ -19,3 +19,4 @@ timeline:
   - 73s restart c
   - 130s put a fresh yes
   - 140s expect get c fresh is yes
+  - 141s expect get c k/1 is absent

@@ -261,7 +261,7 @@
 
 - id: read-only-skips-the-copy
   class: hard
-  hunt: tiny
+  scenario: read_only_copy_is_cut_off
   effect: An empty read-only node calls keys absent while it receives them.
   edits:
     - file: src/node/replication/bootstrap.rs
