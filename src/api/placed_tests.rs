@@ -15,6 +15,8 @@ const DIFFERENT: &[&str] = &[
     "a_transaction_lists_and_flushes",
     // It takes long, and a command checks its arguments in the same way on every node.
     "a_refused_command_changes",
+    // They make their own node, so placement rules would not reach them.
+    "redis::cost_tests",
 ];
 /// Tests of the data on one node's disk.
 const OWN_DISK: &[&str] = &[
