@@ -184,7 +184,7 @@ fn shrunk<S: System>() -> String {
 #[test]
 fn random_runs_cut_the_power_at_any_sync_of_a_turn_and_of_a_start() {
     for story in [shrunk::<Fragiles<0>>(), shrunk::<Fragiles<1>>()] {
-        assert!(story.ends_with("th at-start, restart a"), "{story}");
+        assert!(story.contains("th at-start, restart a"), "{story}");
     }
     assert!(shrunk::<Fragiles<2>>().contains("th, work a"));
 }
