@@ -256,3 +256,13 @@ impl StoredReplica {
         AccountedFor { seen, seen_alone: seen_alone.clone(), orphaned: orphaned.clone() }
     }
 }
+
+/// The tag of a collection's row.
+pub(crate) fn tag(key: &Key) -> Option<u8> {
+    key.as_bytes().get(key.owner()?.as_bytes().len() + 2).copied()
+}
+
+/// Whether this is the row in which the sweeper of a collection writes its probes.
+pub(crate) fn is_probe(key: &Key) -> bool {
+    tag(key) == Some(b'p')
+}

@@ -1,6 +1,6 @@
 //! ORD: a node replaces a version only by one that beats it, and all nodes end with the greatest one.
 
-use super::dump::Dump;
+use super::dump::{Dump, is_probe};
 use super::facts::{Facts, Floor, KeyNo, NodeNo, VersionNo};
 use super::{durability, no_resurrection, promises};
 
@@ -35,6 +35,10 @@ pub fn regression(
     writer: Option<NodeNo>,
 ) -> Option<Regression> {
     let top = floor.top.filter(|&top| facts.is_below(found, top))?;
+    // A probe is a tombstone over nothing, and its stamp has no time: one that follows a collected one may rank lower.
+    if is_probe(&facts.key(key).key) && found.is_some_and(|found| facts.rank(found).tombstone) {
+        return None;
+    }
     if found.is_some_and(|found| no_resurrection::follows_wrong_clock(facts, found, top)) {
         return None;
     }

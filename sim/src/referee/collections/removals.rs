@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use reknit::model::collection::CollectionKind;
 use reknit::model::{Causality, Dot, Key, Request, Version, VersionId};
 
-use super::rows::{LIFE, ModelLife, PROBE, bounds, lives, tag, value_of};
+use super::rows::{LIFE, ModelLife, bounds, lives, value_of};
 use crate::check::Finding;
+use crate::check::dump::{is_probe, tag};
 use crate::check::promises::{MERGE, QUEUE};
 use crate::referee::losses::is_marker;
 use crate::referee::state::Referee;
@@ -170,7 +171,7 @@ impl Referee {
         // A delete leaves the deadlines of its collection, unless they are corrupt.
         let is_asked_for = (key.element().is_some() || was_corrupt) && self.is_asked_for(node, owner, key);
         let fault = match value_of(old) {
-            _ if tag(key) == Some(PROBE) || is_asked_for && was_corrupt => None,
+            _ if is_probe(key) || is_asked_for && was_corrupt => None,
             // The collector joins concurrent versions, and a resync gives a version a new dot.
             None if !old.is_empty() || was_corrupt => return None,
             None => Some("wrote a tombstone for a row that it does not have".into()),

@@ -9,9 +9,9 @@ use serde_json::Value;
 
 use crate::check::Dump;
 use crate::check::cells::LONG;
+use crate::check::dump::{is_probe, tag};
 
 pub(super) const LIFE: u8 = b'd';
-pub(super) const PROBE: u8 = b'p';
 const NEVER: u64 = u64::MAX;
 
 /// One change of the deadline.
@@ -31,11 +31,6 @@ pub(crate) enum Leftover {
     Garbage(Key),
     /// A deadline is near.
     Deadline,
-}
-
-/// The tag of a collection's row.
-pub(super) fn tag(key: &Key) -> Option<u8> {
-    key.as_bytes().get(key.owner()?.as_bytes().len() + 2).copied()
 }
 
 /// The value of a row, and the time of its latest write or increment that counts.
@@ -132,8 +127,7 @@ pub(crate) fn leftover(disk: &Dump, now: u64) -> Option<Leftover> {
         let floor = bounds(&lives, now).0;
         let is_garbage = |(key, row): &&(&Key, &Vec<Version>)| {
             // The collector keeps a client's timestamp from a wrong clock until that time has come.
-            let is_ahead =
-                tag(key) != Some(PROBE) && row.iter().all(|it| it.tombstone && it.stamp.millis >= soon);
+            let is_ahead = !is_probe(key) && row.iter().all(|it| it.tombstone && it.stamp.millis >= soon);
             !is_ahead
                 && (is_over || value_of(row).is_none_or(|(_, time)| key.element().is_some() && time < floor))
         };
