@@ -311,7 +311,7 @@
 
 - id: merge-escapes-removal
   class: hard
-  hunt: collections
+  scenario: writes_beside_a_large_removal
   effect: An increment that arrives during a large removal brings the removed number back.
   edits:
     - file: src/collections/index.rs
@@ -322,7 +322,7 @@
 
 - id: restart-ends-removal
   class: hard
-  hunt: collections
+  scenario: writes_beside_a_large_removal
   effect: A node forgets its large removals when it starts, so their remaining elements return.
   edits:
     - file: src/collections/index.rs
