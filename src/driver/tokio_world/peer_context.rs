@@ -1,6 +1,7 @@
 //! The state that all connections share: identity, counters, certificates and the [`Registry`].
 
 use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -65,7 +66,8 @@ pub struct PeerContext {
     notifier: DurableNotifier,
     /// Notified when the key of the cluster has changed.
     pub new_key: Notify,
-    pub(super) members: OnceLock<Box<MemberLookup>>,
+    /// It only reads, so `Peers` may be used across `catch_unwind`.
+    pub(super) members: AssertUnwindSafe<OnceLock<Box<MemberLookup>>>,
     /// The last report of each kind of refusal, by direction and code.
     reported: Mutex<BTreeMap<(&'static str, &'static str), Instant>>,
 }
@@ -103,7 +105,7 @@ impl PeerContext {
             clock: SystemClock::start(),
             notifier: settings.notifier,
             new_key: Notify::new(),
-            members: OnceLock::new(),
+            members: AssertUnwindSafe(OnceLock::new()),
             reported: Mutex::default(),
         };
         (context, inbox)
