@@ -152,9 +152,8 @@ impl Replica {
                 false => others.push(entry.version.clone()),
             }
         }
-        if !deleted.is_empty()
-            && !history::needs(&history::merge(held, &others), deleted.iter().map(|(it, _)| *it))
-        {
+        let old = Vec::from_iter(deleted.iter().map(|(version, _)| Version::clone(version)));
+        if !old.is_empty() && !history::needs(&history::merge(held, &others), &old) {
             deleted.into_iter().for_each(|(_, result)| *result = Merged::Known);
         }
         Ok(())

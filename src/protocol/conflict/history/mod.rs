@@ -96,7 +96,7 @@ pub(crate) fn has_orphans(versions: &[Version], seen: &DotSet) -> bool {
 }
 
 /// Whether a row needs some old versions back: it has a fork or a gap, or one of them belongs to a transaction that it holds.
-pub(crate) fn needs<'a>(versions: &[Version], mut old: impl Iterator<Item = &'a Version>) -> bool {
+pub(crate) fn needs(versions: &[Version], old: &[Version]) -> bool {
     let dag = dag(versions, &DotSet::default());
     let names_held = |old: &Version| {
         let is_named = |held: &Version| match old.side_note() {
@@ -105,7 +105,20 @@ pub(crate) fn needs<'a>(versions: &[Version], mut old: impl Iterator<Item = &'a 
         };
         versions.iter().any(is_named)
     };
-    dag.heads().len() > 1 || !dag.hidden.is_empty() || old.any(names_held)
+    dag.heads().len() > 1
+        || !dag.hidden.is_empty()
+        || old.iter().any(names_held)
+        || begins_with(&dag, versions, old)
+}
+
+/// Whether old versions lie below the heads of a row, but below no checkpoint: a delete below concurrent first writes that a
+/// patch has joined. Fingerprints include such a delete, and a node that holds it cannot truncate it.
+fn begins_with(before: &Dag, versions: &[Version], old: &[Version]) -> bool {
+    let merged = merge(versions, old);
+    let (after, past) = (dag(&merged, &DotSet::default()), past(&merged));
+    let heads = |dag: &Dag| Vec::from_iter(dag.heads().into_iter().map(|at| dag.transaction(at).dot));
+    let is_shown = |dot: Dot| after.place(dot).is_some_and(|at| after.hidden(at).is_none());
+    heads(before) == heads(&after) && old.iter().any(|old| is_shown(old.dot) && !past.contains(&old.dot))
 }
 
 /// The parents of a patch that are not among `versions`, which are in dot order.
