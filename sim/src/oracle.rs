@@ -535,6 +535,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Keeper(_)
         | Request::Copies { .. }
         | Request::AwaitCopies { .. }
+        | Request::AwaitLastWrite { .. }
         | Request::CountCopies { .. }
         | Request::RecentWrites { .. }
         | Request::AwaitChanges { .. }

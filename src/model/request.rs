@@ -387,6 +387,14 @@ pub enum Request {
         /// The longest wait. The node may answer sooner.
         patience: Duration,
     },
+    /// Like [`Request::AwaitCopies`], at the replica that has made the latest write, of whichever partition.
+    #[serde(skip)]
+    AwaitLastWrite {
+        /// The number of other replicas that ends the wait.
+        wanted: usize,
+        /// The longest wait. The node may answer sooner.
+        patience: Duration,
+    },
 }
 
 /// A range of records in key order.

@@ -115,6 +115,7 @@ impl Request {
             | Request::Listen
             | Request::Copies { .. }
             | Request::AwaitCopies { .. }
+            | Request::AwaitLastWrite { .. }
             | Request::RecentWrites { .. }
             | Request::AwaitChanges { .. }
             | Request::Offer(_)

@@ -18,7 +18,11 @@ impl Touched {
         match input {
             Input::Message { message, .. } if message.part() == NodePart::Gossip => Touched::Members,
             Input::Request {
-                request: Request::Procedure(_) | Request::Atomic { .. } | Request::AwaitCopies { .. },
+                request:
+                    Request::Procedure(_)
+                    | Request::Atomic { .. }
+                    | Request::AwaitCopies { .. }
+                    | Request::AwaitLastWrite { .. },
                 ..
             } => Touched::Rows,
             Input::Request { request, .. } if request.key().is_some() => Touched::Rows,

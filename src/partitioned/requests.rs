@@ -100,6 +100,10 @@ impl<S: Storage> PartitionedNode<S> {
             }
             Request::Keeper(request) => self.on_keeper_request(now, recipient, request),
             Request::AwaitChanges { known } => self.await_changes(now, recipient, known),
+            Request::AwaitLastWrite { .. } => {
+                let partition = self.main.last_written_partition().filter(|id| self.serves(*id));
+                self.deliver_here(now, partition.unwrap_or(PartitionId::UNPLACED), request, recipient)
+            }
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
             Request::Drain | Request::SetMode { .. } | Request::Retime { .. } | Request::Rekey { .. } => {
                 self.deliver_to_all(now, request, recipient)

@@ -60,6 +60,11 @@ impl Store {
                 Reply::RecentWrites(writes) => awaited.placed = Some(writes),
                 other => return Err(StoreError::unexpected(&other)),
             }
+            if wanted > 0 && awaited.placed.as_ref().is_some_and(|writes| !writes.is_empty()) {
+                // A count of several partitions cannot wait. The latest write is usually the last to be confirmed.
+                // Only the count decides, so the result does not matter.
+                drop(self.ask(Request::AwaitLastWrite { wanted, patience }, Duration::ZERO).await);
+            }
         }
         let request = match awaited.placed.clone().filter(|writes| !writes.is_empty()) {
             Some(writes) => Request::CountCopies { writes },

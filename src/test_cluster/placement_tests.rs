@@ -156,3 +156,20 @@ fn the_followers_of_a_prefix_get_no_other_keys_over_the_links() {
         "{watched} bytes, {unwatched} without followers"
     );
 }
+
+#[test]
+fn wait_takes_no_longer_with_placement_rules() {
+    let [plain, placed] = ["", "=4"].map(|rules| {
+        let cluster = TestCluster::new(1, 3, &config(&[("placement", rules)]));
+        let (mut session, began) =
+            (RedisService::new(cluster.store(0).clone(), 1).connect(), cluster.store(0).uptime());
+        for number in 0..200 {
+            assert_eq!(
+                cluster.run(ask_session(&mut session, &format!("SET k{number} v | WAIT 2 0"))),
+                "+OK :2"
+            );
+        }
+        cluster.store(0).uptime().since(began)
+    });
+    assert!(placed < plain * 11 / 10, "{placed:?} of virtual time, and {plain:?} without rules");
+}

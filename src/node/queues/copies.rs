@@ -11,6 +11,11 @@ impl<S: Storage> Node<S> {
         self.cx.out.reply(id, Reply::RecentWrites(self.queues.writes.since(since)));
     }
 
+    /// The partition of the latest write that this process has made or forwarded.
+    pub(crate) fn last_written_partition(&self) -> Option<PartitionId> {
+        self.queues.writes.last_partition()
+    }
+
     /// The number of reachable members that have these writes and all earlier ones of their origins, with this node.
     pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> u64 {
         let writes = Vec::from_iter(writes);

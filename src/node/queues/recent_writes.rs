@@ -64,6 +64,12 @@ impl RecentWrites {
             .collect()
     }
 
+    /// The partition of the latest write.
+    pub(super) fn last_partition(&self) -> Option<PartitionId> {
+        let latest = self.0.iter().max_by_key(|(_, writes)| writes.iter().map(|(_, at)| *at).max());
+        latest.map(|(partition, _)| *partition)
+    }
+
     /// The last writes from this time on, in the order of their partitions.
     pub(super) fn since(&self, since: Instant) -> Vec<(PartitionId, Dot)> {
         let all =
