@@ -6,16 +6,22 @@ use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
 use std::sync::{Mutex, MutexGuard};
 
+use xxhash_rust::xxh3::xxh3_128;
+
 use super::disk;
 use super::error::StoreError;
 use super::span::successor;
 use super::state::Store;
 use crate::model::{Dot, PartitionId, Version};
+use crate::storage::partition::{self, PartitionReader};
 use crate::storage::rows::walk::{ChunkSpan, RecordNeed, RecordWalk, chunk_spans};
 use crate::storage::{Read, StorageError};
 
 /// Maximum number of sums in memory. Each stands for about 256 keys.
 const SUMS_MAX: usize = 16_384;
+
+/// With fewer chunks that have dead versions, a reader may as well see these.
+const CHUNKS_MIN: usize = 3;
 
 /// Ranks a version that is not live. All readers of a store must use the same.
 type DeadRank = fn(&Version) -> u64;
@@ -28,9 +34,11 @@ pub(crate) struct DeadVersions {
     pub dots: Option<(Dot, Dot)>,
 }
 
-/// The sums of chunks by the hashes of their values and of their tombstones.
 #[derive(Default)]
-pub(super) struct DeadSums(Mutex<BTreeMap<(u128, u128), DeadSum>>);
+pub(super) struct DeadSums(Mutex<BTreeMap<SumId, DeadSum>>);
+
+/// The hashes of a chunk's values, of its tombstones, and of a prefix that covers only a part of it.
+type SumId = (u128, u128, u128);
 
 #[derive(Clone)]
 struct DeadSum {
@@ -40,19 +48,27 @@ struct DeadSum {
 }
 
 impl Store {
-    /// The dead versions of the plain keys with a prefix. `None` if they fill no chunk, or if partitions hold them.
+    /// The dead versions of the plain keys with a prefix. `None` if they are few, or if only other nodes serve some of them.
     pub(crate) async fn dead_versions(
         &self,
         prefix: &[u8],
         rank: DeadRank,
     ) -> Result<Option<DeadVersions>, StoreError> {
-        if self.is_partitioned() && self.partitions_below(prefix) != [PartitionId::UNPLACED] {
-            return Ok(None);
-        }
-        let prefix = prefix.to_vec();
+        let (partitions, prefix) = (self.partitions_below(prefix), prefix.to_vec());
         let read = move |store: &Store| {
             store.snapshot(|disk| {
-                store.0.dead_sums.below(disk, &prefix, disk::read_millis(disk, store.now())?, rank)
+                for number in partitions.iter().filter_map(|id| store.0.placement.number(*id)) {
+                    if !partition::is_readable(disk, number)? {
+                        return Ok(None);
+                    }
+                }
+                store.0.dead_sums.below(
+                    disk,
+                    &partitions,
+                    &prefix,
+                    disk::read_millis(disk, store.now())?,
+                    rank,
+                )
             })
         };
         self.heavy(read).await
@@ -63,30 +79,36 @@ impl DeadSums {
     fn below(
         &self,
         disk: &dyn Read,
+        partitions: &[PartitionId],
         prefix: &[u8],
         now: u64,
         rank: DeadRank,
     ) -> Result<Option<DeadVersions>, StorageError> {
-        let to = successor(prefix);
-        let mut spans = chunk_spans(disk, keys(prefix, to.as_deref()), usize::MAX, false)?;
-        spans.retain(|ChunkSpan { chunk, .. }| {
-            let digest = chunk.digest.unwrap_or_default();
-            digest.dead.count > 0 || digest.earliest.is_some_and(|earliest| earliest.0 <= now)
-        });
-        let part = |span: &ChunkSpan| {
-            (prefix.max(&span.chunk.start).to_vec(), span.end.iter().chain(&to).min().cloned())
-        };
-        let is_whole = |span: &ChunkSpan| part(span) == (span.chunk.start.clone(), span.end.clone());
-        if spans.len() < 2 || !spans.iter().any(is_whole) {
+        let (to, mut spans) = (successor(prefix), Vec::new());
+        for partition in partitions {
+            let replica = PartitionReader::new(disk, *partition);
+            let all = chunk_spans(&replica, keys(prefix, to.as_deref()), usize::MAX, false)?;
+            let has_dead = |span: &ChunkSpan| {
+                let digest = span.chunk.digest.unwrap_or_default();
+                digest.dead.count > 0 || digest.earliest.is_some_and(|earliest| earliest.0 <= now)
+            };
+            spans.extend(all.into_iter().filter(has_dead).map(|span| (*partition, span)));
+        }
+        if spans.len() < CHUNKS_MIN {
             return Ok(None);
         }
         let mut all = DeadVersions::default();
-        for span in &spans {
-            let id = span.chunk.digest.filter(|_| is_whole(span)).map(|it| (it.live.sum, it.dead.sum));
+        for (partition, span) in &spans {
+            let (from, to) = (prefix.max(&span.chunk.start), span.end.iter().chain(&to).min());
+            // The sum of a whole chunk serves all prefixes.
+            let is_whole = from == span.chunk.start && to == span.end.as_ref();
+            let part = if is_whole { 0 } else { xxh3_128(prefix) };
+            let id = span.chunk.digest.map(|digest| (digest.live.sum, digest.dead.sum, part));
             let known =
                 id.and_then(|id| self.sums().get(&id).cloned()).filter(|sum| sum.valid.contains(&now));
-            let (from, to) = part(span);
-            let sum = known.map_or_else(|| DeadSum::read(disk, keys(&from, to.as_deref()), now, rank), Ok)?;
+            let (replica, range) =
+                (PartitionReader::new(disk, *partition), keys(from, to.map(Vec::as_slice)));
+            let sum = known.map_or_else(|| DeadSum::read(&replica, range, now, rank), Ok)?;
             all.join(sum.versions);
             if let Some(id) = id {
                 let mut sums = self.sums();
@@ -99,7 +121,7 @@ impl DeadSums {
         Ok(Some(all))
     }
 
-    fn sums(&self) -> MutexGuard<'_, BTreeMap<(u128, u128), DeadSum>> {
+    fn sums(&self) -> MutexGuard<'_, BTreeMap<SumId, DeadSum>> {
         self.0.lock().expect("nothing panics while holding it")
     }
 }
