@@ -1,13 +1,11 @@
 //! Commands that pick elements at random.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use super::elements::{
-    GatheredBytes, bulk_or_null, pairs_reply, scored, scored_reply, sort_elements, try_walk,
-};
+use super::elements::{GatheredBytes, bulk_or_null, pairs_reply, scored, scored_reply, sort_elements};
 use crate::model::collection::CollectionKind::{Hash, Set, SortedSet};
 use crate::redis::arguments::{CommandArguments, NOT_POSITIVE, SYNTAX_ERROR};
 use crate::redis::call::CommandCall;
@@ -19,8 +17,10 @@ const PICKS_MAX: u64 = 1 << 20;
 /// A pick in a large collection takes one of this many elements after a random hash. That evens out the gaps between
 /// the hashes.
 const NEIGHBOURS: u64 = 16;
-/// Up to this size, all elements are exactly as likely.
-const EXACT_LEN_MAX: u64 = 128;
+/// A seek takes about as long as passing this many entries.
+const SEEK_ENTRIES: u64 = 128;
+/// Maximum number of entries that a command passes in place of seeks. They count toward the limit of its reads.
+const PASSED_MAX: u64 = 1 << 23;
 /// The ranks of [`ElementOrder::Scan`] are below this.
 const RANKS_END: u64 = 1 << 53;
 
@@ -66,8 +66,8 @@ pub(in crate::redis) fn pop(
     let (mut picks, mut set) = (RandomPicks::new(call, true), call.open(name, Set)?);
     set.expect_changes(wanted.unwrap_or(1).min(set.len()))?;
     let mut members = picks.draw(&mut set, wanted.unwrap_or(1))?;
-    members.iter().try_for_each(|member| set.remove(&member.name).map(drop))?;
     sort_elements(Set, &mut members);
+    members.iter().try_for_each(|member| set.remove(&member.name).map(drop))?;
     let mut names = members.into_iter().map(|member| RedisReply::Bulk(member.name));
     Ok(if wanted.is_some() {
         RedisReply::Set(names.collect())
@@ -95,12 +95,12 @@ impl RandomPicks {
             wanted if wanted > PICKS_MAX => {
                 Err(ReplyError(format!("ERR value is out of range: the limit is {PICKS_MAX} picks")))
             }
-            wanted if len <= EXACT_LEN_MAX.max(wanted * NEIGHBOURS) => self.by_index(from, wanted as usize),
+            wanted if len <= (wanted * SEEK_ENTRIES).min(PASSED_MAX) => self.by_index(from, wanted as usize),
             wanted => self.by_hash(from, wanted as usize),
         }
     }
 
-    /// Draws indexes, and finds their elements in one pass.
+    /// Draws indexes, and finds their elements in one pass. All elements are exactly as likely.
     fn by_index(&mut self, from: &mut Collection<'_, '_>, wanted: usize) -> Result<Vec<Element>, ReplyError> {
         // The places in the reply for each index.
         let (len, mut places) = (from.len(), BTreeMap::<u64, Vec<usize>>::new());
@@ -111,15 +111,16 @@ impl RandomPicks {
             let is_taken = self.are_distinct && places.contains_key(&index);
             places.entry(if is_taken { last } else { index }).or_default().push(place);
         }
-        let (mut index, mut picked) = (places.keys().next().copied().unwrap_or(0), vec![None; wanted]);
-        try_walk(from, &ElementRange { skip: index, ..ElementRange::all(ElementOrder::Scan) }, |element| {
-            for place in places.remove(&index).unwrap_or_default() {
-                self.gathered.add(element.name.len() + element.value.len())?;
+        let (indexes, mut places): (Vec<_>, VecDeque<_>) = places.into_iter().unzip();
+        let (mut picked, mut fits) = (vec![None; wanted], Ok(()));
+        from.walk_indexes(ElementOrder::Scan, &indexes, |element| {
+            fits = places.pop_front().into_iter().flatten().try_for_each(|place| {
                 picked[place] = Some(element.clone());
-            }
-            index += 1;
-            Ok(!places.is_empty())
+                self.gathered.add(element.name.len() + element.value.len())
+            });
+            fits.is_ok()
         })?;
+        fits?;
         Ok(picked.into_iter().flatten().collect())
     }
 

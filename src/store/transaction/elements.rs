@@ -80,7 +80,13 @@ impl Collection<'_, '_> {
         if let ([first, ..], [last, ..]) = (&end(false)?[..], &end(true)?[..]) {
             let open = self.transaction.collections.get_mut(&self.owner).expect("it is open");
             open.stored.narrow(id, [first.clone(), last.clone()]);
-            open.entries.entry(id).or_default().retain(|place, _| (first..=last).contains(&place));
+            let entries = open.entries.entry(id).or_default();
+            while let Some(entry) = entries.first_entry().filter(|entry| entry.key() < first) {
+                entry.remove();
+            }
+            while let Some(entry) = entries.last_entry().filter(|entry| entry.key() > last) {
+                entry.remove();
+            }
         }
         Ok(())
     }

@@ -75,6 +75,24 @@ impl Collection<'_, '_> {
         self.walk_places(range, |collection, place| collection.element_at(id, place).map(&mut visit))
     }
 
+    /// Like [`Collection::walk`], for the elements at some ascending indexes. It reads no row of the others.
+    pub fn walk_indexes(
+        &mut self,
+        order: ElementOrder,
+        indexes: &[u64],
+        mut visit: impl FnMut(Element) -> bool,
+    ) -> Result<(), StoreError> {
+        let (Some(first), Some(last)) = (indexes.first(), indexes.last()) else { return Ok(()) };
+        let range = ElementRange { skip: *first, limit: last - first + 1, ..ElementRange::all(order) };
+        let (id, mut wanted, mut index) =
+            (SectionId::of(self.kind, order), indexes.iter().peekable(), *first);
+        self.walk_places(&range, |collection, place| {
+            let is_wanted = wanted.next_if(|wanted| **wanted == index).is_some();
+            index += 1;
+            Ok(!is_wanted || visit(collection.element_at(id, place)?))
+        })
+    }
+
     pub fn range(&mut self, range: &ElementRange) -> Result<Vec<Element>, StoreError> {
         let (mut elements, mut bytes) = (Vec::new(), 0);
         self.walk(range, |element| {
