@@ -27,6 +27,7 @@ mod collection_events;
 #[cfg(feature = "server")]
 mod connection;
 mod describe;
+mod encoding;
 mod forward;
 mod glob;
 mod handshake;
@@ -44,6 +45,7 @@ mod lua;
 mod needs;
 mod number;
 mod object;
+mod packed;
 mod pipeline;
 mod queues;
 mod relay;
@@ -82,6 +84,8 @@ mod connection_tests;
 mod cost_tests;
 #[cfg(test)]
 mod memory_tests;
+#[cfg(test)]
+mod packed_tests;
 #[cfg(test)]
 mod pipeline_tests;
 #[cfg(test)]

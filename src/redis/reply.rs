@@ -5,6 +5,8 @@ use std::fmt;
 use bytes::{Bytes, BytesMut};
 use serde::{Deserialize, Serialize};
 
+use super::encoding::{bulk, header, line};
+use super::packed::{ListShape, PackedList, WORD_BYTES};
 use crate::model::{Mode, Refusal};
 use crate::store::{Cause, StoreError};
 
@@ -45,6 +47,10 @@ pub enum RedisReply {
     Verbatim([u8; 3], Bytes),
     /// True or false, from a script that has asked for RESP3.
     Boolean(bool),
+    /// A list on its way to a socket. Callers, scripts and other nodes get one of the types above.
+    #[doc(hidden)]
+    #[serde(skip)]
+    Packed(Box<PackedList>),
 }
 
 /// The version of the protocol that a client speaks.
@@ -103,18 +109,48 @@ impl RedisReply {
 
     /// About the size of the encoded reply.
     pub(super) fn size(&self) -> usize {
-        16 + match self {
-            RedisReply::Status(bytes)
-            | RedisReply::Bulk(bytes)
-            | RedisReply::Double(bytes)
-            | RedisReply::BigNumber(bytes)
-            | RedisReply::Verbatim(_, bytes) => bytes.len(),
-            RedisReply::Error(text) => text.len(),
-            RedisReply::Integer(_) | RedisReply::Boolean(_) | RedisReply::Null | RedisReply::NullArray => 0,
-            RedisReply::Array(items)
-            | RedisReply::Set(items)
-            | RedisReply::Map(items)
-            | RedisReply::Push(items) => items.iter().map(RedisReply::size).sum(),
+        WORD_BYTES
+            + match self {
+                RedisReply::Status(bytes)
+                | RedisReply::Bulk(bytes)
+                | RedisReply::Double(bytes)
+                | RedisReply::BigNumber(bytes)
+                | RedisReply::Verbatim(_, bytes) => bytes.len(),
+                RedisReply::Error(text) => text.len(),
+                RedisReply::Packed(list) => list.size(),
+                RedisReply::Integer(_)
+                | RedisReply::Boolean(_)
+                | RedisReply::Null
+                | RedisReply::NullArray => 0,
+                RedisReply::Array(items)
+                | RedisReply::Set(items)
+                | RedisReply::Map(items)
+                | RedisReply::Push(items) => items.iter().map(RedisReply::size).sum(),
+            }
+    }
+
+    /// The same reply without packed lists.
+    pub(super) fn unpacked(self) -> RedisReply {
+        let list = match self {
+            RedisReply::Packed(list) => list,
+            RedisReply::Array(items) => {
+                return RedisReply::Array(items.into_iter().map(Self::unpacked).collect());
+            }
+            other => return other,
+        };
+        let (shape, elements) = (list.shape, list.into_elements());
+        let scored = |[name, score]: [Bytes; 2]| [RedisReply::Bulk(name), RedisReply::Double(score)];
+        match shape {
+            ListShape::Names => RedisReply::Array(elements.map(|[name, _]| RedisReply::Bulk(name)).collect()),
+            ListShape::Values => {
+                RedisReply::Array(elements.map(|[_, value]| RedisReply::Bulk(value)).collect())
+            }
+            ListShape::Members => RedisReply::Set(elements.map(|[name, _]| RedisReply::Bulk(name)).collect()),
+            ListShape::Fields => RedisReply::Map(elements.flatten().map(RedisReply::Bulk).collect()),
+            ListShape::Scores => RedisReply::Array(elements.flat_map(scored).collect()),
+            ListShape::ScorePairs => {
+                RedisReply::Array(elements.map(|pair| RedisReply::Array(scored(pair).into())).collect())
+            }
         }
     }
 
@@ -138,11 +174,8 @@ impl RedisReply {
             RedisReply::Bulk(value)
             | RedisReply::Double(value)
             | RedisReply::BigNumber(value)
-            | RedisReply::Verbatim(_, value) => {
-                header(out, b'$', value.len());
-                out.extend_from_slice(value);
-                return out.extend_from_slice(b"\r\n");
-            }
+            | RedisReply::Verbatim(_, value) => return bulk(out, value),
+            RedisReply::Packed(list) => return list.encode(is_resp3, out),
             RedisReply::Null | RedisReply::NullArray if is_resp3 => return out.extend_from_slice(b"_\r\n"),
             RedisReply::Null => return header(out, b'$', -1),
             RedisReply::NullArray => return header(out, b'*', -1),
@@ -159,21 +192,6 @@ impl RedisReply {
     }
 }
 
-fn header(out: &mut BytesMut, tag: u8, number: impl itoa::Integer) {
-    out.extend_from_slice(&[tag]);
-    out.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-    out.extend_from_slice(b"\r\n");
-}
-
-fn line(out: &mut BytesMut, tag: u8, text: &[u8]) {
-    out.extend_from_slice(&[tag]);
-    let start = out.len();
-    out.extend_from_slice(text);
-    // A line break would end the text, and the client would read the rest as further replies.
-    out[start..].iter_mut().filter(|byte| matches!(byte, b'\r' | b'\n')).for_each(|byte| *byte = b' ');
-    out.extend_from_slice(b"\r\n");
-}
-
 /// One line in the manner of `redis-cli`: `OK`, `(error) ERR …`, `7`, `"text"`, `(nil)`, `[7, "text"]`.
 impl fmt::Display for RedisReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -182,6 +200,7 @@ impl fmt::Display for RedisReply {
             RedisReply::Error(text) => write!(f, "(error) {text}"),
             RedisReply::Integer(number) => number.fmt(f),
             RedisReply::Boolean(is_true) => write!(f, "({is_true})"),
+            RedisReply::Packed(_) => self.clone().unpacked().fmt(f),
             RedisReply::Bulk(value)
             | RedisReply::Double(value)
             | RedisReply::BigNumber(value)
@@ -215,6 +234,12 @@ impl From<StoreError> for ReplyError {
             _ => "ERR",
         };
         ReplyError(format!("{kind} {error}"))
+    }
+}
+
+impl From<PackedList> for RedisReply {
+    fn from(list: PackedList) -> RedisReply {
+        RedisReply::Packed(Box::new(list))
     }
 }
 

@@ -25,7 +25,8 @@ pub(super) async fn serve(
     let caller = Arc::new(caller);
     let jobs: Result<Vec<_>, _> = jobs.into_iter().map(|job| job.into_job(&shared, &caller)).collect();
     let results = run_as_keeper(&shared, &jobs?).await?;
-    Ok(results.into_iter().map(|result| result.map_err(RemoteError::of)).collect())
+    let unpack = |outcome: JobOutcome| JobOutcome { reply: outcome.reply.unpacked(), ..outcome };
+    Ok(results.into_iter().map(|result| result.map(unpack).map_err(RemoteError::of)).collect())
 }
 
 /// Returns the results of the first jobs, or none while this node waits for other replicas. After an error, none has run.

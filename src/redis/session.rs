@@ -120,7 +120,7 @@ pub(super) trait ReplySink: Send {
 
 impl ReplySink for Vec<RedisReply> {
     fn add(&mut self, reply: RedisReply, _: Protocol) {
-        self.push(reply);
+        self.push(reply.unpacked());
     }
 
     fn is_full(&self) -> bool {

@@ -54,6 +54,7 @@ pub(super) fn to_lua(
         wrap(name, Value::Table(table))
     };
     Ok(match reply {
+        RedisReply::Packed(_) => convert(reply.unpacked())?,
         RedisReply::Null | RedisReply::NullArray if is_resp3 => Value::Nil,
         RedisReply::Double(text) if is_resp3 => {
             wrap("double", Value::Number(float(&text).unwrap_or(f64::NAN)))?

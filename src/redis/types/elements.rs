@@ -9,6 +9,7 @@ use crate::model::collection::CollectionKind;
 use crate::redis::arguments::number;
 use crate::redis::call::CommandCall;
 use crate::redis::number::number_text;
+use crate::redis::packed::{ListShape, PackedList, WORD_BYTES};
 use crate::redis::reply::{Protocol, REPLY_BYTES_MAX, RedisReply, ReplyError, ReplyResult, count};
 use crate::store::{Collection, Element, ElementOrder, ElementRange, StoreError};
 
@@ -17,9 +18,15 @@ use crate::store::{Collection, Element, ElementOrder, ElementRange, StoreError};
 pub(super) struct GatheredBytes(usize);
 
 impl GatheredBytes {
+    /// Fails before any work if this many items exceed the limit of a reply, however small they are.
+    pub fn expect(items: u64) -> Result<GatheredBytes, ReplyError> {
+        GatheredBytes::default().add((items as usize).saturating_sub(1).saturating_mul(WORD_BYTES))?;
+        Ok(GatheredBytes::default())
+    }
+
     /// Counts one item, and fails above the limit of a reply.
     pub fn add(&mut self, bytes: usize) -> Result<(), ReplyError> {
-        self.0 += bytes + RedisReply::Null.size();
+        self.0 += bytes + WORD_BYTES;
         if self.0 > REPLY_BYTES_MAX {
             return Err("ERR these elements have more than 32 MiB together; ask for fewer".into());
         }
@@ -70,6 +77,36 @@ pub(super) fn in_order(
         elements.reverse();
     }
     Ok(elements)
+}
+
+/// Like [`in_order`], as a reply with the items of a list or the members of a sorted set.
+pub(super) fn range_reply(
+    collection: &mut Collection<'_, '_>,
+    range: &ElementRange,
+    reverse: bool,
+    shape: ListShape,
+) -> ReplyResult {
+    let is_counted = range.ranks == (0..=u64::MAX);
+    let mut gathered = GatheredBytes::expect(if is_counted {
+        range.limit.min(collection.len().saturating_sub(range.skip))
+    } else {
+        0
+    })?;
+    let mut list = PackedList::new(shape);
+    try_walk(collection, range, |element| {
+        let (name, value): (&[u8], &[u8]) = match shape {
+            ListShape::Values => (&[], &element.value),
+            ListShape::Names => (&element.name, &[]),
+            _ => (&element.name, &number_text(element.score()).into_bytes()),
+        };
+        gathered.add(name.len() + value.len())?;
+        list.push(name, value);
+        Ok(true)
+    })?;
+    if range.reverse != reverse {
+        list.reverse();
+    }
+    Ok(list.into())
 }
 
 /// Replaces a key of any type with a set, sorted set or list. Only a sorted set keeps the scores.
@@ -131,17 +168,24 @@ pub(super) fn pairs_reply(protocol: Protocol, pairs: impl Iterator<Item = [Redis
     })
 }
 
+/// The shape of the members of a sorted set, alone or with their scores.
+pub(super) fn scored_shape(protocol: Protocol, with_scores: bool) -> ListShape {
+    match protocol {
+        _ if !with_scores => ListShape::Names,
+        Protocol::Resp2 => ListShape::Scores,
+        Protocol::Resp3 => ListShape::ScorePairs,
+    }
+}
+
 /// The members of a sorted set, alone or with their scores.
 pub(super) fn scored_reply(
     protocol: Protocol,
     members: impl Iterator<Item = (Bytes, f64)>,
     with_scores: bool,
 ) -> RedisReply {
-    if with_scores {
-        return pairs_reply(
-            protocol,
-            members.map(|(name, score)| [RedisReply::Bulk(name), score_reply(score)]),
-        );
+    let mut list = PackedList::new(scored_shape(protocol, with_scores));
+    for (name, score) in members {
+        list.push(&name, if with_scores { number_text(score) } else { String::new() }.as_bytes());
     }
-    RedisReply::Array(members.map(|(name, _)| RedisReply::Bulk(name)).collect())
+    list.into()
 }

@@ -1,9 +1,12 @@
 //! Commands for lists, apart from those in `pops`.
 
-use super::elements::{GatheredBytes, bulk_or_null, from_end, from_nearer_end, in_order, indexes, try_walk};
+use super::elements::{
+    GatheredBytes, bulk_or_null, from_end, from_nearer_end, indexes, range_reply, try_walk,
+};
 use crate::model::collection::CollectionKind::List;
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, all_for_zero};
 use crate::redis::call::CommandCall;
+use crate::redis::packed::ListShape;
 use crate::redis::reply::{RedisReply, ReplyResult, count, ok};
 use crate::store::{Collection, Element, StoreError};
 
@@ -77,8 +80,7 @@ pub(in crate::redis) fn range(
     let (name, first, last) = (arguments.bytes()?, arguments.number()?, arguments.number()?);
     let mut list = call.read(name, List)?;
     let range = from_nearer_end(list.len(), indexes(list.len(), first, last), false);
-    let items = in_order(&mut list, &range, false)?;
-    Ok(RedisReply::Array(items.into_iter().map(|item| RedisReply::Bulk(item.value)).collect()))
+    range_reply(&mut list, &range, false, ListShape::Values)
 }
 
 /// `LTRIM`.

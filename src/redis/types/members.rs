@@ -2,10 +2,11 @@
 
 use super::elements::{GatheredBytes, bulk_or_null, score_reply, sort_elements};
 use crate::model::collection::CollectionKind::{Hash, SortedSet};
-use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR};
+use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, number};
 use crate::redis::call::CommandCall;
 use crate::redis::glob::Glob;
 use crate::redis::number::number_text;
+use crate::redis::packed::{ListShape, PackedList};
 use crate::redis::reply::{RedisReply, ReplyResult, count, text};
 use crate::store::{ElementOrder, ElementRange};
 
@@ -52,26 +53,27 @@ pub(in crate::redis) fn all(
     call: &mut CommandCall<'_, '_>,
     arguments: &mut CommandArguments<'_>,
 ) -> ReplyResult {
-    let (kind, mut elements, mut gathered) = (arguments.kind(), Vec::new(), GatheredBytes::default());
-    let mut collection = call.read(arguments.bytes()?, kind)?;
-    let mut fits = Ok(());
-    collection.walk_all(|mut element| {
-        if arguments.command == "hkeys" {
-            element.value = bytes::Bytes::new();
-        }
-        fits = gathered.add(element.name.len() + element.value.len());
-        elements.push(element);
+    let shape = match arguments.command {
+        "hgetall" => ListShape::Fields,
+        "hvals" => ListShape::Values,
+        "hkeys" => ListShape::Names,
+        _ => ListShape::Members,
+    };
+    let mut collection = call.read(arguments.bytes()?, arguments.kind())?;
+    let (mut gathered, mut list, mut fits) =
+        (GatheredBytes::expect(collection.len())?, PackedList::new(shape), Ok(()));
+    collection.walk_all(|element| {
+        let value = if shape == ListShape::Names { &[] } else { &element.value[..] };
+        fits = gathered.add(element.name.len() + value.len());
+        list.push(&element.name, value);
         fits.is_ok()
     })?;
     fits?;
-    sort_elements(kind, &mut elements);
-    let pairs = elements.into_iter().map(|element| [element.name, element.value].map(RedisReply::Bulk));
-    Ok(match arguments.command {
-        "hgetall" => RedisReply::Map(pairs.flatten().collect()),
-        "hvals" => RedisReply::Array(pairs.map(|[_, value]| value).collect()),
-        "hkeys" => RedisReply::Array(pairs.map(|[name, _]| name).collect()),
-        _ => RedisReply::Set(pairs.map(|[name, _]| name).collect()),
-    })
+    list.sort_by_name();
+    if shape == ListShape::Members {
+        list.sort_by(|name| number(name).map_err(drop));
+    }
+    Ok(list.into())
 }
 
 /// `HDEL`, `SREM` and `ZREM`.

@@ -6,7 +6,7 @@ use std::ops::{RangeBounds, RangeInclusive};
 use bytes::Bytes;
 
 use super::elements::{
-    from_end, from_nearer_end, in_order, indexes, score_reply, scored, scored_reply, store,
+    from_end, from_nearer_end, in_order, indexes, range_reply, score_reply, scored, scored_shape, store,
 };
 use crate::model::collection::CollectionKind::SortedSet;
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, lenient_float, number};
@@ -34,7 +34,7 @@ pub(in crate::redis) fn range(
     call: &mut CommandCall<'_, '_>,
     arguments: &mut CommandArguments<'_>,
 ) -> ReplyResult {
-    let command = arguments.command;
+    let (command, protocol) = (arguments.command, call.protocol);
     let target = (command == "zrangestore").then(|| call.key(arguments.bytes()?)).transpose()?;
     let (name, mut min, mut max) = (arguments.bytes()?, arguments.bytes()?, arguments.bytes()?);
     let (mut unit, mut reverse) = (RangeUnit::of(command), command.starts_with("zrev"));
@@ -68,16 +68,14 @@ pub(in crate::redis) fn range(
         range.skip = u64::try_from(offset).unwrap_or(0);
         range.limit = if offset < 0 { 0 } else { range.limit.min(u64::try_from(limit).unwrap_or(u64::MAX)) };
     }
-    if target.is_some() {
-        // Only indexes tell the number beforehand. Otherwise, one member more than a transaction can store makes it fail.
-        set.expect_changes(if unit == RangeUnit::Index { range.limit } else { 0 })?;
-        range.limit = range.limit.min(crate::model::steps::TRANSACTION_STEPS_MAX as u64 + 1);
-    }
+    let Some(target) = target else {
+        return range_reply(&mut set, &range, reverse, scored_shape(protocol, with_scores));
+    };
+    // Only indexes tell the number beforehand. Otherwise, one member more than a transaction can store makes it fail.
+    set.expect_changes(if unit == RangeUnit::Index { range.limit } else { 0 })?;
+    range.limit = range.limit.min(crate::model::steps::TRANSACTION_STEPS_MAX as u64 + 1);
     let members = in_order(&mut set, &range, reverse)?.into_iter().map(scored);
-    match target {
-        Some(target) => store(call, &target, SortedSet, members),
-        None => Ok(scored_reply(call.protocol, members, with_scores)),
-    }
+    store(call, &target, SortedSet, members)
 }
 
 /// `ZCOUNT` and `ZLEXCOUNT`.
