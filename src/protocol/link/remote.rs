@@ -24,6 +24,8 @@ const NEAR_MAX: Duration = Duration::from_millis(250);
 /// The silence after which an idle neighbour is probed. NAT routers forget a connection after a few minutes.
 const IDLE_MAX: Duration = Duration::from_secs(5);
 const METERED_IDLE_MAX: Duration = Duration::from_secs(90);
+/// Near neighbours share one probe in this time. The round of the failure detector passes them at about the same rate.
+const SHARED_PROBE_PAUSE: Duration = Duration::from_secs(1);
 /// The time that a neighbour has for an answer, beyond four round trips. On a far link, TCP may pause for seconds.
 const NEAR_SILENCE_MAX: Duration = Duration::from_secs(2);
 const FAR_SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -93,6 +95,18 @@ pub(super) struct Remote {
     pub close_at: Option<Instant>,
 }
 
+/// The silence after which a near neighbour is probed. A relayed path relies on these links, so it keeps that time short.
+pub(super) fn near_idle_max<'a>(remotes: impl Iterator<Item = &'a Remote>) -> Duration {
+    let mut shared = Duration::ZERO;
+    for path in remotes.filter_map(|remote| remote.path.as_ref()) {
+        match path {
+            Path::Direct => shared += SHARED_PROBE_PAUSE,
+            Path::Via(..) => return IDLE_MAX,
+        }
+    }
+    shared.clamp(IDLE_MAX, METERED_IDLE_MAX)
+}
+
 impl Remote {
     pub fn is_neighbour(&self) -> bool {
         self.path == Some(Path::Direct)
@@ -158,7 +172,7 @@ impl Remote {
     }
 
     /// The time of the next segment that only asks for an answer.
-    pub fn probe_at(&self, is_metered: bool) -> Option<Instant> {
+    pub fn probe_at(&self, is_metered: bool, near_idle_max: Duration) -> Option<Instant> {
         let pipe = self.path.as_ref().map(|_| &self.talk.pipe)?;
         let is_opening = pipe.theirs.is_none() && (pipe.backlog() > 0 || self.is_neighbour());
         if self.needs_probe || is_opening && self.probes == 0 {
@@ -171,7 +185,11 @@ impl Remote {
             // The bytes of the peer move the pipe, too. They must not put off the question whether ours were lost.
             return Some(if pipe.is_answered() { at } else { at.min(self.asked_at + pause * PAUSES_MAX) });
         }
-        let idle = if is_metered || self.is_metered { METERED_IDLE_MAX } else { IDLE_MAX };
+        let idle = match self.is_far(is_metered) {
+            true if is_metered || self.is_metered => METERED_IDLE_MAX,
+            true => IDLE_MAX,
+            false => near_idle_max,
+        };
         // One probe serves both ends, so one of them waits longer.
         let lag = if Some(pipe.mine) < pipe.theirs { pipe.pace.usual + idle / 8 } else { Duration::ZERO };
         self.is_neighbour().then(|| self.heard_at + idle + lag)

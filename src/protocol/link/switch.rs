@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use super::packet::{Letter, LinkFrame, Packet, Segment, named_address};
 use super::pipe::DATA;
-use super::remote::{Conversation, Path, REPEAT_MIN, Remote};
+use super::remote::{Conversation, Path, REPEAT_MIN, Remote, near_idle_max};
 use super::routes::REMOTES_MAX;
 use super::view::{LinkView, Linking};
 use crate::model::{Address, Instant, NodeId};
@@ -201,30 +201,32 @@ impl Switch {
     /// Ends a turn. Returns the frames for the network.
     pub fn finish(&mut self, now: Instant) -> Vec<(Address, Bytes)> {
         self.stall = now.since(self.began).max(self.stall * 7 / 8);
+        let idle_max = near_idle_max(self.remotes.values());
         let is_busy = |it: &Remote| {
             it.talk.pipe.answer_at.is_some()
                 || it.talk.pipe.backlog() > 0
-                || it.probe_at(self.is_metered).is_some_and(|at| at <= now)
+                || it.probe_at(self.is_metered, idle_max).is_some_and(|at| at <= now)
         };
         let busy = self.remotes.iter().filter(|(_, it)| is_busy(it));
         let busy: Vec<_> = busy.filter_map(|(id, it)| Some((id.clone(), it.path.clone()?))).collect();
         for (id, path) in busy {
-            while let Some(segment) = self.next_segment(now, &id) {
+            while let Some(segment) = self.next_segment(now, &id, idle_max) {
                 self.transmit(&id, segment, &path);
             }
         }
         let timers = |it: &Remote| {
             let answer_at = it.talk.pipe.answer_at.filter(|_| it.path.is_some());
-            [answer_at, it.probe_at(self.is_metered), it.lost_at(self.is_metered, self.stall), it.close_at]
+            let probe_at = it.probe_at(self.is_metered, idle_max);
+            [answer_at, probe_at, it.lost_at(self.is_metered, self.stall), it.close_at]
         };
         let next = self.remotes.values().flat_map(timers).flatten().min();
         self.wakeup = next.map(|at| at.max(now + Duration::from_millis(1)));
         std::mem::take(&mut self.frames)
     }
 
-    fn next_segment(&mut self, now: Instant, id: &NodeId) -> Option<Segment> {
+    fn next_segment(&mut self, now: Instant, id: &NodeId, near_idle_max: Duration) -> Option<Segment> {
         let remote = self.remotes.get_mut(id)?;
-        let is_probe = remote.probe_at(self.is_metered).is_some_and(|at| at <= now);
+        let is_probe = remote.probe_at(self.is_metered, near_idle_max).is_some_and(|at| at <= now);
         let pipe = &mut remote.talk.pipe;
         let segment = match pipe.theirs {
             None if is_probe => {

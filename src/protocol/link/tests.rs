@@ -39,7 +39,8 @@ struct Wires {
 impl Wires {
     fn new(seed: u64, links: &[[usize; 2]]) -> Wires {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
-        let switches = (0..4).map(|node| Switch::new(id(node), address(), false, rng.random())).collect();
+        let count = links.iter().flatten().fold(4, |count, node| count.max(node + 1));
+        let switches = (0..count).map(|node| Switch::new(id(node), address(), false, rng.random())).collect();
         let (frames, got, now) = Default::default();
         let mut wires = Wires {
             switches,
@@ -123,6 +124,34 @@ fn a_message_continues_through_the_second_relay() {
     wires.run(1500);
     assert_eq!((wires.got.len(), wires.view(0).via(&id(3))), (1, Some(&id(3 - relay))));
     assert!(!wires.view(0).reaches(&id(relay)));
+}
+
+fn mesh(count: usize) -> Wires {
+    Wires::new(1, &Vec::from_iter((0..count).flat_map(|to| (0..to).map(move |from| [from, to]))))
+}
+
+#[test]
+fn the_frames_of_an_idle_node_do_not_grow_with_its_neighbours() {
+    let [few, many] = [6, 16].map(|count| {
+        let mut wires = mesh(count);
+        let mut frames = 0;
+        for _ in 0..3200 {
+            wires.run(1);
+            frames += wires.frames.len();
+        }
+        frames / count
+    });
+    assert!(many > 0 && many <= few * 5 / 4, "{few} frames among 6 nodes, {many} among 16");
+}
+
+#[test]
+fn one_silent_neighbour_makes_a_node_probe_all_others() {
+    let mut wires = mesh(16);
+    wires.run(500);
+    wires.links.retain(|ends| !ends.contains(&0));
+    wires.send(0, 1, &text("anybody there?".into()));
+    wires.run(500);
+    assert!((1..16).all(|other| !wires.view(0).reaches(&id(other))));
 }
 
 #[test]
