@@ -17,11 +17,15 @@ use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
 use crate::node::{Event, Input, Level, Output, Pulse, RequestQueue, StateMachine};
 use crate::protocol::link::{LinkFrame, Notary, Switch};
 use crate::protocol::wire::codec::{self, Assembler, WireError};
+use crate::protocol::wire::kinds::NodePart;
 use crate::storage::StorageError;
 
 /// Maximum number of peers with incomplete messages. Beyond it, the loop drops the incomplete messages of the peer
 /// that has been silent for the longest time.
 pub const ASSEMBLERS_MAX: usize = 256;
+
+/// A node without work renews its pulse this many times less often. A pulse has frames for all members.
+const IDLE_PULSE_FACTOR: u32 = 20;
 
 /// Observes the turns of a node. Can simulate a power failure.
 pub trait TurnObserver: Send {
@@ -104,8 +108,8 @@ struct DrivenNode<'a, N> {
     /// The frames of this turn that are for the switch.
     packets: Vec<(NodeId, Bytes)>,
     requests: RequestQueue,
-    /// The time from which the observer's pulse is outdated.
-    pulse_ends: Instant,
+    /// The time and the interval of the observer's pulse.
+    last_pulse: (Instant, Duration),
 }
 
 #[derive(Default)]
@@ -128,16 +132,18 @@ impl<'a, N: StateMachine> DrivenNode<'a, N> {
             switch,
             packets: Vec::new(),
             requests: RequestQueue::default(),
-            pulse_ends: Instant::default(),
+            last_pulse: Default::default(),
         }
     }
 
     /// Lets the pulse follow the members and the links.
-    fn renew_pulse(&mut self, now: Instant) {
-        if self.pulse_ends <= now
+    fn renew_pulse(&mut self, now: Instant, inputs: &[Input]) {
+        let is_idle = self.requests.is_empty() && inputs.iter().all(is_upkeep);
+        let (renewed, interval) = self.last_pulse;
+        if now.since(renewed) >= interval * if is_idle { IDLE_PULSE_FACTOR } else { 1 }
             && let Some(pulse) = self.node.pulse(self.switch.as_ref())
         {
-            self.pulse_ends = now + pulse.interval;
+            self.last_pulse = (now, pulse.interval);
             self.observer.set_pulse(pulse);
         }
     }
@@ -239,7 +245,7 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
 
     fn turn(&mut self, now: Now, mut inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
         self.run_switch(now, &mut inputs);
-        self.renew_pulse(now.mono);
+        self.renew_pulse(now.mono, &inputs);
         self.observer.turn(now, &inputs);
         self.requests.run_turn(self.node, now, inputs)?;
         let flushed = self.node.flush(now)?;
@@ -299,6 +305,15 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
 
     fn next_wakeup(&self) -> Option<Instant> {
         self.node.next_wakeup().into_iter().chain(self.switch.as_ref().and_then(Switch::next_wakeup)).min()
+    }
+}
+
+/// Whether an idle node gets this input, too.
+fn is_upkeep(input: &Input) -> bool {
+    match input {
+        Input::Tick => true,
+        Input::Message { message, .. } => message.part() == NodePart::Gossip,
+        Input::Request { .. } => false,
     }
 }
 
