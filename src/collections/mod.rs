@@ -10,6 +10,7 @@ mod entries;
 mod head;
 mod index;
 mod life;
+mod places;
 mod removal;
 mod section;
 mod summary;

@@ -98,6 +98,7 @@ pub(crate) struct IndexSection {
     pub(super) generation: u64,
     pub(super) count: u64,
     /// The first and the last place, unless it is empty.
+    #[serde(with = "super::places::ends")]
     pub(super) ends: [EntryPlace; 2],
     /// Names the current series of entries that were added at one end, which is its last bit. Only these know their neighbours.
     /// In an unsorted section, each entry is a series of its own.

@@ -31,6 +31,7 @@ pub(super) struct EntryTally {
     height: usize,
     next_page: u64,
     /// No entry lies outside. Reads within it do not pass the removed entries of earlier pops.
+    #[serde(with = "super::places::span")]
     span: PlaceSpan,
     /// The first and the last leaf. An only leaf counts as the last.
     edges: [EdgeLeaf; 2],
@@ -39,6 +40,7 @@ pub(super) struct EntryTally {
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 struct EdgeLeaf {
     /// The end of the first leaf, or the start of the last one.
+    #[serde(with = "serde_bytes")]
     border: EntryPlace,
     count: u64,
     /// Its count in the pages.
