@@ -86,12 +86,8 @@ pub(super) fn range_reply(
     reverse: bool,
     shape: ListShape,
 ) -> ReplyResult {
-    let is_counted = range.ranks == (0..=u64::MAX);
-    let mut gathered = GatheredBytes::expect(if is_counted {
-        range.limit.min(collection.len().saturating_sub(range.skip))
-    } else {
-        0
-    })?;
+    let len_min = if range.is_by_index() { collection.len().saturating_sub(range.skip) } else { 0 };
+    let mut gathered = GatheredBytes::expect(len_min.min(range.limit))?;
     let mut list = PackedList::new(shape);
     try_walk(collection, range, |element| {
         let (name, value): (&[u8], &[u8]) = match shape {

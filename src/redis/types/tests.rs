@@ -37,6 +37,22 @@ async fn counts_and_ranks_are_the_same_from_both_ends() {
 }
 
 #[tokio::test]
+async fn short_and_long_ranges_of_a_sorted_set_have_the_same_order() {
+    let bed = Bed::new();
+    let mut client = filled(&bed).await;
+    let long = format!("m{}", "x".repeat(300));
+    for change in ["ZADD z -1 m200", "ZREMRANGEBYRANK z 5 20", &format!("ZADD z 50 {long}")] {
+        say(&mut client, change).await;
+        for (command, first) in [("ZRANGE", 10), ("ZRANGE", 70), ("ZREVRANGE", 10), ("ZREVRANGE", 70)] {
+            let pages = (first..first + 200).step_by(10).map(|at| format!("{command} z {at} {}", at + 9));
+            let by_pages = members(&say(&mut client, &Vec::from_iter(pages).join(" | ")).await);
+            let at_once = members(&say(&mut client, &format!("{command} z {first} {}", first + 199)).await);
+            assert_eq!((at_once.len(), at_once), (200, by_pages), "{command} {first} after {change:.20}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_scan_returns_each_member_once_while_the_client_removes_them() {
     let bed = Bed::new();
     let (mut client, mut cursor) = (filled(&bed).await, "0".to_owned());

@@ -44,6 +44,11 @@ impl ElementRange {
         }
     }
 
+    /// Whether only `skip` and `limit` bound it.
+    pub fn is_by_index(&self) -> bool {
+        self.ranks == (0..=u64::MAX) && self.names == (Bound::Unbounded, Bound::Unbounded)
+    }
+
     /// The bounds for ranks with whole names.
     pub(super) fn bounds(&self) -> [Bound<Vec<u8>>; 2] {
         let (first, last) = (self.ranks.start().to_be_bytes(), *self.ranks.end());
@@ -71,6 +76,10 @@ impl Collection<'_, '_> {
         let id = SectionId::of(self.kind, range.order);
         if self.can_walk_rows(range) {
             return self.walk_rows(range, visit);
+        }
+        if let Some(members) = self.sorted_rows(range)? {
+            members.into_iter().skip(range.skip as usize).take(range.limit as usize).all(visit);
+            return Ok(());
         }
         self.walk_places(range, |collection, place| collection.element_at(id, place).map(&mut visit))
     }

@@ -1,4 +1,4 @@
-//! Reads elements straight from their rows, where these have the wanted order. The index only helps to pass removed ones.
+//! Reads elements straight from their rows, where these have the wanted order or are few. The index only helps to pass removed ones.
 
 use std::ops::Bound;
 
@@ -6,7 +6,7 @@ use super::elements::Collection;
 use super::ranges::{ENTRY_BYTES, ElementRange};
 use crate::collections::{Element, ElementOrder, SectionId, borrowed, span_of};
 use crate::model::Key;
-use crate::model::collection::CollectionKind;
+use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::storage::Read;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::store::error::StoreError;
@@ -17,6 +17,9 @@ const ELEMENTS_MIN: u64 = 4;
 const PAGE_ROWS_MAX: u64 = 128;
 /// A walk ends once it has met this many more rows without an element than with one.
 const REMOVED_ROWS_MAX: u64 = 16;
+
+/// A sorted set of up to this many members is quicker to sort than to look up, if half of it is wanted.
+const SORTED_LEN_MAX: u64 = 1024;
 
 /// The reason why a walk over rows has ended.
 enum WalkEnd {
@@ -52,6 +55,31 @@ impl Collection<'_, '_> {
         self.walk_places(&all, |collection, place| {
             Ok(id.row(&collection.owner, place) <= last || visit(collection.element_at(id, place)?))
         })
+    }
+
+    /// All members of a small sorted set in the order of a range of indexes. `None` if its entries are the better way.
+    pub(super) fn sorted_rows(&mut self, range: &ElementRange) -> Result<Option<Vec<Element>>, StoreError> {
+        let (kind, len) = (self.kind, self.len());
+        let is_cheaper = (ELEMENTS_MIN..=SORTED_LEN_MAX).contains(&len) && range.limit >= len / 2;
+        let is_by_score = SectionId::of(kind, range.order) == SectionId::Scores;
+        // The rows of a removed range may be a million.
+        let has_only_members = || self.has_only_stored() && !self.has_removed_ranges();
+        if !(is_by_score && is_cheaper && range.is_by_index() && has_only_members()) {
+            return Ok(None);
+        }
+        let mut members = Vec::new();
+        self.walk_all(|member| {
+            // Long names could take much memory.
+            let is_short = member.name.len() <= NAME_BYTES_MAX;
+            members
+                .extend(member.score_rank(kind).filter(|_| is_short).map(|rank| Element { rank, ..member }));
+            is_short
+        })?;
+        members.sort_unstable_by(|one, other| (one.rank, &one.name).cmp(&(other.rank, &other.name)));
+        if range.reverse {
+            members.reverse();
+        }
+        Ok((members.len() as u64 == len).then_some(members))
     }
 
     pub(super) fn can_walk_rows(&self, range: &ElementRange) -> bool {
