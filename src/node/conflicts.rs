@@ -79,6 +79,8 @@ impl<S: Storage> Node<S> {
                 &mut cx.out,
             );
         }
+        // A member that has abstained must not vote later, or it could turn a poll that is decided.
+        cx.replica.hearsay.trim(|news| self.conflicts.votes.has_ballot_in(news));
         if !is_due(self.conflicts.votes.next_wakeup(), cx.now) {
             return Ok(());
         }

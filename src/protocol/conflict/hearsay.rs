@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use crate::model::{Dot, DotSet};
 use crate::storage::{Batch, Read, StorageError, rows};
 
-/// Maximum number of catch-ups that a replica remembers. After that, it counts for the value that it has copied.
+/// Maximum number of catch-ups that a replica remembers. After that, it counts for a copied value that has not lost yet.
 const CATCH_UPS_MAX: usize = 16;
 
 /// The dots of the latest catch-ups, the oldest first.
@@ -32,10 +32,23 @@ impl Hearsay {
         if news.count() < 2 || self.catch_ups.iter().any(|(_, known)| known.includes(&news)) {
             return;
         }
+        self.push(news);
+    }
+
+    fn push(&mut self, news: DotSet) {
         let number = self.catch_ups.back().map_or(0, |(number, _)| number.saturating_add(1));
         self.catch_ups.push_back((number, news));
-        if self.catch_ups.len() > CATCH_UPS_MAX {
-            self.catch_ups.pop_front();
+    }
+
+    /// Forgets the oldest catch-ups beyond the limit. Up to half of all count as new instead, if they are needed.
+    pub(crate) fn trim(&mut self, is_needed: impl Fn(&DotSet) -> bool) {
+        let mut kept = 0;
+        while self.catch_ups.len() > CATCH_UPS_MAX {
+            let (_, oldest) = self.catch_ups.pop_front().expect("it is not empty");
+            if kept < CATCH_UPS_MAX / 2 && is_needed(&oldest) {
+                self.push(oldest);
+                kept += 1;
+            }
         }
     }
 
@@ -70,16 +83,19 @@ mod tests {
     fn the_latest_catch_ups_outlive_a_restart_and_stay_apart() {
         let dot = |origin, seq| Dot { origin: Origin(origin), seq };
         let (mut store, mut hearsay) = (Memory::default(), Hearsay::default());
+        hearsay.add(DotSet::from_iter([dot(3, 1), dot(4, 1)]));
         for seq in 1..=CATCH_UPS_MAX as u64 + 1 {
             hearsay.add(DotSet::from_iter([dot(1, seq), dot(2, seq)]));
+            hearsay.trim(|news| news.contains(dot(3, 1)));
             let mut batch = Batch::default();
             hearsay.save(&mut batch);
             store.apply(batch).unwrap();
             hearsay = Hearsay::load(&store).unwrap();
         }
 
-        assert!(hearsay.has_both(dot(1, 2), dot(2, 2)) && hearsay.has_both(dot(2, 17), dot(1, 17)));
-        assert!(!hearsay.has_both(dot(1, 1), dot(2, 1)), "the oldest has made room");
-        assert!(!hearsay.has_both(dot(1, 2), dot(2, 3)), "it had the one before it heard of the other");
+        assert!(hearsay.has_both(dot(1, 3), dot(2, 3)) && hearsay.has_both(dot(2, 17), dot(1, 17)));
+        assert!(!hearsay.has_both(dot(1, 2), dot(2, 2)), "the oldest have made room");
+        assert!(hearsay.has_both(dot(3, 1), dot(4, 1)), "but not one that is needed");
+        assert!(!hearsay.has_both(dot(1, 3), dot(2, 4)), "it had the one before it heard of the other");
     }
 }

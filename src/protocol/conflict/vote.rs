@@ -163,6 +163,11 @@ impl Votes {
         }
     }
 
+    /// Whether a ballot is among these dots.
+    pub(crate) fn has_ballot_in(&self, dots: &DotSet) -> bool {
+        self.polls.values().any(|poll| dots.contains(poll.ballot.dot))
+    }
+
     /// Changes the time after which a member asks again.
     pub fn set_patience(&mut self, vote_max: Duration) {
         self.vote_max = vote_max;
