@@ -170,7 +170,10 @@ impl<'a> Ballots<'a> {
 
     /// Whether `one` can beat `other`, if it gets `more` votes.
     fn can_beat(&self, one: &Version, more: usize, other: &Version) -> bool {
-        rank(one, self.most(one.dot) + more) >= rank(other, self.least(other))
+        let (most, least) = (self.most(one.dot) + more, self.least(other));
+        // A poll does not know a third value. So of two that tie, and whose authors have one age, the first result stands.
+        let is_even = self.values.len() > 2 && (most, one.author_joined) == (least, other.author_joined);
+        is_even || rank(one, most) >= rank(other, least)
     }
 
     fn leader(&self) -> &'a Version {
