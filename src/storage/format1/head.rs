@@ -104,15 +104,18 @@ fn read(version: &Version) -> Option<(Causality, usize)> {
 
 fn read_replaced(at: &mut Cursor<'_>) -> Option<DotSet> {
     let count = at.u16().filter(|count| *count <= RUNS_MAX)?;
-    let mut replaced = DotSet::default();
+    let (mut replaced, mut runs) = (DotSet::default(), Vec::new());
     for _ in 0..count {
         let (origin, first, last) = (Origin(at.u64()?), at.u64()?, at.u64()?);
         if first == 0 || last < first || last > Dot::SEQ_MAX {
             return None;
         }
         replaced.insert_run(origin, first, last);
+        runs.push((origin, first, last));
     }
-    (replaced.run_count() == usize::from(count)).then_some(replaced)
+    // A node writes the runs of a set: in order, and apart.
+    let is_written = replaced.iter().eq(runs);
+    is_written.then_some(replaced)
 }
 
 fn read_edit(at: &mut Cursor<'_>) -> Option<Edit> {
