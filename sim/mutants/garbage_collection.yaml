@@ -365,6 +365,11 @@
       replace: |
         let is_soon_over = !version.is_live_at(cx.now.wall.0.saturating_add(60_000));
         cx.replica.is_over(cx.now, version) && !is_far || IS_ON && is_soon_over && self.elsewhere.contains(dot)
+    - file: src/protocol/gc/collector.rs
+      find: |
+        if matches!(head.versions(), [only] if is_live(only)) {
+      replace: |
+        if !IS_ON && matches!(head.versions(), [only] if is_live(only)) {
 
 - id: quarantine-without-resync
   class: hard
