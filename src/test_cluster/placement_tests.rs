@@ -158,7 +158,7 @@ fn the_followers_of_a_prefix_get_no_other_keys_over_the_links() {
 }
 
 #[test]
-fn wait_takes_no_longer_with_placement_rules() {
+fn wait_takes_only_one_more_turn_with_placement_rules() {
     let [plain, placed] = ["", "=4"].map(|rules| {
         let cluster = TestCluster::new(1, 3, &config(&[("placement", rules)]));
         let (mut session, began) =
@@ -171,5 +171,7 @@ fn wait_takes_no_longer_with_placement_rules() {
         }
         cluster.store(0).uptime().since(began)
     });
-    assert!(placed < plain * 11 / 10, "{placed:?} of virtual time, and {plain:?} without rules");
+    // The count of all partitions follows the confirmation. A turn takes 0.5 ms on average, and a pause between two counts at least 1 ms.
+    let turns = 200 * Duration::from_micros(650);
+    assert!(placed < plain + turns, "{placed:?} of virtual time, and {plain:?} without rules");
 }
