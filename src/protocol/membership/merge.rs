@@ -76,6 +76,10 @@ impl Membership {
             && before.state <= MemberState::Down
             && (is_new_boot || after.state > MemberState::Down);
         let is_back = after.state == MemberState::Alive && (is_new_boot || before.state >= MemberState::Down);
+        if is_back && !is_new_boot && out.links.is_neighbour(id) {
+            // It may not have noticed the outage, and its next ping may be minutes away. The digest in a ping makes it pull.
+            peer.pinged = None;
+        }
         if is_back && !self.met.contains(id) {
             self.met.push(id.clone());
         }
