@@ -111,7 +111,8 @@ impl<const SYNCS: bool> System for Stores<SYNCS> {
 
 #[test]
 fn every_node_gets_every_confirmed_write() {
-    simulate::<Stores<true>>("seeds=0..10 out=../target/sim");
+    let seeds = if std::env::var_os("REKNIT_ALL_CASES").is_some() { 10 } else { 2 };
+    simulate::<Stores<true>>(&format!("seeds=0..{seeds} out=../target/sim"));
 }
 
 #[test]

@@ -13,12 +13,16 @@ fn output_of(words: &[&str]) -> String {
 
 #[test]
 fn two_processes_have_equal_output_for_equal_seeds() {
+    let few = ["scenario=random-tiny seeds=7..8 world=fast json", "scenario=missed_delete world=full json"];
+    let more = ["seeds=7..8 world=fast json", "scenario=rejoin_stale world=full json"];
     // `.ci/run determinism` compares many random runs.
-    for words in [["seeds=7..8", "world=fast", "json"], ["scenario=rejoin_stale", "world=full", "json"]] {
+    for line in if std::env::var_os("REKNIT_ALL_CASES").is_some() { more } else { few } {
+        let words = Vec::from_iter(line.split(' '));
+
         let (one, other) = (output_of(&words), output_of(&words));
 
         assert!(one.contains("trace_hash"), "{one}");
-        assert_eq!(one, other, "{words:?}");
+        assert_eq!(one, other, "{line}");
     }
 }
 

@@ -10,6 +10,7 @@ use super::tests::ask_store;
 use crate::model::procedure::Procedure;
 use crate::model::turn_budget::{TURN_ROWS_MAX, TurnBudget};
 use crate::model::{Mode, Request};
+use crate::testing::cases::few_or_all;
 use crate::{Config, TestCluster};
 
 const SMALL: u64 = 20;
@@ -159,9 +160,9 @@ fn each_command_of_the_catalogue_has_a_cost() {
 #[test]
 fn no_command_touches_more_rows_in_a_turn_than_its_cost() {
     let mut faults = Vec::new();
-    for len in [SMALL, LARGE] {
+    for (len, stride) in [(SMALL, 1), (LARGE, few_or_all(11, 1))] {
         let node = CountedNode::new("");
-        for (rows_max, line) in costs() {
+        for (rows_max, line) in costs().step_by(stride) {
             let spec = super::catalogue::find(name_of(line).as_bytes()).unwrap();
             // Listings meet a collection, too.
             line.split(' ').chain(["h"]).for_each(|key| node.fill(key, len));

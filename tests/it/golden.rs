@@ -33,6 +33,11 @@ const NODES: [&str; 21] = [
     "format-10/partitioned",
 ];
 
+/// Every third node, or all in CI.
+fn nodes() -> impl Iterator<Item = &'static str> {
+    NODES.into_iter().step_by(if std::env::var_os("REKNIT_ALL_CASES").is_some() { 1 } else { 3 })
+}
+
 fn expected(node: &str) -> Json {
     serde_json::from_slice(&golden::read(&format!("{node}/expected.json"))).unwrap()
 }
@@ -105,7 +110,7 @@ fn assert_whole(server: &Server, expected: &Json, node: &str) {
 
 #[test]
 fn a_data_directory_of_every_format_opens_and_keeps_the_cursors_and_tokens_of_clients() {
-    for node in NODES {
+    for node in nodes() {
         let (folder, expected) = (tempfile::tempdir().unwrap(), expected(node));
         golden::unpack(node, &folder.path().join("data"));
 
@@ -130,7 +135,7 @@ fn a_data_directory_of_every_format_opens_and_keeps_the_cursors_and_tokens_of_cl
 
 #[test]
 fn a_backup_of_every_format_is_restored() {
-    for node in NODES {
+    for node in nodes() {
         let (folder, expected) = (tempfile::tempdir().unwrap(), expected(node));
         std::fs::write(folder.path().join("backup"), golden::read(&format!("{node}/backup"))).unwrap();
 
@@ -142,7 +147,7 @@ fn a_backup_of_every_format_is_restored() {
 
 #[test]
 fn an_export_of_every_format_is_imported() {
-    for node in NODES {
+    for node in nodes() {
         let (folder, expected) = (tempfile::tempdir().unwrap(), expected(node));
         std::fs::write(folder.path().join("export"), golden::read(&format!("{node}/export"))).unwrap();
         let server = start(folder.path(), &expected, &[]);
