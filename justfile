@@ -19,7 +19,7 @@ check:
 run:
     #!/usr/bin/env bash
     set -euo pipefail
-    cargo build --release --bin reknit
+    cargo build --release -p reknit --bin reknit
     # Each node gets its own process group. Ctrl-C then reaches it only once, through the trap.
     set -m
     trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT
@@ -43,7 +43,9 @@ sim *args:
     many=' -*(seeds[= ]|scenarios |partitions |searches |members |shrink )|scenarios/long/' profile=dev
     if [[ " $* " =~ $many || -e ${CARGO_TARGET_DIR:-target}/checked/sim ]]; then profile=checked; fi
     [[ -e ${CARGO_TARGET_DIR:-target}/${profile/dev/debug}/sim ]] && quiet=--quiet || quiet=
-    exec cargo run $quiet --profile $profile -p reknit-sim --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"
+    # The unoptimized build shares the library with the node and the tests. The optimized one leaves the server out.
+    [[ $profile == checked ]] && package=--package=reknit-sim || package=
+    exec cargo run $quiet --profile $profile $package --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"
 
 # Play many random runs in the fast world: just sweep | just sweep 0..5000 | just sweep 0..100 scenario=smoke
 [no-exit-message]
@@ -52,7 +54,7 @@ sweep seeds="0..1000" *args:
 
 # Run real nodes under load, kill, restart and replace them, and check that nothing grows: just soak | just soak minutes=30
 soak minutes="30":
-    @cargo build --quiet --release --bin reknit
+    @cargo build --quiet --release -p reknit --bin reknit
     @.ci/soak.py {{ quote(trim_start_match(minutes, "minutes=")) }} target/release/reknit serve
 
 # Run the last release beside this source under load: upgrade, roll back, upgrade, raise the level: just upgrade-test --help
@@ -65,11 +67,11 @@ bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
     if [[ "${1-}" == links || "${1-}" == workloads || "${1-}" == slow_disk ]]; then
-        cargo build --quiet --release --bin reknit
+        cargo build --quiet --release -p reknit --bin reknit
         PATH=$PATH:$PWD/target/tools/bin exec "bench/$1.py" target/release/reknit "${@:2}"
     fi
     if [[ "${1-}" == collections ]]; then
-        cargo build --quiet --release --bin reknit
+        cargo build --quiet --release -p reknit --bin reknit
         PATH=$PATH:$PWD/target/tools/bin exec bench/collection_costs.py target/release/reknit "${@:2}"
     fi
     # The build that `cargo install` makes. Only the part `simulator` needs that program.
@@ -89,12 +91,12 @@ bench *args:
 # Play runs with known bugs, write their rows of docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
 [no-exit-message]
 mutants *ids:
-    @cargo run --quiet -p reknit-sim --bin sim -- mutants "$@"
+    @cargo run --quiet --bin sim -- mutants "$@"
 
 # Play runs with one known bug: just mutant tie-keeps seed=0 world=fast shrink
 [no-exit-message]
 mutant id *args:
-    @shift; cargo run --quiet -p reknit-sim --bin sim -- mutant={{ quote(id) }} "$@"
+    @shift; cargo run --quiet --bin sim -- mutant={{ quote(id) }} "$@"
 
 # List all simulated faults and their probabilities.
 faults:

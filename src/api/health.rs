@@ -138,7 +138,7 @@ pub async fn version(State(state): State<Arc<ApiState>>, routes: Vec<&'static st
     json(&ProgramVersion {
         name: "reknit",
         version,
-        commit: crate::model::release::COMMIT,
+        commit: crate::model::release::commit(),
         protocol_version: PROTOCOL_VERSION,
         routes,
     })

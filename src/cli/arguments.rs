@@ -33,7 +33,7 @@ Exit codes:
 ///
 /// `reknit serve` starts a node. All other commands talk to a running node.
 #[derive(Parser)]
-#[command(name = old_names::kv::program(), version = crate::model::release::RELEASE_TEXT, before_help = old_names::kv::notice(), after_help = EXIT_CODES)]
+#[command(name = old_names::kv::program(), version = crate::model::release::text(), before_help = old_names::kv::notice(), after_help = EXIT_CODES)]
 pub struct Arguments {
     /// URLs of nodes, separated by commas; the first one that answers is used
     #[arg(

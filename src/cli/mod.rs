@@ -38,6 +38,7 @@ use clap::{CommandFactory, Parser};
 
 use crate::api;
 use crate::client::{ClientError, HttpClient};
+pub use crate::model::release::name_commit;
 use crate::{old_names, text};
 use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
 use failure::CliFailure;

@@ -50,7 +50,7 @@ pub struct ServeArguments(ArgMatches);
 
 /// Runs a node until it stops. `arguments` begin with the name of the program.
 pub fn main(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let command = Command::new("reknit serve").version(crate::model::release::RELEASE_TEXT).about(ABOUT);
+    let command = Command::new("reknit serve").version(crate::model::release::text()).about(ABOUT);
     ServeArguments(ServeArguments::augment_args(command).get_matches_from(arguments)).run()
 }
 

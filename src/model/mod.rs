@@ -31,6 +31,7 @@ pub mod placement_text;
 pub mod policy;
 pub mod procedure;
 pub(crate) mod ranking;
+#[cfg(feature = "server")]
 pub(crate) mod release;
 pub mod request;
 mod request_form;

@@ -1,11 +1,26 @@
 //! The release of a program. `docs/compatibility.md` lists all numbers.
 
+use std::sync::OnceLock;
+
 use serde::{Deserialize, Serialize};
 
-/// The commit of this build, or `unknown`.
-pub(crate) const COMMIT: &str = env!("BUILT_COMMIT");
+/// The commit that the program has named.
+static COMMIT: OnceLock<&str> = OnceLock::new();
+
+/// Names the commit of this program. The library does not follow commits itself, or each would compile it again.
+pub fn name_commit(commit: &'static str) {
+    COMMIT.get_or_init(|| commit);
+}
+
+/// The commit of this build, or `unknown`. Inside another program, it is the one at which the library was compiled.
+pub(crate) fn commit() -> &'static str {
+    COMMIT.get().copied().unwrap_or(reknit_commit::when_compiled!())
+}
+
 /// The number and the commit, as `--version` prints them.
-pub(crate) const RELEASE_TEXT: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("BUILT_COMMIT"), ")");
+pub(crate) fn text() -> String {
+    format!("{} ({})", env!("CARGO_PKG_VERSION"), commit())
+}
 
 /// The release that a node names when it connects.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +34,7 @@ pub(crate) struct Release {
 
 impl Release {
     pub fn own() -> Release {
-        Release { version: env!("CARGO_PKG_VERSION").into(), commit: COMMIT.into(), links: true }
+        Release { version: env!("CARGO_PKG_VERSION").into(), commit: commit().into(), links: true }
     }
 
     /// The release of a node that names none.

@@ -332,6 +332,8 @@ mod level_tests;
 #[cfg(test)]
 mod membership_tests;
 #[cfg(test)]
+mod million_deletes_tests;
+#[cfg(test)]
 mod question_tests;
 #[cfg(test)]
 mod siblings_tests;

@@ -53,7 +53,7 @@ fn the_program_and_its_peers_name_the_release_that_the_documents_list() {
     let seed = format!("127.0.0.1:{}", first.http.port);
     let arguments = ["--node-id", "b", "--port", &port.to_string(), "--seed-nodes", &seed];
     let second = Server::start(folder.path(), port, &arguments);
-    let (number, commit) = (env!("CARGO_PKG_VERSION"), env!("BUILT_COMMIT"));
+    let (number, commit) = (env!("CARGO_PKG_VERSION"), reknit_commit::current!());
 
     for node in [&first, &second] {
         let (client, version) = (Client::of(&[node.http.port]), node.http.get("/version").json());

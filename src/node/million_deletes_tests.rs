@@ -1,10 +1,10 @@
-//! A site returns after a million deletes. Run it with `cargo test --release -p reknit-sim --test million_deletes -- --ignored`.
+//! A site returns after a million deletes. Run it with `cargo test --release -p reknit --lib million_deletes_tests -- --ignored`.
 
 use std::time::Duration;
 
-use reknit::model::{NodeId, Request};
-use reknit::storage::Table;
-use reknit::testing::Cluster;
+use crate::model::{NodeId, Request};
+use crate::storage::Table;
+use crate::testing::Cluster;
 
 const WRITES: usize = 1000;
 const DELETES: usize = 1_000_000;
