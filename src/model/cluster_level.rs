@@ -44,8 +44,10 @@ impl ClusterLevel {
     /// burden of their node, and calls name the keys that their node holds back. Histories have side notes and are collected after a
     /// delete, and members abstain from votes.
     pub const NINTH: ClusterLevel = ClusterLevel(9);
+    /// Level 10: a history keeps the edits that a majority has confirmed.
+    pub const TENTH: ClusterLevel = ClusterLevel(10);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::NINTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::TENTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {
