@@ -147,13 +147,16 @@ impl<S: Storage> Node<S> {
             self.cx.out.reply(id, reply);
             return Ok(());
         }
+        if let Request::Get { key } | Request::Read { key, .. } = &request
+            && let Some(refusal) = self.collection_sight(key, record)?.refusal(NamedRefusal::WrongType)
+        {
+            self.cx.out.reply(id, Reply::Refused(refusal));
+            return Ok(());
+        }
         match request {
             Request::Delete { key, .. } if key.is_head() => {
                 let reply = self.delete_head(&key)?;
                 self.cx.out.reply(id, reply);
-            }
-            Request::Get { key } | Request::Read { key, .. } if self.shows_collection(&key, record)? => {
-                self.cx.out.reply(id, Reply::Refused(NamedRefusal::WrongType.into()));
             }
             Request::Read { key, asked, timeout } if self.copies(asked).nodes > 1 => {
                 self.begin_read(id, key, asked, timeout)

@@ -128,10 +128,10 @@ impl<S: Storage> Node<S> {
         let refusal = match change_of(step.action.clone()) {
             Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
             None if step.action == StepAction::Read => {
-                self.shows_collection(&step.key, &record)?.then_some(NamedRefusal::WrongType.into())
+                self.collection_sight(&step.key, &record)?.refusal(NamedRefusal::WrongType)
             }
             None if step.condition != StepCondition::Absent => None,
-            None => self.shows_collection(&step.key, &record)?.then_some(Refusal::Condition { found: None }),
+            None => self.collection_sight(&step.key, &record)?.refusal(Refusal::Condition { found: None }),
         };
         if let Some(refusal) = refusal {
             return Ok(Err(refusal));

@@ -54,7 +54,9 @@ pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
     quarantined_stamp,
 };
-pub(crate) use quarantine::{is_orphan, pin_quarantined, remove_orphan, restorable, was_plain};
+pub(crate) use quarantine::{
+    is_orphan, pin_quarantined, remove_orphan, restorable, searched_dots, was_plain,
+};
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
 pub(crate) use range_digests::{StoredChunk, chunks_in, put_chunk_with};
 pub(crate) use sets::gc_watermarks_after;

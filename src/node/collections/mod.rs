@@ -40,6 +40,27 @@ impl CollectionPart {
     }
 }
 
+/// The collection under a key, as clients see it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum CollectionSight {
+    /// There is none, or a string hides it.
+    Absent,
+    Shown,
+    /// The answer depends on a row in quarantine, which the index does not count.
+    InDoubt,
+}
+
+impl CollectionSight {
+    /// The reason to refuse a request that needs a key without a collection. It is `if_shown` if there is one.
+    pub fn refusal(self, if_shown: impl Into<Refusal>) -> Option<Refusal> {
+        match self {
+            CollectionSight::Absent => None,
+            CollectionSight::Shown => Some(if_shown.into()),
+            CollectionSight::InDoubt => Some(Refusal::Corrupt),
+        }
+    }
+}
+
 impl<S: Storage> Node<S> {
     /// Lets the index follow the rows that have changed.
     pub(super) fn index_changes(&mut self) -> Result<(), StorageError> {
@@ -94,14 +115,29 @@ impl<S: Storage> Node<S> {
         Ok(OwnerSummary::load(&self.cx.store, &owner)?.map(|summary| (owner, summary)))
     }
 
-    /// Whether clients see a collection under a key with this record.
-    pub(super) fn shows_collection(&mut self, key: &Key, record: &Record) -> Result<bool, StorageError> {
+    /// The collection under a key with this record.
+    pub(super) fn collection_sight(
+        &mut self,
+        key: &Key,
+        record: &Record,
+    ) -> Result<CollectionSight, StorageError> {
         let now = self.read_millis(self.cx.now);
         let Some((owner, summary)) = self.summary(key)?.filter(|(owner, _)| owner == key) else {
-            return Ok(false);
+            return Ok(CollectionSight::Absent);
         };
-        Ok(view::shown(self.cx.replica.policy(key), record.versions(), now).is_none()
-            && collections::head_of(&self.cx.store, &owner, &summary, now)?.is_some())
+        let store = &self.cx.store;
+        Ok(if view::shown(self.cx.replica.policy(key), record.versions(), now).is_some() {
+            CollectionSight::Absent
+        } else if self.is_searching(&owner) {
+            // The lost row may be the only element, or the deadline of all others.
+            CollectionSight::InDoubt
+        } else if collections::head_of(store, &owner, &summary, now)?.is_some() {
+            CollectionSight::Shown
+        } else if summary.was_damaged && !collections::quarantined(store, &owner, 1)?.is_empty() {
+            CollectionSight::InDoubt
+        } else {
+            CollectionSight::Absent
+        })
     }
 
     /// The reason why the collection under a key forbids a change of that key, if there is one.
@@ -114,22 +150,35 @@ impl<S: Storage> Node<S> {
     ) -> Result<Option<Refusal>, StorageError> {
         let Some((owner, _)) = self.summary(key)? else { return Ok(None) };
         let replaces = matches!(change, Change::Value { .. } | Change::Tombstone);
-        Ok(match *condition == Condition::Absent {
-            true if self.shows_collection(key, record)? => Some(Refusal::Condition { found: None }),
-            _ if change.drops(record.versions()) => None,
-            _ if !replaces => self.shows_collection(key, record)?.then_some(NamedRefusal::WrongType.into()),
-            _ => self.is_searching(&owner).then_some(Refusal::Corrupt),
+        if *condition == Condition::Absent
+            && let Some(refusal) =
+                self.collection_sight(key, record)?.refusal(Refusal::Condition { found: None })
+        {
+            return Ok(Some(refusal));
+        }
+        Ok(if change.drops(record.versions()) {
+            None
+        } else if replaces {
+            self.is_searching(&owner).then_some(Refusal::Corrupt)
+        } else {
+            self.collection_sight(key, record)?.refusal(NamedRefusal::WrongType)
         })
     }
 
     /// Whether peers may still send the lost versions of a row of this owner.
-    fn is_searching(&self, owner: &Key) -> bool {
-        self.cx
-            .replica
-            .damaged()
-            .range(owner.head()..)
-            .next()
-            .is_some_and(|(key, _)| key.owner().as_ref() == Some(owner))
+    pub(super) fn is_searching(&self, owner: &Key) -> bool {
+        self.lost_rows(owner).next().is_some()
+    }
+
+    /// The rows of this owner whose lost versions peers may still send.
+    pub(super) fn lost_rows<'a>(&'a self, owner: &'a Key) -> impl Iterator<Item = &'a Key> {
+        let damaged = self.cx.replica.damaged();
+        let later = (!damaged.is_empty()).then(|| damaged.range(owner.head()..));
+        later
+            .into_iter()
+            .flatten()
+            .map(|(row, _)| row)
+            .take_while(move |row| row.owner().as_ref() == Some(owner))
     }
 
     /// A reader could not use the index. It asks for the head if that is behind, and for an element whose entry is wrong.

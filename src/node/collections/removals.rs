@@ -178,7 +178,8 @@ impl<S: Storage> Node<S> {
         {
             return Ok(Reply::Refused(refusal));
         }
-        let was_shown = self.shows_collection(&owner, &rows::head(&self.cx.store, &owner)?)?;
+        let sight = self.collection_sight(&owner, &rows::head(&self.cx.store, &owner)?)?;
+        let was_shown = sight != super::CollectionSight::Absent;
         self.clear_collection(head)?;
         Ok(HeadDeletion { was_shown, has_more: false }.into())
     }

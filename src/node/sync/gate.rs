@@ -1,6 +1,7 @@
 //! Requests wait at the [gate](crate::protocol::gate) while the node asks its peers for rows that it does not know.
 //!
-//! Later requests about the same keys wait behind them, so a client's pipeline keeps its order.
+//! Later requests about the same keys wait behind them, so a client's pipeline keeps its order. A request about the key
+//! of a collection is also about its rows: it waits behind the requests for them, and for the repair of those that are lost.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,6 +21,8 @@ use crate::storage::{Storage, StorageError};
 
 /// Maximum number of peers that are asked for one row.
 const ASKED_MAX: usize = 4;
+/// Maximum number of lost rows of collections that one request asks for. The search after damage brings the others.
+const LOST_ROWS_MAX: usize = 16;
 
 /// The requests that wait. There are at most [`READS_MAX`].
 #[derive(Debug, Default)]
@@ -40,6 +43,20 @@ struct WaitingRequest {
     lags_until: Option<Instant>,
 }
 
+impl Gate {
+    /// Whether a request about this key would overtake one that waits.
+    fn holds(&self, key: &Key) -> bool {
+        self.keys.contains(key) || self.holds_rows_of(key)
+    }
+
+    fn holds_rows_of(&self, owner: &Key) -> bool {
+        if self.keys.is_empty() {
+            return false;
+        }
+        self.keys.range(owner.head()..).next().is_some_and(|row| row.owner().as_ref() == Some(owner))
+    }
+}
+
 impl<S: Storage> Node<S> {
     /// Carries out a request about one key or atomic steps, or lets it wait.
     pub(in crate::node) fn enter_gate(
@@ -48,10 +65,12 @@ impl<S: Storage> Node<S> {
         request: Request,
     ) -> Result<(), StorageError> {
         let policies = &self.settings.policies;
-        let (uses, writes): (Vec<(&Key, RowUse)>, bool) = match (RowUse::of(&request, policies), &request) {
+        let (mut uses, writes): (Vec<(&Key, RowUse)>, bool) = match (RowUse::of(&request, policies), &request)
+        {
             (Some((key, usage)), _) => {
                 let record = rows::record(&self.cx.store, key)?;
-                if !self.sync.gate.keys.contains(key) && self.doubt(key, usage, &record)?.is_none() {
+                let must_wait = self.sync.gate.holds(key) || self.is_searching(key);
+                if !must_wait && self.doubt(key, usage, &record)?.is_none() {
                     return self.on_key_request(id, request, &record);
                 }
                 (vec![(key, usage)], usage != RowUse::Reads)
@@ -69,9 +88,17 @@ impl<S: Storage> Node<S> {
             only_lags &= doubt.is_none_or(|(doubt, _)| doubt == Doubt::Behind);
             doubts.push(doubt.is_some());
         }
+        // The gate only fetches these. If they stay lost, the part *collections* decides whether the request needs them.
+        let lost_rows = uses.iter().flat_map(|(key, _)| self.lost_rows(key));
+        let lost_rows: Vec<Key> = lost_rows.take(LOST_ROWS_MAX).cloned().collect();
+        for row in &lost_rows {
+            uses.push((row, RowUse::Ignores));
+            doubts.push(true);
+            only_lags = false;
+        }
         let is_full = self.sync.gate.waiting.len() >= READS_MAX;
         if (!doubts.contains(&true) || only_lags && is_full)
-            && uses.iter().all(|(key, _)| !self.sync.gate.keys.contains(key))
+            && uses.iter().all(|(key, _)| !self.sync.gate.holds(key))
         {
             return self.pass_gate(id, request);
         }
@@ -100,19 +127,17 @@ impl<S: Storage> Node<S> {
 
     /// Whether a procedure has to fetch this key with a request, whatever its record shows.
     pub(crate) fn holds_back(&self, key: &Key) -> bool {
-        self.sync.gate.keys.contains(key)
-            || self.cx.replica.damaged().contains_key(key)
-            || self.holds_back_rows(key)
+        self.sync.gate.holds(key) || self.cx.replica.damaged().contains_key(key) || self.is_searching(key)
     }
 
     /// Whether a request about a row of this owner waits. A procedure would overtake it.
     pub(crate) fn holds_back_rows(&self, owner: &Key) -> bool {
-        self.sync.gate.keys.range(owner..).take(2).any(|key| key.owner().as_ref() == Some(owner))
+        self.sync.gate.holds_rows_of(owner)
     }
 
     /// The gate for a step that cannot wait, because its transaction spans several replicas.
     pub(crate) fn refusal_of(&mut self, step: &AtomicStep) -> Result<Option<Refusal>, StorageError> {
-        if self.sync.gate.keys.contains(&step.key) {
+        if self.sync.gate.holds(&step.key) {
             return Ok(Some(Refusal::Mode(Mode::Syncing)));
         }
         self.refusal(&step.key, RowUse::of_step(step, self.cx.replica.policy(&step.key)), false)
@@ -224,7 +249,7 @@ impl<S: Storage> Node<S> {
         }
         (self.sync.gate.keys, self.timers[NodeTimer::Gate]) = Default::default();
         for mut waiting in std::mem::take(&mut self.sync.gate.waiting) {
-            let (keys, next) = (&mut self.sync.gate.keys, &mut self.timers[NodeTimer::Gate]);
+            let (gate, next) = (&mut self.sync.gate, &mut self.timers[NodeTimer::Gate]);
             let mut asked = waiting.rows.iter().filter_map(|(.., poll)| self.sync.reads.get((*poll)?));
             let (end, is_asking) = match waiting.lags_until {
                 // Without a peer to ask, or for a collection, the request waits for the end of the catch-up.
@@ -232,10 +257,10 @@ impl<S: Storage> Node<S> {
                 None => (waiting.ends_at, asked.any(|fetch| fetch.peers.awaits_any())),
             };
             let until = Some(end).filter(|at| is_asking && *at > self.cx.now.mono);
-            if until.is_some() || waiting.rows.iter().any(|(key, ..)| keys.contains(key)) {
+            if until.is_some() || waiting.rows.iter().any(|(key, ..)| gate.holds(key)) {
                 *next = next.iter().copied().chain(until).min();
-                keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));
-                self.sync.gate.waiting.push(waiting);
+                gate.keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));
+                gate.waiting.push(waiting);
                 continue;
             }
             let mut refusal = None;

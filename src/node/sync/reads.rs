@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::model::{Ack, Dot, Entry, Key, NodeId, Refusal, Reply, RequestId};
 use crate::node::Node;
+use crate::node::collections::CollectionSight;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replication::push::send_ahead;
@@ -44,7 +45,7 @@ impl<S: Storage> Node<S> {
         let mut reply = ReadReply { poll, entries, ahead };
         let is_damaged = !record.is_sound() || self.cx.replica.damaged().contains_key(&key);
         // The key of a collection must not seem absent.
-        if self.shows_collection(&key, &record)? || is_damaged {
+        if self.collection_sight(&key, &record)? != CollectionSight::Absent || is_damaged {
             reply.mark_as_no_copy();
         }
         self.cx.out.send(from, Message::ReadReply(reply));

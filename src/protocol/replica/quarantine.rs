@@ -175,8 +175,7 @@ impl Replica {
 pub(super) fn load_damaged(store: &impl Read) -> Result<BTreeMap<Key, Vec<Dot>>, StorageError> {
     let mut damaged = BTreeMap::new();
     for key in rows::quarantine(store, Bound::Unbounded, usize::MAX)? {
-        let lost = rows::quarantined_dots(store, &key)?;
-        if !lost.is_empty() && !lost.contains(&Dot::NEVER) {
+        if let Some(lost) = rows::searched_dots(store, &key)? {
             damaged.insert(key, lost);
         }
     }

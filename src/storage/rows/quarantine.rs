@@ -107,6 +107,16 @@ pub fn quarantined_dots(store: &(impl Read + ?Sized), key: &Key) -> Result<Vec<D
     Ok(dots.unwrap_or_default().chunks_exact(16).filter_map(decode_dot).collect())
 }
 
+/// The lost dots of the quarantined record of `key`, unless the search for them has ended.
+pub(crate) fn searched_dots(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+) -> Result<Option<Vec<Dot>>, StorageError> {
+    let lost = quarantined_dots(store, key)?;
+    let has_ended = lost.is_empty() || lost.contains(&Dot::NEVER);
+    Ok((!has_ended).then_some(lost))
+}
+
 /// Whether the quarantined record of `key` was one version without increments. If the damage is one bit of the two bytes that
 /// tell this, the checksum finds it.
 pub(crate) fn was_plain(store: &impl Read, key: &Key) -> Result<bool, StorageError> {

@@ -143,6 +143,9 @@ impl<'a> KeyTransaction<'a> {
         } else {
             None
         };
+        if let Some(row) = &damaged {
+            self.await_repair(key, row)?;
+        }
         let counts = if shows_stored { stored.counts() } else { [0; 5] };
         let removals = match stored.is_removing {
             true => self.read_rows(key, |rows| Removals::load(rows, key))?,
@@ -165,6 +168,15 @@ impl<'a> KeyTransaction<'a> {
             self.forget_elements(key);
         }
         self.check_part(key)
+    }
+
+    /// Lets the code run again once the node has asked its peers for a row in quarantine, unless they have all answered.
+    fn await_repair(&mut self, key: &Key, row: &Key) -> Result<(), StoreError> {
+        let is_searched = self.read_rows(key, |rows| rows::searched_dots(rows, row))?.is_some();
+        if is_searched && !self.fetched.contains_key(key) {
+            self.missing.get_or_insert_default().insert(key.clone());
+        }
+        Ok(())
     }
 
     /// Ends this run. The next one begins after the node has looked at this row and at the index.
