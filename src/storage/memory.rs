@@ -1,7 +1,7 @@
 //! Storage in memory. The fast world of the simulator uses it, and tests compare the real engine with it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
@@ -97,7 +97,19 @@ pub struct Memory {
     undo: Vec<(Table, Vec<u8>, Option<Vec<u8>>)>,
     persist_takes: Duration,
     fails: Option<Fails>,
+    follower: Mutex<Option<Follower>>,
 }
+
+/// A copy of the tables that gets their changes later. Images share rows with it, so a write copies no table.
+#[derive(Debug)]
+struct Follower {
+    tables: Tables,
+    /// The rows that have changed since the last image.
+    stale: Vec<(Table, Vec<u8>)>,
+}
+
+/// With more stale rows, the follower is dropped.
+const STALE_ROWS_MAX: usize = 4096;
 
 /// The operation that a failing disk refuses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -126,12 +138,26 @@ impl Memory {
 
     /// The rows on the disk, for simulated corruption.
     pub fn tables_mut(&mut self) -> &mut Tables {
+        self.follower = Mutex::default();
         &mut self.tables
     }
 
     /// The rows on the disk, including changes that are not persisted.
     pub fn tables(&self) -> &Tables {
         &self.tables
+    }
+
+    /// An image of [`Memory::tables`]. If the last one has been dropped, its cost follows the changes since then.
+    #[doc(hidden)]
+    pub fn image(&self) -> Tables {
+        let mut follower = self.follower.lock().unwrap_or_else(PoisonError::into_inner);
+        let follower =
+            follower.get_or_insert_with(|| Follower { tables: self.tables.clone(), stale: Vec::new() });
+        for (table, key) in follower.stale.drain(..) {
+            let value = self.tables.rows(table).get(&key).cloned();
+            follower.tables.set(table, key, value);
+        }
+        follower.tables.clone()
     }
 
     /// Whether there are changes that are not persisted.
@@ -173,6 +199,11 @@ impl Storage for Memory {
             let before = self.tables.set(table, key.to_vec(), value.map(Vec::from));
             self.undo.push((table, key.to_vec(), before));
         }
+        let follower = self.follower.get_mut().unwrap_or_else(PoisonError::into_inner);
+        follower.take_if(|follower| follower.stale.len() > STALE_ROWS_MAX);
+        if let Some(follower) = follower {
+            follower.stale.extend(batch.iter().map(|change| (change.table, change.key.to_vec())));
+        }
         Ok(())
     }
 
@@ -191,6 +222,24 @@ impl Storage for Memory {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_image_has_the_rows_of_its_moment() {
+        let mut disk = Memory::default();
+        let mut images = Vec::new();
+        for value in [&b"red"[..], b"green", b"blue"] {
+            let mut batch = Batch::default();
+            batch.put(Table::Records, b"k", value);
+            disk.apply(batch).unwrap();
+            images.push((disk.image(), value));
+        }
+        disk.tables_mut().rows_mut(Table::Records).clear();
+
+        assert!(
+            images.iter().all(|(image, value)| image.get(Table::Records, b"k").unwrap().unwrap() == *value)
+        );
+        assert_eq!(&disk.image(), disk.tables());
+    }
 
     #[test]
     fn an_image_keeps_its_rows_and_its_size_when_the_disk_changes() {

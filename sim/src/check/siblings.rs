@@ -51,6 +51,13 @@ struct SiblingFacts {
     seen_by_client: BTreeMap<Dot, DotSet>,
     /// The dots that each acknowledged write replaced. Needed until the write itself is observed.
     replaced_by_acked: BTreeMap<Dot, DotSet>,
+    /// The acknowledged writes that were not observed yet.
+    acked_unobserved: BTreeSet<Dot>,
+    /// The dots that any observed version replaces, and the observed versions that are not among them.
+    replaced: DotSet,
+    unreplaced: BTreeSet<Dot>,
+    /// The observed tombstones and expiring values, and the dots that they replace. Any write may replace these.
+    hidden: DotSet,
 }
 
 /// The dots that the client of a write had seen, if its request says so.
@@ -100,6 +107,7 @@ impl SiblingChecker {
         let held_by_node = || facts.held.get(node).into_iter().flatten().copied().collect();
         let replaced = seen.clone().unwrap_or_else(held_by_node);
         facts.replaced_by_acked.insert(dot, replaced);
+        facts.acked_unobserved.extend((!facts.versions.contains_key(&dot)).then_some(dot));
         facts.hold(node, dot);
         facts.seen_by_client.insert(dot, seen?);
         facts.judge_write(dot).map(|text| Finding::of_key(SIB, key, text))
@@ -108,7 +116,9 @@ impl SiblingChecker {
     /// Adds a version without saying that any node holds it.
     pub fn add_version(&mut self, key: &Key, version: &Version) {
         let facts = self.keys.entry(key.clone()).or_default();
-        facts.versions.entry(version.dot).or_insert_with(|| version.clone());
+        if !facts.versions.contains_key(&version.dot) {
+            facts.learn(version);
+        }
     }
 
     /// A message or a disk shows that `node` holds this version.
@@ -120,7 +130,7 @@ impl SiblingChecker {
             Some(_) => return Some(Finding::of_key(DOT, key, format!("{} names two siblings", version.dot))),
             None => {}
         }
-        facts.versions.insert(version.dot, version.clone());
+        facts.learn(version);
         if let Some(at) = facts.unobserved.iter().position(|it| !version.tombstone && it.0 == version.value) {
             facts.unobserved.remove(at);
         }
@@ -207,6 +217,20 @@ impl SiblingFacts {
         self.held.entry(node.to_owned()).or_default().insert(dot);
     }
 
+    /// Adds a new version.
+    fn learn(&mut self, version: &Version) {
+        let replaces = siblings::replaces(version);
+        self.versions.insert(version.dot, version.clone());
+        self.acked_unobserved.remove(&version.dot);
+        self.replaced.union(&replaces);
+        self.unreplaced.insert(version.dot);
+        self.unreplaced.retain(|dot| !self.replaced.contains(*dot));
+        if !self.is_permanent(version.dot) {
+            self.hidden.insert(version.dot);
+            self.hidden.union(&replaces);
+        }
+    }
+
     /// The dots that these versions replace.
     fn replaced_by<'a>(&self, versions: impl Iterator<Item = &'a Version>) -> DotSet {
         let mut out = DotSet::default();
@@ -287,49 +311,45 @@ impl SiblingFacts {
     fn judge_write(&self, dot: Dot) -> Option<String> {
         let (version, seen) = (self.versions.get(&dot)?, self.seen_by_client.get(&dot)?);
         let replaced = siblings::replaces(version);
-        // A client's token leaves out garbage-collected dots, so the dots that its siblings had replaced are
-        // added.
-        let mut may_replace = seen.clone();
-        for version in self.versions.values().filter(|version| seen.contains(version.dot)) {
-            may_replace.union(&siblings::replaces(version));
-        }
-        // Any write replaces tombstones and expired versions, and with them everything that those had
-        // replaced.
-        let mut hiders = 0;
-        for version in self.versions.values().filter(|version| !self.is_permanent(version.dot)) {
-            hiders += usize::from(!self.has_bulky || self.marked_by(version).is_none());
-            may_replace.insert(version.dot);
-            may_replace.union(&siblings::replaces(version));
-        }
-        // A delete or an expiring value that was never observed may have replaced any version. So this check runs
-        // only if all of them were observed.
-        if hiders == self.hiders
-            && let Some(other) = self
-                .versions
-                .keys()
-                .find(|other| replaced.contains(**other) && !may_replace.contains(**other))
-        {
+        if let Some(other) = self.replaced_unseen_version(&replaced, seen) {
             return Some(format!("{dot} replaced {other}, which its client had not seen"));
         }
-        let mut replaced_by_others = DotSet::default();
-        for version in self.versions.values().filter(|version| version.dot != dot) {
-            replaced_by_others.union(&siblings::replaces(version));
-        }
         // The only holder of a key sends its writes to nobody, so one may be replaced before it is observed.
-        let unobserved =
-            self.replaced_by_acked.iter().filter(|(other, _)| !self.versions.contains_key(other));
-        unobserved.for_each(|(_, replaced)| replaced_by_others.union(replaced));
+        let is_replaced_unobserved = |other: Dot| {
+            self.acked_unobserved.iter().any(|write| self.replaced_by_acked[write].contains(other))
+        };
         // Such a write has also replaced the tombstones and expired versions that its node held.
-        let has_unobserved = self.replaced_by_acked.keys().any(|other| !self.versions.contains_key(other));
+        let has_unobserved = !self.acked_unobserved.is_empty();
         let is_missed = |other: &&Dot| {
             seen.contains(**other)
                 && (self.is_permanent(**other) || !has_unobserved)
-                && !replaced.contains(**other)
-                && !replaced_by_others.contains(**other)
+                && !is_replaced_unobserved(**other)
                 && **other != dot
         };
-        let missed = self.versions.keys().find(is_missed)?;
+        let missed = self.unreplaced.iter().find(is_missed)?;
         Some(format!("{dot} did not replace {missed}, which its client had seen"))
+    }
+
+    /// A version among those that a write has `replaced`, which its client had not `seen`.
+    fn replaced_unseen_version(&self, replaced: &DotSet, seen: &DotSet) -> Option<Dot> {
+        // Any write replaces tombstones and expired versions, and with them everything that those had replaced.
+        let mut may_replace = seen.clone();
+        may_replace.union(&self.hidden);
+        if may_replace.includes(replaced) {
+            return None;
+        }
+        // A client's token leaves out garbage-collected dots, so the dots that its siblings had replaced are added.
+        may_replace
+            .union(&self.replaced_by(self.versions.values().filter(|version| seen.contains(version.dot))));
+        // A delete or an expiring value that was never observed may have replaced any version. So this check runs
+        // only if all of them were observed.
+        let hiders = self.versions.values().filter(|version| !self.is_permanent(version.dot));
+        if hiders.filter(|version| !self.has_bulky || self.marked_by(version).is_none()).count()
+            != self.hiders
+        {
+            return None;
+        }
+        self.versions.keys().copied().find(|other| replaced.contains(*other) && !may_replace.contains(*other))
     }
 }
 

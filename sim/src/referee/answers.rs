@@ -37,6 +37,7 @@ impl Referee {
             for entry in entries {
                 let ledger = self.keys.entry(entry.key.clone()).or_default();
                 ledger.upset_at = self.moment + 1;
+                self.held.row_upset(&entry.key);
             }
         }
         let parts = match &request {

@@ -122,7 +122,7 @@ impl Referee {
             let is_renewed = match key.owner() {
                 // The rows of the deadline may have come in the same turn.
                 Some(owner) => {
-                    element_end(&self.rows_at(node, &owner), held.stamp.millis).min(held.end) > seen.end
+                    element_end(&self.life_rows_at(node, &owner), held.stamp.millis).min(held.end) > seen.end
                 }
                 None => {
                     let (past, write) = (ledger.past(tombstone), ledger.version(seen.dots[0]).uuid());
@@ -196,7 +196,9 @@ impl Referee {
             view::values(policy, &Vec::from_iter(dots.iter().map(|dot| ledger.version(*dot).clone())), 0);
         let stamp = values.iter().map(|value| value.stamp).max()?;
         let end = match key.owner() {
-            Some(owner) => key.element().map(|_| element_end(&self.rows_at(node, &owner), stamp.millis))?,
+            Some(owner) => {
+                key.element().map(|_| element_end(&self.life_rows_at(node, &owner), stamp.millis))?
+            }
             None => values.iter().map(|value| value.expires_at.map_or(NEVER, |end| end.0)).max()?,
         };
         Some(HeldValue { dots, stamp, end })

@@ -8,7 +8,7 @@ use reknit::model::{
     Stamp, Version, WallTime,
 };
 
-use super::collections::{CollectionCalls, RowRemovals};
+use super::collections::{CollectionCalls, HeldCollections, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
 use super::shares::JudgedShares;
 use crate::check::promises::SIB;
@@ -59,6 +59,7 @@ pub(crate) struct Referee {
     /// Whether majorities decide collisions and forks.
     pub counts_votes: bool,
     pub calls: CollectionCalls,
+    pub(super) held: HeldCollections,
     pub removals: RowRemovals,
     pub losses: super::losses::Losses,
 }
@@ -183,6 +184,7 @@ impl Referee {
     /// A node has changed a row.
     pub(super) fn stored(&mut self, node: usize, key: &Key, row: &[Version]) {
         self.note_copy(node, key, row);
+        self.held.row_changed(node, key);
         self.moment += 1;
         let ledger = self.keys.entry(key.clone()).or_default();
         if self.policies.of(key).is_history() {
@@ -214,6 +216,7 @@ impl Referee {
             ledger.disks.remove(&node);
         }
         self.removals.hidden.remove(&node);
+        self.held.disk_replaced(node);
         self.found(node, disk);
         self.upset();
         self.replaced_at.insert(node, self.moment);
@@ -225,6 +228,7 @@ impl Referee {
         let rules = |node: &usize| self.processes.get(node).map(|process| &process.rules);
         peers.retain(|peer| rules(peer) == rules(&node));
         self.keys.entry(key.clone()).or_default().corrupt(node, &peers, self.moment);
+        self.held.row_upset(key);
     }
 
     /// A disk, a member or a replica has come or gone. A node that searches for a version may now ask the wrong peers.

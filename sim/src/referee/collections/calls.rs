@@ -7,7 +7,7 @@ use reknit::model::{Dot, Key, PartitionId, WallTime};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::{Read, StorageError, rows};
 
-use super::content::KeyContent;
+use super::content::{KeyContent, ModelElement};
 use super::pops::PopLedger;
 use super::redis::{ANY_ID, ModelRedis, keys_of, without_place};
 use crate::check::Finding;
@@ -100,12 +100,14 @@ impl Referee {
     /// A node begins to read or write at this hybrid time. `disk` is the state at the end of its input.
     pub fn work_began(&mut self, node: usize, now: u64, disk: &DiskView) {
         self.work_ended(node);
-        let Some(process) = self.processes.get(&node) else { return };
+        if !self.processes.contains_key(&node) {
+            return;
+        }
         let mut open = std::mem::take(&mut self.calls.open);
         for WatchedCall { commands, keys, moments, times_elsewhere } in open.values_mut() {
             let before = ModelRedis { keys: self.contents(node, keys, now), now, ..ModelRedis::default() };
             let is_known = |(name, key): (&String, &Key)| {
-                disk.complete.contains(&process.rules.partition_of(key.as_bytes()))
+                disk.complete.contains(&self.processes[&node].rules.partition_of(key.as_bytes()))
                     || before.keys[name].string.is_some()
                     || self.calls.were_apart && takes_part(commands, name, &before.keys[name])
                     || before.keys[name].type_name() == "none" && self.has_replaced(node, key)
@@ -117,7 +119,7 @@ impl Referee {
             let is_in_doubt =
                 !keys.iter().all(is_known) || keys.values().any(|key| self.has_lost_row(node, key));
             let mut rows =
-                keys.values().flat_map(|key| self.ledgers_of(key)).filter_map(|(_, it)| it.disks.get(&node));
+                keys.values().flat_map(|key| self.upset_ledgers_of(key)).filter_map(|it| it.disks.get(&node));
             let may_wait = rows.any(|row| !row.corrupt.is_empty());
             moments.push(CallMoment {
                 node,
@@ -137,7 +139,7 @@ impl Referee {
     pub fn work_ended(&mut self, node: usize) {
         self.judge_cleared(node);
         let mut open = std::mem::take(&mut self.calls.open);
-        for WatchedCall { keys, moments, .. } in open.values_mut() {
+        for WatchedCall { commands, keys, moments, .. } in open.values_mut() {
             if let Some(last) = moments.last_mut().filter(|last| last.after.is_none()) {
                 let is_same = last.moment == self.moment;
                 last.after = Some(if is_same {
@@ -145,7 +147,9 @@ impl Referee {
                 } else {
                     self.contents(node, keys, last.before.now)
                 });
-                last.before.drawn = last.missing_member().unwrap_or(0);
+                if commands.iter().any(|words| words[0] == "SPOP") {
+                    last.before.drawn = last.missing_member().unwrap_or(0);
+                }
             }
         }
         self.calls.open = open;
@@ -158,8 +162,7 @@ impl Referee {
         self.account_for_changes(&call, reply);
         let reply = reply?;
         // Equal calls can fit the same moments. Each takes one at which no other has popped, if there is one.
-        call.moments
-            .sort_by_key(|at| self.calls.pops.delivered.values().any(|used| *used == (at.node, at.moment)));
+        call.moments.sort_by_key(|at| self.calls.pops.has_delivered_at((at.node, at.moment)));
         let strings = call.moments.iter().filter(|at| at.before.keys.values().all(|it| it.string.is_some()));
         let fetched = strings.flat_map(|at| {
             let at_time = |now: &u64| CallMoment {
@@ -244,9 +247,8 @@ impl Referee {
     fn judge_pops(&mut self, key: &Key, at: &CallMoment, redis: &ModelRedis) -> Option<Finding> {
         redis.popped.iter().filter(|item| !item.dots.is_empty()).find_map(|item| {
             let pops = &mut self.calls.pops;
-            let mut keepers = pops.delivered.values().map(|(node, _)| *node).chain([at.node]);
-            self.shares.add("pops", !keepers.any(|node| pops.excuses(node)));
-            if let Some((node, moment)) = pops.delivered.insert(item.dots.clone(), (at.node, at.moment)) {
+            self.shares.add("pops", !pops.keepers().chain([at.node]).any(|node| pops.excuses(node)));
+            if let Some((node, moment)) = pops.deliver(item.dots.clone(), (at.node, at.moment)) {
                 let is_excused = pops.excuses(node) || pops.excuses(at.node);
                 let is_same_pop = (node, moment) == (at.node, at.moment);
                 let must_know = (node == at.node && !is_same_pop || !is_excused)
@@ -254,10 +256,10 @@ impl Referee {
                 let text = format!("two clients have popped {}", item.value.escape_ascii());
                 return (must_know || !self.calls.were_apart).then(|| Finding::of_key(QUEUE, key, text));
             }
-            let is_plain =
-                !self.calls.were_apart && self.ledgers_of(key).all(|(row, _)| row.element().is_some());
+            let is_plain = || self.ledgers_of(key).all(|(row, _)| row.element().is_some());
             let text = format!("a pop has read {} rows; the limit is {POP_ROWS_MAX}", at.rows_read);
-            (is_plain && at.rows_read > POP_ROWS_MAX).then(|| Finding::of_key(COST, key, text))
+            (at.rows_read > POP_ROWS_MAX && !self.calls.were_apart && is_plain())
+                .then(|| Finding::of_key(COST, key, text))
         })
     }
 
@@ -271,7 +273,7 @@ impl Referee {
 
     /// Whether a row of this owner is corrupt at a node, and no peer may have it.
     fn has_lost_row(&self, node: usize, owner: &Key) -> bool {
-        self.ledgers_of(owner).any(|(_, ledger)| {
+        self.upset_ledgers_of(owner).any(|ledger| {
             let is_lost = |dot: &Dot| !ledger.misses(node, *dot);
             // A backup or a clone can bring a corrupt record along.
             let may_be_copied = ledger.upset_at > 0 && self.replaced_at.get(&node) > Some(&ledger.upset_at);
@@ -287,10 +289,13 @@ impl Referee {
         keys.any(|key| self.processes.keys().any(|node| self.has_lost_row(*node, key)))
     }
 
-    fn contents(&self, node: usize, keys: &BTreeMap<String, Key>, now: u64) -> BTreeMap<String, KeyContent> {
-        keys.iter()
-            .map(|(name, key)| (name.clone(), KeyContent::new(&self.rows_at(node, key), now)))
-            .collect()
+    fn contents(
+        &mut self,
+        node: usize,
+        keys: &BTreeMap<String, Key>,
+        now: u64,
+    ) -> BTreeMap<String, KeyContent> {
+        keys.iter().map(|(name, key)| (name.clone(), self.content_at(node, key, now))).collect()
     }
 }
 
@@ -298,15 +303,20 @@ impl CallMoment {
     /// The place of the first member that the node has removed from a set.
     fn missing_member(&self) -> Option<usize> {
         let mut sets = self.before.keys.values().zip(self.after.as_ref()?.values());
-        sets.find_map(|(before, after)| before.of(Set).iter().position(|it| !after.of(Set).contains(it)))
+        sets.find_map(|(before, after)| {
+            let is_missing = |it: &ModelElement| after.find(Set, &it.name).is_none_or(|(_, kept)| kept != it);
+            let (before, kept) = (before.of(Set), after.of(Set));
+            let compared = before.unshared(kept).map(|(place, it, _)| (place, it));
+            let beyond = (kept.len()..before.len()).filter_map(|place| Some((place, before.get(place)?)));
+            compared.chain(beyond).find(|(_, it)| is_missing(it)).map(|(place, _)| place)
+        })
     }
 
     /// Compares the collections that the node has left with those of the model.
     fn wrong_outcome(&self, redis: &ModelRedis) -> Option<String> {
         self.before.keys.iter().find_map(|(name, before)| {
-            let (left, right) =
-                (self.after.as_ref()?[name].outcome(before), redis.keys[name].outcome(before));
-            (left != right).then(|| format!("it left {left} instead of {right}"))
+            let (left, right) = (&self.after.as_ref()?[name], &redis.keys[name]);
+            (!left.has_outcome_of(right, before)).then(|| format!("it left {left} instead of {right}"))
         })
     }
 }

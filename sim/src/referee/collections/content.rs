@@ -1,31 +1,35 @@
 //! Everything that a node holds under one key: a string, elements of all types, and a deadline.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Ordering;
 use std::fmt;
+use std::ops::Range;
 
 use bytes::{Buf, Bytes};
-use reknit::model::collection::CollectionKind;
-use reknit::model::{Dot, Key, Policy, Version, WallTime};
-use reknit::protocol::conflict::view;
+use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
+use reknit::model::{Dot, Key, Version};
 
-use super::rows::{bounds, lives, value_of};
-use crate::referee::ledger::KeyLedger;
-use crate::referee::state::Referee;
+use super::rows::value_of;
+use super::shared_list::SharedList;
 
 /// Names the element that keeps the last id of a stream.
 const STREAM_MARK: &[u8] = &[0xff; 17];
 /// A longer name stands before the value, with its length.
 const NAME_BYTES_MAX: usize = 256;
 
+/// Of types under one key, the first hides the others.
+const KINDS: [CollectionKind; 5] = [Hash, Set, SortedSet, List, Stream];
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct KeyContent {
     /// A value with its deadline.
     pub string: Option<(Bytes, Option<u64>)>,
-    /// In the order of their type.
-    pub elements: BTreeMap<CollectionKind, Vec<ModelElement>>,
+    /// For each type, in the order of that type.
+    pub elements: [SharedList<ModelElement>; KINDS.len()],
+    /// The members of the sorted set with their scores, in the order of their names.
+    pub scores: SharedList<(Bytes, Bytes)>,
     pub has_stream_mark: bool,
-    /// The elements that a late renewal would bring back.
-    pub expired: BTreeSet<(CollectionKind, Bytes)>,
+    /// The elements that a late renewal would bring back, sorted.
+    pub expired: SharedList<(CollectionKind, Bytes)>,
     pub deadline: Option<u64>,
 }
 
@@ -37,135 +41,169 @@ pub(super) struct ModelElement {
     pub dots: Vec<Dot>,
 }
 
+/// The element that a row stands for.
+#[derive(Debug)]
+pub(super) struct StoredElement {
+    kind: CollectionKind,
+    element: ModelElement,
+    /// The time of its latest write or increment that counts.
+    time: u64,
+}
+
 impl ModelElement {
     pub fn new(name: Bytes, value: Bytes) -> ModelElement {
         ModelElement { name, value, dots: Vec::new() }
     }
+
+    pub fn score(&self) -> f64 {
+        String::from_utf8_lossy(&self.value).parse().unwrap_or(0.0)
+    }
+
+    /// The order of stored elements. The names of items and entries are their positions.
+    fn order(&self, other: &ModelElement, kind: CollectionKind) -> Ordering {
+        let scores = if kind == SortedSet { self.score().total_cmp(&other.score()) } else { Ordering::Equal };
+        scores.then_with(|| self.name.cmp(&other.name))
+    }
 }
 
-impl Referee {
-    /// The histories of a key, and of the rows of its collection.
-    pub(super) fn ledgers_of<'a>(&'a self, owner: &'a Key) -> impl Iterator<Item = (&'a Key, &'a KeyLedger)> {
-        let near =
-            self.keys.range(owner..).take_while(|(key, _)| key.as_bytes().starts_with(owner.as_bytes()));
-        near.filter(move |(key, _)| *key == owner || key.owner().as_ref() == Some(owner))
-    }
-
-    /// Whether a node has elements under a key that have not expired.
-    pub(in crate::referee) fn has_collection(&self, node: usize, owner: &Key, now: WallTime) -> bool {
-        self.calls.are_used
-            && KeyContent { string: None, ..KeyContent::new(&self.rows_at(node, owner), now.0) }.type_name()
-                != "none"
-    }
-
-    /// These rows at a node, with the versions that it must not overlook, and without those that it has removed.
-    pub(in crate::referee) fn rows_at(&self, node: usize, owner: &Key) -> BTreeMap<Key, Vec<Version>> {
-        let row = |(key, ledger): (&Key, &KeyLedger)| {
-            let disk = ledger.disks.get(&node)?;
-            let missed = disk.corrupt.iter().filter(|dot| disk.dots.is_empty() && ledger.misses(node, **dot));
-            let row = Vec::from_iter(disk.dots.iter().chain(missed).map(|dot| ledger.version(*dot).clone()));
-            (!self.is_hidden(node, key, &row)).then(|| (key.clone(), row))
-        };
-        self.ledgers_of(owner).filter_map(row).collect()
+impl StoredElement {
+    /// `None` if the row has no value, or is no element.
+    pub fn of(key: &Key, row: &[Version]) -> Option<StoredElement> {
+        let (kind, name) = key.element()?;
+        let (mut value, time) = value_of(row)?;
+        let mut name = Bytes::copy_from_slice(name);
+        if name.len() > NAME_BYTES_MAX {
+            let length = value.get_u32();
+            name = value.split_to(length as usize);
+        }
+        let value = if kind == Stream { Bytes::new() } else { value };
+        let dots = row.iter().map(|version| version.dot).collect();
+        Some(StoredElement { kind, element: ModelElement { name, value, dots }, time })
     }
 }
 
 impl KeyContent {
-    pub fn new(rows: &BTreeMap<Key, Vec<Version>>, now: u64) -> KeyContent {
-        let (floor, deadline) = bounds(&lives(rows), now);
-        let mut content = KeyContent { deadline, ..KeyContent::default() };
-        for (key, row) in rows {
-            if key.owner().is_none() {
-                content.string = view::shown(Policy::Lww, row, now)
-                    .map(|it| (it.value.clone(), it.expires_at.map(|at| at.0)));
-            }
-            let (Some((kind, name)), Some((mut value, time))) = (key.element(), value_of(row)) else {
-                continue;
-            };
-            let dots = row.iter().map(|version| version.dot).collect();
-            let name = match name.len() {
-                ..=NAME_BYTES_MAX => Bytes::copy_from_slice(name),
-                _ => {
-                    let length = value.get_u32();
-                    value.split_to(length as usize)
-                }
-            };
-            if name == STREAM_MARK {
-                content.has_stream_mark = time >= floor;
-            } else if time < floor {
-                content.expired.insert((kind, name));
-            } else {
-                let value = if kind == CollectionKind::Stream { Bytes::new() } else { value };
-                content.elements.entry(kind).or_default().push(ModelElement { name, value, dots });
-            }
+    /// Adds the element of a row. It has expired if it is older than `floor`.
+    pub fn add_stored(&mut self, stored: &StoredElement, floor: u64) {
+        let StoredElement { kind, element, time } = stored;
+        if element.name == STREAM_MARK {
+            self.has_stream_mark = *time >= floor;
+        } else if *time < floor {
+            self.expired.insert_sorted((*kind, element.name.clone()));
+        } else {
+            self.insert_in_order(*kind, element.clone());
         }
-        for kind in [CollectionKind::Hash, CollectionKind::Set, CollectionKind::SortedSet] {
-            content.sort(kind);
+    }
+
+    /// The reverse of [`KeyContent::add_stored`].
+    pub fn take_stored(&mut self, stored: &StoredElement, floor: u64) {
+        let StoredElement { kind, element, time } = stored;
+        if element.name == STREAM_MARK {
+            self.has_stream_mark = false;
+        } else if *time < floor {
+            self.expired.remove_sorted(&(*kind, element.name.clone()));
+        } else {
+            let place = self.place_in_order(*kind, element);
+            self.remove_places(*kind, place..place + 1);
         }
-        content
     }
 
     /// The reply to `TYPE`.
     pub fn type_name(&self) -> &'static str {
-        let kind = self.elements.iter().find(|(_, all)| !all.is_empty()).map(|(kind, _)| kind.name());
-        self.string.as_ref().map(|_| "string").or(kind).unwrap_or(if self.has_stream_mark {
-            "stream"
-        } else {
-            "none"
-        })
+        if self.string.is_some() { "string" } else { self.collection_name() }
     }
 
-    pub fn of(&self, kind: CollectionKind) -> &[ModelElement] {
-        self.elements.get(&kind).map_or(&[], Vec::as_slice)
+    /// The reply to `TYPE` if there were no string.
+    fn collection_name(&self) -> &'static str {
+        match KINDS.into_iter().find(|kind| !self.of(*kind).is_empty()) {
+            Some(kind) => kind.name(),
+            None if self.has_stream_mark => "stream",
+            None => "none",
+        }
     }
 
-    /// The elements of a collection that is about to get one. A new collection has no deadline.
-    pub fn filled(&mut self, kind: CollectionKind) -> &mut Vec<ModelElement> {
+    pub fn of(&self, kind: CollectionKind) -> &SharedList<ModelElement> {
+        &self.elements[kind as usize]
+    }
+
+    /// The items of a list or the entries of a stream that is about to get one. A new collection has no deadline.
+    pub fn filled(&mut self, kind: CollectionKind) -> &mut SharedList<ModelElement> {
         self.deadline = self.deadline.filter(|_| self.type_name() != "none");
-        self.elements.entry(kind).or_default()
+        &mut self.elements[kind as usize]
     }
 
-    /// Returns whether the element is new.
+    /// The place and the content of a field or a member.
+    pub fn find(&self, kind: CollectionKind, name: &[u8]) -> Option<(usize, &ModelElement)> {
+        let mut wanted = ModelElement::new(Bytes::copy_from_slice(name), Bytes::new());
+        if kind == SortedSet {
+            let place = self.scores.partition_point(|(member, _)| member < name);
+            wanted.value = self.scores.get(place)?.1.clone();
+        }
+        let place = self.place_in_order(kind, &wanted);
+        Some((place, self.of(kind).get(place).filter(|found| found.name == name)?))
+    }
+
+    /// Sets a field or a member. Returns whether it is new.
     pub fn put(&mut self, kind: CollectionKind, name: Bytes, value: Bytes) -> bool {
         self.filled(kind);
         let is_new = !self.remove(kind, &name);
-        self.elements.entry(kind).or_default().push(ModelElement::new(name, value));
-        self.sort(kind);
+        self.insert_in_order(kind, ModelElement::new(name, value));
         is_new
     }
 
-    /// Returns whether the element was shown.
+    /// Removes a field or a member. Returns whether it was shown.
     pub fn remove(&mut self, kind: CollectionKind, name: &Bytes) -> bool {
-        self.expired.remove(&(kind, name.clone()));
-        self.elements.entry(kind).or_default().extract_if(.., |it| it.name == name).count() > 0
+        self.expired.remove_sorted(&(kind, name.clone()));
+        let Some((place, _)) = self.find(kind, name) else { return false };
+        self.remove_places(kind, place..place + 1);
+        true
     }
 
-    /// The collections, without all that a command on `before` is free to choose: dots, positions and ids.
-    pub fn outcome(&self, before: &KeyContent) -> KeyContent {
-        let mut outcome = KeyContent { string: None, ..self.clone() };
-        outcome.elements.retain(|_, all| !all.is_empty());
-        for (kind, all) in &mut outcome.elements {
-            for element in all.iter_mut().filter(|it| !before.of(*kind).contains(it)) {
-                element.dots.clear();
-                if *kind >= CollectionKind::List {
-                    element.name.clear();
-                }
+    /// Removes the elements at these places. Returns their number.
+    pub fn remove_places(&mut self, kind: CollectionKind, places: Range<usize>) -> usize {
+        let elements = &mut self.elements[kind as usize];
+        if kind == SortedSet {
+            for member in places.clone().filter_map(|place| elements.get(place)) {
+                self.scores.remove_sorted(&(member.name.clone(), member.value.clone()));
             }
         }
-        outcome.has_stream_mark |= outcome.elements.contains_key(&CollectionKind::Stream);
-        outcome.deadline = self.deadline.filter(|_| outcome.type_name() != "none");
-        outcome
+        elements.remove(places)
     }
 
-    fn sort(&mut self, kind: CollectionKind) {
-        let score = |it: &ModelElement| match kind {
-            CollectionKind::SortedSet => String::from_utf8_lossy(&it.value).parse().unwrap_or(0.0_f64),
-            _ => 0.0,
+    /// Whether two results of a command on `before` have the same collections. The command is free to choose the dots,
+    /// positions and ids of the elements that it writes.
+    pub fn has_outcome_of(&self, other: &KeyContent, before: &KeyContent) -> bool {
+        let is_alike = |kind: CollectionKind, own: &ModelElement, others: &ModelElement| {
+            let is_written =
+                |element| before.of(kind).get(before.place_in_order(kind, element)) != Some(element);
+            let has_same_name = kind >= List || own.name == others.name;
+            own == others
+                || has_same_name && own.value == others.value && is_written(own) && is_written(others)
         };
-        self.elements
-            .entry(kind)
-            .or_default()
-            .sort_by(|a, b| score(a).total_cmp(&score(b)).then(a.name.cmp(&b.name)));
+        let has_same_elements = |kind: CollectionKind| {
+            let mut pairs = self.of(kind).unshared(other.of(kind));
+            self.of(kind).len() == other.of(kind).len()
+                && pairs.all(|(_, own, others)| is_alike(kind, own, others))
+        };
+        let is_stream = |content: &KeyContent| content.has_stream_mark || !content.of(Stream).is_empty();
+        let deadline =
+            |content: &KeyContent| content.deadline.filter(|_| content.collection_name() != "none");
+        KINDS.into_iter().all(has_same_elements)
+            && self.expired == other.expired
+            && is_stream(self) == is_stream(other)
+            && deadline(self) == deadline(other)
+    }
+
+    fn insert_in_order(&mut self, kind: CollectionKind, element: ModelElement) {
+        if kind == SortedSet {
+            self.scores.insert_sorted((element.name.clone(), element.value.clone()));
+        }
+        let place = self.place_in_order(kind, &element);
+        self.elements[kind as usize].insert(place, element);
+    }
+
+    fn place_in_order(&self, kind: CollectionKind, element: &ModelElement) -> usize {
+        self.of(kind).partition_point(|other| other.order(element, kind).is_lt())
     }
 }
 
@@ -173,9 +211,9 @@ impl KeyContent {
 impl fmt::Display for KeyContent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{{{}", self.type_name())?;
-        for (kind, all) in &self.elements {
-            for ModelElement { name, value, dots } in all.iter().take(12) {
-                let name = if *kind < CollectionKind::List { &name[..] } else { &[] };
+        for kind in KINDS {
+            for ModelElement { name, value, dots } in self.of(kind).iter().take(12) {
+                let name = if kind < List { &name[..] } else { &[] };
                 write!(
                     f,
                     " {}={}{}",

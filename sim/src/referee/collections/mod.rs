@@ -5,13 +5,16 @@
 
 mod calls;
 mod content;
+mod held;
 mod histories;
 mod pops;
 mod redis;
 mod removals;
 mod rows;
+mod shared_list;
 
 pub(crate) use calls::{CollectionCalls, DiskView};
+pub(crate) use held::HeldCollections;
 pub(crate) use histories::NodeHistories;
 pub(crate) use pops::CallFaults;
 pub(crate) use redis::{keys_of, kind_of};

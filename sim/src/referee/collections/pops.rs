@@ -24,7 +24,9 @@ pub(crate) struct PopLedger {
     pub faults: CallFaults,
     pub client: usize,
     /// By the versions of each element that a client got.
-    pub(super) delivered: BTreeMap<Vec<Dot>, NodeMoment>,
+    delivered: BTreeMap<Vec<Dot>, NodeMoment>,
+    /// By node, the moments of these pops.
+    popped_at: BTreeMap<usize, BTreeSet<u64>>,
     /// The changes that a call with a reply, or with an excuse, may have made.
     pub(super) explained: BTreeSet<NodeMoment>,
     /// The removals that fit a call without either.
@@ -35,6 +37,21 @@ impl PopLedger {
     /// Whether a fault can have kept this node from the others during the call.
     pub(super) fn excuses(&self, node: usize) -> bool {
         self.faults.were_apart || self.faults.crashed.contains(&node)
+    }
+
+    /// A client has got an element. Returns the pop that has delivered it before, if there was one.
+    pub(super) fn deliver(&mut self, element: Vec<Dot>, (node, moment): NodeMoment) -> Option<NodeMoment> {
+        self.popped_at.entry(node).or_default().insert(moment);
+        self.delivered.insert(element, (node, moment))
+    }
+
+    pub(super) fn has_delivered_at(&self, (node, moment): NodeMoment) -> bool {
+        self.popped_at.get(&node).is_some_and(|moments| moments.contains(&moment))
+    }
+
+    /// The nodes that have delivered an element.
+    pub(super) fn keepers(&self) -> impl Iterator<Item = usize> {
+        self.popped_at.keys().copied()
     }
 
     /// The first item that went to nobody.

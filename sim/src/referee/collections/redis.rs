@@ -8,6 +8,7 @@ use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet
 use reknit::redis::RedisReply::{self, Array, Bulk, Integer, Map, Null, Status};
 
 use super::content::{KeyContent, ModelElement};
+use super::shared_list::SharedList;
 
 const WRONG_TYPE: &str = "WRONGTYPE Operation against a key holding the wrong kind of value";
 /// Stands for the id of a new entry of a stream, which its node chooses.
@@ -77,7 +78,7 @@ impl ModelRedis {
             return Some(RedisReply::Error(WRONG_TYPE.to_owned()));
         }
         let content = self.keys.get_mut(*key)?;
-        read(content.of(kind), name, rest)
+        read(content, kind, name, rest)
             .or_else(|| write(content, kind, name, rest))
             .or_else(|| self.pop(kind, name, key, rest))
     }
@@ -146,7 +147,7 @@ impl ModelRedis {
                 .filled(kind)
                 .push(ModelElement::new(Bytes::new(), taken.value.clone()));
         }
-        self.keys.get_mut(key)?.elements.get_mut(&kind)?.remove(place);
+        self.keys.get_mut(key)?.remove_places(kind, place..place + 1);
         self.popped.push(taken.clone());
         Some(match name {
             "BLPOP" => Array(vec![Bulk(bytes(key)), Bulk(taken.value)]),
@@ -157,13 +158,14 @@ impl ModelRedis {
     }
 }
 
-fn read(elements: &[ModelElement], name: &str, rest: &[&str]) -> Option<RedisReply> {
+fn read(content: &KeyContent, kind: CollectionKind, name: &str, rest: &[&str]) -> Option<RedisReply> {
+    let elements = content.of(kind);
     let (names, values) =
         (elements.iter().map(|it| Bulk(it.name.clone())), elements.iter().map(|it| Bulk(it.value.clone())));
     Some(match (name, rest) {
         ("HLEN" | "SCARD" | "ZCARD" | "LLEN" | "XLEN", []) => count(elements.len()),
         ("HGET" | "ZSCORE", [member]) => {
-            elements.iter().find(|it| it.name == *member).map_or(Null, |it| Bulk(it.value.clone()))
+            content.find(kind, member.as_bytes()).map_or(Null, |(_, it)| Bulk(it.value.clone()))
         }
         ("HGETALL", []) | ("ZRANGE", ["0", "-1", "WITHSCORES"]) => {
             Map(names.zip(values).flat_map(<[_; 2]>::from).collect())
@@ -171,13 +173,13 @@ fn read(elements: &[ModelElement], name: &str, rest: &[&str]) -> Option<RedisRep
         ("SMEMBERS", []) => Array(names.collect()),
         ("LRANGE", [first, last]) => {
             let span = indexes(elements.len(), first, last)?;
-            Array(values.take(span.end).skip(span.start).collect())
+            Array(span.filter_map(|place| elements.get(place)).map(|it| Bulk(it.value.clone())).collect())
         }
         ("ZRANGE", [first, last]) => {
             let span = indexes(elements.len(), first, last)?;
-            Array(names.take(span.end).skip(span.start).collect())
+            Array(span.filter_map(|place| elements.get(place)).map(|it| Bulk(it.name.clone())).collect())
         }
-        ("ZRANK", [member]) => elements.iter().position(|it| it.name == *member).map_or(Null, count),
+        ("ZRANK", [member]) => content.find(kind, member.as_bytes()).map_or(Null, |(place, _)| count(place)),
         ("ZCOUNT", [min, max]) => count(scores(elements, min, max)?.len()),
         _ => return None,
     })
@@ -197,8 +199,8 @@ fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&st
             count(rest.iter().filter(|member| content.remove(kind, &bytes(member))).count())
         }
         ("HINCRBY", [member, amount]) | ("ZINCRBY", [amount, member]) => {
-            let old = content.of(kind).iter().find(|it| it.name == *member);
-            let old = old.map_or(Some(0), |old| crate::referee::meaning::number(&old.value))?;
+            let old = content.find(kind, member.as_bytes());
+            let old = old.map_or(Some(0), |(_, old)| crate::referee::meaning::number(&old.value))?;
             let sum = old.checked_add(amount.parse().ok()?)?;
             content.put(kind, bytes(member), sum.to_string().into());
             if kind == Hash { Integer(sum) } else { Bulk(sum.to_string().into()) }
@@ -214,7 +216,7 @@ fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&st
             count(items.len())
         }
         ("LINSERT", [side @ ("BEFORE" | "AFTER"), pivot, value]) => {
-            let items = content.elements.entry(kind).or_default();
+            let items = &mut content.elements[kind as usize];
             let Some(at) = items.iter().position(|it| it.value == *pivot) else {
                 return Some(Integer(if items.is_empty() { 0 } else { -1 }));
             };
@@ -226,23 +228,23 @@ fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&st
             Bulk(ANY_ID.into())
         }
         ("XTRIM", ["MAXLEN", length]) => {
-            let entries = content.elements.entry(kind).or_default();
+            let entries = content.of(kind).len();
             // A stream outlasts its last entry.
-            content.has_stream_mark |= !entries.is_empty();
-            count(entries.drain(..entries.len().saturating_sub(length.parse().ok()?)).count())
+            content.has_stream_mark |= entries > 0;
+            count(content.remove_places(kind, 0..entries.saturating_sub(length.parse().ok()?)))
         }
         ("LTRIM", [first, last]) => {
-            let items = content.elements.entry(kind).or_default();
-            *items = items[indexes(items.len(), first, last)?].to_vec();
+            let items = content.of(kind).len();
+            let kept = indexes(items, first, last)?;
+            content.remove_places(kind, kept.end..items);
+            content.remove_places(kind, 0..kept.start);
             Status("OK".into())
         }
         ("ZREMRANGEBYRANK", [first, last]) => {
-            let members = content.elements.entry(kind).or_default();
-            count(members.drain(indexes(members.len(), first, last)?).count())
+            count(content.remove_places(kind, indexes(content.of(kind).len(), first, last)?))
         }
         ("ZREMRANGEBYSCORE", [min, max]) => {
-            let members = content.elements.entry(kind).or_default();
-            count(members.drain(scores(members, min, max)?).count())
+            count(content.remove_places(kind, scores(content.of(kind), min, max)?))
         }
         _ => return None,
     })
@@ -256,11 +258,10 @@ fn indexes(len: usize, first: &str, last: &str) -> Option<Range<usize>> {
 }
 
 /// The indexes of the members with scores from `min` to `max`.
-fn scores(members: &[ModelElement], min: &str, max: &str) -> Option<Range<usize>> {
+fn scores(members: &SharedList<ModelElement>, min: &str, max: &str) -> Option<Range<usize>> {
     let (min, max): (f64, f64) = (min.parse().ok()?, max.parse().ok()?);
-    let score = |it: &ModelElement| String::from_utf8_lossy(&it.value).parse().unwrap_or(0.0_f64);
-    let start = members.partition_point(|it| score(it) < min);
-    Some(start..members.partition_point(|it| score(it) <= max).max(start))
+    let start = members.partition_point(|it| it.score() < min);
+    Some(start..members.partition_point(|it| it.score() <= max).max(start))
 }
 
 fn bytes(text: &str) -> Bytes {

@@ -56,7 +56,8 @@ impl Referee {
                 Some(owner) => self.judge_value(&owner, key, version),
                 None if version.votes == 0 && self.is_asked_for(node, key, key) => {
                     self.removals.writers.insert(version.dot, node);
-                    self.removals.doomed.extend(self.rows_at(node, key));
+                    let elements = self.element_rows_at(node, key);
+                    self.removals.doomed.extend(elements);
                     None
                 }
                 None => None,
@@ -80,6 +81,7 @@ impl Referee {
                 self.findings.push((node, Finding::of_key(MERGE, &key, text)));
             }
             self.moment += 1;
+            self.held.row_changed(node, &key);
             self.removals.hidden.entry(node).or_default().insert(key, row);
         }
     }
@@ -115,11 +117,7 @@ impl Referee {
     pub(super) fn judge_cleared(&mut self, node: usize) {
         for (key, row) in std::mem::take(&mut self.removals.doomed) {
             let is_kept = |version: &Version| self.keys[&key].disks[&node].has_sound(version.dot);
-            if key.element().is_some()
-                && (value_of(&row).is_some() || row.iter().any(is_marker))
-                && row.iter().all(is_kept)
-                && !self.is_hidden(node, &key, &row)
-            {
+            if row.iter().all(is_kept) && !self.is_hidden(node, &key, &row) {
                 self.findings.push((
                     node,
                     Finding::of_key(MERGE, &key, "a put or a delete of its owner has left this element"),
@@ -130,7 +128,7 @@ impl Referee {
 
     /// Whether no disk, member or replica has come or gone since a moment, and no row of this collection was ever corrupt.
     pub(super) fn is_steady_since(&self, owner: &Key, moment: u64) -> bool {
-        self.upset_at <= moment && self.ledgers_of(owner).all(|(_, ledger)| ledger.upset_at == 0)
+        self.upset_at <= moment && self.upset_ledgers_of(owner).next().is_none()
     }
 
     pub(in crate::referee) fn unknown<'a>(&self, key: &Key, row: &'a [Version]) -> Vec<&'a Version> {
@@ -153,8 +151,8 @@ impl Referee {
     /// A marker needs a deadline that has passed at its node. VANISH judges what other nodes knew.
     fn judge_marker(&mut self, node: usize, owner: &Key, key: &Key) -> Option<String> {
         self.removals.dropped.push(key.clone());
-        let rows = self.rows_at(node, owner);
-        let ((_, time), floor) = (value_of(rows.get(key)?)?, bounds(&lives(&rows), self.latest.0).0);
+        let (_, time) = value_of(&self.row_at(node, key))?;
+        let (floor, _) = bounds(&lives(&self.life_rows_at(node, owner)), self.latest.0);
         (time >= floor)
             .then(|| format!("dropped an element of {time}, but only those before {floor} have expired"))
     }
@@ -165,8 +163,7 @@ impl Referee {
             self.removals.new.push((node, key.clone(), new.id()));
             return None;
         }
-        let rows = self.rows_at(node, owner);
-        let old = rows.get(key).map_or(&[][..], Vec::as_slice);
+        let old = &self.row_at(node, key)[..];
         let was_corrupt = self.keys.get(key).is_some_and(|ledger| ledger.upset_at > 0);
         // A delete leaves the deadlines of its collection, unless they are corrupt.
         let is_asked_for = (key.element().is_some() || was_corrupt) && self.is_asked_for(node, owner, key);
@@ -176,7 +173,7 @@ impl Referee {
             None if !old.is_empty() || was_corrupt => return None,
             None => Some("wrote a tombstone for a row that it does not have".into()),
             Some((_, time)) => {
-                let fault = if is_asked_for { None } else { self.judge_sweep(owner, key, time, &rows) };
+                let fault = if is_asked_for { None } else { self.judge_sweep(node, owner, key, time) };
                 let is_repaired_and_removed = was_corrupt
                     && old.iter().all(|version| version.stamp == new.stamp)
                     && self.removals.cleared.contains(&(node, owner.clone()));
@@ -195,26 +192,19 @@ impl Referee {
     }
 
     /// No client has asked for the removal of this row, which was written at `time`.
-    fn judge_sweep(
-        &mut self,
-        owner: &Key,
-        key: &Key,
-        time: u64,
-        rows: &BTreeMap<Key, Vec<Version>>,
-    ) -> Option<String> {
-        let (lives, now) = (lives(rows), self.latest.0);
+    fn judge_sweep(&mut self, node: usize, owner: &Key, key: &Key, time: u64) -> Option<String> {
+        let (lives, now) = (lives(&self.life_rows_at(node, owner)), self.latest.0);
         if tag(key) == Some(LIFE) {
             self.removals.swept.remove(owner);
-            let has_elements =
-                rows.iter().any(|(key, row)| key.element().is_some() && value_of(row).is_some());
-            return (has_elements || lives.iter().any(|life| life.end() > now))
+            return (self.has_elements(node, owner) || lives.iter().any(|life| life.end() > now))
                 .then(|| "swept a deadline that still counts".into());
         }
         let floor = bounds(&lives, now).0;
         if time >= floor {
             return Some(format!("swept an element of {time}, but only those before {floor} have expired"));
         }
-        let born = rows[key].iter().map(|version| self.keys[key].versions[&version.dot].born).min()?;
+        let born =
+            self.row_at(node, key).iter().map(|version| self.keys[key].versions[&version.dot].born).min()?;
         self.removals
             .swept
             .insert(owner.clone(), SweptElement { key: key.clone(), written: (time, born), floor, lives });
@@ -226,7 +216,7 @@ impl Referee {
     fn missed_renewal(&self, owner: &Key, new: Option<ModelLife>) -> Option<String> {
         let SweptElement { key, written: (time, born), floor, lives: known } =
             self.removals.swept.get(owner)?;
-        let others = self.processes.keys().flat_map(|node| lives(&self.rows_at(*node, owner)));
+        let others = self.processes.keys().flat_map(|node| lives(&self.life_rows_at(*node, owner)));
         let all: Vec<_> = others.chain(new).chain(known.clone()).collect();
         // A node that has missed a renewal may have started the key again: see docs/conflicts.md.
         let is_final = !self.removals.may_miss_renewals

@@ -201,7 +201,12 @@ impl WorldDisks for Vec<FastMachine> {
     }
 
     fn share(&self, node: usize, reader: &SharedReader) -> bool {
-        reader.set_image(self[node].durable().clone());
+        // While the reader holds the last image, the next one would have to copy its tables.
+        reader.set_image(Tables::default());
+        let machine = &self[node];
+        reader.set_image(
+            machine.node.as_ref().map_or_else(|| machine.disk.clone(), |node| node.store().image()),
+        );
         true
     }
 }
