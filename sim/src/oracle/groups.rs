@@ -23,6 +23,7 @@ use reknit::protocol::Message;
 
 use super::attempts::Forwarding;
 use super::confirmations::HandoffAnswers;
+use super::steps::removes_rows;
 use super::{OpId, Oracle, Sighting, VIOLATIONS_MAX, key_operation};
 use crate::check::clock::ClockBounds;
 use crate::check::dump::AccountedFor;
@@ -206,7 +207,7 @@ impl Groups {
 
     /// See [`Oracle::invoked`].
     pub fn invoked(&mut self, at: Duration, op: OpId, node: &str, request: &Request) {
-        if self.strangers.contains(node) {
+        if self.strangers.contains(node) || removes_rows(request) {
             return;
         }
         if let Request::Import { entries } = request {

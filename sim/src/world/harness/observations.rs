@@ -312,6 +312,11 @@ impl Harness {
                 }
                 None
             }
+            // A crash can swallow the event of a removal. The return then tells of it.
+            "forgotten-returned" => {
+                self.collections.gone.extend(self.member_in(event).map(|member| ((node, member), Some(at))));
+                return;
+            }
             "member-joined" | "member-rejoined" => Some(at),
             _ => return,
         };
