@@ -27,8 +27,9 @@ use crate::check::Violation;
 use crate::check::promises::EXPECT;
 use crate::outcome::just;
 use crate::run::{self, RunError, RunOptions, WorldKind};
+use crate::scenario::mistakes::check_fields;
 use crate::scenario::write::to_yaml;
-use crate::scenario::{Scenario, Step};
+use crate::scenario::{LastPhase, Scenario, Step};
 use cause::{FailureCause, RequestLog};
 use pieces::Kind;
 use premises::{ExpectationPlace, Premises};
@@ -130,6 +131,8 @@ pub fn shrink_until(
             hunt.fix_premises();
         }
         hunt.exhaust(&PASSES);
+        // A regression has all phases, like any written scenario.
+        hunt.accepts(Scenario { last_phase: LastPhase::Return, ..hunt.best.clone() });
         let end = explain(&mut hunt, runs_max / 2, PROBES);
         let doubt = hunt.doubt();
         if let Some(error) = hunt.failure {
@@ -342,7 +345,8 @@ impl Hunt {
     fn tries(&mut self, candidate: Scenario, count: u64, among: u64) -> bool {
         let mut candidate = pieces::sensible(candidate);
         let is_other = !self.keeps_premises(&candidate);
-        if candidate == self.best || candidate.nodes.is_empty() || is_other || self.is_over() {
+        let is_valid = !candidate.nodes.is_empty() && check_fields(&candidate).is_ok();
+        if candidate == self.best || !is_valid || is_other || self.is_over() {
             return false;
         }
         // With another seed, an expectation may fail for another reason.

@@ -56,6 +56,13 @@ pub const FIELDS: &[Field] = &[
         "checks of this scenario, in addition to the standing checks",
     ),
     field(
+        "",
+        "last_phase",
+        "hold",
+        "return",
+        "with `hold`, the run skips the power cycle, the idle phase, and the death and return of a node, unless garbage is left",
+    ),
+    field(
         "cluster",
         "nodes",
         "a b c",

@@ -102,7 +102,8 @@ Editors that support JSON Schema complete and explain the fields if the file beg
 ";
 
 const RULES: &str = "\
-Unknown words, nodes and fields are errors that name line and column.
+Unknown words, nodes and fields are errors that name line and column. So are settings with which no run could pass or end, such as
+a seed that is no node, a timer of 0s, or a delay of more than ten minutes.
 
 - A step is one line: a time, a verb and its operands. Steps are in time order, and steps at the same time run in file
   order. A fault at the same time as a request takes effect first.

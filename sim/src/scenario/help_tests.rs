@@ -41,6 +41,9 @@ fn every_field_in_the_table_is_known_to_the_parser() {
             ("", "cluster") | ("cluster", "nodes") => continue,
             ("", _) => format!("cluster: {{ nodes: a b c }}\n{entry}\n"),
             ("cluster", _) => format!("cluster:\n  nodes: a b c\n  {entry}\n"),
+            ("config", "small_disk") => {
+                format!("cluster:\n  nodes: a b c\n  config:\n    disk_size: 500000\n    {entry}\n")
+            }
             ("config", _) => format!("cluster:\n  nodes: a b c\n  config:\n    {entry}\n"),
             ("sites", "metered" | "private" | "away") => {
                 format!("cluster: {{ nodes: a b c }}\nsites:\n  links: [b c -> a]\n  {entry}\n")

@@ -11,6 +11,7 @@ pub mod figures;
 pub mod help;
 pub mod lexer;
 pub mod list;
+pub(crate) mod mistakes;
 pub(crate) mod operands;
 pub mod parse;
 pub(crate) mod placement;
@@ -67,6 +68,18 @@ pub struct Scenario {
     pub timeline: Vec<Timed>,
     /// Checks that run after the replicas agree, in addition to the standing checks of every run.
     pub check: Vec<Expectation>,
+    /// The last phase before the checks.
+    pub last_phase: LastPhase,
+}
+
+/// The last phase of a run before its checks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LastPhase {
+    /// `hold`: the run ends once the replicas have stayed in sync, unless they still have garbage to collect.
+    Hold,
+    /// `return`: the run also has the power cycle, the idle phase, and the death and return of a node.
+    #[default]
+    Return,
 }
 
 /// The keys of `cluster.config`. `None` keeps the default of the simulator.
@@ -111,6 +124,16 @@ pub struct NodeConfig {
     pub bootstrap_window: Option<Duration>,
     /// Further keys, such as `cache_limits`, with their values as a flag of `reknit serve` takes them.
     pub named: BTreeMap<String, String>,
+}
+
+impl NodeConfig {
+    /// Gives the keys with this prefix a policy, such as `history:fail`. Both must be valid.
+    pub(crate) fn set_policy(&mut self, prefix: &str, policy: &str) {
+        let old = figures::show_policies(&self.policies);
+        let others = old.split(' ').filter(|rule| !rule.starts_with(&format!("{prefix}=")));
+        let rules = format!("{} {prefix}={policy}", Vec::from_iter(others).join(" "));
+        self.policies = figures::policies(&rules).expect("each prefix has one rule");
+    }
 }
 
 /// The wall clocks of all nodes.
@@ -365,6 +388,56 @@ impl Step {
             _ => None,
         }
     }
+
+    /// All node names in this step.
+    pub(crate) fn nodes_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            Step::Put { node, .. }
+            | Step::Delete { node, .. }
+            | Step::Change { node, .. }
+            | Step::Get { node, .. }
+            | Step::Call { node, .. }
+            | Step::Crash { node, .. }
+            | Step::Restart(node)
+            | Step::Pause(node)
+            | Step::Resume(node)
+            | Step::Wipe(node)
+            | Step::Backup(node)
+            | Step::Upgrade(node)
+            | Step::Downgrade(node)
+            | Step::Hold(node, _)
+            | Step::Mode { node, .. }
+            | Step::Restore(node)
+            | Step::Join(node)
+            | Step::Leave(node)
+            | Step::Remove(node)
+            | Step::Isolate(node)
+            | Step::Skew(node, _)
+            | Step::Jump(node, _)
+            | Step::Freeze(node)
+            | Step::Clog(node)
+            | Step::Unclog(node)
+            | Step::Slow(node, _)
+            | Step::Corrupt(node, _)
+            | Step::IsolateOn(node, _)
+            | Step::Configure(node, _)
+            | Step::Process(node, _)
+            | Step::Thaw(node) => vec![node],
+            Step::Clone { from, to } | Step::Cut { from, to } => vec![from, to],
+            Step::Placement(step) => step.node_mut().into_iter().collect(),
+            Step::Shared(step) => step.nodes_mut(),
+            Step::ImportSparse { node, .. } => vec![node],
+            Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
+            Step::Partition(sides) => sides.iter_mut().flatten().collect(),
+            Step::Expect(expectation) => expectation.nodes_mut(),
+            Step::Heal
+            | Step::SetLoss(_)
+            | Step::SetDuplicate(_)
+            | Step::SetDelay(_)
+            | Step::SetBandwidth(_)
+            | Step::StopWorkload => Vec::new(),
+        }
+    }
 }
 
 /// The moment within a turn at which a node fails.
@@ -549,6 +622,7 @@ impl Scenario {
             workload: None,
             timeline: Vec::new(),
             check: Vec::new(),
+            last_phase: LastPhase::Return,
         }
     }
 

@@ -72,8 +72,11 @@ fn read_size(text: &str) -> Result<usize, String> {
         .ok_or_else(|| format!("expected a size from 0 to {max} bytes"))
 }
 
-fn filled(value: String, size: usize) -> String {
-    let filling = "_".repeat(size.saturating_sub(value.len()));
+/// The character with which `size=` fills a value.
+pub(super) const FILLING: &str = "_";
+
+pub(crate) fn filled(value: String, size: usize) -> String {
+    let filling = FILLING.repeat(size.saturating_sub(value.len()));
     value + &filling
 }
 

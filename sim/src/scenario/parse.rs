@@ -21,9 +21,12 @@ use serde_saphyr::{Location, Spanned};
 use super::fields::names_of;
 use super::figures::{bandwidth, buggify, bytes, draw, duration, interval, rate, rows, share, signed_millis};
 use super::lexer::{SyntaxError, words};
+use super::mistakes::{Mistake, check_fields};
 use super::process::{NAMED_KEYS, checked_value};
 use super::tree::{self, Tree};
-use super::{ClockModel, Clocks, Disks, Draw, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload};
+use super::{
+    ClockModel, Clocks, Disks, Draw, LastPhase, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload,
+};
 use crate::old_names::words as old_words;
 use crate::suggest::{closest, instead};
 
@@ -33,6 +36,10 @@ pub const SOURCE_BYTES_MAX: usize = 16 << 20;
 pub const STEPS_MAX: usize = 200_000;
 /// Maximum number of nodes.
 pub const NODES_MAX: usize = 256;
+/// Maximum size of all values of a timeline.
+const VALUE_BYTES_MAX: usize = 1 << 30;
+/// Maximum length of a node's name, which is also its host.
+const NODE_NAME_BYTES_MAX: usize = 63;
 
 /// Why a scenario cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -267,10 +274,14 @@ impl SourceText<'_> {
                 "workload" => scenario.workload = self.workload(value)?,
                 "timeline" => scenario.timeline = self.timeline(value, scenario)?,
                 "check" => scenario.check = self.check(value, scenario)?,
+                "last_phase" => scenario.last_phase = self.figure(value, last_phase)?,
                 _ => return self.unknown("", key, &[]),
             }
         }
-        self.bounded(root, scenario)
+        self.bounded(root, scenario)?;
+        check_fields(scenario).map_err(|Mistake { field, message }| {
+            self.error(place_of(field, root).unwrap_or(root.referenced), 0, message)
+        })
     }
 
     fn bounded(&self, root: &Spanned<Tree>, scenario: &Scenario) -> ParseResult<()> {
@@ -511,6 +522,16 @@ impl SourceText<'_> {
     }
 }
 
+/// The place of the first field whose name begins with this one, at any depth.
+fn place_of(field: &str, tree: &Spanned<Tree>) -> Option<Location> {
+    let Tree::Map(entries) = &tree.value else { return None };
+    let in_entry = |(key, value): &MapEntry| match key.value.starts_with(field) {
+        true => Some(key.referenced),
+        false => place_of(field, value),
+    };
+    entries.iter().find_map(in_entry)
+}
+
 /// The message of the YAML parser, without its position and its advice to programmers.
 fn plain_message(message: &str) -> String {
     let line = message.lines().next().unwrap_or_default();
@@ -543,6 +564,9 @@ fn node_name(text: &str) -> Result<(), String> {
     let plain = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
     if RESERVED.contains(&text) {
         return Err(format!("'{text}' is a reserved word and cannot name a node"));
+    }
+    if text.len() > NODE_NAME_BYTES_MAX {
+        return Err(format!("this name has {} bytes, expected at most {NODE_NAME_BYTES_MAX}", text.len()));
     }
     match text.starts_with(|c: char| c.is_ascii_alphabetic()) && text.chars().all(plain) {
         true => Ok(()),
@@ -586,6 +610,14 @@ fn on_crash(text: &str) -> Result<OnCrash, String> {
         "lose unpersisted" => Ok(OnCrash::LoseUnpersisted),
         "tear unpersisted" => Ok(OnCrash::TearUnpersisted),
         _ => Err(format!("found '{text}', expected 'lose unpersisted' or 'tear unpersisted'")),
+    }
+}
+
+fn last_phase(text: &str) -> Result<LastPhase, String> {
+    match text {
+        "hold" => Ok(LastPhase::Hold),
+        "return" => Ok(LastPhase::Return),
+        _ => Err(format!("found '{text}', expected 'hold' or 'return'")),
     }
 }
 

@@ -231,7 +231,7 @@ fn unknown_fields_and_places_are_reported_with_position_and_suggestion() {
     refused(
         "cluster: { nodes: a b c }\ntimelime: []\n",
         expect![[r#"
-            scenarios/x.yaml:2:1: unknown field 'timelime', did you mean 'timeline'? Expected one of about, name, seed, cluster, network, clocks, sites, disks, workload, timeline, check
+            scenarios/x.yaml:2:1: unknown field 'timelime', did you mean 'timeline'? Expected one of about, name, seed, cluster, network, clocks, sites, disks, workload, timeline, check, last_phase
               2 | timelime: []
                 | ^
         "#]],

@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use reknit::model::{Ack, Lifetime, MemberState};
+use reknit::model::{Ack, Lifetime, MemberState, Version};
 use reknit_actor_sim::parts::tree::quoted;
 
 use super::calls::StoreCall;
@@ -13,9 +13,10 @@ use super::faults::boundary_word;
 use super::figures::{show_bandwidth, show_draw, show_duration, show_offset, show_policies, show_share};
 pub use super::lexer::show_key;
 use super::lexer::show_word;
+use super::operands::FILLING;
 use super::{
-    Boundary, CheckedNodes, ClockModel, Expectation, Found, NodeConfig, OnCrash, Scenario, Setting, Step,
-    Timed, Workload, WriteOptions,
+    Boundary, CheckedNodes, ClockModel, Expectation, Found, LastPhase, NodeConfig, OnCrash, Scenario,
+    Setting, Step, Timed, Workload, WriteOptions,
 };
 
 /// Formats a scenario as YAML.
@@ -25,6 +26,9 @@ pub fn to_yaml(scenario: &Scenario) -> String {
     yaml += &format!("name: {}\n", quoted(&scenario.name));
     if let Some(seed) = scenario.seed {
         yaml += &format!("seed: {seed}\n");
+    }
+    if scenario.last_phase == LastPhase::Hold {
+        yaml += "last_phase: hold\n";
     }
     yaml += &format!("\ncluster:\n  nodes: [{}]\n", show_names(&scenario.nodes));
     if !scenario.later.is_empty() {
@@ -170,6 +174,16 @@ fn show_about(about: &str) -> String {
     format!(">\n  {}", lines.join("\n  "))
 }
 
+/// The value of a put, with `size=` in place of a long filling.
+fn show_value(value: &str) -> String {
+    const FILLING_SHOWN_MAX: usize = 16;
+    let start = value.trim_end_matches(FILLING);
+    if value.len() - start.len() <= FILLING_SHOWN_MAX || value.len() > Version::VALUE_BYTES_MAX {
+        return show_word(value);
+    }
+    format!("{} size={}", show_word(start), value.len())
+}
+
 /// The word for the state of a member; `None` stands for one that is not listed.
 pub(crate) fn show_member_state(state: Option<MemberState>) -> &'static str {
     MEMBER_STATES.iter().find(|(_, known)| *known == state).map_or("absent", |(word, _)| word)
@@ -205,7 +219,7 @@ impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Step::Put { node, key, value, options } => {
-                write!(f, "put {node} {} {}{options}", show_key(key), show_word(value))
+                write!(f, "put {node} {} {}{options}", show_key(key), show_value(value))
             }
             Step::Delete { node, key, options } => write!(f, "delete {node} {}{options}", show_key(key)),
             Step::Change { node, key, delta, lifetime } => {

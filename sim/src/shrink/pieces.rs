@@ -253,7 +253,7 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
                 }
             }
             step => {
-                if nodes_of(step).iter().any(|name| *name == node) {
+                if step.nodes_mut().iter().any(|name| *name == node) {
                     return None;
                 }
             }
@@ -284,54 +284,4 @@ pub fn sensible(mut scenario: Scenario) -> Scenario {
         !is_idle && harness.play(&timed.step).is_ok()
     });
     scenario
-}
-
-/// All node names in a step.
-pub fn nodes_of(step: &mut Step) -> Vec<&mut String> {
-    match step {
-        Step::Put { node, .. }
-        | Step::Delete { node, .. }
-        | Step::Change { node, .. }
-        | Step::Get { node, .. }
-        | Step::Call { node, .. }
-        | Step::Crash { node, .. }
-        | Step::Restart(node)
-        | Step::Pause(node)
-        | Step::Resume(node)
-        | Step::Wipe(node)
-        | Step::Backup(node)
-        | Step::Upgrade(node)
-        | Step::Downgrade(node)
-        | Step::Hold(node, _)
-        | Step::Mode { node, .. }
-        | Step::Restore(node)
-        | Step::Join(node)
-        | Step::Leave(node)
-        | Step::Remove(node)
-        | Step::Isolate(node)
-        | Step::Skew(node, _)
-        | Step::Jump(node, _)
-        | Step::Freeze(node)
-        | Step::Clog(node)
-        | Step::Unclog(node)
-        | Step::Slow(node, _)
-        | Step::Corrupt(node, _)
-        | Step::IsolateOn(node, _)
-        | Step::Configure(node, _)
-        | Step::Process(node, _)
-        | Step::Thaw(node) => vec![node],
-        Step::Clone { from, to } | Step::Cut { from, to } => vec![from, to],
-        Step::Placement(step) => step.node_mut().into_iter().collect(),
-        Step::Shared(step) => step.nodes_mut(),
-        Step::ImportSparse { node, .. } => vec![node],
-        Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
-        Step::Partition(sides) => sides.iter_mut().flatten().collect(),
-        Step::Expect(expectation) => expectation.nodes_mut(),
-        Step::Heal
-        | Step::SetLoss(_)
-        | Step::SetDuplicate(_)
-        | Step::SetDelay(_)
-        | Step::SetBandwidth(_)
-        | Step::StopWorkload => Vec::new(),
-    }
 }

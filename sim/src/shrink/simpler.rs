@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use reknit::model::Ack;
 
-use super::pieces;
 use crate::scenario::calls::CallKind;
+use crate::scenario::operands::filled;
 use crate::scenario::{Boundary, NodeConfig, Scenario, Step};
 use crate::scenario::{ClockModel, Expectation};
 
@@ -18,6 +18,8 @@ const GAPS: [Duration; 4] = [
     Duration::from_millis(1_000),
     Duration::from_millis(5_000),
 ];
+/// Round sizes of values, in bytes.
+const SIZES: [usize; 4] = [100, 1_000, 10_000, 100_000];
 /// Round offsets of wall clocks, in milliseconds.
 const OFFSETS: [i64; 4] = [1_000, 10_000, 60_000, 365 * 24 * 3_600_000];
 
@@ -83,6 +85,10 @@ pub fn calmer(scenario: &Scenario) -> Vec<Calmer> {
 pub fn steps(scenario: &Scenario, place: usize) -> Vec<Scenario> {
     let mut forms: Vec<Step> = Vec::new();
     let Some(timed) = scenario.timeline.get(place) else { return Vec::new() };
+    if let Step::Put { node, key, value, options } = &timed.step {
+        let put = |value| Step::Put { node: node.clone(), key: key.clone(), value, options: options.clone() };
+        forms.extend(filled_values(value, place).map(put));
+    }
     match &timed.step {
         Step::Get { node, key, asked } if *asked != Ack::Local => {
             forms.push(Step::Get { node: node.clone(), key: key.clone(), asked: Ack::Local });
@@ -124,6 +130,14 @@ pub fn steps(scenario: &Scenario, place: usize) -> Vec<Scenario> {
         out
     };
     forms.into_iter().filter(|step| *step != timed.step).map(form).collect()
+}
+
+/// Replacements of a large value that a scenario writes with `size=`: those of round sizes, then one of its own size.
+fn filled_values(value: &str, place: usize) -> impl Iterator<Item = String> {
+    let size = value.len();
+    let is_spelled_out = value.trim_end_matches('_').len() > SIZES[0];
+    let sizes = SIZES.into_iter().filter(move |round| *round < size).chain(is_spelled_out.then_some(size));
+    sizes.map(move |size| filled(format!("large{place}"), size))
 }
 
 fn offsets(millis: i64) -> impl Iterator<Item = i64> {
@@ -226,6 +240,6 @@ pub fn plain_nodes(scenario: &Scenario) -> Scenario {
         .for_each(rename);
     out.clocks.nodes.iter_mut().for_each(|(node, _)| rename(node));
     out.check.iter_mut().flat_map(Expectation::nodes_mut).for_each(rename);
-    out.timeline.iter_mut().flat_map(|timed| pieces::nodes_of(&mut timed.step)).for_each(rename);
+    out.timeline.iter_mut().flat_map(|timed| timed.step.nodes_mut()).for_each(rename);
     out
 }

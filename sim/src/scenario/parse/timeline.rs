@@ -7,12 +7,13 @@ use serde_saphyr::Spanned;
 
 use super::super::figures::{duration, show_duration};
 use super::super::lexer::{LineReader, SyntaxError, words};
+use super::super::mistakes::check_step;
 use super::super::power::PowerStates;
 use super::super::sites::shapes_network;
 use super::super::tree::Tree;
 use super::super::verbs::{read_check, read_step};
-use super::super::{Expectation, Scenario, Timed};
-use super::{ParseResult, STEPS_MAX, SourceText};
+use super::super::{Expectation, Scenario, Step, Timed};
+use super::{ParseResult, STEPS_MAX, SourceText, VALUE_BYTES_MAX};
 
 /// The steps read so far, and the state of the nodes after them.
 struct TimelineState {
@@ -20,6 +21,9 @@ struct TimelineState {
     has_sites: bool,
     power: PowerStates,
     steps: Vec<Timed>,
+    /// The keys that `import-sparse` adds. Each counts as a step.
+    imported: u64,
+    value_bytes: usize,
 }
 
 /// One repetition of a `repeat` block.
@@ -36,6 +40,8 @@ impl SourceText<'_> {
             has_sites: scenario.sites.are_used(),
             power: PowerStates::of(scenario),
             steps: scenario.timeline.clone(),
+            imported: 0,
+            value_bytes: 0,
         };
         for Timed { step, .. } in &scenario.timeline {
             progress.power.play(step).map_err(|message| self.error(value.referenced, 0, message))?;
@@ -100,9 +106,22 @@ impl SourceText<'_> {
                 return Err(located(SyntaxError { at: verb, message: message.to_owned() }));
             }
             progress.power.play(&step).map_err(|message| located(SyntaxError { at: verb, message }))?;
+            check_step(&step).map_err(|message| located(SyntaxError { at: verb, message }))?;
+            match &step {
+                Step::Put { value, .. } => progress.value_bytes += value.len(),
+                Step::ImportSparse { count, .. } => progress.imported += count,
+                _ => {}
+            }
             progress.steps.push(Timed { at, step });
         }
-        if progress.steps.len() > STEPS_MAX {
+        if progress.value_bytes > VALUE_BYTES_MAX {
+            return Err(self.error(
+                item.referenced,
+                0,
+                format!("the values have more than {VALUE_BYTES_MAX} bytes together"),
+            ));
+        }
+        if progress.steps.len() + progress.imported as usize > STEPS_MAX {
             return Err(self.error(item.referenced, 0, format!("found more than {STEPS_MAX} steps")));
         }
         Ok(())

@@ -114,9 +114,10 @@ impl Harness {
                 self.converged_after = self.oracle.converged_after();
                 self.judge_convergence_time(at);
                 self.event_counts.close();
+                self.note_garbage(at, records);
                 if self.scenario.sites.are_used() {
                     self.judge_thrift(at);
-                    return self.crash_one(at);
+                    return self.begin_late_phases(at);
                 }
                 self.begin_no_pulls(at);
             }

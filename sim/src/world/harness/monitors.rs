@@ -71,6 +71,8 @@ pub struct CollectionMonitor {
     pub last: Duration,
     /// Time by which all deletes and expired versions must be collected.
     pub completed_by: Duration,
+    /// Whether a disk had garbage, or a value that soon expires, at the end of the quiet phase.
+    pub(super) had_garbage: bool,
     /// Whether any replica has begun a resync.
     pub(super) has_resynced: bool,
     /// All dots that any node has collected.

@@ -7,8 +7,10 @@
 //! 5. One node crashes and restarts. The others must notice both.
 //! 6. The scenario's own checks run.
 //!
-//! Sites skip 3 and 4, whose counts of frames assume a fast network. Their bytes are judged instead.
+//! Sites skip 3 and 4, whose counts of frames assume a fast network. Their bytes are judged instead. Most generated runs
+//! [skip](LastPhase) 3 to 5.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::model::Request;
@@ -21,9 +23,9 @@ use super::nodes::{NodePower, SimNode};
 use super::progress::{IdlePeriod, Inspection, RunState};
 use super::script::Cue;
 use crate::check::links::LinkWork;
-use crate::check::{Finding, Phase, Site, membership, promises};
+use crate::check::{Dump, Finding, Phase, Site, membership, promises};
 use crate::random::{self, MomentRng};
-use crate::scenario::{Boundary, Expectation, Step};
+use crate::scenario::{Boundary, Expectation, LastPhase, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
 use crate::world::settings::convergence_bound;
@@ -96,7 +98,7 @@ impl Harness {
             RunState::InSync { phase, .. } => return Some(self.inspect(Inspection::Judge(phase))),
             RunState::NoPulls { since, .. } => {
                 self.judge_pulls(at, since);
-                self.restart_all(at);
+                self.begin_late_phases(at);
             }
             RunState::Idle(period) => return self.end_idle_period(at, period),
             RunState::Detecting { node, phase, .. } => {
@@ -334,6 +336,27 @@ impl Harness {
         self.traffic.pulls = 0;
         let until = at + self.slowest_timing().probe_interval * NO_PULL_PROBES;
         self.progress = RunState::NoPulls { since: at, until };
+    }
+
+    /// Notes whether a later phase could see a garbage collection.
+    pub(super) fn note_garbage(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
+        let has_garbage = |(node, disk): (&usize, &Dump)| {
+            let soon = self.now(*node, at).wall.0 + OBSERVATION_MAX.as_millis() as u64;
+            disk.with_partitions().iter().flat_map(|(_, row)| row).any(|version| !version.is_live_at(soon))
+        };
+        self.collections.had_garbage = records.iter().any(has_garbage);
+    }
+
+    /// Begins the phases after the hold, or skips them. Garbage keeps them, because only the idle phase waits for its
+    /// collection, and judges the result.
+    pub(super) fn begin_late_phases(&mut self, at: Duration) {
+        if self.scenario.last_phase == LastPhase::Hold && !self.collections.had_garbage {
+            self.begin_expectations(at);
+        } else if self.scenario.sites.are_used() {
+            self.crash_one(at);
+        } else {
+            self.restart_all(at);
+        }
     }
 
     /// Lets all nodes lose their power at once. The cluster must also converge from the data on its disks alone.
