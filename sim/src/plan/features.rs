@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use reknit::model::Policy;
+
 use crate::referee::collections::kind_of;
 use crate::referee::losses::CLOCK_ERROR_MAX;
 use crate::scenario::calls::CallKind;
@@ -13,7 +15,7 @@ pub(super) const LASTING: Duration = Duration::from_secs(45);
 
 type Feature = (&'static str, fn(&Scenario) -> bool);
 
-const FEATURES: [Feature; 21] = [
+const FEATURES: [Feature; 23] = [
     ("link layer", |run| run.sites.are_used()),
     ("hubs", |run| run.sites.links.iter().any(|link| !link.is_mutual)),
     ("backlog", has_backlog),
@@ -23,7 +25,9 @@ const FEATURES: [Feature; 21] = [
         has_command(run, |name| name.ends_with("EXPIRE"))
             || has(run, |step| matches!(step, Step::Put { options, .. } if options.ttl.is_some()))
     }),
-    ("other policies", |run| run.config.policies != Default::default()),
+    ("siblings", |run| has_policy(run, |policy| policy == Policy::Siblings)),
+    ("counters", |run| has_policy(run, |policy| policy == Policy::Counter)),
+    ("histories", |run| has_policy(run, Policy::is_history)),
     ("eviction", |run| run.sets("cache_limits")),
     ("Sentinel", |run| run.sets("redis_port")),
     ("small disk", |run| run.config.disk_size.is_some()),
@@ -71,6 +75,10 @@ impl DrawnPairs {
 
 fn has(run: &Scenario, is_it: impl Fn(&Step) -> bool) -> bool {
     run.timeline.iter().any(|timed| is_it(&timed.step))
+}
+
+fn has_policy(run: &Scenario, is_it: impl Fn(Policy) -> bool) -> bool {
+    run.config.policies.rules().any(|(_, policy)| is_it(policy))
 }
 
 fn has_command(run: &Scenario, is_it: impl Fn(&str) -> bool) -> bool {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::commands::CommandDraw;
 use super::draws::Draws;
 use super::features::LASTING;
+use super::service::any_history;
 use super::{RANDOM_MIXED, operations, service};
 use crate::scenario::Scenario;
 use crate::scenario::parse::parse;
@@ -20,12 +21,14 @@ const CLOCK_ERROR: &str = "48h";
 /// A part of a story: its name, its share of the runs in percent, and its steps at a node.
 type Part = (&'static str, u32, fn(&mut MixedStory, &'static str));
 
-const DATA: [Part; 5] = [
+const DATA: [Part; 7] = [
     ("strings", 50, MixedStory::use_strings),
     ("collections", 40, MixedStory::use_collections),
     ("siblings", 25, MixedStory::use_siblings),
     ("sessions", 50, MixedStory::use_sessions),
     ("cache", 30, MixedStory::use_cache),
+    ("counters", 20, MixedStory::use_counters),
+    ("histories", 30, MixedStory::use_histories),
 ];
 const EPISODES: [Part; 9] = [
     ("restart", 35, MixedStory::restart),
@@ -67,6 +70,12 @@ pub(super) fn mixed_run(seed: u64) -> Scenario {
     );
     let mut run =
         parse(&format!("{RANDOM_MIXED}.yaml"), &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    if story.has("counters") {
+        run.config.set_policy("c/", "counter");
+    }
+    if story.has("histories") {
+        run.config.set_policy("log/", &any_history(&mut Draws::of(seed, "mixed/strategy")));
+    }
     if has("small disk", 10) {
         service::add_small_disk(seed, &mut run);
     }
@@ -208,6 +217,28 @@ impl MixedStory {
         let (value, end) = (self.value(600), *self.rng.pick(&["", " saw=last", " ttl=3s"]));
         self.say(&format!("get {node} s/k"));
         self.say(&format!("put {node} s/k {value}{end}"));
+    }
+
+    fn use_counters(&mut self, node: &'static str) {
+        self.values += 1;
+        let step = match self.rng.number(0, 7) {
+            0 => format!("delete {node} c/k"),
+            1 => format!("get {node} c/k"),
+            _ => format!("put {node} c/k +{}", self.values),
+        };
+        self.say(&step);
+    }
+
+    fn use_histories(&mut self, node: &'static str) {
+        let value = self.value(0);
+        let ack = *self.rng.pick(&["local", "majority"]);
+        let step = match self.rng.number(0, 7) {
+            0 => format!("delete {node} log/k ack={ack}"),
+            1 | 2 => format!("get {node} log/k read=majority"),
+            3 => format!("put {node} log/k {value} offset=1"),
+            _ => format!("put {node} log/k {value} ack={ack}"),
+        };
+        self.say(&step);
     }
 
     /// Large strings and hashes that expire, unless a client renews or deletes them.

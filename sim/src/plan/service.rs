@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use reknit::model::Strategy;
+
 use super::draws::Draws;
 use crate::check::refusals::ADAPT_TIME_MAX;
 use crate::scenario::parse::parse;
@@ -49,6 +51,19 @@ pub(super) fn service_run(seed: u64) -> Scenario {
     Scenario { name: NAME.to_owned(), about, seed: Some(seed), ..run }
 }
 
+/// The policy `history`, mostly with its default strategy.
+pub(super) fn any_history(rng: &mut Draws) -> String {
+    let strategy = if rng.chance(50) { Strategy::default() } else { *rng.pick(&Strategy::ALL) };
+    format!("history:{}", strategy.name())
+}
+
+/// Gives each policy a key that [`Sequel::use_all_types`] uses.
+fn add_policies(seed: u64, run: &mut Scenario) {
+    run.config.set_policy("type/siblings", "siblings");
+    run.config.set_policy("type/counter", "counter");
+    run.config.set_policy("type/history", &any_history(&mut Draws::of(seed, "service/strategy")));
+}
+
 /// Clients write more than one node can hold, and delete it again at a peer. That node must catch up.
 ///
 /// It leaves a run as it is if its own data would fill that disk, or if a lost member could keep tombstones for good.
@@ -69,10 +84,19 @@ pub(super) fn add_small_disk(seed: u64, run: &mut Scenario) {
     (run.config.disk_size, run.config.small_disk) = (Some(DISK_BYTES * scale), Some(small.clone()));
     // One step of a stream must be small beside the disk, as it is on a real one.
     run.config.stream_credit = Some(run.config.stream_credit.unwrap_or(3000).min(3000));
+    add_policies(seed, run);
     story.wait(ADAPT_TIME_MAX);
     story.use_all_types(small, 0);
     let (kind, keys) = (story.rng.number(0, kinds), scale * *story.rng.pick(&[30, 45]));
     let writer = *story.rng.pick(&[large, large, small]);
+    let mut policies = Draws::of(seed, "small-disk/policy");
+    let history = any_history(&mut policies);
+    let policy = policies.weighted(&[(3, None), (1, Some("siblings")), (2, Some(history.as_str()))]);
+    // The other policies concern only plain values.
+    let kind = if policy.is_some() { 0 } else { kind };
+    if let Some(policy) = policy {
+        run.config.set_policy("bulk/", policy);
+    }
     for key in 0..keys {
         let names = (0..5).map(|name| format!("{name:m>200}"));
         let step = match kind {
@@ -117,6 +141,7 @@ pub(super) fn add_cut_off_copy(seed: u64, run: &mut Scenario) {
         return;
     }
     run.later.push(NEWCOMER.to_owned());
+    add_policies(seed, run);
     story.wait(Duration::from_secs(10));
     story.use_all_types(&source, 0);
     let lost =
@@ -179,12 +204,16 @@ impl Sequel {
         self.at += time;
     }
 
-    /// Sends the command with this index for each of [`TYPES`].
+    /// Sends the command with this index for each of [`TYPES`], and the like request for each policy.
     fn use_all_types(&mut self, node: &str, command: usize) {
         for (number, commands) in TYPES.iter().enumerate() {
             let element = *self.rng.pick(&["x", "x", "y"]);
             let command = commands[command].replace("$k", &format!("type/{number}")).replace("$e", element);
             self.add(&format!("redis {node} {command}"));
+        }
+        for (key, sign) in [("type/siblings", 'v'), ("type/counter", '+'), ("type/history", 'v')] {
+            let write = format!("put {node} {key} {sign}{}", self.at.as_millis());
+            self.add(&[write, format!("delete {node} {key}"), format!("get {node} {key}")][command]);
         }
     }
 

@@ -3,10 +3,13 @@
 //! Other random runs spread their faults over many keys. Here all of them meet the same key, so rare pairs of faults are
 //! frequent. A story is a few episodes with random steps in between, written in the language of scenarios.
 
+mod majorities;
 pub(super) mod of_bytes;
 mod returns;
 
 use std::collections::BTreeSet;
+
+use majorities::Opening;
 
 use super::calls::TOGGLE_SCRIPT;
 use super::commands::CommandDraw;
@@ -65,12 +68,15 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     // With a credit, nodes also retire origins after four starts.
     config.extend(rng.chance(60).then(|| format!(", stream_credit: {}", rng.pick(&[1, 4000]))));
     config.extend((partitions > 0).then(|| format!(", placement: [=1x{replicas}]")));
+    let opening = Opening::draw(seed, nodes.len()).filter(|_| commands.is_none());
+    let has_cache = opening.is_some_and(|opening| opening.has_cache);
+    config.extend(has_cache.then_some(", cache_limits: [page/=64KiB]"));
     let head = format!(
         "about: Tiny run of seed {seed}.\nseed: {seed}\ncluster: {{ nodes: {}, config: {{ {config} }} }}\n\
          network: {{ delay: {} }}\nclocks: {{ granularity: {} }}\ntimeline:\n",
         nodes.join(" "),
         rng.pick(&["1ms..5ms", "1ms..5ms", "5ms..60ms"]),
-        rng.pick(&["1ms", "100ms"]),
+        rng.pick(if has_cache { &["100ms", "100ms"] } else { &["1ms", "100ms"] }),
     );
     let faults = rng.shuffled(&RARE_FAULTS)[..rng.number(0, 3) as usize].to_vec();
     let (off, left) = Default::default();
@@ -91,6 +97,9 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {
         story.play(TinyStory::young_survivor);
     }
+    if let Some(opening) = opening {
+        story.play(opening.episode);
+    }
     for _ in 0..story.rng.number(1, 2) {
         story.command("a", CommandDraw::add);
         story.play(TinyStory::write);
@@ -101,7 +110,12 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     }
     story.maybe_return(seed);
     story.mend("");
-    parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text))
+    let mut run =
+        parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text));
+    if let Some(strategy) = opening.and_then(|opening| opening.strategy) {
+        run.config.set_policy("log/", &format!("history:{}", strategy.name()));
+    }
+    run
 }
 
 struct TinyStory {

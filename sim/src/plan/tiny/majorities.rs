@@ -1,0 +1,168 @@
+//! Episodes in which the word of a majority must hold. One of them opens some stories, with keys and settings of its own.
+
+use reknit::model::Strategy;
+
+use super::{Draws, Move, TinyStory};
+
+/// The share of the stories with three nodes or more that begin with such an episode.
+const PERCENT: u32 = 30;
+const HISTORY: &str = "log/k";
+const CACHED: &str = "page/k";
+
+/// The first episode of a story, and the settings that it needs.
+#[derive(Clone, Copy)]
+pub(super) struct Opening {
+    pub episode: Move,
+    /// The strategy of the histories under `log/`.
+    pub strategy: Option<Strategy>,
+    /// Whether it needs a limit for `page/`, and clocks on which timestamps collide.
+    pub has_cache: bool,
+}
+
+impl Opening {
+    pub fn draw(seed: u64, nodes: usize) -> Option<Opening> {
+        let mut rng = Draws::of(seed, "tiny opening");
+        // Only the default strategy promises to keep confirmed edits. The others must still converge.
+        let strategy = if rng.chance(70) { Strategy::default() } else { *rng.pick(&Strategy::ALL) };
+        let of_history = |episode: Move| Opening { episode, strategy: Some(strategy), has_cache: false };
+        let opening = rng.weighted(&[
+            (2, of_history(TinyStory::far_writer)),
+            (5, of_history(TinyStory::stale_minority)),
+            (1, of_history(TinyStory::returning_writer)),
+            (1, Opening { episode: TinyStory::joint_return, strategy: None, has_cache: false }),
+            (1, Opening { episode: TinyStory::evicted_rival, strategy: None, has_cache: true }),
+        ]);
+        (nodes >= 3 && rng.chance(PERCENT)).then_some(opening)
+    }
+}
+
+impl TinyStory {
+    /// A client writes or deletes the history, and waits for a majority.
+    fn confirmed_edit(&mut self, node: &str) {
+        let step = match self.rng.chance(40) {
+            true => format!("delete {node} {HISTORY} ack=majority"),
+            false => format!("put {node} {HISTORY} {node}{} ack=majority", self.now),
+        };
+        self.say(&step);
+    }
+
+    fn begin_history(&mut self, node: &str) {
+        if self.rng.chance(80) {
+            self.say(&format!("put {node} {HISTORY} first ack=majority"));
+        }
+        self.now += 500;
+    }
+
+    fn read_history(&mut self) {
+        for pause in [400, 3000] {
+            self.now += pause;
+            let node = *self.rng.pick(self.nodes);
+            self.say(&format!("get {node} {HISTORY} read=majority"));
+        }
+    }
+
+    fn others(&mut self, node: &str) -> Vec<&'static str> {
+        self.rng.shuffled(self.nodes).into_iter().filter(|other| *other != node).collect()
+    }
+
+    /// A client edits at one node, and after the answer at a far one that has not heard of it.
+    fn far_writer(&mut self, far: &'static str) {
+        let near = self.others(far);
+        self.begin_history(near[0]);
+        let delay = *self.rng.pick(&[100, 300]);
+        near.iter().for_each(|node| self.say(&format!("delay every message {node} -> {far} by {delay}ms")));
+        self.confirmed_edit(near[0]);
+        self.now += self.rng.number(20, delay);
+        self.confirmed_edit(far);
+        self.read_history();
+        self.say("heal");
+    }
+
+    /// A node edits behind a partition. Clients race on the larger side, which may lose a member before the node returns.
+    fn stale_minority(&mut self, node: &'static str) {
+        let stale = if self.rng.chance(50) { self.nodes[0] } else { node };
+        let larger = self.others(stale);
+        self.begin_history(larger[0]);
+        self.say(&format!("isolate {stale}"));
+        self.now += self.rng.pick(&[100, 3000]);
+        let edits_first = self.rng.chance(70);
+        if edits_first {
+            self.say(&format!("put {stale} {HISTORY} stale"));
+            self.now += 200;
+        }
+        for turn in 0..self.rng.number(1, 3) as usize {
+            self.confirmed_edit(larger[turn % larger.len()]);
+            self.now += self.rng.pick(&[0, 0, 300]);
+        }
+        self.now += self.rng.pick(&[300, 3000]);
+        if self.rng.chance(20) {
+            self.say(&format!("remove {stale}"));
+        }
+        let witness = *self.rng.pick(&larger);
+        self.rng.pick(&[Self::leave, Self::crash, Self::restart, Self::look])(self, witness);
+        self.now += self.rng.pick(&[100, 3000]);
+        if !edits_first {
+            self.say(&format!("put {stale} {HISTORY} stale"));
+        }
+        self.say("heal");
+        self.read_history();
+        self.mend(node);
+    }
+
+    /// A client edits at a node that has just started, and still lacks the last confirmed edit.
+    fn returning_writer(&mut self, node: &'static str) {
+        let other = self.other(node);
+        self.begin_history(other);
+        self.crash(node);
+        self.write_backlog(other);
+        self.confirmed_edit(other);
+        self.now += 500;
+        self.restart(node);
+        self.now += self.rng.number(20, 400);
+        self.confirmed_edit(node);
+        self.read_history();
+        self.say("set bandwidth unlimited");
+    }
+
+    /// Two nodes miss many writes and return together. Each can answer the other sooner than their source does.
+    fn joint_return(&mut self, source: &'static str) {
+        let away = self.others(source)[..2].to_vec();
+        self.say(&format!("put {source} early v"));
+        self.now += 300;
+        away.iter().for_each(|node| self.crash(node));
+        self.write_backlog(source);
+        self.say(&format!("put {source} late v"));
+        self.now += self.rng.pick(&[500, 4000]);
+        self.say(&format!("delay every read-reply {source} -> {} by 20ms", away[0]));
+        away.iter().for_each(|node| self.restart(node));
+        for round in 0..5 {
+            self.now += self.rng.number(10, 40 << round);
+            let verb = *self.rng.pick(&["read", "get"]);
+            self.say(&format!("{verb} {} late", away[0]));
+        }
+        self.say("heal");
+        self.say("set bandwidth unlimited");
+    }
+
+    /// Writes as much as a link carries in half a second, and limits the links to that rate.
+    fn write_backlog(&mut self, node: &str) {
+        self.say(&format!("put {node} backlog/1..20 size=5000"));
+        self.now += 500;
+        self.say("set bandwidth 200000");
+    }
+
+    /// A node that is cut off evicts its value, whose timestamp collides with that of the majority's lasting one.
+    fn evicted_rival(&mut self, node: &'static str) {
+        let other = self.other(node);
+        self.say(&format!("isolate {node}"));
+        self.now += 1000;
+        self.say(&format!("put {node} {CACHED} rival ttl=5h"));
+        self.say(&format!("put {other} {CACHED} lasting ack=majority"));
+        self.now += 500;
+        self.say(&format!("put {node} page/large v size=70000 ttl=9h"));
+        self.now += self.rng.pick(&[500, 4000, 4000]);
+        self.say("heal");
+        self.now += 3000;
+        self.say(&format!("get {node} {CACHED} read=majority"));
+    }
+}
