@@ -40,17 +40,25 @@ dist:
 sim *args:
     #!/usr/bin/env bash
     # One run takes seconds without optimization, whose build takes minutes. A seed has the same trace in both builds.
-    many=' -*(seeds[= ]|scenarios |partitions |searches |members |shrink )|scenarios/long/' profile=dev
+    many=' -*(seeds[= ]|scenarios |pairs |partitions |searches |members |shrink )|scenarios/long/' profile=dev
     if [[ " $* " =~ $many || -e ${CARGO_TARGET_DIR:-target}/checked/sim ]]; then profile=checked; fi
     [[ -e ${CARGO_TARGET_DIR:-target}/${profile/dev/debug}/sim ]] && quiet=--quiet || quiet=
     # The unoptimized build shares the library with the node and the tests. The optimized one leaves the server out.
     [[ $profile == checked ]] && package=--package=reknit-sim || package=
     exec cargo run $quiet --profile $profile $package --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"
 
-# Play many random runs in the fast world: just sweep | just sweep 0..5000 | just sweep 0..100 scenario=smoke
+# Play runs of all kinds in the fast world, half of the time variations: just sweep | just sweep 0..50000 | just sweep 0..100 scenario=smoke
 [no-exit-message]
-sweep seeds="0..1000" *args:
-    @shift; cargo run --quiet --profile checked -p reknit-sim --bin sim -- seeds={{ quote(trim_start_match(seeds, "seeds=")) }} "$@"
+sweep seeds="0..5000" *args:
+    #!/usr/bin/env bash
+    shift
+    [[ " $* " =~ \ -*scenario[=\ ] ]] || set -- scenario=random-all "$@"
+    exec {{ quote(just_executable()) }} seed= sim seeds={{ quote(trim_start_match(seeds, "seeds=")) }} "$@"
+
+# Play a scenario with 50 seeds, and 500 variations of it. A fix must pass this: just neighbours rejoin_stale
+[no-exit-message]
+neighbours +scenarios:
+    @{{ quote(just_executable()) }} seed= sim scenarios "$@" seeds=0..50 variations=0..500 world=fast
 
 # Run real nodes under load, kill, restart and replace them, and check that nothing grows: just soak | just soak minutes=30
 soak minutes="30":
@@ -92,6 +100,11 @@ bench *args:
 [no-exit-message]
 mutants *ids:
     @cargo run --quiet --bin sim -- mutants "$@"
+
+# Count the hard known bugs that generated runs find in a processor minute each: just measure | just measure runs=drawn | just measure seconds=10 tie-keeps
+[no-exit-message]
+measure *args:
+    @{{ quote(just_executable()) }} seed= sim measure "$@"
 
 # Play runs with one known bug: just mutant tie-keeps seed=0 world=fast shrink
 [no-exit-message]

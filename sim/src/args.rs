@@ -244,8 +244,12 @@ Simulates a cluster with faults and checks its promises. The same seed gives the
   just sim seed=7 scenario=rejoin_stale    a scenario from scenarios/, by name or path
   just sim seeds=0..1000                   a sweep: every seed from 0 to 999
   just sim seeds=0..50 scenario=smoke      a scenario with many seeds
+  just sweep 0..5000                       a sweep of all kinds of runs, half of its time for variations
+  just sim pairs                           all stories of two moves
+  just neighbours NAME                     a scenario with 50 seeds, and 500 variations of it
   just sim list [WORD …]                   the scenarios that have these words in their name or text
-  just sim scenarios [FOLDER or FILE …]    all scenarios, or these, in both worlds; also takes seeds= and world=
+  just sim scenarios [FOLDER or FILE …]    all scenarios, or these, in both worlds; also takes seeds=, world=,
+                                           and variations=N..M for these variations of each
   just sim searches [WORD]                 all crash points of the storage, and the tests of large clusters
   just sim seed=7 shrink                   a random run; if it fails, also a small scenario with the same failure
 
@@ -264,7 +268,11 @@ Words, in any order, also as --word value or --word=value:
                      random-turns: long pipelines and transactions beside other clients
                      random-sites: shops and hubs on links that stay slow
                      random-mixed: all features, drawn independently, with bad states that last
-                     (default: a random run)
+                     random-pairs: the stories of two moves
+                     random-variation: a scenario that the seed picks, with a few changes
+                     random-variation-of-NAME: the same for one scenario, by name or path
+                     random-all: a run of a kind that the seed picks
+                     (default: random, a run with all kinds of faults)
   world=fast|full    fast steps the nodes in one thread with memory for disks; full runs the real driver and
                      storage on madsim (default: fast for seeds=; a single run plays both, and shows one that fails)
   until=31s          stop at this virtual time and print the state of all nodes, without a verdict
@@ -285,6 +293,9 @@ and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
 
   just mutants [ID …]   mutation test: checks that known bugs are found
   just mutant ID …      runs the simulator with a known bug in the node; docs/mutants.md lists them
+  just measure [runs=KIND] [seconds=60] [seed=0] [ID …]
+                        counts the hard mutants that generated runs find without their own scenarios; runs=drawn
+                        plays no variations and pairs, and all phases (default: runs=random-all, and 30 mutants)
 ";
 
 #[doc(hidden)]

@@ -17,11 +17,10 @@ use reknit_sim::diff;
 use reknit_sim::members::figures;
 use reknit_sim::mutants;
 use reknit_sim::partitions;
-use reknit_sim::plan::{self, catalogue};
+use reknit_sim::plan::{self, Runs, catalogue};
 use reknit_sim::report::brief::Brief;
 use reknit_sim::report::{self, EventPrinter};
 use reknit_sim::run::{self, RunOptions, RunVerdict, WorldKind};
-use reknit_sim::scenario::parse::load;
 use reknit_sim::scenario::schema::schema;
 use reknit_sim::scenario::{Scenario, list};
 use reknit_sim::shrink;
@@ -38,12 +37,20 @@ fn main() -> ExitCode {
     let played = match std::env::args().nth(1).as_deref() {
         Some("members") => return measure_members(),
         Some("partitions") => return play_partitions(),
-        Some("list") => Ok(list::list(&Vec::from_iter(std::env::args().skip(2)))),
+        Some("pairs") => return play_pairs(),
+        Some("measure") => mutants::measure::measure(&later_words()).map(|report| (report, true)),
+        Some("search") => mutants::search::search(&later_words()).map(|result| (result, true)),
+        Some("list") => Ok(list::list(&later_words())),
         Some("scenarios") => suite::play(std::env::args().skip(2)),
-        Some("searches") => reknit_sim::searches::run(&Vec::from_iter(std::env::args().skip(2)).join(" ")),
+        Some("searches") => reknit_sim::searches::run(&later_words().join(" ")),
         _ => return execute(std::env::args().skip(1)),
     };
     finish(played.and_then(|(report, has_passed)| print(&report).map(|_| exit_code(has_passed))))
+}
+
+/// The words after the name of a subcommand.
+fn later_words() -> Vec<String> {
+    std::env::args().skip(2).collect()
 }
 
 fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
@@ -110,20 +117,22 @@ fn play_partitions() -> ExitCode {
     result
 }
 
+/// `sim pairs [WORDS]`
+fn play_pairs() -> ExitCode {
+    let words = [format!("scenario={}", plan::RANDOM_PAIRS), format!("seeds=0..{}", plan::PAIRS)];
+    execute(words.into_iter().chain(std::env::args().skip(2)))
+}
+
 fn run_or_sweep(options: &Run, is_verbose: bool) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
         return run_with_mutant(id);
     }
-    let drawn = options.scenario.as_deref().and_then(plan::random_runs_named);
-    let scenario = options.scenario.as_deref().filter(|_| drawn.is_none()).map(load).transpose()?;
-    let of_seed = |seed| match &scenario {
-        Some(scenario) => plan::materialise(scenario, seed),
-        None => drawn.unwrap_or(plan::random_run)(seed),
-    };
+    let runs = Runs::named(options.scenario.as_deref().unwrap_or(plan::RANDOM))?;
+    let of_seed = |seed| runs.of_seed(seed);
     if options.is_sweep() {
         return run_sweep(options, &of_seed);
     }
-    let seed = options.seeds(scenario.as_ref()).start;
+    let seed = options.seeds(runs.written()).start;
     run_in_both_worlds(options, &of_seed(seed), seed, is_verbose)
 }
 
@@ -174,9 +183,8 @@ fn run_one(
             print(&format!("{}\n", scenario.about))?;
         }
         let printer = EventPrinter::new(stdout(), scenario.all_nodes().cloned().collect());
-        let printer = printer.with_writes(
-            options.scenario.as_deref().is_some_and(|name| plan::random_runs_named(name).is_none()),
-        );
+        let printer =
+            printer.with_writes(options.scenario.as_deref().is_some_and(|name| !plan::is_generated(name)));
         let width = console::Term::stdout().size_checked().map(|(_, columns)| columns);
         run_options.observer = Some(Box::new(printer.within(width)));
     } else if !options.json && !options.quiet {

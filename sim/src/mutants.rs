@@ -5,7 +5,9 @@
 
 pub mod hunt;
 pub mod kill_table;
+pub mod measure;
 pub mod patches;
+pub mod search;
 pub mod source;
 
 use std::sync::LazyLock;

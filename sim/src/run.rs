@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use crate::plan::picks_runs;
 use crate::report::page::page;
 use crate::report::recording::Recorder;
 use crate::report::{history, perfetto, shiviz};
@@ -93,7 +94,7 @@ pub fn run(
     })?;
     let outcome = RunOutcome {
         scenario: scenario.name.clone(),
-        scenario_arg: options.scenario_arg,
+        scenario_arg: options.scenario_arg.map(|name| name_to_repeat(name, scenario)),
         world,
         seed,
         verdict: RunVerdict::of(&result),
@@ -113,6 +114,11 @@ pub fn run(
         write_reports(scenario, &outcome, recorder, folder)?;
     }
     Ok(outcome)
+}
+
+/// The name that selects a run again, also after further scenarios have been filed.
+pub(crate) fn name_to_repeat(given: String, scenario: &Scenario) -> String {
+    if picks_runs(&given) { scenario.name.clone() } else { given }
 }
 
 /// Creates the folder of a run, writes the plan, and returns a trace that writes its events there.

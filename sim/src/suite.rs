@@ -1,8 +1,9 @@
-//! `sim scenarios [FOLDER | FILE]… [seeds=N..M] [world=WORLD]`: plays many scenarios in one process, on all cores.
+//! `sim scenarios [FOLDER | FILE]… [seeds=N..M] [variations=N..M] [world=WORLD]`: plays many scenarios in one process, on
+//! all cores.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -10,8 +11,9 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use reknit::text::printable;
+use reknit_actor_sim::parts::arguments::seeds;
 use reknit_actor_sim::parts::seeds::each_seed;
-use reknit_sim::args::{self, Run, SimCommand};
+use reknit_sim::args::{self, Run, Seeds, SimCommand};
 use reknit_sim::plan;
 use reknit_sim::run::{self, RunOptions, WorldKind};
 use reknit_sim::scenario::Scenario;
@@ -20,6 +22,7 @@ use reknit_sim::scenario::parse::{load, scenarios_in};
 /// The folders that are played by default. `scenarios/long` takes too long.
 const FOLDERS: [&str; 4] =
     ["scenarios", "scenarios/collections", "scenarios/placement", "scenarios/regressions"];
+const VARIATIONS: &str = "variations=";
 /// Number of scenarios in the table of the slowest.
 const SLOWEST_MAX: usize = 8;
 
@@ -29,6 +32,8 @@ struct SuitePlay<'a> {
     scenario: &'a Scenario,
     seed: u64,
     world: WorldKind,
+    /// Whether the seed draws a variation of the scenario.
+    is_varied: bool,
 }
 
 struct PlayResult {
@@ -40,21 +45,28 @@ struct PlayResult {
     refused_step: Option<String>,
 }
 
-/// Plays each scenario with the given seeds, or else with its own. Returns the report, and whether all runs passed. The
-/// report is the same in each process; progress and times go to standard error.
+/// Plays each scenario with the given seeds and variations, or else with its own seed. Returns the report, and whether all runs
+/// passed. The report is the same in each process; progress and times go to standard error.
 pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)> {
-    let (words, places): (Vec<_>, Vec<_>) = words.partition(|word| word.contains('=') || word == "quiet");
+    let (mut words, places): (Vec<_>, Vec<_>) = words.partition(|word| word.contains('=') || word == "quiet");
+    let variations = take_variations(&mut words)?;
     let SimCommand::Run(options @ Run { scenario: None, until: None, mutant: None, .. }) =
         args::parse(words).map_err(anyhow::Error::msg)?
     else {
-        bail!("'sim scenarios' takes folders, files, seeds=N..M, world=WORLD and quiet");
+        bail!("'sim scenarios' takes folders, files, seeds=N..M, variations=N..M, world=WORLD and quiet");
     };
-    let scenarios = load_all(if places.is_empty() { FOLDERS.map(String::from).into() } else { places })?;
+    let scenarios =
+        load_all(if places.is_empty() { FOLDERS.map(String::from).into() } else { places.clone() })?;
     let worlds = options.world.map_or(vec![WorldKind::Fast, WorldKind::Full], |world| vec![world]);
+    let has_only_variations = variations.is_some() && options.seeds == Seeds::Default;
     let mut plays = Vec::new();
     for (file, scenario) in &scenarios {
-        for seed in options.seeds(Some(scenario)) {
-            plays.extend(worlds.iter().map(|&world| SuitePlay { file, scenario, seed, world }));
+        let written = options.seeds(Some(scenario)).filter(|_| !has_only_variations);
+        // A scenario that is too long to be a source is varied only if the user names it.
+        let varied = variations.clone().filter(|_| plan::is_source(scenario) || places.contains(file));
+        let varied = varied.into_iter().flatten();
+        for (seed, is_varied) in written.map(|seed| (seed, false)).chain(varied.map(|seed| (seed, true))) {
+            plays.extend(worlds.iter().map(|&world| SuitePlay { file, scenario, seed, world, is_varied }));
         }
         ensure!(plays.len() as u64 <= args::SEEDS_MAX, "these are more than {} runs", args::SEEDS_MAX);
     }
@@ -74,6 +86,14 @@ pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)
     Ok(report(scenarios.len(), &results))
 }
 
+/// Takes the word `variations=N..M` out, and returns its seeds.
+fn take_variations(words: &mut Vec<String>) -> Result<Option<Range<u64>>> {
+    let given = Vec::from_iter(words.extract_if(.., |word| word.starts_with(VARIATIONS)));
+    ensure!(given.len() <= 1, "'variations' is given twice");
+    let range = given.first().map(|word| seeds(&word[VARIATIONS.len()..], args::SEEDS_MAX));
+    range.transpose().map_err(anyhow::Error::msg)
+}
+
 fn load_all(places: Vec<String>) -> Result<Vec<(String, Scenario)>> {
     let mut files = BTreeSet::new();
     for place in places {
@@ -91,17 +111,23 @@ fn load_all(places: Vec<String>) -> Result<Vec<(String, Scenario)>> {
 
 impl SuitePlay<'_> {
     fn run(&self) -> Result<PlayResult> {
-        let SuitePlay { file, scenario, seed, world } = *self;
-        let again = format!("just sim seed={seed} scenario={file} world={world}");
+        let SuitePlay { file, scenario, seed, world, is_varied } = *self;
+        let name = if is_varied { format!("{}{file}", plan::VARIATION_OF) } else { file.to_owned() };
+        let again = format!("just sim seed={seed} scenario={name} world={world}");
         let play = |writes_files| {
             let options =
-                RunOptions { scenario_arg: Some(file.into()), writes_files, ..RunOptions::default() };
-            run::run(&plan::materialise(scenario, seed), seed, world, options)
+                RunOptions { scenario_arg: Some(name.clone()), writes_files, ..RunOptions::default() };
+            let story = if is_varied {
+                plan::variation(file, scenario, seed)
+            } else {
+                plan::materialise(scenario, seed)
+            };
+            run::run(&story, seed, world, options)
         };
         let outcome = catch_unwind(AssertUnwindSafe(|| play(false)))
             .map_err(|_| anyhow!("the simulator itself failed; again: {again}"))??;
         let failure = outcome.violations.first().map(|first| {
-            format!("{file}: {}\n    {}\n    {again}\n", first.signature(), printable(first.to_string()))
+            format!("{name}: {}\n    {}\n    {again}\n", first.signature(), printable(first.to_string()))
         });
         if failure.is_some() {
             play(true)?;

@@ -16,6 +16,7 @@ use crate::check::violation::Violation;
 use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
 use crate::plan::features::DrawnPairs;
+use crate::plan::{kind_of_run, picks_runs};
 use crate::referee::shares;
 use crate::run::{self, RunError, RunOptions};
 use crate::scenario::Scenario;
@@ -42,6 +43,11 @@ impl SweepPlan<'_> {
     fn run(&self, seed: u64, options: RunOptions) -> Result<RunOutcome, RunError> {
         let options = RunOptions { scenario_arg: self.scenario_arg.map(str::to_owned), ..options };
         run::run(&(self.scenario)(seed), seed, self.world, options)
+    }
+
+    fn name(&self) -> String {
+        let picking = self.scenario_arg.filter(|name| picks_runs(name));
+        picking.map_or_else(|| (self.scenario)(self.first_seed).name, str::to_owned)
     }
 
     fn seeds(&self) -> Range<u64> {
@@ -82,6 +88,9 @@ pub struct Sweep {
     /// Real duration of the sweep.
     #[serde(skip)]
     pub wall: Duration,
+    /// The number and the real time of the runs of each kind.
+    #[serde(skip)]
+    pub kinds: BTreeMap<String, (u32, Duration)>,
 }
 
 /// Failures with the same signature, which probably have the same cause.
@@ -151,7 +160,7 @@ pub fn sweep(
     outcomes.iter().for_each(|outcome| pairs.add(&(plan.scenario)(outcome.seed)));
     let mut sweep = Sweep {
         never_drawn: pairs.missing(),
-        scenario: (plan.scenario)(plan.first_seed).name,
+        scenario: plan.name(),
         world: plan.world.word(),
         seeds: (plan.first_seed, plan.end_seed),
         passed: 0,
@@ -164,6 +173,7 @@ pub fn sweep(
         virtual_ms: 0,
         trace_hash: String::new(),
         wall: began.elapsed(),
+        kinds: BTreeMap::new(),
     };
     let mut hashes = Vec::new();
     for outcome in &outcomes {
@@ -190,7 +200,8 @@ fn run_all(
         }
         let run = || plan.run(seed, RunOptions { stop: stop.cloned(), ..RunOptions::default() });
         let outcome = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
-            let scenario = plan.scenario_arg.map(|name| format!(" scenario={name}")).unwrap_or_default();
+            let name = plan.scenario_arg.map(|name| run::name_to_repeat(name.into(), &(plan.scenario)(seed)));
+            let scenario = name.map(|name| format!(" scenario={name}")).unwrap_or_default();
             let world = plan.world.word();
             eprintln!("the simulator itself failed; again: just sim seed={seed}{scenario} world={world}");
             resume_unwind(panic)
@@ -206,6 +217,9 @@ fn run_all(
 
 impl Sweep {
     fn add(&mut self, outcome: &RunOutcome) {
+        let (runs, time) = self.kinds.entry(kind_of_run(&outcome.scenario).to_owned()).or_default();
+        *runs += 1;
+        *time += outcome.wall;
         for (name, count) in &outcome.counts {
             *self.counts.entry(name.clone()).or_default() += count;
         }
@@ -277,7 +291,20 @@ impl Sweep {
         let seconds = self.wall.as_secs_f64().max(1e-9);
         let simulated = self.virtual_ms as f64 / 1000.0 / seconds;
         let per_second = seeds / seconds;
-        format!("{seeds} seeds in {seconds:.1} s: {per_second:.1} seeds/s, {simulated:.0} simulated s per s")
+        let all = format!(
+            "{seeds} seeds in {seconds:.1} s: {per_second:.1} seeds/s, {simulated:.0} simulated s per s"
+        );
+        if self.kinds.len() > 1 { self.times_by_kind() + &all } else { all }
+    }
+
+    fn times_by_kind(&self) -> String {
+        let all: Duration = self.kinds.values().map(|(_, time)| *time).sum();
+        let line = |(name, (runs, time)): (&String, &(u32, Duration))| {
+            let percent = 100.0 * time.div_duration_f64(all);
+            let millis = (*time / *runs).as_millis();
+            format!("{name:<20} {runs:>7} runs of {millis:>5} ms, {percent:>3.0} % of the time\n")
+        };
+        self.kinds.iter().map(line).collect()
     }
 }
 

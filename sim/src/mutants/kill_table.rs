@@ -124,7 +124,7 @@ fn replay_words(mutant: &Mutant, kill: &Kill) -> Option<Vec<String>> {
     Some(words.into_iter().chain(scenario.map(|name| format!("scenario={name}"))).collect())
 }
 
-fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
+pub(super) fn passes_unmodified(program: &Path, words: &[String]) -> Result<bool> {
     let output = source::command(program, None).args(words).args(["quiet", "no-shrink"]).output();
     Ok(output.context("cannot play the run without a mutant")?.status.success())
 }

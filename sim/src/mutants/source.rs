@@ -1,7 +1,7 @@
 //! Compiles a simulator whose node contains all mutants.
 //!
-//! The patched copy of the workspace stands in `target/mutants/`, with a target folder of its own. Only files that
-//! differ are written, so that a second build is short.
+//! The patched copy of the workspace stands in `target/mutants/`. Only files that differ are written, so that a second
+//! build is short. The build shares the compiled dependencies of the simulator that sweeps use.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,6 +16,20 @@ const SWITCH_MODULE: &str = include_str!("../../mutants/switch.rs");
 
 /// Folders that are not copied. Cargo also reads the `.cargo` of the outer workspace; a copy would repeat its flags.
 const IGNORED: [&str; 3] = ["target", ".git", ".cargo"];
+
+/// The name of the patched program. It stands beside the unpatched one.
+const PROGRAM: &str = "sim-with-mutants";
+
+/// A mutant must be found by a check, and not by an assertion that releases lack. These settings also give the patched crates
+/// other file names than the unpatched ones. Dependencies have their own settings, and are not compiled again.
+const PROFILE: [&str; 6] = [
+    "--profile",
+    "checked",
+    "--config",
+    "profile.checked.debug-assertions=false",
+    "--config",
+    "profile.checked.overflow-checks=false",
+];
 
 /// The folder of the workspace that this program was compiled from.
 pub fn workspace() -> &'static Path {
@@ -35,17 +49,21 @@ pub fn build() -> Result<PathBuf> {
     files.insert("src/mutants.rs".into(), SWITCH_MODULE.into());
     let library = files.get_mut(Path::new("src/lib.rs")).context("src/lib.rs does not exist")?;
     library.extend_from_slice(b"\npub mod mutants;\n");
+    let manifest = files.get_mut(Path::new("sim/Cargo.toml")).context("sim/Cargo.toml does not exist")?;
+    *manifest =
+        String::from_utf8_lossy(manifest).replace("name = \"sim\"", &format!("name = \"{PROGRAM}\"")).into();
     write(&copy, &files)?;
 
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--quiet", "--release", "--package", "reknit-sim", "--bin", "sim"]);
-    let output = cargo.current_dir(&copy).env("CARGO_TARGET_DIR", "target").stdin(Stdio::null()).output();
+    cargo.args(["build", "--quiet", "--package", "reknit-sim", "--bin", PROGRAM]).args(PROFILE);
+    let output =
+        cargo.current_dir(&copy).env("CARGO_TARGET_DIR", root.join("target")).stdin(Stdio::null()).output();
     let output = output.context("cannot start cargo")?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr);
         bail!("the source with all mutants does not compile; correct the patches in sim/mutants/:\n{text}");
     }
-    Ok(copy.join("target/release/sim"))
+    Ok(root.join("target/checked").join(PROGRAM))
 }
 
 /// The patched simulator with a mutant switched on, or with none.

@@ -22,8 +22,10 @@ mod modes;
 mod operations;
 mod placement;
 pub(crate) mod queues;
+mod runs;
 pub(crate) mod service;
 mod sites;
+mod stories;
 mod storm;
 mod surroundings;
 mod tiny;
@@ -37,19 +39,30 @@ use kinds::Kinds;
 pub use cells::CELL_OPERATIONS_MAX;
 pub use clients::{INCREMENTS_MAX, OPERATIONS, STORM};
 pub use materialise::materialise;
+pub use runs::{RANDOM_ALL, Runs, is_generated};
+pub(crate) use runs::{kind_of_run, picks_runs};
+pub use stories::pairs::PAIRS;
+pub use stories::variations::{VARIATION_OF, is_source, variation};
 #[doc(hidden)]
 pub use tiny::of_bytes::tiny_run_of_bytes;
 
 pub use reknit_actor_sim::parts::draws;
 
-use crate::scenario::Scenario;
+use crate::scenario::{LastPhase, Scenario};
 
 /// Duration of the faults in a random run; the final checks follow.
 pub const RUN_TIME: Duration = Duration::from_secs(60);
 
-/// Stands for [`random_run_with_placement`] where the command line expects the name of a scenario.
+/// One in this many generated runs has the phases after the hold. They take up to half of its time, and seldom find a fault.
+const RUNS_PER_LATE_PHASES: u64 = 8;
+
+/// Stands for [`random_run`] where the command line expects the name of a scenario.
+pub const RANDOM: &str = "random";
+/// Stands for the stories of two moves in the same way.
+pub const RANDOM_PAIRS: &str = stories::pairs::NAME;
+/// Stands for [`random_run_with_placement`].
 pub const RANDOM_PLACEMENT: &str = "random-placement";
-/// Stands for the runs of [`dense`] in the same way.
+/// Stands for the runs of [`dense`].
 const RANDOM_DENSE: &str = "random-dense";
 /// Stands for the runs of [`tiny`].
 pub(crate) const RANDOM_TINY: &str = "random-tiny";
@@ -61,21 +74,36 @@ pub(crate) const RANDOM_MIXED: &str = "random-mixed";
 pub(crate) const RANDOM_SITES: &str = "random-sites";
 
 /// The function that draws the random runs of this name. Returns `None` for any other name, such as that of a scenario.
+/// [`Runs`] also knows the runs that are made from scenarios.
 pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
     match name {
+        RANDOM => Some(random_run),
         RANDOM_PLACEMENT => Some(random_run_with_placement),
-        RANDOM_TINY => Some(tiny::tiny_run),
-        RANDOM_COLLECTIONS => Some(collections::collections_run),
-        costs::NAME => Some(costs::costs_run),
-        queues::NAME => Some(queues::queues_run),
-        turns::NAME => Some(turns::turns_run),
-        service::NAME => Some(service::service_run),
-        storm::NAME => Some(storm::storm_run),
-        RANDOM_SITES => Some(sites::sites_run),
-        RANDOM_MIXED => Some(mixed::mixed_run),
-        RANDOM_DENSE => Some(dense::dense_run),
+        RANDOM_TINY => Some(|seed| drawn(tiny::tiny_run, seed)),
+        RANDOM_COLLECTIONS => Some(|seed| drawn(collections::collections_run, seed)),
+        RANDOM_PAIRS => Some(|seed| drawn(stories::pairs::pair_run, seed)),
+        costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
+        queues::NAME => Some(|seed| drawn(queues::queues_run, seed)),
+        turns::NAME => Some(|seed| drawn(turns::turns_run, seed)),
+        service::NAME => Some(|seed| drawn(service::service_run, seed)),
+        storm::NAME => Some(|seed| drawn(storm::storm_run, seed)),
+        RANDOM_SITES => Some(|seed| drawn(sites::sites_run, seed)),
+        RANDOM_MIXED => Some(|seed| drawn(mixed::mixed_run, seed)),
+        RANDOM_DENSE => Some(|seed| drawn(dense::dense_run, seed)),
         _ => None,
     }
+}
+
+fn drawn(draw: fn(u64) -> Scenario, seed: u64) -> Scenario {
+    with_drawn_last_phase(draw(seed), seed, 0)
+}
+
+/// Lets most generated runs end with the hold. `offset` shifts the seeds that have all phases. A run with `disk_size`
+/// keeps them, because it judges the writes of idle nodes.
+fn with_drawn_last_phase(run: Scenario, seed: u64, offset: u64) -> Scenario {
+    let is_chosen = seed.wrapping_add(offset).is_multiple_of(RUNS_PER_LATE_PHASES);
+    let has_all_phases = is_chosen || run.config.disk_size.is_some();
+    Scenario { last_phase: if has_all_phases { LastPhase::Return } else { LastPhase::Hold }, ..run }
 }
 
 /// Groups of faults that change which data must survive.
@@ -89,12 +117,12 @@ pub struct Faults {
 
 /// The random run of this seed.
 pub fn random_run(seed: u64) -> Scenario {
-    storm::add_by_chance(seed, run_without_storm(seed, false))
+    drawn(|seed| storm::add_by_chance(seed, run_without_storm(seed, false)), seed)
 }
 
 /// The random run of this seed with placement rules.
 pub fn random_run_with_placement(seed: u64) -> Scenario {
-    storm::add_by_chance(seed, run_without_storm(seed, true))
+    drawn(|seed| storm::add_by_chance(seed, run_without_storm(seed, true)), seed)
 }
 
 /// With placement rules, nodes join and leave more often, because that moves partitions.

@@ -9,7 +9,7 @@ use reknit::model::{Refusal, Reply};
 
 use super::Harness;
 use crate::check::answers::CallAnswer;
-use crate::plan::random_runs_named;
+use crate::plan::is_generated;
 use crate::report::writes::WORKLOAD;
 use crate::scenario::{Scenario, Step, Timed};
 use crate::world::requests;
@@ -35,7 +35,7 @@ pub(super) struct RefusedSteps {
 
 impl RefusedSteps {
     pub fn of(scenario: &Scenario) -> RefusedSteps {
-        let is_random = scenario.name == "random" || random_runs_named(&scenario.name).is_some();
+        let is_random = is_generated(&scenario.name);
         RefusedSteps { is_written: !is_random, ..RefusedSteps::default() }
     }
 

@@ -1,0 +1,165 @@
+//! The kinds of generated runs, the share of a sweep that each gets, and the names that select them.
+
+use anyhow::{Result, ensure};
+
+use super::draws::Draws;
+use super::stories::pairs;
+use super::stories::variations::{self, Sources, VARIATION_OF, variation};
+use super::{
+    RANDOM, RANDOM_COLLECTIONS, RANDOM_DENSE, RANDOM_MIXED, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY,
+    costs, materialise, queues, random_runs_named, service, storm, turns,
+};
+use crate::scenario::Scenario;
+use crate::scenario::parse::load;
+
+/// The name of the runs whose seed also picks their kind.
+pub const RANDOM_ALL: &str = "random-all";
+
+/// A kind of run in a sweep of all kinds.
+#[derive(Clone, Copy, Debug)]
+struct Share {
+    name: &'static str,
+    /// Its share of the sweep's time.
+    percent: u64,
+    /// The mean processor time of a run in the fast world, as a sweep prints it. A seed must pick the same kind on every
+    /// machine, so the sweep cannot use its own clock.
+    millis: u64,
+}
+
+const SHARES: [Share; 14] = [
+    Share { name: variations::NAME, percent: 50, millis: 60 },
+    Share { name: pairs::NAME, percent: 2, millis: 15 },
+    Share { name: RANDOM_TINY, percent: 10, millis: 70 },
+    Share { name: RANDOM, percent: 6, millis: 400 },
+    Share { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
+    Share { name: RANDOM_DENSE, percent: 5, millis: 450 },
+    Share { name: RANDOM_COLLECTIONS, percent: 5, millis: 220 },
+    Share { name: RANDOM_MIXED, percent: 5, millis: 500 },
+    Share { name: queues::NAME, percent: 3, millis: 800 },
+    Share { name: RANDOM_SITES, percent: 2, millis: 500 },
+    Share { name: storm::NAME, percent: 2, millis: 450 },
+    Share { name: service::NAME, percent: 2, millis: 400 },
+    Share { name: costs::NAME, percent: 1, millis: 400 },
+    Share { name: turns::NAME, percent: 1, millis: 800 },
+];
+
+/// The runs that a name on the command line stands for, one for each seed.
+#[derive(Debug)]
+pub struct Runs(Selection);
+
+#[derive(Debug)]
+enum Selection {
+    Written(Scenario),
+    Drawn(fn(u64) -> Scenario),
+    /// The name or path of the source, and its content.
+    VariationsOf(String, Scenario),
+    Mix(Vec<Share>, Sources),
+}
+
+impl Runs {
+    /// The runs of a kind, or of the scenario with this name or path.
+    ///
+    /// # Errors
+    /// A scenario cannot be read.
+    pub fn named(name: &str) -> Result<Runs> {
+        Runs::without_sources(name, &[])
+    }
+
+    /// Like [`Runs::named`], but no variation has one of these scenarios as its source.
+    pub(crate) fn without_sources(name: &str, left_out: &[&str]) -> Result<Runs> {
+        if name == RANDOM_ALL || name == variations::NAME {
+            let sources = Sources::load(left_out)?;
+            ensure!(!sources.is_empty(), "'{name}' varies the files of scenarios/, but found none");
+            let shares = SHARES.into_iter().filter(|share| name == RANDOM_ALL || share.name == name);
+            return Ok(Runs(Selection::Mix(shares.collect(), sources)));
+        }
+        Ok(Runs(match (name.strip_prefix(VARIATION_OF), random_runs_named(name)) {
+            (Some(source), _) => Selection::VariationsOf(source.to_owned(), load(source)?),
+            (None, Some(draw)) => Selection::Drawn(draw),
+            (None, None) => Selection::Written(load(name)?),
+        }))
+    }
+
+    /// All kinds but variations and pairs, in the proportions of their shares.
+    pub(crate) fn drawn_only() -> Runs {
+        let shares =
+            SHARES.into_iter().filter(|share| ![variations::NAME, pairs::NAME].contains(&share.name));
+        Runs(Selection::Mix(shares.collect(), Sources::default()))
+    }
+
+    /// The written scenario, if these are its runs.
+    pub fn written(&self) -> Option<&Scenario> {
+        match &self.0 {
+            Selection::Written(scenario) => Some(scenario),
+            _ => None,
+        }
+    }
+
+    /// The explicit scenario of a seed.
+    pub fn of_seed(&self, seed: u64) -> Scenario {
+        match &self.0 {
+            Selection::Written(scenario) => materialise(scenario, seed),
+            Selection::Drawn(draw) => draw(seed),
+            Selection::VariationsOf(name, source) => variation(name, source, seed),
+            Selection::Mix(shares, sources) => {
+                let name = pick_kind(shares, seed);
+                match random_runs_named(name) {
+                    Some(draw) => Scenario { name: name.to_owned(), ..draw(seed) },
+                    None => sources.variation(seed),
+                }
+            }
+        }
+    }
+}
+
+/// A kind with cheap runs gets more seeds for its share of the time.
+fn pick_kind(shares: &[Share], seed: u64) -> &'static str {
+    let runs = |share: &Share| (share.percent * 1_000_000 / share.millis, share.name);
+    Draws::of(seed, "kind").weighted(&Vec::from_iter(shares.iter().map(runs)))
+}
+
+/// Whether a name stands for generated runs, and not for a written scenario.
+pub fn is_generated(name: &str) -> bool {
+    picks_runs(name) || name.starts_with(VARIATION_OF) || random_runs_named(name).is_some()
+}
+
+/// Whether the seeds of this name pick a kind or a source. New shares or scenarios may change that choice, so a command that
+/// repeats such a run has the name of the run instead.
+pub(crate) fn picks_runs(name: &str) -> bool {
+    name == RANDOM_ALL || name == variations::NAME
+}
+
+/// The kind of the generated run with this name.
+pub(crate) fn kind_of_run(name: &str) -> &str {
+    if name.starts_with(VARIATION_OF) { variations::NAME } else { name }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn variations_get_half_of_the_time_of_a_sweep() {
+        let mut all = 0;
+        let mut varied = 0;
+        for seed in 0..50_000 {
+            let name = pick_kind(&SHARES, seed);
+            let millis = SHARES.iter().find(|share| share.name == name).unwrap().millis;
+            all += millis;
+            varied += if name == variations::NAME { millis } else { 0 };
+        }
+
+        assert_eq!(SHARES.iter().map(|share| share.percent).sum::<u64>(), 100);
+        assert!((48..=52).contains(&(varied * 100 / all)), "{varied} of {all} ms");
+    }
+
+    #[test]
+    fn the_name_of_a_picked_run_selects_the_same_run() {
+        let all = Runs::named(RANDOM_ALL).unwrap();
+        for seed in 0..60 {
+            let picked = all.of_seed(seed);
+            let again = Runs::named(&picked.name).unwrap().of_seed(seed);
+            assert_eq!(Scenario { name: picked.name.clone(), ..again }, picked);
+        }
+    }
+}

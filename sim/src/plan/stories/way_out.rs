@@ -1,0 +1,59 @@
+//! Keeps a changed story fair: when its faults end, the cluster must be able to recover.
+//!
+//! The simulator itself restores links, disks and power at the end. It does not undo the decisions of operators.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use reknit::model::Labels;
+
+use crate::referee::losses::CLOCK_ERROR_MAX;
+use crate::scenario::{PlacementStep, Scenario, Step, Timed};
+
+/// Whether the cluster has a member at all times, and ends with an owner for each placement rule.
+///
+/// With rules, the last member must also keep its disk. An empty node cannot know that its seeds have left, and waits for their data.
+pub(super) fn has_way_out(story: &Scenario) -> bool {
+    let mut members: BTreeSet<&String> = story.nodes.iter().collect();
+    let mut labels: BTreeMap<&String, &Labels> = BTreeMap::new();
+    let mut wiped = BTreeSet::new();
+    for timed in &story.timeline {
+        match &timed.step {
+            Step::Wipe(node) => _ = wiped.insert(node),
+            Step::Join(node) | Step::Restart(node) => _ = members.insert(node),
+            Step::Leave(node) | Step::Remove(node) => _ = members.remove(node),
+            Step::Placement(PlacementStep::Labels(node, own)) => _ = labels.insert(node, own),
+            _ => {}
+        }
+        if members.is_empty() {
+            return false;
+        }
+    }
+    let has_owner = |(name, value): &(String, String)| {
+        members.iter().filter_map(|node| labels.get(node)).any(|own| own.get(name) == Some(value))
+    };
+    let rules = story.placements().last().map_or(&[][..], |placement| placement.rules());
+    let waits_for_good = !rules.is_empty() && members.len() == 1 && members.is_subset(&wiped);
+    !waits_for_good && rules.iter().filter_map(|rule| rule.on.as_ref()).all(has_owner)
+}
+
+/// Appends the steps of an operator who makes all nodes writable, and corrects the clocks that are far off. Such nodes
+/// rightly keep expired data.
+pub(super) fn end_lasting_states(story: &mut Scenario) {
+    let mut read_only = BTreeSet::new();
+    let mut offsets: BTreeMap<&String, i64> = BTreeMap::new();
+    for timed in &story.timeline {
+        match &timed.step {
+            Step::Mode { node, is_read_only: true } => _ = read_only.insert(node),
+            Step::Mode { node, is_read_only: false } => _ = read_only.remove(node),
+            Step::Skew(node, millis) => _ = offsets.insert(node, *millis),
+            Step::Jump(node, millis) => *offsets.entry(node).or_default() += millis,
+            _ => {}
+        }
+    }
+    offsets.retain(|_, millis| u128::from(millis.unsigned_abs()) > CLOCK_ERROR_MAX.as_millis());
+    let modes = read_only.into_iter().map(|node| Step::Mode { node: node.clone(), is_read_only: false });
+    let clocks = offsets.into_keys().map(|node| Step::Skew(node.clone(), 0));
+    let at = story.end();
+    let steps = Vec::from_iter(modes.chain(clocks).map(|step| Timed { at, step }));
+    story.timeline.extend(steps);
+}
