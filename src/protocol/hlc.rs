@@ -4,7 +4,7 @@
 //! clock.
 //!
 //! The clock never falls behind a timestamp that the node has stored, or the clock that a peer sent. A
-//! timestamp further ahead than `max_clock_drift` only orders its own key.
+//! timestamp that is further ahead than `max_clock_drift` when it arrives only orders its own key.
 
 use std::time::Duration;
 
@@ -46,6 +46,18 @@ impl Hlc {
         self.correct(now);
         let stamp = wall(now).max(self.high_water).max(floor).next();
         self.observe(stamp, now);
+        stamp
+    }
+
+    /// Like [`Hlc::issue`], but the timestamp also exceeds `stored`, which does not move the clock.
+    ///
+    /// A stored timestamp has moved the clock when it arrived, unless it was too far ahead then. Following it now would let up to
+    /// `drift_max` pass between the checks of a request and its writes, and a value that was alive for the first would expire.
+    pub(crate) fn issue_after(&mut self, now: Now, floor: Stamp, stored: Stamp) -> Stamp {
+        let stamp = self.issue(now, floor).max(stored.next());
+        if stamp > self.high_water {
+            self.ignored = self.ignored.max(stamp);
+        }
         stamp
     }
 

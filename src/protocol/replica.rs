@@ -344,10 +344,8 @@ impl Replica {
         if self.has_watermark_ahead(now, store)? {
             floor = floor.max(rows::gc_watermark(store, rows::chunk(&key))?);
         }
-        if let Saw::Token(token) = saw {
-            floor = floor.max(token.stamp);
-        }
-        let stamp = kept.unwrap_or_else(|| self.clock.issue(now, floor));
+        let known = if let Saw::Token(token) = saw { token.stamp } else { Stamp::default() };
+        let stamp = kept.unwrap_or_else(|| self.clock.issue_after(now, known, floor));
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
         if self.damaged.contains_key(&key)
