@@ -8,7 +8,8 @@
 //! continues from a checkpoint, once it has seen everything that the previous node had seen. If these dots would make
 //! the cursor too long, they are left out. The client can then continue at the same node only. At any other node, it
 //! has to start from the beginning. The same applies to a client that was shown a corrupt record, or a history that lacks
-//! the ancestor of a patch.
+//! the ancestor of a patch. After a corrupt record, the position also ends with the process: the next one may run on a restored
+//! disk, which has the same log and a sound record.
 //!
 //! Garbage collection removes tombstones from the log. A client that has not received all collected dots may have missed
 //! a delete, and has to start over, too. A resync also removes versions, and so does the end of a quarantine without a repair. After
@@ -198,8 +199,13 @@ pub(crate) fn look_at(
     };
     // After the end that the client has reached here, a dot that it knows belongs to a version that has returned.
     let is_all_new = log.is_valid(cursor.position) && cursor.position.at == cursor.position.end;
-    let after = |at, known, is_whole| {
-        let mut cursor = after(&log, at, known, &seen, is_whole).with_collected(&collected);
+    // Once the log has grown, its end tells it from every disk that had the record before the damage.
+    let was_shown_damage = log.is_fleeting(cursor.position) && cursor.position.end == log.end();
+    let after = |step: &ChangeStep, at, known| {
+        let mut cursor = after(&log, at, known, &seen, step.is_whole).with_collected(&collected);
+        if was_shown_damage || step.changes.iter().any(|(_, record)| !record.is_sound()) {
+            cursor.position = log.fleeting_position(at);
+        }
         if has_lost {
             cursor.known.iter_mut().for_each(|known| known.told = known.told.intersection(&seen));
         }
@@ -210,7 +216,7 @@ pub(crate) fn look_at(
     let (mut all, mut passed) = (keys.entries(store, at, log.end())?, 0);
     while !step.is_whole {
         if passed >= keys.passed_max {
-            step.cursor = after(at, known, false);
+            step.cursor = after(&step, at, known);
             return Ok(Look::Step(step));
         }
         step.is_whole = all.is_some();
@@ -225,7 +231,7 @@ pub(crate) fn look_at(
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
                     step.is_whole = false;
-                    step.cursor = after(at, known, false);
+                    step.cursor = after(&step, at, known);
                     return Ok(Look::Step(step));
                 }
                 // The client does not receive these versions, so no dot may keep them from it later.
@@ -244,7 +250,7 @@ pub(crate) fn look_at(
     if let Some(known) = &mut known {
         known.late = untold.added_to(store, &known.late)?;
     }
-    step.cursor = after(log.end(), known, true);
+    step.cursor = after(&step, log.end(), known);
     Ok(Look::Step(step))
 }
 

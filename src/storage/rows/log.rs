@@ -90,12 +90,32 @@ impl ChangeLog {
         LogPosition { boot, at, end: self.end }
     }
 
+    /// Like [`ChangeLog::position`], but valid only until the next start. It suits a reader that has met damage which the log does
+    /// not show: a restored disk may have the same log without that damage.
+    pub(crate) fn fleeting_position(&self, at: u64) -> LogPosition {
+        let position = self.position(at);
+        LogPosition { boot: !position.boot, ..position }
+    }
+
+    /// Whether this is a valid result of [`ChangeLog::fleeting_position`].
+    pub(crate) fn is_fleeting(&self, position: LogPosition) -> bool {
+        let is_of_this_start = self.boots.last().is_some_and(|(boot, _)| !*boot == position.boot);
+        is_of_this_start && position.at <= position.end && position.end <= self.end
+    }
+
     /// Whether a reader may continue from this position. It may not if an older state of the disk was restored since
     /// then, because new versions may have places that the reader has already passed.
     pub fn is_valid(&self, position: LogPosition) -> bool {
-        let Some(boot) = self.boots.iter().position(|(boot, _)| *boot == position.boot) else { return false };
+        let Some(boot) = self.boots.iter().position(|(boot, _)| *boot == position.boot) else {
+            return self.is_fleeting(position);
+        };
         let end = self.boots.get(boot + 1).map_or(self.end, |(_, end)| *end);
         position.at <= position.end && position.end <= end
+    }
+
+    /// Uses up a place for a change that leaves no entry. Later positions are then invalid on a disk from before that change.
+    pub(super) fn skip_place(&mut self) {
+        self.end += 1;
     }
 
     /// Adds an entry for a new version.

@@ -45,6 +45,8 @@ pub fn put_in_quarantine(
     for (place, _) in store.scan(Table::Bodies, range, usize::MAX, false)? {
         batch.remove(Table::Bodies, place);
     }
+    // Readers pass the lost versions from now on. A restored disk that has them again must not let these readers continue.
+    log.skip_place();
     put_row(store, log, batch, key, &Row { versions: saved }, &[])?;
     if !lost.is_empty() || dots.is_empty() {
         put_quarantined(batch, key, record, &lost);
