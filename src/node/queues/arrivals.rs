@@ -11,6 +11,7 @@ use super::recent_writes::RecentWrites;
 use crate::model::keeper::{CallPiece, KeeperReply};
 use crate::model::{Dot, Instant, MemberState, NodeId, PartitionId, Refusal, Reply};
 use crate::node::Node;
+use crate::protocol::replication::hubs::hub_of;
 use crate::storage::Storage;
 
 /// Maximum time for which a call waits for writes. It is then declined.
@@ -56,8 +57,13 @@ impl<S: Storage> Node<S> {
             }
         }
         // The sender's pushes came first, so it has left its missing writes to a stream.
-        let (origin, seen) = (cx.membership.member(from).and_then(|it| it.origin), cx.replica.seen());
-        if arrival.writes.iter().any(|(_, dot)| Some(dot.origin) == origin && !seen.contains(*dot)) {
+        // A hub also pushes for the members behind it. A later pull could find bulk data ahead of these writes.
+        let is_pushed_by_sender = |dot: &Dot| {
+            let author = cx.membership.others().find(|member| member.origin == Some(dot.origin));
+            author.is_some_and(|author| author.id == *from || hub_of(cx, &author.id) == Some(from))
+        };
+        if arrival.writes.iter().any(|(_, dot)| !cx.replica.seen().contains(*dot) && is_pushed_by_sender(dot))
+        {
             self.replication.pull_from(cx.now, from);
         }
         let delay = if arrival.request.is_some() { ANSWER_DELAY_MAX } else { CALL_DELAY_MAX };
