@@ -14,7 +14,7 @@ use crate::check::answers::{CallAnswer, Shown, ShownState, ShownValue};
 use crate::random::{self, MomentRng};
 use crate::scenario::calls::{ApplyPart, CallKind, Guard, ITEM, PartAction, uses_item};
 
-/// Maximum time for a call. It exceeds all time limits of the store.
+/// Maximum time for a call. It exceeds all time limits of the store, but these stand still while a slow link moves data.
 const CALL_TIME_MAX: Duration = Duration::from_secs(90);
 /// Maximum time for which a step waits until its mirror is current.
 const WATCH_TIME_MAX: Duration = Duration::from_secs(2);

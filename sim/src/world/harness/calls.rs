@@ -200,7 +200,7 @@ impl Harness {
             let StoreProcess { store, services, runtime, .. } = &self.calls.processes[&node];
             let (store, memory, is_patient) = (store.clone(), self.calls.memory.clone(), open.is_final);
             let (redis, tags) = (services.redis().clone(), memory.lock().tags.clone());
-            let link_time = if self.oracle.has_rules() { self.link_time() } else { Duration::ZERO };
+            let link_time = self.link_time();
             let client =
                 StoreClient { store, redis, runtime: runtime.clone(), memory, tags, is_patient, link_time };
             runtime.spawn(Box::pin(client.run(id, open.call.kind.clone())));
