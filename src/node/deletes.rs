@@ -141,7 +141,10 @@ impl<S: Storage> Node<S> {
         let is_reference = self.deletes.resync.is_reference(self.cx.now.mono);
         // A collection ends all handshakes, so the data in the pipes would have to cross again.
         let has_bulk = !is_urgent && self.links().has_any_bulk();
-        self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, is_reference || has_bulk)
+        // The seed node for which the level waits may have older values of these keys. Only evidence tells them from new writes.
+        let awaits_evidence = !is_urgent && self.cx.membership.is_rising_to(Feature::Evidence.level());
+        let must_wait = is_reference || has_bulk || awaits_evidence;
+        self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
     }
 
     /// Finds out whether a replica holds anything for garbage collection. It cannot become dormant before it knows.

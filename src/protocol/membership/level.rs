@@ -47,6 +47,13 @@ impl Membership {
         (is_confirmed && !awaits_seed).then_some(level)
     }
 
+    /// Whether the cluster is below this level although no member holds it there. It only waits for seed nodes or confirmations.
+    pub(crate) fn is_rising_to(&self, level: ClusterLevel) -> bool {
+        let own = self.me.protocol;
+        let is_possible = (own.min + 1..=own.max).contains(&level.number());
+        self.hosted.is_none() && is_possible && !self.others().any(|member| level.waits_for(member))
+    }
+
     /// Announces a higher level of this node. The caller must store it in the same turn.
     pub(crate) fn announce_level(&mut self, now: Now, level: ClusterLevel) {
         debug_assert!(level.number() > self.me.protocol.min, "a level only rises");
