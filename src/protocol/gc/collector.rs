@@ -34,6 +34,7 @@ use crate::model::{
 use crate::protocol::conflict::cell;
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::polling::Polling;
 use crate::protocol::gc::{evidence, histories};
 use crate::protocol::outbox::Level;
 use crate::protocol::replica::Replica;
@@ -50,7 +51,8 @@ pub const CUTS_MAX: usize = 8;
 pub const LOOK_MIN: Duration = Duration::from_millis(50);
 /// Maximum interval between two garbage collections.
 pub const LOOK_MAX: Duration = Duration::from_secs(900);
-/// Maximum time that garbage collection is delayed while peers resync from this node, or a slow link has a backlog.
+/// Maximum time that garbage collection is delayed while peers resync from this node, a slow link has a backlog, or the cluster
+/// level is about to allow evidence.
 pub const HELD_PATIENCE: Duration = Duration::from_secs(300);
 /// Maximum time that garbage collection is delayed while streams run.
 pub const STREAM_PATIENCE: Duration = Duration::from_secs(30);
@@ -82,6 +84,9 @@ pub struct Collector {
     streamed_at: Option<Instant>,
     /// Members whose state was unknown at the last check. They block garbage collection.
     waits_for: Vec<NodeId>,
+    /// The questions to peers that are not known to have all versions, and those for the clocks of the peers.
+    state_polling: Polling,
+    clock_polling: Polling,
     /// The end of the change log when the node last held nothing that can be garbage-collected.
     empty_at: Option<u64>,
     /// Whether the node takes writes, at least those that free space.
@@ -165,6 +170,8 @@ impl Collector {
             collected_at: now.mono,
             streamed_at: None,
             waits_for: Vec::new(),
+            state_polling: Polling::default(),
+            clock_polling: Polling::default(),
             empty_at: None,
             may_join: true,
             is_urgent: false,
@@ -271,6 +278,8 @@ impl Collector {
         }
         if round.has_unconfirmed {
             cx.out.count("deadlines_unconfirmed", 1);
+        }
+        if self.clock_polling.is_due(round.has_unconfirmed, cx.now.mono, cx.replica.log().end()) {
             handshakes.compare_clocks(cx);
         }
         self.truncated_at = round.twice.unwrap_or(std::mem::take(&mut self.truncated_at));
@@ -341,9 +350,11 @@ impl Collector {
             return Ok(());
         }
         let (cut, unknown) = handshakes.stable_cut(cx);
-        for peer in cx.membership.reachable() {
-            if !handshakes.is_whole(cx, &peer) {
-                handshakes.refresh(cx, &peer);
+        let mut lagging = cx.membership.reachable();
+        lagging.retain(|peer| !handshakes.is_whole(cx, peer));
+        if self.state_polling.is_due(!lagging.is_empty(), cx.now.mono, cx.replica.log().end()) {
+            for peer in &lagging {
+                handshakes.refresh(cx, peer);
             }
         }
         self.waits_for = unknown;

@@ -5,5 +5,6 @@ pub mod dot_digest;
 pub(crate) mod evidence;
 pub mod handshake;
 pub(crate) mod histories;
+mod polling;
 pub mod resync;
 pub mod retirement;

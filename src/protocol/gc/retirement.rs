@@ -23,6 +23,7 @@ use std::time::Duration;
 use crate::model::{Instant, Now, Origin, Retired};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
+use crate::protocol::gc::polling::Polling;
 use crate::protocol::replica::Replica;
 use crate::storage::rows;
 use crate::storage::{Storage, StorageError};
@@ -32,12 +33,14 @@ use crate::storage::{Storage, StorageError};
 pub struct Retirement {
     interval: Duration,
     next_look: Instant,
+    /// The questions to the members that do not agree yet.
+    polling: Polling,
 }
 
 impl Retirement {
     /// Looks for origins to retire once per `interval`.
     pub fn new(interval: Duration, now: Now) -> Retirement {
-        Retirement { interval, next_look: now.mono + interval }
+        Retirement { interval, next_look: now.mono + interval, polling: Polling::default() }
     }
 
     /// The time of the next look.
@@ -69,7 +72,7 @@ impl Retirement {
             }
             if retired.is_none() {
                 handshakes.check_retired(cx);
-                retired = propose(cx, handshakes)?;
+                retired = propose(cx, handshakes, &mut self.polling)?;
             }
         }
         let Some(retired) = retired else { return Ok(()) };
@@ -88,6 +91,7 @@ impl Retirement {
 fn propose(
     cx: &mut Context<impl Storage>,
     handshakes: &mut Handshakes,
+    polling: &mut Polling,
 ) -> Result<Option<Retired>, StorageError> {
     let (count, kept) = (cx.replica.seen().origin_count(), cx.replica.bounds().origins);
     if count <= kept || cx.replica.has_unconfirmed() || !handshakes.knows_holders(cx) {
@@ -105,9 +109,12 @@ fn propose(
         return Ok(None);
     };
     let waits_for = handshakes.disagree(cx, retired);
-    let reachable = cx.membership.reachable();
-    for peer in waits_for.iter().filter(|peer| reachable.contains(peer)) {
-        handshakes.refresh(cx, peer);
+    let mut asked = cx.membership.reachable();
+    asked.retain(|peer| waits_for.contains(peer));
+    if polling.is_due(!asked.is_empty(), cx.now.mono, cx.replica.log().end()) {
+        for peer in &asked {
+            handshakes.refresh(cx, peer);
+        }
     }
     Ok(waits_for.is_empty().then_some(retired))
 }
