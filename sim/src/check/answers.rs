@@ -81,6 +81,8 @@ pub(crate) struct JudgedCall<'a> {
     pub censuses: Option<(&'a Census, &'a Census)>,
     /// The rows that the node must have once it has copied its data.
     pub owed: &'a BTreeMap<Key, Vec<Version>>,
+    /// Those keys of a mirror of which a new version has become durable during the call.
+    pub written: &'a BTreeSet<Key>,
     /// The slowest wall clock at the beginning, in milliseconds. `None` if a clock was set during the call.
     pub slowest_clock: Option<u64>,
     /// Whether all faults had long ended.
@@ -226,8 +228,10 @@ impl JudgedCall<'_> {
         let is_mirror = matches!(self.kind, CallKind::Watch { .. });
         after.keys().into_iter().chain(shown.keys.keys()).filter(|key| shown.vouches_for(key)).find_map(
             |key| {
-                // A key without a row may have come and gone during the call. A mirror must then have heard of both.
-                let row = self.steady_row(key).filter(|row| is_mirror || !row.is_empty())?;
+                // A key without a row may have come and gone during the call. The next watch judges a mirror that has heard
+                // of the first only.
+                let is_known = |row: &&[Version]| !row.is_empty() || is_mirror && !self.written.contains(key);
+                let row = self.steady_row(key).filter(is_known)?;
                 if self.outlasts_deadline(key, row) {
                     return None;
                 }

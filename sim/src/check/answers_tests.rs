@@ -65,6 +65,7 @@ fn judged(
         policies: &Policies::default(),
         censuses: Some((&before, &after)),
         owed: &BTreeMap::new(),
+        written: &BTreeSet::new(),
         slowest_clock: Some(100),
         is_final: false,
     };

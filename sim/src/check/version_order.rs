@@ -48,11 +48,19 @@ pub fn regression(
     if let Some(tombstone) = no_resurrection::resurrected(facts, found, floor) {
         return Some(Regression { code: promises::NORES, missing: tombstone });
     }
-    if facts.orphaned.contains(facts.version(top).dot) {
+    if facts.orphaned.contains(facts.version(top).dot) || found.is_none() && loses_to_orphan(facts, key, top)
+    {
         return None;
     }
     if let Some(write) = durability::lost_write(facts, key, found, top, writer.filter(|_| found.is_some())) {
         return Some(Regression { code: promises::DUR, missing: write });
     }
     Some(Regression { code: promises::ORD, missing: top })
+}
+
+/// Whether a resync has orphaned a later write of the key. Its node had replaced `version` by it, so nothing is left of either.
+fn loses_to_orphan(facts: &Facts, key: KeyNo, version: VersionNo) -> bool {
+    facts.key(key).versions.iter().any(|&later| {
+        facts.orphaned.contains(facts.version(later).dot) && facts.rank(version).loses_to(facts.rank(later))
+    })
 }

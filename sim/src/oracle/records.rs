@@ -109,8 +109,10 @@ impl Oracle {
 
     /// Learns of a version on a node's disk.
     pub(super) fn version_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
-        if !self.has_own_checker(key) {
-            let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
+        let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
+        if self.siblings.applies_to(key) {
+            self.observe_multi_version(sighting, node, key, version);
+        } else if !self.has_own_checker(key) {
             self.observe(sighting, key, version);
         }
     }

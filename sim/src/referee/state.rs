@@ -210,6 +210,16 @@ impl Referee {
         parts.filter(|part| part.key == *key).for_each(|part| part.rows.push(ledger.moment(node, is_copy)));
     }
 
+    /// The number of changes of rows and of faults so far.
+    pub fn moment(&self) -> u64 {
+        self.moment
+    }
+
+    /// Whether a version of a key has first reached a disk after this moment.
+    pub fn is_written_since(&self, key: &Key, moment: u64) -> bool {
+        self.keys.get(key).is_some_and(|ledger| ledger.versions.values().any(|known| known.born > moment))
+    }
+
     /// A disk was wiped, restored or cloned.
     pub fn disk_replaced(&mut self, node: usize, disk: &Dump) {
         for ledger in self.keys.values_mut() {

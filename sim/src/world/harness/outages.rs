@@ -27,6 +27,8 @@ pub(super) struct Outages {
     crashed: BTreeMap<usize, Duration>,
     /// The nodes whose process is ending after an orderly stop.
     pub stopped: BTreeSet<usize>,
+    /// Each node with a peer that it could not reach until the faults ended, and that time.
+    apart_until: BTreeMap<(usize, usize), Duration>,
 }
 
 impl Harness {
@@ -48,6 +50,28 @@ impl Harness {
             Step::Heal => self.outages.has_lasting_fault = false,
             _ => {}
         }
+    }
+
+    /// The faults are about to end. No step of the timeline tells which nodes this connects.
+    pub(super) fn note_end_of_faults(&mut self, at: Duration) {
+        for node in 0..self.nodes.len() {
+            for peer in 0..self.nodes.len() {
+                if self.nodes[peer].is_removed || !self.can_reach(node, peer) {
+                    self.outages.apart_until.insert((node, peer), at);
+                }
+            }
+        }
+    }
+
+    /// Whether a peer runs, and the links between it and a node are whole.
+    pub(super) fn can_reach(&self, node: usize, peer: usize) -> bool {
+        let is_cut = self.links.is_cut(node, peer) || self.links.is_cut(peer, node);
+        self.is_on(peer) && !self.nodes[peer].is_paused && !is_cut
+    }
+
+    /// Whether the end of the faults has given a node this peer back since the node's start.
+    pub(super) fn has_regained(&self, node: usize, peer: usize) -> bool {
+        self.outages.apart_until.get(&(node, peer)).is_some_and(|until| *until > self.nodes[node].started_at)
     }
 
     pub(super) fn note_outage_in(&mut self, at: Duration, node: usize, event: &Event) {

@@ -145,6 +145,7 @@ impl Harness {
     fn end_faults(&mut self, at: Duration) {
         self.record_phase(at, "heal");
         self.note_outage(at, &Step::Heal);
+        self.note_end_of_faults(at);
         self.links.become_benign();
         self.show_cut_links(at);
         for (number, node) in self.nodes.iter_mut().enumerate() {

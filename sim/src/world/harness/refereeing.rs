@@ -134,12 +134,7 @@ impl Harness {
                 | Step::Hold(..) => false,
                 _ => timed.at <= since,
             });
-        let is_whole = |peer: &usize| {
-            self.is_on(*peer)
-                && !self.nodes[*peer].is_paused
-                && !self.links.is_cut(node, *peer)
-                && !self.links.is_cut(*peer, node)
-        };
+        let is_whole = |peer: &usize| self.can_reach(node, *peer) && !self.has_regained(node, *peer);
         let is_reliable = is_calm && self.links.counts.lost == 0;
         self.judged_nodes()
             .into_iter()

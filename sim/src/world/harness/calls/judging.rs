@@ -55,6 +55,8 @@ struct EndedGroup {
 pub(super) struct CallStart {
     at: Duration,
     epoch: u64,
+    /// The moment of the referee.
+    moment: u64,
     scope: CallScope,
     census: Census,
     /// The rows that were owed to the node by then. A row that reaches all replicas later may be missing in the answer.
@@ -143,9 +145,11 @@ impl Harness {
             .filter(|(key, _)| scope.contains(key))
             .map(|(key, row)| (key.clone(), row.clone()))
             .collect();
+        let moment = self.referee.lock().moment();
         CallStart {
             at,
             epoch,
+            moment,
             scope,
             census,
             owed,
@@ -277,6 +281,13 @@ impl Harness {
         let during = self.scenario.timeline.iter().filter(|timed| (start.at..=at).contains(&timed.at));
         let mut steps = during.map(|timed| &timed.step);
         let is_clock_set = steps.any(|step| matches!(step, Step::Skew(..) | Step::Jump(..)));
+        let mut written = BTreeSet::new();
+        if let (CallAnswer::Keys(mirror), CallKind::Watch { .. }) = (answer, &open.call.kind) {
+            let referee = self.referee.lock();
+            written.extend(
+                mirror.keys.keys().filter(|key| referee.is_written_since(key, start.moment)).cloned(),
+            );
+        }
         let call = JudgedCall {
             kind: &open.call.kind,
             scope: &start.scope,
@@ -284,6 +295,7 @@ impl Harness {
             policies: &self.scenario.config.policies,
             censuses: after.as_ref().map(|after| (&start.census, after)),
             owed: &start.owed,
+            written: &written,
             slowest_clock: Some(start.slowest_clock).filter(|_| !is_clock_set),
             is_final: open.is_final,
         };

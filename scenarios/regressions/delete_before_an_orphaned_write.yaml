@@ -1,0 +1,19 @@
+about: >
+  A removed node has deleted a key and written it again. Below cluster level 3, its write is orphaned on its return, and the key
+  is absent. DUR missed the delete, which that write had replaced.
+
+cluster:
+  nodes: a b c
+  config: { max_cluster_level: 1, tombstone_grace: 200ms }
+
+timeline:
+  - 2s   isolate c
+  - 3s   delete c color
+  - 3.5s put c color green
+  - 4s   crash c
+  - 6s   remove c
+  - 7s   delete a t/4
+  - 12s  restart c
+
+check:
+  - get everywhere color is absent
