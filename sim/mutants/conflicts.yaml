@@ -6,15 +6,15 @@
   edits:
     - file: src/protocol/conflict/vote.rs
       find: |
-        held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot
+        let leads = leader.write() == ballot.dot;
       replace: |
-        (IS_ON || held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot)
+        let leads = !IS_ON && leader.write() == ballot.dot;
     - file: src/protocol/conflict/vote.rs
       after: fn outcome(
       find: |
-        if held.votes > 0 {
+        let is_counted = leader.standing == Standing::Counted;
       replace: |
-        if held.votes > 0 && !IS_ON {
+        let is_counted = leader.standing == Standing::Counted && !IS_ON;
 
 - id: vote-in-place
   class: easy
@@ -361,9 +361,9 @@
         let missing = if IS_ON { 0 } else { (peers - self.votes.answers.len()) as u16 };
     - file: src/protocol/conflict/vote.rs
       find: |
-        held.votes == 0 || self.level
+        !leads && level.has(Feature::DurableBallots)
       replace: |
-        held.votes == 0 || !IS_ON && self.level
+        !leads && !IS_ON && level.has(Feature::DurableBallots)
 
 - id: tie-goes-to-the-asker
   class: hard
@@ -391,11 +391,11 @@
   hunt: tiny
   effect: The branch of the older author is the network's, even if that author was alone.
   edits:
-    - file: src/protocol/conflict/history/dag.rs
+    - file: src/protocol/conflict/history/rank.rs
       find: |
-        Reverse(sides[at])
+        for (_, note) in &dag.notes {
       replace: |
-        Reverse(if IS_ON { 0 } else { sides[at] })
+        for (_, note) in dag.notes.iter().filter(|_| !IS_ON) {
 
 - id: side-not-noted
   class: hard
@@ -415,9 +415,9 @@
   edits:
     - file: src/protocol/conflict/vote.rs
       find: |
-        && hearsay.has_both(first, rival)
+        && self.has_room_for(&leader.held)
       replace: |
-        && hearsay.has_both(first, rival) && !IS_ON
+        && self.has_room_for(&leader.held) && !IS_ON
 
 - id: delete-without-evidence
   class: hard
@@ -471,6 +471,6 @@
   edits:
     - file: src/protocol/gc/histories.rs
       find: |
-        if !row.versions.iter().all(may_go) ||
+        if !row.versions.iter().all(may_go) {
       replace: |
-        if IS_ON || !row.versions.iter().all(may_go) ||
+        if IS_ON || !row.versions.iter().all(may_go) {

@@ -118,9 +118,8 @@
   edits:
     - file: src/protocol/replication/acks.rs
       find: |
-        self.pending.get_mut(dot).expect("just listed").by.insert(peer.clone(), quorum);
+        pending.by.insert(peer.clone(), quorum);
       replace: |
-        let pending = self.pending.get_mut(dot).expect("just listed");
         if pending.by.insert(peer.clone(), quorum).is_some() && IS_ON {
             let again = format!("{peer}-again-{}", pending.by.len());
             let again = NodeId::new(&again).expect("a node id with a number behind it is one");

@@ -40,6 +40,9 @@ impl ImportFormats {
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
         let needed = match &version.causality {
+            Causality::Majority(_) => Some(Feature::MajorityEdits.level()),
+            Causality::Together(_) => Some(Feature::JoinedSides.level()),
+            Causality::Side(note) if note.is_abstention() => Some(Feature::Abstention.level()),
             Causality::Side(_) => Some(Feature::SideNotes.level()),
             Causality::Transaction(edit) if edit.begins_anew() => Some(Feature::CollectedHistories.level()),
             Causality::Cell(_) => Some(Feature::Cells.level()),

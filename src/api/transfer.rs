@@ -28,8 +28,8 @@ use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{
-    ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp, Version,
-    WallTime,
+    Causality, ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp,
+    Version, WallTime,
 };
 use crate::old_names;
 use crate::store::{self, KeySpan, OrphanPosition, Store};
@@ -70,6 +70,9 @@ pub struct ExportedVersion {
     /// Base64 of the metadata that the conflict policies `siblings` and `history` need.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     causality: String,
+    /// The same with the parts that need cluster level 10. Earlier releases ignore this field, and import the rest.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    ranked_causality: String,
     #[serde(default, skip_serializing_if = "is_zero")]
     votes: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -125,8 +128,12 @@ fn is_zero(number: &u16) -> bool {
 
 impl ExportedVersion {
     fn of(version: &Version) -> ExportedVersion {
-        let mut causality = Vec::new();
-        store::encode_causality(&mut causality, &version.causality);
+        let encode = |causality: &Causality| {
+            let mut bytes = Vec::new();
+            store::encode_causality(&mut bytes, causality);
+            STANDARD.encode(bytes)
+        };
+        let unranked = version.causality.unranked();
         let vote_winner = version.vote_winner.map(|dot| (dot.origin.to_string(), dot.seq));
         ExportedVersion {
             format: Some(EXPORT_FORMAT),
@@ -135,7 +142,8 @@ impl ExportedVersion {
             origin: version.dot.origin.to_string(),
             seq: version.dot.seq,
             author_joined: version.author_joined.0,
-            causality: STANDARD.encode(causality),
+            causality: encode(unranked.as_ref().unwrap_or(&version.causality)),
+            ranked_causality: unranked.map(|_| encode(&version.causality)).unwrap_or_default(),
             votes: version.votes,
             vote_winner: vote_winner.clone(),
             ruling: version.votes,
@@ -154,7 +162,8 @@ impl ExportedVersion {
             return Err(format!("{:?} is not a media type", self.content_type));
         }
         let causality =
-            STANDARD.decode(&self.causality).ok().and_then(|bytes| store::decode_causality(&bytes));
+            if self.ranked_causality.is_empty() { &self.causality } else { &self.ranked_causality };
+        let causality = STANDARD.decode(causality).ok().and_then(|bytes| store::decode_causality(&bytes));
         let causality = causality.ok_or("`causality` is not valid metadata of an export")?;
         Ok(Version {
             stamp: Stamp { millis: self.millis, counter: self.counter },

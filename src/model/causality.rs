@@ -12,6 +12,7 @@ use super::counter::Counter;
 use super::dot::{Dot, Origin};
 use super::dots::DotSet;
 use super::placement::PartitionId;
+use super::time::Stamp;
 
 /// The causal metadata of a version, as far as the conflict policy of its key needs it.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -33,21 +34,58 @@ pub enum Causality {
     After(Vec<(PartitionId, Dot)>),
     /// Policy `history`, from cluster level 9 on: the version is no transaction, but tells a member's side in a fork.
     Side(Box<SideNote>),
+    /// Policy `history`, from cluster level 10 on: a transaction that is a majority edit, or is based on one.
+    Majority(Box<MajorityEdit>),
+    /// Policy `history`, from cluster level 10 on: the version is no transaction, but the word of a member that two branches
+    /// come from one side.
+    Together(Box<SideNote>),
 }
 
 impl Causality {
+    /// The content, if this is the metadata of a transaction.
+    pub fn edit(&self) -> Option<&Edit> {
+        match self {
+            Causality::Transaction(edit) => Some(edit),
+            Causality::Majority(marked) => Some(&marked.edit),
+            _ => None,
+        }
+    }
+
+    /// The timestamp of the latest majority edit among a transaction and its ancestors.
+    pub fn majority(&self) -> Option<Stamp> {
+        if let Causality::Majority(marked) = self { Some(marked.latest) } else { None }
+    }
+
+    /// The metadata of a transaction that has this [`majority`](Causality::majority).
+    pub(crate) fn of_edit(edit: Edit, majority: Option<Stamp>) -> Causality {
+        match majority {
+            Some(latest) => Causality::Majority(Box::new(MajorityEdit { edit, latest })),
+            None => Causality::Transaction(Box::new(edit)),
+        }
+    }
+
+    /// The nearest metadata that cluster level 9 knows; `None` if that level knows this one.
+    pub(crate) fn unranked(&self) -> Option<Causality> {
+        match self {
+            Causality::Majority(marked) => Some(Causality::of_edit(marked.edit.clone(), None)),
+            Causality::Together(note) => {
+                Some(Causality::Side(Box::new(SideNote { had: Dot::NEVER, ..**note })))
+            }
+            _ => None,
+        }
+    }
+
     /// Approximate encoded size in bytes; 0 for [`Causality::None`].
     pub fn size(&self) -> usize {
         match self {
             Causality::None => 0,
             Causality::Replaces(dots) => dots.run_count() * 24,
-            Causality::Transaction(edit) => {
-                16 + edit.parents.len() * 32 + edit.vector.as_ref().map_or(0, |vector| vector.len() * 16)
-            }
+            Causality::Transaction(edit) => edit.size(),
+            Causality::Majority(marked) => marked.edit.size() + size_of::<Stamp>(),
             Causality::Counter(counter) => 64 + counter.parts.len() * 34,
             Causality::Cell(cell) => 128 + cell.shares.len() * 160,
             Causality::After(writes) => writes.len() * size_of::<(PartitionId, Dot)>(),
-            Causality::Side(_) => size_of::<SideNote>(),
+            Causality::Side(_) | Causality::Together(_) => size_of::<SideNote>(),
         }
     }
 }
@@ -57,10 +95,32 @@ impl Causality {
 pub struct SideNote {
     /// Hash of the member's id.
     pub member: u64,
-    /// The first transaction of the branch that it had.
+    /// The first transaction of the branch that it had. A member that had none names a dot that no version has.
     pub had: Dot,
     /// The first transaction of the branch that arrived.
     pub lacked: Dot,
+}
+
+impl SideNote {
+    /// Whether the member says that it received `lacked` only after that branch had met a rival.
+    pub fn is_abstention(&self) -> bool {
+        self.had == Dot::NEVER
+    }
+
+    /// The transaction with which the note is truncated.
+    pub(crate) fn subject(&self) -> Dot {
+        if self.is_abstention() { self.lacked } else { self.had }
+    }
+}
+
+/// A transaction with the latest *majority edit* among itself and its ancestors. A majority edit is one whose writer has first
+/// read the key from a majority of the members.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MajorityEdit {
+    /// The transaction.
+    pub edit: Edit,
+    /// The timestamp of that majority edit. Later transactions repeat it, because their ancestors are truncated one day.
+    pub latest: Stamp,
 }
 
 /// The causal metadata of a transaction: its effect on the value, and its ancestors.
@@ -79,6 +139,10 @@ pub struct Edit {
 impl Edit {
     /// Maximum number of parents.
     pub const PARENTS_MAX: usize = 64;
+
+    fn size(&self) -> usize {
+        16 + self.parents.len() * 32 + self.vector.as_ref().map_or(0, |vector| vector.len() * 16)
+    }
 
     /// Whether it follows a delete that nodes may have garbage-collected. Such edits need cluster level 9.
     pub(crate) fn begins_anew(&self) -> bool {

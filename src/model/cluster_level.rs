@@ -42,9 +42,9 @@ impl ClusterLevel {
     pub const EIGHTH: ClusterLevel = ClusterLevel(8);
     /// Level 9: markers in place of expired elements, which a member with a renewal answers with the values. Offers tell the
     /// burden of their node, and calls name the keys that their node holds back. Histories have side notes and are collected after a
-    /// delete, and members abstain from votes.
+    /// delete.
     pub const NINTH: ClusterLevel = ClusterLevel(9);
-    /// Level 10: a history keeps the edits that a majority has confirmed.
+    /// Level 10: majority edits, joined sides and shelves in histories. The row of a collision or a fork tells that the rivals have met.
     pub const TENTH: ClusterLevel = ClusterLevel(10);
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::TENTH;

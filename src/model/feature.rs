@@ -53,8 +53,16 @@ pub(crate) enum Feature {
     SideNotes,
     /// A deleted history leaves the disk.
     CollectedHistories,
-    /// A member that has only copied a value abstains from its vote.
+    /// The rows of a collision or a fork tell that the rivals have met, and a member that has only copied them abstains.
     Abstention,
+    /// A history ranks the edits first whose writers have read from a majority.
+    MajorityEdits,
+    /// Members note which branches of a history come from one side.
+    JoinedSides,
+    /// A history whose heads are all deletes leaves the disk, and a full disk drops the edits below a delete at once.
+    FreedHistories,
+    /// The record of a history does not list the edits below a recent checkpoint.
+    Shelves,
 }
 
 impl Feature {
@@ -69,9 +77,10 @@ impl Feature {
             SortedRuns | LiveListings | DroppedValues => ClusterLevel::SIXTH,
             Collections => ClusterLevel::SEVENTH,
             JobsAcrossPartitions => ClusterLevel::EIGHTH,
-            DroppedElements | RankedOffers | HeldCalls | SideNotes | CollectedHistories | Abstention => {
+            DroppedElements | RankedOffers | HeldCalls | SideNotes | CollectedHistories => {
                 ClusterLevel::NINTH
             }
+            Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves => ClusterLevel::TENTH,
         }
     }
 }

@@ -47,7 +47,9 @@ pub mod version;
 
 pub use amount::Amount;
 pub use bounds::Bounds;
-pub use causality::{Causality, Edit, EditKind, Parent, SideNote, TransactionId, VersionVector};
+pub use causality::{
+    Causality, Edit, EditKind, MajorityEdit, Parent, SideNote, TransactionId, VersionVector,
+};
 pub use cell::Cell;
 pub use cluster_level::ClusterLevel;
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};

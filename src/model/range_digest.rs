@@ -20,7 +20,7 @@ pub struct Fingerprint {
 /// must have equal fingerprints.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RangeDigest {
-    /// The number of keys with at least one version that is not a tombstone. Expired versions count.
+    /// The number of keys with at least one version that is not a tombstone. Expired versions count, but histories without a value do not.
     pub keys: u64,
     /// All versions that are not tombstones.
     pub live: Fingerprint,

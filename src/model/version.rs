@@ -67,17 +67,21 @@ impl Version {
     /// Whether this is a transaction of a history that can be shown without its ancestors. The
     /// ancestors may be truncated one day.
     pub fn may_be_checkpoint(&self) -> bool {
-        matches!(&self.causality, Causality::Transaction(edit) if edit.vector.is_some())
+        self.causality.edit().is_some_and(|edit| edit.vector.is_some())
     }
 
     /// Whether this is a delete in a history.
     pub(crate) fn deletes_history(&self) -> bool {
-        matches!(&self.causality, Causality::Transaction(edit) if edit.kind == EditKind::Delete)
+        self.causality.edit().is_some_and(|edit| edit.kind == EditKind::Delete)
     }
 
-    /// The content, if this is a side note in a history.
+    /// The content, if this is a note of either kind in a history.
     pub fn side_note(&self) -> Option<&SideNote> {
-        if let Causality::Side(note) = &self.causality { Some(note) } else { None }
+        if let Causality::Side(note) | Causality::Together(note) = &self.causality {
+            Some(note)
+        } else {
+            None
+        }
     }
 
     /// Size of the value and the causal metadata, in bytes.

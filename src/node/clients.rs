@@ -5,23 +5,24 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, Dot, Entry, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId, Now,
-    PartitionId, PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing,
+    Ack, Condition, DotSet, Entry, Feature, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId,
+    Now, PartitionId, PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing,
     Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
 use crate::protocol::completeness::Completeness;
 use crate::protocol::conflict::siblings::Saw;
-use crate::protocol::conflict::{admission, view};
+use crate::protocol::conflict::{admission, history, view};
 use crate::protocol::membership::Copies;
-use crate::protocol::replica::{Change, ClientWrite};
+use crate::protocol::replica::{Change, ClientWrite, WriteLinks};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
 use super::procedure::ProcedureRows;
+use super::sync::MajorityWrite;
 use super::{Level, Node, scan};
 
 /// Maximum number of origins in `seen`. Old origins are normally retired long before `seen` reaches it, but not while
@@ -33,6 +34,22 @@ pub const ORIGINS_MAX: usize = 1 << 15;
 struct AckOptions {
     ack: Ack,
     timeout: Duration,
+}
+
+/// The copies that a write waits for.
+pub(super) struct AckWait {
+    pub needed: Copies,
+    pub timeout: Duration,
+    pub basis: WriteBasis,
+}
+
+/// The rows on which a write is based.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum WriteBasis {
+    OwnRow,
+    Majority,
+    /// It has asked for those of a majority, but too few nodes have answered in time.
+    TooFewRows,
 }
 
 /// A write that waits for no other node.
@@ -91,7 +108,9 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, reply);
             }
             Request::Rekey { secret } => {
-                self.cx.replica.rekey(&self.cx.store, FingerprintKey::new(&secret))?;
+                self.cx
+                    .replica
+                    .rekey(&self.cx.store, FingerprintKey::new(&secret).under(&self.settings.policies))?;
                 self.cx.out.reply(id, Reply::Done);
             }
             Request::Retime { timing } => {
@@ -283,6 +302,43 @@ impl<S: Storage> Node<S> {
         wanted: AckOptions,
     ) -> Result<(), StorageError> {
         let needed = self.copies(wanted.ack);
+        let is_majority =
+            wanted.ack != Ack::Local && usize::from(needed.nodes) * 2 > self.cx.membership.count();
+        let is_majority_edit = is_majority && self.cx.replica.policy(&key).is_history();
+        if is_majority_edit && needed.nodes > 1 {
+            let growth = self.growth(&key, current, condition, &change)?;
+            if let Some(refusal) = self.refuses(needed).or(self.refuses_growth(growth)) {
+                self.cx.out.reply(id, Reply::Refused(refusal));
+                return Ok(());
+            }
+            let ends_at = self.cx.now.mono + wanted.timeout;
+            self.begin_majority_write(
+                id,
+                MajorityWrite { key, condition: condition.clone(), change, needed, ends_at },
+            );
+            return Ok(());
+        }
+        let basis = if is_majority_edit { WriteBasis::Majority } else { WriteBasis::OwnRow };
+        self.store_write(
+            id,
+            key,
+            current,
+            condition,
+            change,
+            AckWait { needed, timeout: wanted.timeout, basis },
+        )
+    }
+
+    /// Stores a write unless it is refused, and answers its client once it has its copies.
+    pub(super) fn store_write(
+        &mut self,
+        id: RequestId,
+        key: Key,
+        current: &Record,
+        condition: &Condition,
+        change: Change,
+        AckWait { needed, timeout, basis }: AckWait,
+    ) -> Result<(), StorageError> {
         let growth = self.growth(&key, current, condition, &change)?;
         let refusal = self.refuses(needed).or(self.refuses_growth(growth));
         let admitted = match refusal.or(self.collection_refuses(&key, current, condition, &change)?) {
@@ -297,11 +353,22 @@ impl<S: Storage> Node<S> {
             }
         };
         let returns_value = change.needs_old_value();
-        let entry = self.write(key, current, condition, change, Vec::new())?;
-        if returns_value {
-            self.cx.out.reply(id, Reply::Value(Some(entry.version.clone())));
-        } else {
-            self.confirm(id, &entry, needed, wanted.timeout);
+        let links = WriteLinks { is_majority_edit: basis == WriteBasis::Majority, ..WriteLinks::default() };
+        let entry = self.write(key, current, condition, change, links)?;
+        match basis {
+            _ if returns_value => self.cx.out.reply(id, Reply::Value(Some(entry.version.clone()))),
+            WriteBasis::TooFewRows => {
+                let refusal = Refusal::AckTimeout { id: entry.version.id(), acked: 1, asked: needed.nodes };
+                self.cx.out.reply(id, Reply::Refused(refusal));
+            }
+            WriteBasis::Majority if self.cluster_level().has(Feature::MajorityEdits) => {
+                // A copy of a patch shows nothing without the edits below it.
+                let below = history::basis(current.versions(), &entry.version);
+                self.confirm(id, &entry, needed, timeout, below);
+            }
+            WriteBasis::Majority | WriteBasis::OwnRow => {
+                self.confirm(id, &entry, needed, timeout, DotSet::default())
+            }
         }
         self.replication.push(entry);
         Ok(())
@@ -336,7 +403,7 @@ impl<S: Storage> Node<S> {
         current: &Record,
         condition: &Condition,
         change: Change,
-        after: Vec<(PartitionId, Dot)>,
+        links: WriteLinks,
     ) -> Result<Entry, StorageError> {
         if matches!(change, Change::Value { .. } | Change::Tombstone) {
             self.clear_collection(&key)?;
@@ -345,6 +412,7 @@ impl<S: Storage> Node<S> {
         if self.copies_into_cell(policy, &change) {
             self.deletes.on_copied(policy, &key, current.versions());
         }
+        let author_joined = self.author_joined();
         let (level, cx) = (self.cluster_level(), &mut self.cx);
         let change = match change {
             Change::Expire(lifetime) => {
@@ -353,9 +421,8 @@ impl<S: Storage> Node<S> {
             _ => None,
         }
         .unwrap_or(change);
-        let author_joined = cx.membership.me().joined;
         let write = ClientWrite { key, current, change, saw: &saw, author_joined };
-        let entry = cx.replica.write_at(level, cx.now, &mut cx.store, &mut cx.rng, write, after)?;
+        let entry = cx.replica.write_at(level, cx.now, &mut cx.store, &mut cx.rng, write, links)?;
         if let Some((name, text)) = admission::near_limit(policy, current.versions(), &entry.version) {
             cx.out.event(Level::Warn, name, format!("{}: {text}", entry.key));
         }

@@ -1,12 +1,14 @@
-//! The part *conflicts*: reports the conflicts that merges have found, and writes this member's [sides](crate::protocol::conflict::history::sides) and
+//! The part *conflicts*: reports the conflicts that merges have found, and writes this member's [sides] and
 //! the results of [votes](crate::protocol::conflict::vote).
 
 use super::{Level, Node, Settings, is_due};
 use crate::model::{Feature, Mode, NodeId, Timing};
 use crate::protocol::Message;
 use crate::protocol::conflict::decisions::header;
+use crate::protocol::conflict::history::sides;
 use crate::protocol::conflict::vote::{CollisionRule, Votes};
 use crate::protocol::context::Context;
+use crate::protocol::wire::message::VoteCount;
 use crate::storage::{Batch, Storage, StorageError};
 
 #[derive(Debug)]
@@ -45,8 +47,7 @@ impl<S: Storage> Node<S> {
         match message {
             Message::VoteCount(count) => cx.replica.decisions.note_count(&count),
             Message::VoteRequest(request) => {
-                let (seen, hearsay) = (cx.replica.seen(), &cx.replica.hearsay);
-                votes.answer(&cx.store, seen, hearsay, from, &request, &mut cx.out)?;
+                votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
             }
             Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
             _ => unreachable!("the table of kinds gives other messages to other parts"),
@@ -60,65 +61,76 @@ impl<S: Storage> Node<S> {
         for (name, text) in cx.replica.take_notices() {
             cx.out.event(Level::Info, name, text);
         }
-        let counts_sides = self.conflicts.votes.level.has(Feature::SideNotes)
-            && self.settings.collision == CollisionRule::Majority;
-        for (key, meeting) in std::mem::take(&mut cx.replica.meetings).into_iter().filter(|_| counts_sides) {
-            if let Some(note) =
-                cx.replica.take_side(&mut cx.store, &mut cx.rng, key, meeting, cx.membership.me())?
-            {
-                cx.out.count("side_notes", 1);
-                self.replication.push(note);
+        self.write_notes()?;
+        let (cx, votes) = (&mut self.cx, &mut self.conflicts.votes);
+        for collision in cx.replica.take_collisions() {
+            votes.on_collision(cx.now.mono, cx.replica.origin(), collision, &mut cx.rng, &mut cx.out);
+        }
+        // In the turn of the collision: a peer that copies this row afterwards must find the mark.
+        if self.conflicts.votes.owes_marks() && self.may_write_results() {
+            for mark in self.conflicts.votes.take_marks(&self.cx.store)? {
+                if let Some(entry) = self.cx.replica.rule(&mut self.cx.store, &mut self.cx.rng, mark)? {
+                    self.replication.push(entry);
+                }
             }
         }
-        for collision in cx.replica.take_collisions() {
-            self.conflicts.votes.on_collision(
-                cx.now.mono,
-                cx.replica.origin(),
-                collision,
-                &mut cx.rng,
-                &mut cx.out,
-            );
+        if is_due(self.conflicts.votes.next_wakeup(), self.cx.now) {
+            self.count_votes()?;
         }
-        // A member that has abstained must not vote later, or it could turn a poll that is decided.
-        cx.replica.hearsay.trim(|news| self.conflicts.votes.has_ballot_in(news));
-        if !is_due(self.conflicts.votes.next_wakeup(), cx.now) {
-            return Ok(());
-        }
-        let knows_voters =
-            self.handshakes.knows_holders(cx) && self.handshakes.outside_holders(cx).is_empty();
-        let is_leaving = cx.membership.me().mode == Mode::Draining || self.gossip.handoff().is_asking();
-        if !knows_voters || is_leaving || self.deletes.resync().is_running() || !self.space.is_enough() {
-            self.conflicts.votes.put_off(cx.now.mono);
-            return Ok(());
-        }
-        self.conflicts.votes.count(
-            cx.now.mono,
-            &cx.store,
-            &cx.replica.hearsay,
-            &cx.membership,
-            &mut cx.out,
-        )?;
-        for (result, mut count) in self.conflicts.votes.take_counted() {
-            let Some(entry) = cx.replica.rule(&mut cx.store, &mut cx.rng, result)? else {
-                cx.out.count("vote_results_outdated", 1);
+        Ok(())
+    }
+
+    fn write_notes(&mut self) -> Result<(), StorageError> {
+        let level = self.cluster_level();
+        let counts_sides = self.settings.collision == CollisionRule::Majority;
+        let cx = &mut self.cx;
+        for (key, note) in std::mem::take(&mut cx.replica.owed_notes).into_iter().filter(|_| counts_sides) {
+            if !level.has(sides::feature_of(&note)) {
                 continue;
-            };
-            let confirmed = std::mem::replace(&mut count.winner, header(&entry.version));
-            let text = format!(
-                "{}: {} confirms {} with {} votes",
-                entry.key, entry.version.dot, confirmed.dot, confirmed.votes
-            );
+            }
+            let joined = cx.membership.me().joined;
+            if let Some(entry) = cx.replica.write_note(&mut cx.store, &mut cx.rng, key, note, joined)? {
+                cx.out.count("side_notes", 1);
+                self.replication.push(entry);
+            }
+        }
+        Ok(())
+    }
+
+    /// A result has a new dot. A departure would leave that behind, and a resync would not find out that its value was deleted.
+    fn may_write_results(&self) -> bool {
+        let is_leaving = self.cx.membership.me().mode == Mode::Draining || self.gossip.handoff().is_asking();
+        !is_leaving && !self.deletes.resync().is_running() && self.space.is_enough()
+    }
+
+    fn count_votes(&mut self) -> Result<(), StorageError> {
+        let knows_voters =
+            self.handshakes.knows_holders(&self.cx) && self.handshakes.outside_holders(&self.cx).is_empty();
+        if !knows_voters || !self.may_write_results() {
+            self.conflicts.votes.put_off(self.cx.now.mono);
+            return Ok(());
+        }
+        let (cx, votes) = (&mut self.cx, &mut self.conflicts.votes);
+        votes.on_tick(cx.now.mono, &cx.store, cx.replica.seen(), &cx.membership, &mut cx.out)?;
+        for (result, mut count) in votes.take_counted() {
+            if let Some(result) = result {
+                let Some(entry) = cx.replica.rule(&mut cx.store, &mut cx.rng, result)? else {
+                    cx.out.count("vote_results_outdated", 1);
+                    continue;
+                };
+                count.winner = header(&entry.version);
+                self.replication.push(entry);
+            }
+            let VoteCount { key, winner, .. } = &count;
+            let confirmed = winner.vote_winner.unwrap_or(winner.dot);
+            let text = format!("{key}: {} confirms {confirmed} with {} votes", winner.dot, winner.votes);
             cx.out.event(Level::Info, "vote-result", text);
             cx.replica.decisions.note_count(&count);
-            for peer in cx
-                .membership
-                .data_peers()
-                .iter()
-                .filter(|_| self.conflicts.votes.level.has(Feature::DurableBallots))
-            {
-                cx.out.send(peer, Message::VoteCount(Box::new(count.clone())));
+            if votes.level.has(Feature::DurableBallots) {
+                for peer in cx.membership.data_peers() {
+                    cx.out.send(&peer, Message::VoteCount(Box::new(count.clone())));
+                }
             }
-            self.replication.push(entry);
         }
         Ok(())
     }

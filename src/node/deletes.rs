@@ -64,6 +64,23 @@ impl DeletePart {
 }
 
 impl<S: Storage> Node<S> {
+    /// Whether the edits below a delete cannot wait for the other members. A node that has lacked room would fill up again
+    /// with those that it has missed.
+    fn frees_histories(&self) -> bool {
+        let needs_room = self.space.room() >= DiskRoom::Short || self.cx.replica.has_lacked_room();
+        needs_room && self.cluster_level().has(Feature::FreedHistories)
+    }
+
+    /// Frees the histories that this input has deleted, in the same turn. The collector finds those that were deleted earlier.
+    pub(super) fn free_deleted_histories(&mut self) -> Result<(), StorageError> {
+        let keys = std::mem::take(&mut self.cx.replica.histories_with_deletes);
+        if keys.is_empty() || !self.frees_histories() {
+            return Ok(());
+        }
+        let level = self.cluster_level();
+        keys.iter().try_for_each(|key| histories::free_deleted(&mut self.cx, level, key))
+    }
+
     pub(super) fn on_delete_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
         let (cx, handshakes, resync) = (&mut self.cx, &mut self.handshakes, &mut self.deletes.resync);
         match message {
@@ -138,6 +155,8 @@ impl<S: Storage> Node<S> {
         let is_urgent =
             self.has_left_out() || self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room();
         self.deletes.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);
+        let has_histories = self.settings.policies.rules().any(|(_, policy)| policy.is_history());
+        self.deletes.collector.set_frees_histories(has_histories && self.frees_histories());
         let is_reference = self.deletes.resync.is_reference(self.cx.now.mono);
         // A collection ends all handshakes, so the data in the pipes would have to cross again.
         let has_bulk = !is_urgent && self.links().has_any_bulk();

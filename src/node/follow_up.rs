@@ -37,6 +37,7 @@ impl<S: Storage> Node<S> {
         let touched = if self.cx.replica.is_whole() { touched } else { Touched::Everything };
         let (has_peer_news, has_row_news) = (touched != Touched::Rows, touched != Touched::Members);
         self.collect_forgotten();
+        self.free_deleted_histories()?;
         self.check_disk()?;
         if has_peer_news {
             self.follow_peers(touched)?;
@@ -65,6 +66,7 @@ impl<S: Storage> Node<S> {
     }
 
     fn follow_peers(&mut self, touched: Touched) -> Result<(), StorageError> {
+        self.settle_age()?;
         self.raise_level_if_due()?;
         // Sends membership changes in the same turn in which they happened.
         self.tick_membership();

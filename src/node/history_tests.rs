@@ -6,8 +6,9 @@ use crate::model::{
     Ack, Condition, DotSet, Key, Policies, Policy, Refusal, Reply, Request, Strategy, VersionId,
 };
 use crate::protocol::conflict::history;
-use crate::storage::Table;
+use crate::storage::{Batch, Storage, Table, rows};
 use crate::testing::Cluster;
+use crate::testing::counted_reads::count_rows;
 
 const KEY: &str = "log/k";
 
@@ -292,4 +293,49 @@ fn a_lost_row_is_repaired_from_a_truncated_history() {
 
     assert_eq!(held(&cluster), [2; 3]);
     assert_eq!(cluster.get_everywhere(KEY), ["New"; 3]);
+}
+
+/// A cluster in which `c` is away, so that nothing is truncated, and `a` has saved the key so often.
+fn saved_often(saves: usize) -> Cluster {
+    let mut cluster = cluster(Strategy::PreferNetwork);
+    cluster.run(LONG);
+    cluster.partition("a b | c");
+    for number in 0..saves {
+        cluster.put('a', KEY, &format!("save {number}"));
+    }
+    cluster.run(Duration::from_secs(1));
+    cluster
+}
+
+#[test]
+fn a_request_reads_as_few_rows_after_many_saves_as_after_ten_and_no_edit_is_lost() {
+    let key = Key::from_path(KEY).unwrap();
+    let rows_read =
+        |cluster: &Cluster, name| count_rows(&cluster.disk(name), |disk| rows::recent(disk, &key)).1;
+    let (few, many) = (saved_often(10), saved_often(100));
+
+    for name in ['a', 'b'] {
+        assert_eq!(rows_read(&few, name), rows_read(&many, name), "{name}");
+    }
+    assert_eq!(held(&many), [100, 100, 0]);
+}
+
+#[test]
+fn a_full_write_makes_room_for_patches_at_once() {
+    let mut cluster = saved_often(history::TRANSACTIONS_MAX + 1);
+
+    assert!(matches!(patch(&mut cluster, 'a', 0, "S"), Reply::Written { .. }));
+    assert_eq!(cluster.get_everywhere(KEY)[0], format!("Save {}", history::TRANSACTIONS_MAX));
+}
+
+#[test]
+fn a_record_is_corrupt_if_a_version_on_its_shelf_is_missing() {
+    let key = Key::from_path(KEY).unwrap();
+    let mut disk = saved_often(20).disk('a');
+    let first = rows::record(&disk, &key).unwrap().versions()[0].dot;
+    let mut batch = Batch::default();
+    batch.remove(Table::Versions, [key.as_bytes(), &rows::encode_dot(first)].concat());
+    disk.apply(batch).unwrap();
+
+    assert!(!rows::record(&disk, &key).unwrap().is_sound());
 }

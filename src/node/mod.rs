@@ -145,7 +145,7 @@ impl<S: Storage> Node<S> {
         out.links = LinkView::new(settings.linking);
         let format = format::of(&store)?;
         let identity = start_run(&mut store, &settings, format, now, &mut out)?;
-        let key = FingerprintKey::new(&settings.cluster_secret);
+        let key = FingerprintKey::new(&settings.cluster_secret).under(&settings.policies);
         let replica = Replica::load(&store, &identity, key, settings.clock_drift_max, now)?;
         let mut replica = replica.with_policies(settings.policies.clone()).with_bounds(settings.bounds);
         let mut batch = Batch::default();
@@ -172,7 +172,7 @@ impl<S: Storage> Node<S> {
         let mut cx = Context { now, store, replica, membership, rng, out };
         let mut node = Node {
             space: space::SpacePart::new(identity.high_water, now),
-            gossip: gossip::GossipPart::new(identity, format, &timing, now),
+            gossip: gossip::GossipPart::new(identity, rows::age::load(&cx.store)?, format, &timing, now),
             replication: replication::ReplicationPart::new(&settings, lag, now),
             sync: sync::SyncPart::new(&settings, now),
             conflicts: conflicts::ConflictPart::load(&mut cx, &settings)?,

@@ -14,9 +14,9 @@ use crate::model::{
 };
 use crate::protocol::changes::weight;
 use crate::protocol::conflict::{admission, view};
-use crate::protocol::replica::Change;
+use crate::protocol::replica::{Change, WriteLinks};
 use crate::protocol::replication::items::is_item_row;
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
 /// The replicas that hold the keys of some steps.
@@ -123,7 +123,7 @@ impl<S: Storage> Node<S> {
         if let Some(refusal) = self.refuses(self.copies(Ack::Local)).filter(|_| step.is_write()) {
             return Ok(Err(refusal));
         }
-        let record = rows::record(&self.cx.store, &step.key)?;
+        let record = self.recent_record(&step.key)?;
         let policy = self.cx.replica.policy(&step.key);
         let refusal = match change_of(step.action.clone()) {
             Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
@@ -205,8 +205,14 @@ impl<S: Storage> Node<S> {
         if matches!(change, Change::Tombstone) && key.row_part().is_some() {
             return Ok(StepOutcome { written: self.remove_row(key)?, values: Vec::new() });
         }
-        let (current, is_increment) = (rows::record(&self.cx.store, key)?, change.is_increment());
-        let entry = self.write(key.clone(), &current, condition, change, after)?;
+        let (current, is_increment) = (self.recent_record(key)?, change.is_increment());
+        let entry = self.write(
+            key.clone(),
+            &current,
+            condition,
+            change,
+            WriteLinks { after, ..WriteLinks::default() },
+        )?;
         // The parts of a counter can be large, and clients need only its sum.
         let sum = || crate::model::Version { causality: Default::default(), ..entry.version.clone() };
         let outcome =

@@ -234,7 +234,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.forget_former_cluster(&mut store)?;
         if rows::identity(&store)?.is_none() {
             // The order of versions depends on when their nodes joined the cluster, not the partition.
-            let joined = self.main.membership().me().joined;
+            let joined = self.main.author_joined();
             let identity = Identity { boot_count: 0, ..Identity::first(self.settings.id.clone(), joined) };
             let mut batch = Batch::default();
             rows::put_identity(&mut batch, &identity);

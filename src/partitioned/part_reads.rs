@@ -8,6 +8,7 @@ use crate::collections;
 use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
 use crate::node::{Node, scan};
 use crate::protocol::changes::{FollowedKeys, StepBounds};
+use crate::protocol::conflict::view;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::walk::{RecordNeed, count_live};
 use crate::storage::{Storage, StorageError, rows};
@@ -57,10 +58,12 @@ impl<S: Storage> PartitionedNode<S> {
             ),
             Request::CountLive { partitions, range: (from, to), millis } => {
                 let mut rows_left = COUNTED_ROWS_MAX;
+                let has_value =
+                    |key: &_, row: &[_]| view::counts_as_key(self.settings.policies.of(key), row, *millis);
                 let count = |id: &PartitionId| {
                     let rows = PartitionReader::new(self.store(), *id);
                     let others = collections::count(&rows, from, *millis)?;
-                    count_live(&rows, from, to.as_deref(), *millis, &mut rows_left)
+                    count_live(&rows, from, to.as_deref(), *millis, &mut rows_left, &has_value)
                         .map(|keys| Some(keys? + others))
                 };
                 let sum = partitions.iter().map(count).sum::<Result<Option<u64>, _>>()?;

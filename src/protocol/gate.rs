@@ -48,8 +48,18 @@ pub(crate) fn known_part(
 ) -> Result<Result<Record, Doubt>, StorageError> {
     // Among concurrent versions, the tag or the existence of a key can depend on a value.
     let is_head = part == RecordPart::Head && !policy.keeps_concurrent();
-    let record = if is_head { rows::head(store, key)? } else { rows::record(store, key)? };
+    let record = if is_head { rows::head(store, key)? } else { recent_record(store, key, policy)? };
     Ok(doubt_about(store, key, policy, &record)?.map_or(Ok(record), Err))
+}
+
+/// The record of a key, but without the old edits of a history. No view and no write depends on these.
+pub(crate) fn recent_record(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    policy: Policy,
+) -> Result<Record, StorageError> {
+    // A write under another policy replaces all versions.
+    if policy.is_history() { rows::recent(store, key) } else { rows::record(store, key) }
 }
 
 /// Concurrent versions are lost and copied one by one, so their row may be a part. Behind a value that has ended, there may be a collection.

@@ -30,12 +30,11 @@ use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::completeness::{Completeness, ReplicaEvent};
 pub use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::decisions::Decisions;
-use crate::protocol::conflict::hearsay::Hearsay;
-use crate::protocol::conflict::history::{self, sides::Meeting};
+use crate::protocol::conflict::history::{self, shelving, sides};
 use crate::protocol::conflict::key_state::{KeyState, Known};
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::validation::is_well_formed;
-use crate::protocol::conflict::vote::{Collision, VoteResult};
+use crate::protocol::conflict::vote::{self, Collision, VoteResult};
 use crate::protocol::conflict::{cell, merge, order};
 use crate::protocol::gc::dot_digest::DotSetKind;
 use crate::protocol::hlc::Hlc;
@@ -66,6 +65,15 @@ pub struct ClientWrite<'a> {
     pub saw: &'a Saw,
     /// When this node joined its cluster.
     pub author_joined: WallTime,
+}
+
+/// The ties of a client's write beyond the row of its key.
+#[derive(Debug, Default)]
+pub(crate) struct WriteLinks {
+    /// An item comes [`after`](Causality::After) these writes.
+    pub after: Vec<(PartitionId, Dot)>,
+    /// Whether the node has just read the history from a majority.
+    pub is_majority_edit: bool,
 }
 
 /// The result of merging an entry from another node.
@@ -170,9 +178,14 @@ pub struct Replica {
     is_trimmed: bool,
     /// Timestamp collisions of this turn.
     collisions: Vec<Collision>,
-    /// The forks of this input in which this node had one branch.
-    pub(crate) meetings: Vec<(Key, Meeting)>,
-    pub(crate) hearsay: Hearsay,
+    /// The name of this node in side notes.
+    member: u64,
+    /// The side notes that the merges of this input call for.
+    pub(crate) owed_notes: Vec<(Key, Causality)>,
+    /// The histories that this input has changed, and that have a delete.
+    pub(crate) histories_with_deletes: BTreeSet<Key>,
+    /// Whether the format allows records with a shelf.
+    has_shelves: bool,
     /// Events about concurrent values and forks in histories: name and text.
     notices: Vec<(&'static str, String)>,
     pub(crate) decisions: Decisions,
@@ -241,8 +254,10 @@ impl Replica {
             damaged: quarantine::load_damaged(store)?,
             is_trimmed: false,
             collisions: Vec::new(),
-            meetings: Vec::new(),
-            hearsay: Hearsay::load(store)?,
+            member: sides::name_of(&identity.id),
+            owed_notes: Vec::new(),
+            histories_with_deletes: BTreeSet::new(),
+            has_shelves: false,
             notices: Vec::new(),
             decisions: Decisions::default(),
             unindexed: Vec::new(),
@@ -311,10 +326,10 @@ impl Replica {
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
     ) -> Result<Entry, StorageError> {
-        self.write_at(ClusterLevel::FIRST, now, store, rng, write, Vec::new())
+        self.write_at(ClusterLevel::FIRST, now, store, rng, write, WriteLinks::default())
     }
 
-    /// Writes a client's change that has been admitted at this cluster level. An item comes [`after`](Causality::After) some writes.
+    /// Writes a client's change that has been admitted at this cluster level.
     pub(crate) fn write_at(
         &mut self,
         level: ClusterLevel,
@@ -322,7 +337,7 @@ impl Replica {
         store: &mut impl Storage,
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
-        after: Vec<(PartitionId, Dot)>,
+        WriteLinks { after, is_majority_edit }: WriteLinks,
     ) -> Result<Entry, StorageError> {
         let ClientWrite { key, current, change, saw, author_joined } = write;
         let current = self.saved(store, &key, current)?;
@@ -377,6 +392,9 @@ impl Replica {
             if policy.is_history() && level.has(Feature::CollectedHistories) {
                 let was_collected = crate::protocol::gc::evidence::may_name(store, &key)?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);
+            }
+            if level.has(Feature::MajorityEdits) {
+                history::mark_majority(replaced, is_majority_edit, &mut version);
             }
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;
             return Ok(Entry { key, version });
@@ -454,7 +472,9 @@ impl Replica {
             let places = before.iter().map(|old| rows::place(store, old.dot)).collect::<Result<_, _>>()?;
             replaced.push((key.clone(), before.to_vec(), places));
         }
-        rows::put_row(store, &mut self.log, &mut self.gathered, key, row, before)?;
+        let is_shelving = self.has_shelves && row.versions.len() > 1 && self.policy(key).is_history();
+        let old = if is_shelving { shelving::old_versions(&row.versions) } else { BTreeSet::new() };
+        rows::put_shelving(store, &mut self.log, &mut self.gathered, key, row, before, &old)?;
         if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
             self.unindexed.push((key.clone(), Some(row.versions.clone())));
         }
@@ -494,7 +514,8 @@ impl Replica {
         let current = rows::record(store, &key)?;
         let is_open = order::greatest(current.versions()).is_some_and(|held| pair.contains(&held.dot))
             && !self.damaged.contains_key(&key);
-        if !is_open || cell::applies(self.policy(&key), current.versions()) {
+        let is_plain = !cell::applies(self.policy(&key), current.versions());
+        if !is_open || !is_plain && vote::dropped_value(current.versions()).is_none() {
             return Ok(None);
         }
         let dot = self.next_dot(rng);
@@ -599,7 +620,6 @@ impl Replica {
         for peer in std::mem::take(&mut self.unsaved_positions) {
             rows::put_position(batch, &peer, self.positions.get(&peer).copied());
         }
-        self.hearsay.save(batch);
         self.log.save(batch);
         self.chunks.save(batch);
     }
@@ -641,6 +661,7 @@ impl Replica {
             self.log.keeps_values_apart = true;
             self.chunks.save_outlooks();
         }
+        self.has_shelves = level.has(Feature::Shelves);
     }
 
     /// The dots that this node has seen.

@@ -3,6 +3,7 @@
 //! Integers are big-endian, so rows sort in numerical order. Each record has an xxh3-64 checksum over its key and its
 //! bytes, because the engine does not detect corrupt rows in ordinary reads.
 
+pub(crate) mod age;
 mod apart;
 pub(crate) mod ballots;
 pub(crate) mod catch_ups;
@@ -18,6 +19,7 @@ pub(crate) mod outlook;
 mod quarantine;
 mod recent_places;
 mod sets;
+mod shelf;
 mod stamp;
 mod unshared;
 pub(crate) mod verdicts;
@@ -36,6 +38,7 @@ use crate::model::{Causality, Dot, Entry, Key, Row, Stamp, Version, WallTime};
 pub(super) use apart::for_backup;
 pub use apart::place_of_value;
 pub(crate) use apart::{head, move_apart};
+pub(crate) use causality::encode_unmarked;
 pub use causality::{decode_causality, encode_causality};
 use cursor::Cursor;
 pub(super) use identity::is_identity;
@@ -64,6 +67,7 @@ pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,
     put_gc_watermark, put_retired, put_runs, retired, retired_ranges, runs,
 };
+pub(crate) use shelf::{has_shelf, is_stored_apart, recent};
 pub(crate) use unshared::{put_unshared_origins, unshared_origins};
 
 /// The versions stored for a key.
@@ -110,6 +114,8 @@ const FORMAT_INDEX: u8 = 2;
 const FORMAT_BODILESS: u8 = 3;
 /// First byte of a record whose value lies [apart]. No flipped bit turns it into another format.
 const FORMAT_APART: u8 = 12;
+/// First byte of the record of a history with a [shelf].
+const FORMAT_SHELVED: u8 = 15;
 /// Minimum size of a transaction's value to be stored by its hash, so that equal values are stored once.
 pub const BODY_BYTES_MIN: usize = 64;
 pub(super) const BODY_HASH_BYTES: usize = 16;
@@ -188,6 +194,25 @@ pub fn put_row(
     row: &Row,
     before: &[Version],
 ) -> Result<(), StorageError> {
+    put_shelving(store, log, batch, key, row, before, &BTreeSet::new())
+}
+
+/// Like [`put_row`], and moves the versions `old` of the row to its [shelf]. `before` and `row` may both lack those that are there.
+pub(crate) fn put_shelving(
+    store: &(impl Read + ?Sized),
+    log: &mut ChangeLog,
+    batch: &mut Batch,
+    key: &Key,
+    row: &Row,
+    before: &[Version],
+    old: &BTreeSet<Dot>,
+) -> Result<(), StorageError> {
+    let mut shelf = shelf::beside(store, key, before)?;
+    assert!(
+        shelf.is_empty() || before.iter().all(|held| with_dot(&row.versions, held.dot).is_some()),
+        "a removal from {key} must see the whole row"
+    );
+    old.iter().for_each(|dot| shelf.add(*dot));
     let (was_apart, is_apart) = (lie_apart(before), lie_apart(&row.versions));
     debug_assert!(
         [before, &row.versions].iter().all(|versions| versions.is_sorted_by_key(|version| version.dot))
@@ -222,7 +247,11 @@ pub fn put_row(
         [version] if large.is_some() => apart::put(batch, key, version, stored),
         [] => batch.remove(Table::Records, key.as_bytes()),
         [version] => batch.put(Table::Records, key.as_bytes(), encode_record(key, version)),
-        _ => batch.put(Table::Records, key.as_bytes(), encode_index(key, row)),
+        _ if shelf.is_empty() => batch.put(Table::Records, key.as_bytes(), encode_index(key, row)),
+        _ => {
+            let listed: Vec<Dot> = row.dots().filter(|dot| !old.contains(dot)).collect();
+            batch.put(Table::Records, key.as_bytes(), shelf::encode(key, &listed, &shelf));
+        }
     }
     for version in &row.versions {
         let is_there = with_dot(before, version.dot) == Some(version);
@@ -289,7 +318,7 @@ pub fn places_of_bodies(key: &Key, versions: &[Version]) -> BTreeSet<Vec<u8>> {
 
 /// The value of a transaction, if it is large enough for a row of its own.
 fn body(version: &Version) -> Option<&[u8]> {
-    let is_transaction = matches!(version.causality, Causality::Transaction(_));
+    let is_transaction = version.causality.edit().is_some();
     (is_transaction && version.value.len() >= BODY_BYTES_MIN).then_some(&version.value)
 }
 
@@ -340,10 +369,17 @@ fn decode_stored(store: &(impl Read + ?Sized), key: &Key, bytes: Bytes) -> Resul
     if apart::is_apart(&bytes) {
         return apart::decode(store, key, &bytes, |_| true);
     }
-    if bytes.first() != Some(&FORMAT_INDEX) {
-        return decode_known(key, bytes);
+    match bytes.first() {
+        Some(&FORMAT_SHELVED) => shelf::decode_whole(store, key, &bytes),
+        Some(&FORMAT_INDEX) => {
+            decode_index(key, &bytes).map_or(Ok(Record::Corrupt), |dots| listed(store, key, dots))
+        }
+        _ => decode_known(key, bytes),
     }
-    let Some(dots) = decode_index(key, &bytes) else { return Ok(Record::Corrupt) };
+}
+
+/// Reads the versions with these dots from [`Table::Versions`].
+fn listed(store: &(impl Read + ?Sized), key: &Key, dots: Vec<Dot>) -> Result<Record, StorageError> {
     let mut row = Row { versions: Vec::with_capacity(dots.len()) };
     for dot in dots {
         match version_apart(store, key, dot)? {
@@ -357,6 +393,15 @@ fn decode_stored(store: &(impl Read + ?Sized), key: &Key, bytes: Bytes) -> Resul
 /// Reads a version from [`Table::Versions`]; `None` if it is not there or corrupt.
 fn version_apart(store: &(impl Read + ?Sized), key: &Key, dot: Dot) -> Result<Option<Version>, StorageError> {
     let Some(bytes) = store.get(Table::Versions, &place_apart(key, dot))? else { return Ok(None) };
+    decode_apart(store, key, dot, bytes)
+}
+
+fn decode_apart(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    dot: Dot,
+    bytes: Vec<u8>,
+) -> Result<Option<Version>, StorageError> {
     if bytes.first() == Some(&FORMAT_BODILESS) {
         return Ok(with_body(store, key, &bytes.into())?.filter(|version| version.dot == dot));
     }

@@ -7,7 +7,8 @@ use super::error::StoreError;
 use super::span::successor;
 use super::state::Store;
 use crate::collections;
-use crate::model::{Reply, Request, WallTime};
+use crate::model::{Policies, Reply, Request, WallTime};
+use crate::protocol::conflict::view;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::walk::count_live;
 use crate::storage::{Read, StorageError, rows};
@@ -60,7 +61,7 @@ impl Store {
         }
         self.heavy(move |store| {
             store.snapshot_of_keys(|disk, is_filling| {
-                (!is_filling).then(|| count_all(disk, &prefix, millis)).transpose()
+                (!is_filling).then(|| count_all(disk, &store.0.policies, &prefix, millis)).transpose()
             })
         })
         .await
@@ -69,34 +70,35 @@ impl Store {
     /// The sum of the digests of all live versions on this node, and the number of keys with a value that has not
     /// expired.
     pub(crate) async fn sum_and_count(&self) -> Result<(u128, u64), StoreError> {
-        let read = |disk: &dyn Read, now| {
+        let read = |disk: &dyn Read, policies: &Policies, now| {
             let millis = disk::read_millis(disk, now)?;
             let (mut sum, mut count) = (0, 0);
             for partition in disk::partitions_here(disk)? {
-                let part = read_root(&PartitionReader::new(disk, partition), millis)?;
+                let part = read_root(&PartitionReader::new(disk, partition), policies, millis)?;
                 (sum, count) = (u128::wrapping_add(sum, part.0), count + part.1);
             }
             Ok((sum, count))
         };
-        self.heavy(move |store| store.snapshot(|disk| read(disk, store.now()))).await
+        self.heavy(move |store| store.snapshot(|disk| read(disk, &store.0.policies, store.now()))).await
     }
 }
 
 /// The sum of the digests of all live versions, and the number of keys.
-fn read_root(store: &dyn Read, millis: u64) -> Result<(u128, u64), StorageError> {
+fn read_root(store: &dyn Read, policies: &Policies, millis: u64) -> Result<(u128, u64), StorageError> {
     let root = rows::root(store)?.map(|(_, root)| root).unwrap_or_default();
     if !may_have_expired(root.earliest, millis) {
         return Ok((root.live.sum, root.keys + collections::count(store, b"", millis)?));
     }
-    Ok((root.live.sum, count_all(store, b"", millis)?))
+    Ok((root.live.sum, count_all(store, policies, b"", millis)?))
 }
 
 fn may_have_expired(earliest: Option<WallTime>, millis: u64) -> bool {
     earliest.is_some_and(|earliest| earliest.0 <= millis)
 }
 
-fn count_all(store: &dyn Read, prefix: &[u8], millis: u64) -> Result<u64, StorageError> {
-    Ok(count_live(store, prefix, successor(prefix).as_deref(), millis, &mut { usize::MAX })?
+fn count_all(store: &dyn Read, policies: &Policies, prefix: &[u8], millis: u64) -> Result<u64, StorageError> {
+    let has_value = |key: &_, row: &[_]| view::counts_as_key(policies.of(key), row, millis);
+    Ok(count_live(store, prefix, successor(prefix).as_deref(), millis, &mut { usize::MAX }, &has_value)?
         .expect("there is no limit")
         + collections::count(store, prefix, millis)?)
 }

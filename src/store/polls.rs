@@ -28,7 +28,9 @@ impl Store {
                     for (key, ballot) in ballots::with_prefix(&replica, &prefix)? {
                         // A ballot outlives its poll by a few seconds.
                         if let [leader] = rows::head(&replica, &key)?.versions()
-                            && (leader.stamp, leader.votes, leader.tombstone) == (ballot.stamp, 0, false)
+                            && (leader.stamp, leader.tombstone) == (ballot.stamp, false)
+                            && leader.votes <= 1
+                            && leader.vote_winner.unwrap_or(leader.dot) != ballot.dot
                         {
                             polls.push(OpenPoll { key, leader: header(leader), ballot: header(&ballot) });
                         }

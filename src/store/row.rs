@@ -111,9 +111,11 @@ impl KeyRow {
         self.check_readable().is_err() || view::shown(self.policy, self.versions(), self.millis).is_some()
     }
 
-    /// Whether the key has a value, or an expired one that another node may have renewed.
+    /// Whether the key has a value, an expired one that another node may have renewed, or a branch that has lost to a delete.
     pub fn needs_delete(&self) -> bool {
+        let has_branch = self.policy.is_history() && self.conflict().is_some_and(|it| it.versions.len() > 1);
         self.exists()
+            || has_branch
             || self.versions().iter().any(|version| {
                 version.expires_at.is_some() || version.tombstone && version.vote_winner.is_some()
             })

@@ -87,6 +87,9 @@ pub fn causality() -> impl Strategy<Value = Causality> {
         1 => edit().prop_map(|edit| Causality::Transaction(Box::new(edit))),
         1 => (0_u64..3, dot(), dot())
             .prop_map(|(member, had, lacked)| Causality::Side(Box::new(crate::model::SideNote { member, had, lacked }))),
+        1 => (edit(), stamp()).prop_map(|(edit, latest)| Causality::of_edit(edit, Some(latest))),
+        1 => (dot(), dot())
+            .prop_map(|(had, lacked)| Causality::Together(Box::new(crate::model::SideNote { member: 0, had, lacked }))),
         1 => counter().prop_map(|counter| Causality::Counter(Box::new(counter))),
         1 => vec((any::<u64>().prop_map(crate::model::PartitionId), dot()), 1..3).prop_map(Causality::After),
     ]

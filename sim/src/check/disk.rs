@@ -4,6 +4,7 @@ use std::ops::Bound::Excluded;
 
 use reknit::collections::check_index;
 use reknit::model::PartitionId;
+use reknit::model::Policies;
 use reknit::storage::partition::PartitionReader;
 use reknit::storage::{Read, Table};
 
@@ -14,22 +15,27 @@ use super::{index, range_digests};
 
 /// Runs all checks of a single disk, for each of its replicas.
 pub fn judge(store: &(impl Read + ?Sized)) -> Vec<Finding> {
-    let mut findings = judge_replica(store);
+    judge_under(store, &Policies::default())
+}
+
+/// Like [`judge`], for a node with these policies.
+pub(crate) fn judge_under(store: &(impl Read + ?Sized), policies: &Policies) -> Vec<Finding> {
+    let mut findings = judge_replica(store, policies);
     let placed = PlacedDisk::read(store).ok().flatten();
     for (partition, _) in
         placed.iter().flat_map(|disk| &disk.replicas).filter(|(_, replica)| !replica.is_dropped)
     {
-        let found = judge_replica(&PartitionReader::new(store, *partition));
+        let found = judge_replica(&PartitionReader::new(store, *partition), policies);
         findings.extend(found.into_iter().map(|finding| finding.in_partition(*partition)));
     }
     findings
 }
 
-fn judge_replica(store: &(impl Read + ?Sized)) -> Vec<Finding> {
+fn judge_replica(store: &(impl Read + ?Sized), policies: &Policies) -> Vec<Finding> {
     let collections = check_index(&PartitionReader::new(store, PartitionId::UNPLACED))
         .unwrap_or_else(|error| Some(error.to_string()));
     let texts = [
-        (MERK, range_digests::judge(store)),
+        (MERK, range_digests::judge_under(store, policies)),
         (IDX, index::judge(store)),
         (INDEX, collections),
         (EVIDENCE, judge_evidence(store)),

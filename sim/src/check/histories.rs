@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use reknit::model::{
-    Dot, DotSet, EditKind, Key, Policies, Policy, Request, Strategy, Version, VersionVector,
+    Dot, DotSet, Edit, EditKind, Key, Policies, Policy, Request, Strategy, Version, VersionVector,
 };
 use reknit::protocol::conflict::history::{self, Dag, Transaction, View};
 
@@ -26,6 +26,8 @@ pub struct HistoryChecker {
     /// Whether any node resynced. A node that missed a garbage collection may have written concurrently with a
     /// checkpoint.
     was_resynced: bool,
+    /// Whether a disk has been full. It then drops the transactions below a delete at once.
+    was_disk_full: bool,
 }
 
 /// Facts about one history.
@@ -76,10 +78,8 @@ impl HistoryFacts {
         let versions = records.get(key).map_or(&[][..], Vec::as_slice);
         let (dag, _) = history::read(versions, Strategy::Fail);
         let held = versions.iter().map(|version| version.dot).collect();
-        let mut ancestors = VersionVector::default();
-        for at in dag.shown() {
-            self.ancestors(dag.transaction(*at)).dots().for_each(|dot| ancestors.insert(dot));
-        }
+        let vectors = dag.shown().iter().filter_map(|at| dag.transaction(*at).vector.as_ref());
+        let ancestors = self.closure(vectors.flat_map(VersionVector::dots).collect());
         KeptTransactions { held, ancestors, collected: records.collected.clone() }
     }
 
@@ -91,11 +91,22 @@ impl HistoryFacts {
 
     /// The deletes in a GC cut, with all their ancestors. The whole row may be gone with them.
     fn deleted(&self, collected: &DotSet) -> VersionVector {
-        let deletes = self.known().filter(|version| collected.contains(version.dot));
-        let deletes = deletes.map(Transaction::read).filter(|one| one.kind == EditKind::Delete);
-        deletes
-            .flat_map(|delete| self.ancestors(&delete).dots().chain([delete.dot]).collect::<Vec<_>>())
-            .collect()
+        let deletes = self.deletes().filter(|delete| collected.contains(delete.dot));
+        let named = |delete: Transaction| {
+            Vec::from_iter(delete.vector.iter().flat_map(VersionVector::dots).chain([delete.dot]))
+        };
+        self.closure(deletes.flat_map(named).collect())
+    }
+
+    /// The ancestors of all deletes.
+    fn below_deletes(&self) -> VersionVector {
+        self.closure(self.deletes().filter_map(|delete| delete.vector).flat_map(Vec::from).collect())
+    }
+
+    fn deletes(&self) -> impl Iterator<Item = Transaction> {
+        let is_delete =
+            |it: &&Version| it.causality.edit().map_or(it.tombstone, |edit| edit.kind == EditKind::Delete);
+        self.known().filter(is_delete).map(Transaction::read)
     }
 
     /// Whether a resync may have orphaned a transaction, or left it without its parents: it is based on a value whose delete
@@ -109,17 +120,13 @@ impl HistoryFacts {
         self.closure(named).dots().any(|ancestor| deleted.covers(ancestor))
     }
 
-    /// All ancestors of a full write. Its version vector leaves out dots that were collected before it was
-    /// written, or that are retired and had not reached its writer. So the parents and vectors of its ancestors are added.
-    fn ancestors(&self, transaction: &Transaction) -> VersionVector {
-        self.closure(transaction.vector.clone().unwrap_or_default())
-    }
-
+    /// Adds the parents and vectors of all ancestors. A version vector leaves out dots that were collected before it was
+    /// written, or that are retired and had not reached its writer.
     fn closure(&self, mut ancestors: VersionVector) -> VersionVector {
         loop {
             let before = ancestors.clone();
             let known = self.known().filter(|version| before.covers(version.dot));
-            for Transaction { parents, vector, .. } in known.map(Transaction::read) {
+            for Edit { parents, vector, .. } in known.filter_map(|version| version.causality.edit()) {
                 parents.iter().for_each(|parent| ancestors.insert(parent.dot));
                 vector.iter().flat_map(VersionVector::dots).for_each(|dot| ancestors.insert(dot));
             }
@@ -134,6 +141,11 @@ impl HistoryChecker {
     /// Sets which keys have histories.
     pub fn set_policies(&mut self, policies: Policies) {
         self.policies = policies;
+    }
+
+    /// A disk has become full.
+    pub(crate) fn disk_filled(&mut self) {
+        self.was_disk_full = true;
     }
 
     /// Whether a key has a history.
@@ -240,7 +252,8 @@ impl HistoryChecker {
                 let versions = records.get(key).map_or(&[][..], Vec::as_slice);
                 let deleted = facts.deleted(&found.collected);
                 let may_be_hidden = |dot| self.was_resynced && facts.is_of_deleted_value(dot, &deleted);
-                let text = self.judge_graph(versions, is_complete, may_be_hidden);
+                let may_be_freed = self.was_disk_full && facts.deletes().next().is_some();
+                let text = self.judge_graph(versions, is_complete && !may_be_freed, may_be_hidden);
                 findings.extend(text.map(|text| Finding::of_key(HIST, key, format!("{node}: {text}"))));
             }
         }
@@ -255,9 +268,11 @@ impl HistoryChecker {
         dots: impl Iterator<Item = Dot>,
     ) -> Option<Dot> {
         let deleted = std::cell::LazyCell::new(|| facts.deleted(&found.collected));
+        let freed = std::cell::LazyCell::new(|| facts.below_deletes());
         dots.filter(|dot| !found.contains(*dot)).find(|dot| {
             let is_collected = deleted.covers(*dot) && found.collected.contains(*dot);
-            !(is_collected || self.was_resynced && facts.is_of_deleted_value(*dot, &deleted))
+            let is_freed = self.was_disk_full && freed.covers(*dot);
+            !(is_collected || is_freed || self.was_resynced && facts.is_of_deleted_value(*dot, &deleted))
         })
     }
 
@@ -313,11 +328,19 @@ fn mixed_generations(dag: &Dag, view: &View) -> Option<String> {
             EditKind::Full => generation.iter_mut().for_each(|generation| generation.push(at)),
             EditKind::Patch { .. } => {
                 let is_in = |generation: &Vec<usize>| {
-                    let ancestors = stored_ancestors(dag, at);
-                    generation.iter().any(|opener| ancestors.contains(opener))
+                    let parents =
+                        dag.transaction(at).parents.iter().filter_map(|parent| dag.place(parent.dot));
+                    let follows_last =
+                        generation.last().is_some_and(|last| parents.into_iter().any(|it| it == *last));
+                    follows_last
+                        || stored_ancestors(dag, at).iter().any(|ancestor| generation.contains(ancestor))
                 };
                 if !view.skipped.contains(&at) && generation.as_ref().is_some_and(|known| !is_in(known)) {
                     return Some(format!("{} takes effect on a later generation", dag.transaction(at).dot));
+                }
+                // A descendant of this patch has its ancestors, too.
+                if let Some(generation) = generation.as_mut().filter(|_| !view.skipped.contains(&at)) {
+                    generation.push(at);
                 }
             }
         }
@@ -326,11 +349,10 @@ fn mixed_generations(dag: &Dag, view: &View) -> Option<String> {
 }
 
 fn stored_ancestors(dag: &Dag, at: usize) -> BTreeSet<usize> {
-    let place = |dot: Dot| dag.transactions().iter().position(|transaction| transaction.dot == dot);
     let mut found = BTreeSet::new();
     let mut todo = vec![at];
     while let Some(at) = todo.pop() {
-        let parents = dag.transaction(at).parents.iter().filter_map(|parent| place(parent.dot));
+        let parents = dag.transaction(at).parents.iter().filter_map(|parent| dag.place(parent.dot));
         // The first patch after a delete has a vector, because the delete and what lies between may be gone.
         let vector = dag.transaction(at).vector.as_ref();
         let is_covered = |other: &usize| vector.is_some_and(|it| it.covers(dag.transaction(*other).dot));
@@ -342,14 +364,11 @@ fn stored_ancestors(dag: &Dag, at: usize) -> BTreeSet<usize> {
 
 /// Finds a write that is concurrent with a transaction whose ancestors were truncated.
 fn concurrent_with_truncated(dag: &Dag) -> Option<String> {
-    let lacks_parent = |at: &usize| {
-        let held = dag.transactions();
-        let parents = &dag.transaction(*at).parents;
-        parents.iter().any(|parent| held.iter().all(|one| one.dot != parent.dot))
-    };
+    let lacks_parent =
+        |at: &usize| dag.transaction(*at).parents.iter().any(|parent| dag.place(parent.dot).is_none());
     let bottom = dag.shown().iter().copied().find(lacks_parent)?;
-    let descends = |at: &&usize| dag.ancestors([**at]).contains(&bottom);
-    let other = dag.shown().iter().filter(|at| !dag.past(bottom).contains(at)).find(|at| !descends(at))?;
+    let past = dag.past(bottom);
+    let other = dag.shown().iter().find(|at| !past.contains(at) && !dag.is_above(**at, bottom))?;
     let (bottom, other) = (dag.transaction(bottom).dot, dag.transaction(*other).dot);
     Some(format!("the ancestors of {bottom} were truncated, but {other} was written concurrently"))
 }

@@ -1,12 +1,18 @@
 //! MERK: the range digests stored on a disk equal those computed from its records.
 
+use reknit::model::Policies;
 use reknit::protocol::anti_entropy::chunks;
 use reknit::protocol::anti_entropy::fingerprint::FingerprintKey;
 use reknit::storage::Read;
 
 /// Computes the range digests of a store again and compares them. All simulated nodes use the empty secret.
 pub fn judge(store: &(impl Read + ?Sized)) -> Option<String> {
-    match chunks::judge(store, &FingerprintKey::new(b"")) {
+    judge_under(store, &Policies::default())
+}
+
+/// Like [`judge`], for a node with these policies.
+pub(crate) fn judge_under(store: &(impl Read + ?Sized), policies: &Policies) -> Option<String> {
+    match chunks::judge(store, &FingerprintKey::new(b"").under(policies)) {
         Ok(difference) => difference,
         Err(error) => Some(format!("cannot read the range digests: {error}")),
     }

@@ -17,6 +17,18 @@ use super::facts::{Facts, KeyNo};
 struct CollisionVotes {
     values: BTreeSet<Dot>,
     vote_results: usize,
+    /// The results with one vote. Each member may write one for each leader before its poll.
+    marks: usize,
+}
+
+impl CollisionVotes {
+    fn add_result(&mut self, votes: u16) {
+        match votes {
+            0 => {}
+            1 => self.marks += 1,
+            _ => self.vote_results += 1,
+        }
+    }
 }
 
 /// Records the vote results of a disk that has replaced another one.
@@ -43,10 +55,10 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         match known.content.as_ref().filter(|_| rank.votes > 0) {
             Some(result) if take_original(&mut copied, result) => {}
             Some(result) => {
-                collision.vote_results += 1;
+                collision.add_result(rank.votes);
                 copied.extend(std::iter::repeat_n(result.clone(), facts.resyncs_since_return.unwrap_or(0)));
             }
-            None => collision.vote_results += usize::from(rank.votes > 0),
+            None => collision.add_result(rank.votes),
         }
     }
     // The losing value may never have been observed either. Then only the request for the vote names it.
@@ -58,11 +70,13 @@ pub fn judge(facts: &Facts, key: KeyNo) -> Option<String> {
         let unobserved: Vec<Dot> = pairs.flatten().copied().filter(|dot| !known.contains(dot)).collect();
         collision.values.extend(unobserved);
     }
-    let (stamp, CollisionVotes { values, vote_results }) =
+    let nodes = facts.node_numbers().count();
+    let (stamp, CollisionVotes { values, vote_results, marks }) =
         collisions.into_iter().find(|(_, collision)| {
-            collision.vote_results > facts.node_numbers().count() * collision.values.len().saturating_sub(1)
+            let values = collision.values.len();
+            collision.vote_results > nodes * values.saturating_sub(1) || collision.marks > nodes * values
         })?;
-    let values = values.len();
+    let (values, vote_results) = (values.len(), vote_results + marks);
     Some(format!(
         "{vote_results} vote results for {values} values with the timestamp {}.{}",
         stamp.0, stamp.1

@@ -285,6 +285,10 @@ impl Groups {
 
     /// A replica of a node logs an event. See [`Oracle::logged`].
     pub fn logged(&mut self, at: Duration, node: &str, replica: PartitionId, event: &Event) {
+        if event.name == "disk-full" {
+            // All replicas of the node share that disk.
+            self.oracles().for_each(|oracle| oracle.histories.disk_filled());
+        }
         self.each_in(node, replica, |group| {
             group.confirmations.logged(node, event);
             group.oracle.logged(at, node, event);

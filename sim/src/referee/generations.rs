@@ -1,6 +1,6 @@
 //! HIST and NO-ROWS: the past of a history stays what it was, and a delete ends it for good.
 
-use reknit::model::{Causality, ClusterLevel, Dot, DotSet, EditKind, Key, Version};
+use reknit::model::{ClusterLevel, Dot, DotSet, EditKind, Key, Version};
 use reknit::protocol::conflict::history;
 
 use super::forks::EditGraph;
@@ -37,10 +37,11 @@ impl Referee {
             let graph = EditGraph::of(&row).filter(|graph| graph.values(strategy).is_some())?;
             let effective = graph.effective(strategy, None);
             let (base, patches) = effective.split_first()?;
-            let (patch, delete) = patches.iter().find_map(|patch| {
+            let deletes: Vec<Dot> = ledger.deletes_before(*base).collect();
+            let (patch, delete) = patches.iter().filter(|_| !deletes.is_empty()).find_map(|patch| {
                 let past = ledger.past(*patch);
                 let is_missed = |delete: &Dot| !past.contains(delete) && !past.contains(base);
-                Some((patch, ledger.deletes_before(*base).find(is_missed)?))
+                Some((patch, deletes.iter().copied().find(is_missed)?))
             })?;
             let text = format!(
                 "the patch {patch} changes {base}, although it did not know the delete {delete} before that"
@@ -50,12 +51,14 @@ impl Referee {
         self.keys.iter().filter(|_| self.deletes_leave_evidence()).filter_map(mix_of).collect()
     }
 
-    /// A history whose only head at a node is a delete from before `millis`.
+    /// A history whose heads at a node are all deletes from before `millis`.
     pub fn deleted_history(&self, node: usize, millis: u64) -> Option<Key> {
         let is_deleted = |ledger: &KeyLedger| {
             let row: Vec<&Version> = ledger.dots(node).iter().map(|dot| ledger.version(*dot)).collect();
-            let heads = EditGraph::of(&row).map(|graph| graph.heads()).unwrap_or_default();
-            matches!(heads[..], [head] if kind_of(ledger.version(head)) == Some(EditKind::Delete))
+            let has_one_head = |graph: &EditGraph| graph.heads().len() == 1;
+            let frees_several = self.lowest_level >= Some(ClusterLevel::TENTH);
+            EditGraph::of(&row)
+                .is_some_and(|graph| graph.is_deleted() && (frees_several || has_one_head(&graph)))
                 && row.iter().all(|version| version.stamp.millis < millis)
         };
         let mut histories = self.keys.iter().filter(|(key, _)| self.policies.of(key).is_history());
@@ -86,6 +89,5 @@ impl KeyLedger {
 }
 
 fn kind_of(version: &Version) -> Option<EditKind> {
-    let Causality::Transaction(edit) = &version.causality else { return None };
-    Some(edit.kind)
+    version.causality.edit().map(|edit| edit.kind)
 }

@@ -9,6 +9,7 @@ mod answers;
 mod claims;
 pub(crate) mod collections;
 pub(crate) mod costs;
+mod edit_set;
 mod forks;
 mod generations;
 mod ledger;

@@ -1,6 +1,6 @@
 //! HIST: the author of a branch notes its side when the rival arrives. The model of views counts these notes.
 
-use reknit::model::{ClusterLevel, Dot, Key, Version};
+use reknit::model::{Causality, ClusterLevel, Dot, Key, Version};
 
 use super::forks::EditGraph;
 use super::state::Referee;
@@ -13,12 +13,14 @@ impl Referee {
         let Some(ledger) = self.keys.get(key).filter(|_| self.policies.of(key).is_history()) else { return };
         let process = self.processes.entry(node).or_default();
         let is_written = |version: &&Version| !ledger.versions.contains_key(&version.dot);
-        for note in row.iter().filter(is_written).filter_map(Version::side_note) {
+        for version in row.iter().filter(is_written) {
+            let Causality::Side(note) = &version.causality else { continue };
             process.owed_sides.retain(|(owed, branch)| owed != key || !branch.contains(&note.had));
         }
         let held: Vec<&Version> = ledger.dots(node).iter().map(|dot| ledger.version(*dot)).collect();
         let merged: Vec<&Version> = row.iter().collect();
-        let (Some(before), Some(after)) = (EditGraph::of(&held), EditGraph::of(&merged)) else { return };
+        let Some(after) = EditGraph::of(&merged).filter(|after| after.heads().len() == 2) else { return };
+        let Some(before) = EditGraph::of(&held) else { return };
         let ([own], [one, other]) = (&before.heads()[..], &after.heads()[..]) else { return };
         let Some(rival) =
             [(one, other), (other, one)].into_iter().find_map(|(it, rival)| (it == own).then_some(*rival))

@@ -36,8 +36,6 @@ pub(crate) struct Referee {
     pub(super) lowest_level: Option<ClusterLevel>,
     /// By node, the last moment at which it started at a level that stores no ballots.
     pub(super) forgot_ballots_at: BTreeMap<usize, u64>,
-    /// The nodes that may have abstained from a vote.
-    pub(super) abstainers: BTreeSet<usize>,
     /// By node, the last moment at which it got a handshake.
     pub(super) greeted_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which its disk was replaced.

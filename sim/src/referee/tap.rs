@@ -298,10 +298,6 @@ impl TurnTap {
             Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
                 referee.vouched(self.node, replica, seen, is_unnoticed);
             }
-            // An abstention names a dot of the last origin, which no node has.
-            Message::VoteReply(reply) if reply.first.is_some_and(|first| first.origin.0 == u64::MAX) => {
-                referee.abstainers.insert(self.node);
-            }
             // The receiver's reply is judged, and REPLY checks that the client gets it.
             Message::ForwardedRequest(sent) => {
                 let asked = as_asked(sent);

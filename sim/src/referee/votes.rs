@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 
 use reknit::model::{Causality, ClusterLevel, Dot, DotSet, Key, PartitionId, Policy, Stamp, Version};
 
-use super::ledger::{KeyLedger, LedgerVersion};
+use super::ledger::{KeyLedger, LedgerVersion, is_lasting};
 use super::members::KnownMembers;
 use super::state::Referee;
 use crate::check::Finding;
@@ -49,7 +49,7 @@ impl Referee {
                 continue;
             }
             let announced = process
-                .filter(|it| it.level >= Some(ClusterLevel::NINTH))
+                .filter(|it| it.level >= Some(ClusterLevel::TENTH))
                 .and_then(|it| it.announced.get(&it.rules.partition_of(key.as_bytes())));
             let rivals =
                 ledger.versions.values().map(|it| &it.version).filter(|it| it.stamp == version.stamp);
@@ -67,8 +67,11 @@ impl Referee {
         result: &Version,
         [before, after]: [&KnownMembers; 2],
     ) {
-        // It may have left its own vote out.
-        self.abstainers.insert(node);
+        let has_marks = self.processes.get(&node).is_some_and(|it| it.level >= Some(ClusterLevel::TENTH));
+        if result.votes == 1 && has_marks {
+            // A mark precedes its poll. If it stays, the end of the run judges it.
+            return;
+        }
         let Some(ledger) = self.keys.get(key) else { return };
         let mut ballots = Ballots::at(ledger, result.stamp);
         let Some(since) = ballots.values.iter().map(|known| known.born).min() else { return };
@@ -115,6 +118,12 @@ impl Referee {
             let is_plain =
                 |it: &Version| it.stamp == held.stamp && !it.tombstone && it.causality == Causality::None;
             let mut ballots = Ballots::at(ledger, held.stamp);
+            if held.tombstone && self.lowest_level >= Some(ClusterLevel::TENTH) && self.counts_votes {
+                let is_undisturbed =
+                    rivals.iter().all(|known| known.born > self.upset_at.max(ledger.upset_at));
+                let fault = rival_of_marker(ledger, held, &voters).filter(|_| is_undisturbed);
+                findings.extend(fault.map(|text| Finding::of_key(VOTE, key, text)));
+            }
             if ballots.values.len() < 2 || !rivals.iter().all(|known| is_plain(&known.version)) {
                 continue;
             }
@@ -123,27 +132,48 @@ impl Referee {
             self.shares.add("collisions", is_undisturbed || ledger.judged_results.contains(&held.dot));
             ballots.votes =
                 voters.iter().filter_map(|voter| self.vote_of(ledger, *voter, &ballots)).collect();
+            let marked =
+                ballots.values().find(|value| held.votes == 1 && held.vote_winner == Some(value.dot));
+            if let Some(marked) = marked.filter(|marked| ballots.least(marked) == 0) {
+                // The vote of its author stays with a marked value.
+                ballots.votes.push(MemberVote::For(marked.dot));
+            }
             let leader = ballots.leader();
             let can_overtake =
                 |value: &Version| value.dot != leader.dot && ballots.can_beat(value, absent, leader);
-            let is_open = held.votes == 0 && absent > 0 && ballots.values().any(can_overtake);
+            let is_open = held.votes <= 1 && absent > 0 && ballots.values().any(can_overtake);
             let fault = ballots.fault(held, voters.len()).filter(|_| is_undisturbed && !is_open);
             findings.extend(fault.map(|text| Finding::of_key(VOTE, key, text)));
         }
         findings
     }
 
-    /// Only a member knows whether it has copied its value from its own side, so it may abstain with a copy. It must if all
-    /// its peers had announced all rivals.
+    /// A member votes for the first version that it had, unless all its peers had announced all rivals by then.
     fn vote_of(&self, ledger: &KeyLedger, node: usize, ballots: &Ballots<'_>) -> Option<MemberVote> {
         let (disk, stamp) = (ledger.disks.get(&node)?, ballots.values().next()?.stamp);
         let first = *disk.first.get(&stamp)?;
         match disk.copied.get(&stamp) {
             Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => None,
-            Some(_) if self.abstainers.contains(&node) => Some(MemberVote::MaybeFor(first)),
             _ => Some(MemberVote::For(first)),
         }
     }
+}
+
+/// Finds a lasting value of a member that has lost to the marker of a dropped one, although the dropping node had met no rival.
+fn rival_of_marker(ledger: &KeyLedger, marker: &Version, voters: &[usize]) -> Option<String> {
+    let [dropped] = ledger.versions[&marker.dot].base.dots[..] else { return None };
+    let dropped = ledger.version(dropped);
+    let is_unmet_write = dropped.votes == 0 && dropped.causality == Causality::None && !dropped.tombstone;
+    if !is_unmet_write || dropped.stamp != marker.stamp || marker.vote_winner != Some(dropped.dot) {
+        return None;
+    }
+    let firsts = voters.iter().filter_map(|voter| ledger.disks[voter].first.get(&marker.stamp));
+    let rival = firsts.map(|dot| &ledger.versions[dot]).find(|known| {
+        is_lasting(&known.version)
+            && known.version.causality == Causality::None
+            && Some(known.write) != marker.vote_winner
+    })?;
+    Some(format!("{} lost to a value that its node had dropped unasked", ValueText(&rival.version.value)))
 }
 
 impl<'a> Ballots<'a> {

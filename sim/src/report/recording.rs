@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Dot, EditKind, Key, Stamp, Version, key};
+use reknit::model::{Dot, EditKind, Key, Stamp, Version, key};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Dump;
@@ -461,7 +461,7 @@ impl Recording {
 
 /// The content of a version. The edits of a history that are no whole value are described in words.
 fn describe(version: &Version) -> String {
-    let kind = if let Causality::Transaction(edit) = &version.causality { edit.kind } else { EditKind::Full };
+    let kind = version.causality.edit().map_or(EditKind::Full, |edit| edit.kind);
     match kind {
         _ if version.side_note().is_some() => "a side note".to_owned(),
         EditKind::Delete => "a delete".to_owned(),

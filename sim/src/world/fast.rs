@@ -426,7 +426,8 @@ impl FastWorld {
         for &node in &nodes {
             let disk = self.machines[node].durable();
             let members = check::membership::stored_members(disk).expect("a disk in memory does not fail");
-            harness.disk_judged(self.at, node, check::disk::judge(disk), members);
+            let findings = check::disk::judge_under(disk, harness.policies_of(node));
+            harness.disk_judged(self.at, node, findings, members);
         }
         let dumps = nodes.into_iter().map(|node| (node, self.machines[node].dump()));
         harness.inspected(self.at, &dumps.collect());

@@ -164,7 +164,8 @@ impl<S: Storage> Node<S> {
         for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {
             self.queues.on_removed(version.dot);
         }
-        let entry = self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Vec::new())?;
+        let entry =
+            self.write(key.clone(), &record, &Condition::None, Change::Tombstone, Default::default())?;
         let id = entry.version.id();
         self.replication.push(entry);
         Ok(Some(id))

@@ -8,6 +8,7 @@ use crate::protocol::membership::OLD_NAMES_MAX;
 use crate::protocol::outbox::Outbox;
 use crate::storage::format::Format;
 use crate::storage::rows::Identity;
+use crate::storage::rows::age::{self, AuthorAge};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Storage, StorageError, format, rows};
 
@@ -49,6 +50,9 @@ pub(in crate::node) fn start_run(
             }
         }
     };
+    if rows::identity(store)?.is_none_or(|found| found.id != identity.id) && identity.joined == now.wall {
+        age::put(&mut batch, AuthorAge { first_start: now.wall, after: None });
+    }
     if settings.level_max < format.level() {
         let (level, held) = (format.level(), settings.level_max);
         let text = format!(

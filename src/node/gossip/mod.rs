@@ -1,5 +1,6 @@
 //! The part *gossip*: this node as a member. It joins the quorum, raises the cluster level, sends notices and departs.
 
+mod age;
 mod departure;
 pub(super) mod identity;
 mod level;
@@ -16,6 +17,7 @@ use crate::protocol::replication::quorum_join::QuorumJoin;
 use crate::protocol::wire::message::{Ping, Pong};
 use crate::storage::format::Format;
 use crate::storage::rows::Identity;
+use crate::storage::rows::age::AuthorAge;
 use crate::storage::{Storage, StorageError};
 
 /// The member table itself is in the context, because all parts read it.
@@ -25,6 +27,7 @@ pub(super) struct GossipPart {
     saved: Identity,
     /// The format of the rows. The replica of a partition leaves it to the node that holds it.
     format: Format,
+    age: Option<AuthorAge>,
     broadcasts: Broadcasts,
     quorum_join: QuorumJoin,
     leaving: Option<Leaving>,
@@ -32,9 +35,23 @@ pub(super) struct GossipPart {
 }
 
 impl GossipPart {
-    pub fn new(saved: Identity, format: Format, timing: &Timing, now: Now) -> GossipPart {
+    pub fn new(
+        saved: Identity,
+        age: Option<AuthorAge>,
+        format: Format,
+        timing: &Timing,
+        now: Now,
+    ) -> GossipPart {
         let (broadcasts, leaving, handoff) = Default::default();
-        GossipPart { saved, format, broadcasts, quorum_join: QuorumJoin::new(now, timing), leaving, handoff }
+        GossipPart {
+            saved,
+            age,
+            format,
+            broadcasts,
+            quorum_join: QuorumJoin::new(now, timing),
+            leaving,
+            handoff,
+        }
     }
 
     pub fn broadcasts(&self) -> &Broadcasts {

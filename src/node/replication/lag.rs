@@ -82,7 +82,6 @@ impl<S: Storage> Node<S> {
             _ => return,
         };
         news.union(&theirs.minus(self.cx.replica.seen()));
-        self.cx.replica.hearsay.add(news.clone());
         self.replication.lag.owed.insert(peer.clone(), Owed::Dots(news));
         // The stored table may still call the peer down. Another handshake follows when it is back.
         if self.cx.membership.reachable().contains(peer) {

@@ -99,6 +99,11 @@ impl<S: Storage> Node<S> {
         if !self.cx.replica.seen().includes(&dots) {
             self.replication.pulls.on_news(self.cx.now, hubs::hub_of(&self.cx, from).unwrap_or(from));
         }
+        // Another request of this turn may take its place.
+        let arrived = dots.intersection(self.cx.replica.seen());
+        if !arrived.is_empty() {
+            self.replication.pushes.owe(from, &arrived);
+        }
         self.replication.pushes.on_durable_request(from, dots);
     }
 

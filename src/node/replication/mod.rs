@@ -102,7 +102,15 @@ impl ReplicationPart {
 }
 
 impl<S: Storage> Node<S> {
-    pub(super) fn confirm(&mut self, id: RequestId, entry: &Entry, needed: Copies, timeout: Duration) {
+    /// Answers a client once its write has its copies. Only those of peers count that also have the versions `below`.
+    pub(super) fn confirm(
+        &mut self,
+        id: RequestId,
+        entry: &Entry,
+        needed: Copies,
+        timeout: Duration,
+        below: DotSet,
+    ) {
         if needed.nodes <= 1 {
             self.cx.out.reply(id, Reply::Written { id: entry.version.id(), acked: 1 });
         } else {
@@ -113,6 +121,7 @@ impl<S: Storage> Node<S> {
                 needed,
                 self.cx.now.mono + timeout,
             );
+            self.replication.acks.require(&mut self.cx, entry.version.dot, below);
             self.replication.on_awaited(self.cx.now.mono);
             self.replication.acks.ask_soon(&self.cx, needed);
         }

@@ -108,7 +108,9 @@ impl<S: Storage> Node<S> {
             return Ok(true);
         }
         let read = if version.value.is_empty() { rows::head } else { rows::record };
-        let is_added = self.cx.replica.policy(key).keeps_concurrent() && !version.tombstone;
+        // The collector of a full disk drops the edits below the delete of a history at once.
+        let is_delete = version.tombstone || version.deletes_history();
+        let is_added = self.cx.replica.policy(key).keeps_concurrent() && !is_delete;
         let record = read(&self.cx.store, key)?;
         Ok(!record.is_sound()
             || record

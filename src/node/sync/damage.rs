@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::model::{DotSet, Key, NodeId};
 use crate::node::{Level, Node};
+use crate::protocol::gate;
 use crate::protocol::replication::read_repair::{Reads, RowAnswer, RowPurpose};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -70,6 +71,17 @@ impl<S: Storage> Node<S> {
         }
         self.quarantine(key)?;
         rows::record(&self.cx.store, key)
+    }
+
+    /// Like [`Node::salvaged`], but without the old edits of a history.
+    pub(super) fn salvaged_recent(&mut self, key: &Key) -> Result<Record, StorageError> {
+        let record = self.recent_record(key)?;
+        if record.is_sound() { Ok(record) } else { self.salvaged(key) }
+    }
+
+    /// The part of a record that the requests of clients need.
+    pub(in crate::node) fn recent_record(&self, key: &Key) -> Result<Record, StorageError> {
+        gate::recent_record(&self.cx.store, key, self.cx.replica.policy(key))
     }
 
     /// This node has merged all versions that a peer has of a key, for any question. With a sound row, the peer vouches for its dots.

@@ -68,7 +68,7 @@ impl<S: Storage> Node<S> {
         let (mut uses, writes): (Vec<(&Key, RowUse)>, bool) = match (RowUse::of(&request, policies), &request)
         {
             (Some((key, usage)), _) => {
-                let record = rows::record(&self.cx.store, key)?;
+                let record = self.recent_record(key)?;
                 let must_wait = self.sync.gate.holds(key) || self.is_searching(key);
                 if !must_wait && self.doubt(key, usage, &record)?.is_none() {
                     return self.on_key_request(id, request, &record);
@@ -166,7 +166,7 @@ impl<S: Storage> Node<S> {
 
     /// Moves a corrupt record to quarantine. Returns the doubt about the key, and whether it has versions that give an answer.
     fn examine(&mut self, key: &Key, usage: RowUse) -> Result<Option<(Doubt, bool)>, StorageError> {
-        let record = self.salvaged(key)?;
+        let record = self.salvaged_recent(key)?;
         let replica = &self.cx.replica;
         let may_be_collection = |doubt| {
             doubt == Doubt::NotCopied
@@ -287,7 +287,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let (key, _) = RowUse::of(&request, &self.settings.policies).expect("it has entered the gate");
-        let record = rows::record(&self.cx.store, key)?;
+        let record = self.recent_record(key)?;
         self.on_key_request(id, request, &record)
     }
 

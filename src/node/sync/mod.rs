@@ -3,6 +3,7 @@
 mod damage;
 mod gate;
 mod last_comparison;
+mod majority_writes;
 mod reads;
 
 use bytes::Bytes;
@@ -27,11 +28,13 @@ use crate::storage::{Batch, DiskRoom, Storage, StorageError};
 pub(crate) const SCRUB_BYTES_MAX: usize = 1 << 20;
 /// A chunk with more corrupt records than this is counted as mostly corrupt.
 const CORRUPT_NAMED_MAX: usize = 8;
+pub(super) use majority_writes::MajorityWrite;
 
 #[derive(Debug)]
 pub(super) struct SyncPart {
     sessions: Sessions,
     reads: Reads,
+    majority_writes: majority_writes::MajorityWrites,
     gate: gate::Gate,
     searches: damage::Searches,
     last_comparison: last_comparison::LastComparison,
@@ -44,8 +47,18 @@ pub(super) struct SyncPart {
 impl SyncPart {
     pub fn new(settings: &Settings, now: Now) -> SyncPart {
         let sessions = Sessions::new(settings.timing.clone(), settings.stream_credit, now);
-        let (reads, gate, searches, last_comparison, scrub_at, quarantine_at) = Default::default();
-        SyncPart { sessions, reads, gate, searches, last_comparison, scrub_at, quarantine_at }
+        let (reads, majority_writes, gate, searches, last_comparison, scrub_at, quarantine_at) =
+            Default::default();
+        SyncPart {
+            sessions,
+            reads,
+            majority_writes,
+            gate,
+            searches,
+            last_comparison,
+            scrub_at,
+            quarantine_at,
+        }
     }
 
     pub fn sessions(&self) -> &Sessions {
@@ -126,7 +139,8 @@ impl<S: Storage> Node<S> {
             self.deletes.hurry(now);
         }
         if is_due(self.sync.reads.next_wakeup(), now) {
-            self.sync.reads.on_tick(cx);
+            self.end_overdue_majority_reads()?;
+            self.sync.reads.on_tick(&mut self.cx);
         }
         if self.is_due(NodeTimer::Scrub) {
             self.plan_scrub();

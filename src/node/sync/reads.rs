@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use crate::model::{Ack, Dot, Entry, Key, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Ack, Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
 use crate::node::Node;
+use crate::node::clients::WriteBasis;
 use crate::node::collections::CollectionSight;
 use crate::protocol::completeness::Testimony;
+use crate::protocol::membership::Copies;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replication::push::send_ahead;
 use crate::protocol::replication::read_repair::READS_MAX;
@@ -17,7 +19,11 @@ use crate::storage::{Storage, StorageError};
 impl<S: Storage> Node<S> {
     /// Starts a read that compares the versions of several nodes.
     pub(in crate::node) fn begin_read(&mut self, id: RequestId, key: Key, ack: Ack, timeout: Duration) {
-        let needed = self.copies(ack);
+        self.ask_for_row(id, key, self.copies(ack), self.cx.now.mono + timeout);
+    }
+
+    /// Returns whether it has asked. Otherwise, it has refused the request.
+    pub(super) fn ask_for_row(&mut self, id: RequestId, key: Key, needed: Copies, ends_at: Instant) -> bool {
         let asked = needed.nodes;
         let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
         let peers: Vec<NodeId> =
@@ -28,9 +34,10 @@ impl<S: Storage> Node<S> {
             let limit = READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
         } else {
-            let ends_at = self.cx.now.mono + timeout;
             self.sync.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
+            return true;
         }
+        false
     }
 
     pub(super) fn on_read_request(
@@ -38,7 +45,7 @@ impl<S: Storage> Node<S> {
         from: &NodeId,
         ReadRequest { poll, key }: ReadRequest,
     ) -> Result<(), StorageError> {
-        let record = self.salvaged(&key)?;
+        let record = self.salvaged_recent(&key)?;
         let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
         let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
         ahead.truncate(ahead.len() - entries.len());
@@ -66,7 +73,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         peer_rows::take(&mut self.cx, RowRoute::Read, &reply.entries)?;
-        let record = self.salvaged(&key)?;
+        let record = self.salvaged_recent(&key)?;
         let is_here = |dot| {
             self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
         };
@@ -84,6 +91,7 @@ impl<S: Storage> Node<S> {
             && !self.cx.replica.damaged().contains_key(&key)
             && let Some(id) =
                 self.sync.reads.on_read_reply(&mut self.cx, from, quorum, reply, &entries_of(&key, &record))
+            && !self.end_majority_read(id, WriteBasis::Majority)?
         {
             self.cx.out.reply(id, self.read(&key, &record));
         }

@@ -5,8 +5,8 @@
 
 use siphasher::sip128::SipHasher24;
 
-use crate::model::{Key, RangeDigest, Version};
-use crate::protocol::conflict::history;
+use crate::model::{Key, Policies, RangeDigest, Version};
+use crate::protocol::conflict::{history, view};
 use crate::storage::rows;
 
 /// A key starts a chunk if these bits of its hash are zero, which holds for one key in 256.
@@ -23,6 +23,8 @@ const ALIGNMENT: usize = 16 << 10;
 pub struct FingerprintKey {
     blake3: [u8; 32],
     siphash: [u8; 16],
+    /// Their strategies tell which histories count as keys.
+    policies: Policies,
 }
 
 impl std::fmt::Debug for FingerprintKey {
@@ -40,12 +42,26 @@ impl FingerprintKey {
                 "reknit 2026-12 hashes of short versions",
                 cluster_secret,
             )),
+            policies: Policies::default(),
         }
     }
 
-    /// Identifies the key without revealing it. Digests that were computed with another key are invalid.
+    /// The same key, for a store with these policies.
+    pub fn under(self, policies: &Policies) -> FingerprintKey {
+        FingerprintKey { policies: policies.clone(), ..self }
+    }
+
+    /// Identifies the key without revealing it, and the strategies of histories. Digests that were computed with others are invalid.
     pub fn name(&self) -> u64 {
-        SipHasher24::new_with_key(&self.siphash).hash(b"name of this key").h1
+        let mut text = b"name of this key".to_vec();
+        if self.policies.rules().any(|(_, policy)| policy.is_history()) {
+            for (prefix, policy) in self.policies.rules() {
+                text.extend_from_slice(&(prefix.len() as u64).to_be_bytes());
+                text.extend_from_slice(prefix);
+                text.extend_from_slice(policy.strategy().map_or("", |strategy| strategy.name()).as_bytes());
+            }
+        }
+        SipHasher24::new_with_key(&self.siphash).hash(&text).h1
     }
 
     /// The hash of one version together with its key.
@@ -88,6 +104,9 @@ impl FingerprintKey {
             digest.live.add(hash);
             digest.expiring += u64::from(version.expires_at.is_some());
             digest.earliest = [digest.earliest, version.expires_at].into_iter().flatten().min();
+        }
+        if view::is_absent_history(self.policies.of(key), versions) {
+            digest.keys = 0;
         }
         digest
     }

@@ -6,7 +6,8 @@
 use std::time::Duration;
 
 use crate::model::{
-    ClusterLevel, Condition, Feature, Lifetime, Policy, Refusal, Stamp, Strategy, Version, VersionId,
+    ClusterLevel, Condition, EditKind, Feature, Lifetime, Policy, Refusal, Stamp, Strategy, Version,
+    VersionId,
 };
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};
@@ -101,8 +102,11 @@ pub fn near_limit(policy: Policy, held: &[Version], written: &Version) -> Option
             ("siblings-near-limit", count, SIBLINGS_MAX, "read the key, and write with its context")
         }
         Policy::History(_) => {
+            let is_patch =
+                written.causality.edit().is_some_and(|it| matches!(it.kind, EditKind::Patch { .. }));
+            let count = if is_patch { history::limited(held).count() + 1 } else { 1 };
             let way_out = "write the whole value to truncate the history";
-            ("history-near-limit", history::transactions(held).count() + 1, TRANSACTIONS_MAX, way_out)
+            ("history-near-limit", count, TRANSACTIONS_MAX, way_out)
         }
     };
     (count == limit * 4 / 5).then(|| (name, format!("{count} of at most {limit} versions; {way_out}")))
@@ -157,6 +161,7 @@ fn refuse_transaction(
     change: &Change,
 ) -> Option<Refusal> {
     let heads = forked_heads(strategy, key.versions, condition);
+    let is_conflict = strategy == Strategy::Fail && heads.len() > 1 && !history::is_deleted(key.versions);
     // The reply to a write names its transaction, also if side notes give the view another tag.
     let names_value = |heads: &[VersionId]| {
         !heads.is_empty() && view::tag(Policy::History(strategy), key.versions, key.millis).is_some()
@@ -164,7 +169,7 @@ fn refuse_transaction(
     let names_all_heads = matches!(condition, Condition::Matches(uuids)
         if (heads.len() > 1 || names_value(&heads)) && heads.iter().all(|head| uuids.contains(&head.uuid)));
     if !names_all_heads {
-        if strategy == Strategy::Fail && heads.len() > 1 {
+        if is_conflict {
             return Some(Refusal::Heads { heads });
         }
         let refusal = refuse_condition(Policy::History(strategy), key, condition);
@@ -177,16 +182,13 @@ fn refuse_transaction(
             Some(Refusal::Policy("policy history allows no time to live: every write stays listed".into()))
         }
         // The fork has to be resolved first: it is not decided which value the patch would change.
-        Change::Patch { .. } if strategy == Strategy::Fail && heads.len() > 1 => {
-            Some(Refusal::Heads { heads })
-        }
+        Change::Patch { .. } if is_conflict => Some(Refusal::Heads { heads }),
         Change::Patch { value, .. } => {
             let limit = history::exceeded_limit(key.versions, value.len())?;
             let what = if limit == TRANSACTIONS_MAX { "transactions" } else { "bytes" };
             Some(Refusal::HistoryFull { what: what.into(), limit })
         }
-        // Full writes and deletes have no limit, because they make it possible to truncate a history that has reached
-        // its limits.
+        // Full writes and deletes have no limit, because they make room for patches.
         Change::Value { .. } | Change::Tombstone => None,
         Change::Add { .. } | Change::AddDecimal { .. } | Change::Expire(_) => {
             refuse_partial(Policy::History(strategy), change)

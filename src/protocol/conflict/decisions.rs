@@ -30,8 +30,17 @@ impl Decisions {
         let is_counted = |known: &VecDeque<Decision>| {
             known.iter().any(|it| it.winner.dot == winner.dot && it.loser.stamp == loser.stamp)
         };
-        if winner.votes == 0 || !self.by_key.get(key).is_some_and(is_counted) {
-            self.add(key, winner, loser, order::rule(winner, loser));
+        if winner.votes > 0 && self.by_key.get(key).is_some_and(is_counted) {
+            return;
+        }
+        let is_one_write = winner.vote_winner == Some(loser.vote_winner.unwrap_or(loser.dot));
+        match winner.votes {
+            // One vote is a mark, or a tie. Neither has outvoted anything.
+            1 if is_one_write => {}
+            1 if loser.stamp == winner.stamp && winner.author_joined < loser.author_joined => {
+                self.add(key, winner, loser, "older author");
+            }
+            _ => self.add(key, winner, loser, order::rule(winner, loser)),
         }
     }
 

@@ -34,7 +34,7 @@ pub fn conflict(policy: Policy, versions: &[Version], millis: u64) -> Option<Con
             let conflict = Conflict { kind: "siblings", is_open: true, versions: live, discarded: None };
             (conflict.versions.len() > 1).then_some(conflict)
         }
-        Policy::History(_) if versions.len() < 2 => None,
+        Policy::History(_) if versions.len() < 2 || history::is_deleted(versions) => None,
         Policy::History(strategy) => {
             let (dag, view) = history::read(versions, strategy);
             let discarded = Some(view.discarded(&dag)).filter(|count| *count > 0);

@@ -16,7 +16,6 @@ pub(crate) mod cell;
 pub mod change;
 pub mod counter;
 pub mod decisions;
-pub(crate) mod hearsay;
 pub mod history;
 pub mod inspect;
 pub mod key_state;

@@ -41,13 +41,9 @@ pub fn collide(a: &Version, b: &Version) -> bool {
     a.stamp == b.stamp && a.dot != b.dot && is_client_value(a) && is_client_value(b)
 }
 
-/// Whether `result` is a vote result for another value than a client's write with the same timestamp.
-pub(crate) fn outvotes(result: &Version, write: &Version) -> bool {
-    result.stamp == write.stamp
-        && !write.tombstone
-        && write.votes == 0
-        && result.votes > 0
-        && result.vote_winner != Some(write.dot)
+/// Whether `result` is a vote result with the timestamp of a client's write.
+pub(crate) fn is_result_beside(result: &Version, write: &Version) -> bool {
+    result.stamp == write.stamp && !write.tombstone && write.votes == 0 && result.votes > 0
 }
 
 /// The name of the first difference, which decided that `winner` replaces `loser`.

@@ -198,7 +198,9 @@ pub fn replaces(version: &Version) -> DotSet {
         | Causality::Counter(_)
         | Causality::Cell(_)
         | Causality::After(_)
-        | Causality::Side(_) => DotSet::default(),
+        | Causality::Side(_)
+        | Causality::Majority(_)
+        | Causality::Together(_) => DotSet::default(),
     }
 }
 

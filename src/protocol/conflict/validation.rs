@@ -22,8 +22,11 @@ pub fn is_well_formed(version: &Version) -> bool {
                 writes.len() <= PARTITIONS_MAX
                     && writes.iter().all(|(_, dot)| (1..=Dot::SEQ_MAX).contains(&dot.seq))
             }
-            Causality::Side(note) => {
+            Causality::Side(note) | Causality::Together(note) => {
                 !version.tombstone && version.value.is_empty() && note.had != note.lacked
+            }
+            Causality::Majority(marked) => {
+                !version.tombstone && history::is_well_formed(&marked.edit, version.value.len())
             }
             Causality::Transaction(edit) => {
                 !version.tombstone && history::is_well_formed(edit, version.value.len())

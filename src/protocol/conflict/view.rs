@@ -58,8 +58,7 @@ pub fn values(policy: Policy, versions: &[Version], millis: u64) -> Vec<Version>
 /// The policy under which versions from another cluster are read. Transactions need a history, because the latest one may be
 /// a patch.
 pub(crate) fn policy_to_read(own: Policy, versions: &[Version]) -> Policy {
-    let is_transaction =
-        |version: &Version| matches!(version.causality, crate::model::Causality::Transaction(_));
+    let is_transaction = |version: &Version| version.causality.edit().is_some();
     if !own.is_history() && versions.iter().any(is_transaction) {
         Policy::History(Strategy::default())
     } else {
@@ -93,7 +92,26 @@ pub fn live(versions: &[Version], millis: u64) -> impl Iterator<Item = Version> 
 /// The heads of a fork that a client has to resolve before the key can be read, if there are several.
 pub fn conflict(policy: Policy, versions: &[Version]) -> Option<Vec<VersionId>> {
     let may_conflict = policy == Policy::History(Strategy::Fail) && versions.len() > 1;
-    may_conflict.then(|| heads(versions)).filter(|heads| heads.len() > 1)
+    may_conflict.then(|| heads(versions)).filter(|heads| heads.len() > 1 && !history::is_deleted(versions))
+}
+
+/// Whether a row counts as a key at hybrid time `millis`. Its values may be unread.
+pub(crate) fn counts_as_key(policy: Policy, versions: &[Version], millis: u64) -> bool {
+    versions.iter().any(|version| version.is_live_at(millis)) && !is_absent_history(policy, versions)
+}
+
+/// Whether this is the row of a history in which a read finds neither a value nor a conflict.
+pub(crate) fn is_absent_history(policy: Policy, versions: &[Version]) -> bool {
+    let Policy::History(strategy) = policy else { return false };
+    // Without a delete, an edit that needs no ancestors gives a value or a conflict.
+    let stands_alone = |version: &Version| {
+        version.causality.edit().is_some_and(|edit| edit.vector.is_some() || edit.parents.is_empty())
+    };
+    if versions.iter().any(stands_alone) && !versions.iter().any(Version::deletes_history) {
+        return false;
+    }
+    let (_, view) = history::read(versions, strategy);
+    view.state.is_none() && !view.conflict
 }
 
 /// The heads of a history, the older author's first.

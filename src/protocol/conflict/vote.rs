@@ -1,11 +1,12 @@
 //! Votes on timestamp collisions: two values of a key with equal timestamps, both written by clients.
 //!
-//! The order of versions picks a winner at once. A member whose first value loses keeps it as its *ballot*, and asks all members
+//! The order of versions picks a leader at once. Each member keeps its first value as its *ballot*. One whose value is behind asks all members
 //! which value they had first. It confirms the value with most votes by a *vote result*: a new version that wins over both.
 //!
 //! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
-//! - A member that had no value before the rivals met abstains, from cluster level 9 on. It still keeps its ballot, or it
-//!   would later vote for the leader against a third value.
+//! - From cluster level 10 on, a member that meets a rival *marks* the leader at once: it writes a result with one vote, that of the author.
+//!   A later copy of the row then brings no client's write, so its member has no ballot, and abstains.
+//! - A value that a node has dropped unasked loses to a rival that this node had not met.
 //! - A member can confirm only the two values that it has. Any other value is confirmed by one of its own voters.
 //! - Two such values may tie, and both get a result. The order of versions then prefers the older author.
 //! - A later write, a delete, an increment or a change of the deadline ends the poll.
@@ -15,10 +16,9 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{Causality, ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Origin, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Origin, Version};
 use crate::protocol::conflict::decisions::header;
-use crate::protocol::conflict::hearsay::Hearsay;
-use crate::protocol::conflict::order;
+use crate::protocol::conflict::{cell, order};
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::questions::OpenQuestion;
@@ -30,7 +30,7 @@ use crate::storage::{Batch, Read, StorageError};
 pub const POLLS_MAX: usize = 256;
 /// Maximum size of all ballots, in bytes.
 pub const POLL_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of ballots. Without room for its ballot, a member votes for the winner by the order of versions.
+/// Maximum number of ballots. Without room for its ballot, a member votes for the leader.
 pub const ARRIVALS_MAX: usize = 4096;
 #[doc(hidden)]
 pub const ARRIVALS_OF_KEY_MAX: usize = 16;
@@ -106,7 +106,10 @@ pub struct Votes {
     bytes: usize,
     unsaved: BTreeSet<Key>,
     next: Option<Instant>,
-    results: Vec<(VoteResult, VoteCount)>,
+    /// The keys whose leader may still need its mark.
+    unmarked: BTreeSet<Key>,
+    /// The decided polls. One that a mark has settled needs no result.
+    results: Vec<(Option<VoteResult>, VoteCount)>,
 }
 
 #[derive(Debug)]
@@ -120,14 +123,75 @@ struct Poll {
 
 enum PollOutcome {
     Open,
-    Lost,
-    Decided(Box<(VoteResult, VoteCount)>),
+    /// The ballot can change nothing any more.
+    Over,
+    Decided(Box<(Option<VoteResult>, VoteCount)>),
+}
+
+/// The value that a row shows during a poll.
+struct Leader {
+    /// The stored version. For a marker, it is the header of the dropped value, with the marker's dot.
+    held: Version,
+    standing: Standing,
+    is_dropped: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// A client's write.
+    Written,
+    /// It has met a rival. Its votes are still to be counted, but it has at least one.
+    Marked,
+    /// A vote result, whose count stands.
+    Counted,
+}
+
+impl Leader {
+    /// `None` if the row has a delete, increments or a changed deadline.
+    fn load(store: &impl Read, level: ClusterLevel, key: &Key) -> Result<Option<Leader>, StorageError> {
+        let has_marks = level.has(Feature::Abstention);
+        let versions = rows::record(store, key)?.row().unwrap_or_default().versions;
+        let dropped = dropped_value(&versions).filter(|_| has_marks);
+        let is_dropped = dropped.is_some();
+        let only = <[Version; 1]>::try_from(versions).ok().map(|[only]| only);
+        let Some(held) = dropped.or(only.filter(|only| !only.tombstone && cell::of(only).is_none())) else {
+            return Ok(None);
+        };
+        let standing = match held.votes {
+            0 => Standing::Written,
+            1 if has_marks => Standing::Marked,
+            _ => Standing::Counted,
+        };
+        Ok(Some(Leader { held, standing, is_dropped }))
+    }
+
+    /// The dot of the client's write.
+    fn write(&self) -> Dot {
+        let is_itself = self.standing == Standing::Written && !self.is_dropped;
+        self.held.vote_winner.filter(|_| !is_itself).unwrap_or(self.held.dot)
+    }
+
+    /// The dot by which polls and votes name it. Each member may have written a mark of its own.
+    fn name(&self) -> Dot {
+        if self.standing == Standing::Counted { self.held.dot } else { self.write() }
+    }
+
+    /// The value that a member with this ballot has to mark, if there is one.
+    fn to_mark<'a>(&'a self, ballot: &'a Version) -> Option<&'a Version> {
+        match self.standing {
+            Standing::Written if self.is_dropped => Some(ballot),
+            Standing::Written => Some(&self.held),
+            // A third value has arrived, which the order of versions prefers.
+            Standing::Marked if ballot.author_joined < self.held.author_joined => Some(ballot),
+            Standing::Marked | Standing::Counted => None,
+        }
+    }
 }
 
 impl Votes {
     /// No polls. A member asks again after at most `vote_max`. With [`CollisionRule::Oldest`] the node only answers others.
     pub fn new(rule: CollisionRule, vote_max: Duration) -> Votes {
-        let (polls, by_number, unsaved, results) = Default::default();
+        let (polls, by_number, unsaved, unmarked, results) = Default::default();
         Votes {
             rule,
             vote_max,
@@ -137,6 +201,7 @@ impl Votes {
             bytes: 0,
             unsaved,
             next: None,
+            unmarked,
             results,
         }
     }
@@ -163,17 +228,12 @@ impl Votes {
         }
     }
 
-    /// Whether a ballot is among these dots.
-    pub(crate) fn has_ballot_in(&self, dots: &DotSet) -> bool {
-        self.polls.values().any(|poll| dots.contains(poll.ballot.dot))
-    }
-
     /// Changes the time after which a member asks again.
     pub fn set_patience(&mut self, vote_max: Duration) {
         self.vote_max = vote_max;
     }
 
-    /// Keeps the stored value as a ballot if it was the first one, and has lost.
+    /// Keeps the stored value as a ballot if it was the first one. Below cluster level 10, the leader needs none.
     pub fn on_collision(
         &mut self,
         now: Instant,
@@ -183,22 +243,30 @@ impl Votes {
         out: &mut Outbox,
     ) {
         let Collision { key, held, came } = collision;
-        if came.votes == 0 {
+        let is_mark = came.votes == 1 && self.level.has(Feature::Abstention);
+        let is_own_value = came.vote_winner == Some(held.dot);
+        if came.votes == 0 || is_mark && !is_own_value {
             let text = format!("{key}: {} and {} have the stamp {}", held.dot, came.dot, held.stamp);
             out.event(Level::Info, "collision", text);
         }
         let is_first = self.polls.get(&key).is_none_or(|poll| poll.ballot.stamp != held.stamp);
-        if self.rule == CollisionRule::Oldest || !is_first || order::beats(&held, &came) {
+        let leads = is_own_value || order::beats(&held, &came);
+        let loses_its_row = self.level.has(Feature::Abstention) && (came.votes == 0 || is_mark);
+        if self.rule == CollisionRule::Oldest || !is_first || leads && !loses_its_row {
             return;
         }
         self.close(&key);
-        if self.polls.len() >= ARRIVALS_MAX || self.bytes + held.size() > POLL_BYTES_MAX {
+        if !self.has_room_for(&held) {
             return out.count("collisions_not_voted", 1);
         }
-        self.open(now, own, key, held, rng);
+        self.open(now, own.filter(|_| !leads), key, held, rng);
     }
 
-    /// The writer of a value asks at once. Its result usually spares the other voters their polls.
+    fn has_room_for(&self, ballot: &Version) -> bool {
+        self.polls.len() < ARRIVALS_MAX && self.bytes + ballot.size() <= POLL_BYTES_MAX
+    }
+
+    /// The writer of a value that is behind asks at once. Its result usually spares the other voters their polls.
     fn open(&mut self, now: Instant, own: Option<Origin>, key: Key, ballot: Version, rng: &mut impl Rng) {
         debug_assert!(!self.polls.contains_key(&key), "{key} has a ballot already");
         let is_writer = own == Some(ballot.dot.origin);
@@ -207,6 +275,7 @@ impl Votes {
         self.bytes += ballot.size();
         self.next = Some(self.next.map_or(at, |next| next.min(at)));
         self.unsaved.insert(key.clone());
+        self.unmarked.insert(key.clone());
         self.by_number.insert(number, key.clone());
         self.polls.insert(key, Poll { number, ballot, votes: OpenQuestion::new(at), count_at: at });
     }
@@ -215,53 +284,54 @@ impl Votes {
         let Some(poll) = self.polls.remove(key) else { return };
         self.by_number.remove(&poll.number);
         self.bytes -= poll.ballot.size();
+        self.unmarked.remove(key);
         match self.level.has(Feature::DurableBallots) {
             true => self.unsaved.insert(key.clone()),
             false => self.unsaved.remove(key),
         };
     }
 
-    /// Tells another node which value this node had first. A node without a ballot still holds that value.
+    /// Whether [`Votes::take_marks`] may return some.
+    pub(crate) fn owes_marks(&self) -> bool {
+        self.level.has(Feature::Abstention) && !self.unmarked.is_empty()
+    }
+
+    /// The marks that this node has to write.
+    pub(crate) fn take_marks(&mut self, store: &impl Read) -> Result<Vec<VoteResult>, StorageError> {
+        let mut marks = Vec::new();
+        for key in std::mem::take(&mut self.unmarked) {
+            let ballot = &self.polls[&key].ballot;
+            let leader = Leader::load(store, self.level, &key)?;
+            let Some(leader) = leader.filter(|leader| is_open(self.level, leader, ballot)) else { continue };
+            if let Some(confirmed) = leader.to_mark(ballot).cloned() {
+                marks.push(VoteResult { key, pair: [leader.held.dot, ballot.dot], confirmed, votes: 1 });
+            }
+        }
+        Ok(marks)
+    }
+
+    /// Tells another node which value this node had first. A node without a ballot still holds that value, or has had none.
     ///
     /// # Errors
     /// The disk is broken.
     pub fn on_vote_request(
         &self,
         store: &impl Read,
-        seen: &DotSet,
-        from: &NodeId,
-        request: &VoteRequest,
-        out: &mut Outbox,
-    ) -> Result<(), StorageError> {
-        self.answer(store, seen, &Hearsay::default(), from, request, out)
-    }
-
-    /// Like [`Votes::on_vote_request`], but abstains if this node has its value only from `hearsay`.
-    pub(crate) fn answer(
-        &self,
-        store: &impl Read,
-        seen: &DotSet,
-        hearsay: &Hearsay,
+        _seen: &DotSet,
         from: &NodeId,
         request: &VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
         let VoteRequest { poll, ref key, pair } = *request;
-        let first = plain_value(store, key)?.and_then(|held| {
-            let ballot =
-                self.polls.get(key).map(|poll| &poll.ballot).filter(|ballot| ballot.stamp == held.stamp);
-            let first = ballot.unwrap_or(&held).dot;
-            let mut rivals = pair.into_iter().chain(held.vote_winner);
-            if !pair.contains(&held.dot) && !pair.contains(&first) {
-                None
-            } else if rivals.any(|rival| abstains(self.level, hearsay, first, rival)) {
-                Some(ABSTENTION)
-            } else if hearsay.has(first) && !pair.iter().all(|dot| seen.contains(*dot)) {
-                // The unknown dot may be a vote result for a rival of the same catch-up.
-                None
-            } else {
-                Some(first)
-            }
+        let first = Leader::load(store, self.level, key)?.and_then(|leader| {
+            let ballot = self.polls.get(key).map(|poll| &poll.ballot);
+            let first = match ballot.filter(|ballot| ballot.stamp == leader.held.stamp) {
+                Some(ballot) => ballot.dot,
+                None if leader.standing == Standing::Marked && self.has_room_for(&leader.held) => ABSTENTION,
+                None => leader.name(),
+            };
+            // Otherwise the asker has another collision in mind, or has yet to receive a result.
+            (pair.contains(&leader.name()) || pair.contains(&first)).then_some(first)
         });
         out.count("votes_cast", u64::from(first.is_some_and(|first| first != ABSTENTION)));
         out.send(from, Message::VoteReply(VoteReply { poll, first }));
@@ -292,44 +362,33 @@ impl Votes {
         members: &Membership,
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
-        self.count(now, store, &Hearsay::default(), members, out)
-    }
-
-    /// Like [`Votes::on_tick`], but without this node's vote if it has its ballot only from `hearsay`.
-    pub(crate) fn count(
-        &mut self,
-        now: Instant,
-        store: &impl Read,
-        hearsay: &Hearsay,
-        members: &Membership,
-        out: &mut Outbox,
-    ) -> Result<(), StorageError> {
         let due = self.polls.iter().filter(|(_, poll)| poll.count_at <= now).take(POLLS_MAX);
         let voters = members.counted();
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<Key>>() {
             let poll = self.polls.get_mut(&key).expect("just listed");
-            let is_open = |held: &Version| {
-                held.stamp == poll.ballot.stamp
-                    && held.vote_winner.unwrap_or(held.dot) != poll.ballot.dot
-                    && (held.votes == 0 || self.level.has(Feature::DurableBallots))
-            };
-            let Some(held) = plain_value(store, &key)?.filter(is_open) else {
+            let leader = Leader::load(store, self.level, &key)?;
+            let Some(leader) = leader.filter(|leader| is_open(self.level, leader, &poll.ballot)) else {
                 out.count("polls_overtaken", 1);
                 self.close(&key);
                 continue;
             };
             poll.votes.answers.retain(|voter, _| voters.binary_search(voter).is_ok());
-            let has_vote =
-                !abstains(self.level, hearsay, poll.ballot.dot, held.vote_winner.unwrap_or(held.dot));
-            match poll.outcome(&key, &held, has_vote, voters.len(), out) {
-                PollOutcome::Lost => {
+            match poll.outcome(&key, &leader, voters.len(), out) {
+                PollOutcome::Over => {
                     self.close(&key);
                     continue;
                 }
-                // The ballot stays until the result is in the row.
-                PollOutcome::Decided(result) => self.results.push(*result),
+                PollOutcome::Decided(decided) => {
+                    // The ballot stays until the result is in the row.
+                    let is_in_row = decided.0.is_none();
+                    self.results.push(*decided);
+                    if is_in_row {
+                        self.close(&key);
+                        continue;
+                    }
+                }
                 PollOutcome::Open if poll.votes.is_due(now) => {
-                    poll.ask(now, self.vote_max / 2, &key, held.dot, members, out)
+                    poll.ask(now, self.vote_max / 2, &key, leader.name(), members, out)
                 }
                 PollOutcome::Open => {}
             }
@@ -354,11 +413,11 @@ impl Votes {
 
     /// The results of polls that were decided since the last call.
     pub fn take_results(&mut self) -> Vec<VoteResult> {
-        self.take_counted().into_iter().map(|(result, _)| result).collect()
+        self.take_counted().into_iter().filter_map(|(result, _)| result).collect()
     }
 
-    /// These results with their votes.
-    pub(crate) fn take_counted(&mut self) -> Vec<(VoteResult, VoteCount)> {
+    /// These polls with their votes.
+    pub(crate) fn take_counted(&mut self) -> Vec<(Option<VoteResult>, VoteCount)> {
         std::mem::take(&mut self.results)
     }
 }
@@ -374,7 +433,7 @@ impl Poll {
         out: &mut Outbox,
     ) {
         if self.votes.answers.len() + 1 == members.count() {
-            // A third value leads. Its voters may have lost their disks since.
+            // The voters of another value have to write the result. They may have lost their disks since.
             self.votes.answers.clear();
         }
         let mut peers = members.data_peers();
@@ -388,64 +447,94 @@ impl Poll {
     }
 
     /// Counts the votes of this node and of its `peers`, of which some may be missing.
-    fn outcome(
-        &self,
-        key: &Key,
-        held: &Version,
-        has_vote: bool,
-        peers: usize,
-        out: &mut Outbox,
-    ) -> PollOutcome {
-        let mut counts = BTreeMap::from_iter(has_vote.then_some((self.ballot.dot, 1_u16)));
+    fn outcome(&self, key: &Key, leader: &Leader, peers: usize, out: &mut Outbox) -> PollOutcome {
+        let mut counts = BTreeMap::from([(self.ballot.dot, 1_u16)]);
         self.votes.answers.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
         counts.remove(&ABSTENTION);
         let missing = (peers - self.votes.answers.len()) as u16;
-        let mut with_votes =
-            |value: &Version| Version { votes: counts.remove(&value.dot).unwrap_or(0), ..value.clone() };
-        let (own, mut rival) = (with_votes(&self.ballot), with_votes(held));
+        if leader.name() == self.ballot.dot {
+            // The voters of the leader only keep their ballots for those of a rival, which have both values.
+            return if missing == 0 && counts.len() == 1 { PollOutcome::Over } else { PollOutcome::Open };
+        }
+        let held = &leader.held;
+        let own = Version { votes: counts.remove(&self.ballot.dot).unwrap_or(0), ..self.ballot.clone() };
+        let mut rival = Version { dot: leader.name(), ..held.clone() };
+        rival.votes = counts.remove(&rival.dot).unwrap_or(0).max(held.votes);
         let third = counts.into_values().max().unwrap_or(0);
         let at_best =
             |value: &Version| Version { votes: value.votes.saturating_add(missing), ..value.clone() };
-        if held.votes > 0 {
+        let is_counted = leader.standing == Standing::Counted;
+        if is_counted {
             // Its count stands. Its dot is not that of a write, so it also keeps a tie between authors of one age.
             (rival.votes, rival.dot) = (held.votes, Dot::NEVER);
             if usize::from(held.votes) * 2 > peers + 1 || order::beats(&rival, &at_best(&own)) {
-                return PollOutcome::Lost;
+                return PollOutcome::Over;
             }
         }
-        let (winner, loser) =
-            if held.votes > 0 || order::beats(&own, &rival) { (own, rival) } else { (rival, own) };
-        if winner.votes == 0 && missing == 0 && third == 0 {
-            // All members abstain, so the order of versions stands.
-            return PollOutcome::Lost;
-        }
+        let own_leads = is_counted || order::beats(&own, &rival);
+        let (winner, loser) = if own_leads { (own, rival) } else { (rival, own) };
         let leads_others = winner.votes > third + missing || missing == 0 && winner.votes == third;
         if !leads_others || !order::beats(&winner, &at_best(&loser)) {
             return PollOutcome::Open;
         }
-        let (votes, second, is_tie) =
-            (winner.votes, loser.votes.max(third), winner.votes == loser.votes.max(third));
+        // Another result with one vote would not beat the mark for certain.
+        let mark_stands = leader.standing == Standing::Marked && winner.votes == 1;
+        if own_leads && mark_stands || !own_leads && leader.is_dropped {
+            return PollOutcome::Over;
+        }
+        let votes = winner.votes;
+        let second = loser.votes.max(third);
+        let is_tie = votes == second;
         let rule = if is_tie { "the older author" } else { "most votes" };
         let text =
             format!("{key}: {} wins {votes} to {second} among {} members, by {rule}", winner.dot, peers + 1);
         out.event(Level::Info, "collision-vote", text);
-        let loser = header(if held.votes > 0 { held } else { &loser });
-        let count = VoteCount { key: key.clone(), winner: header(&winner), loser, is_tie };
-        let (pair, confirmed) = ([held.dot, self.ballot.dot], Version { votes: 0, ..winner });
-        PollOutcome::Decided(Box::new((VoteResult { key: key.clone(), pair, confirmed, votes }, count)))
+        let loser = header(if is_counted { held } else { &loser });
+        let count = VoteCount {
+            key: key.clone(),
+            winner: header(if mark_stands { held } else { &winner }),
+            loser,
+            is_tie,
+        };
+        let pair = [held.dot, self.ballot.dot];
+        let result = VoteResult { key: key.clone(), pair, confirmed: Version { votes: 0, ..winner }, votes };
+        PollOutcome::Decided(Box::new((Some(result).filter(|_| !mark_stands), count)))
     }
 }
 
-/// Whether a node has no vote between its first value and a rival.
-fn abstains(level: ClusterLevel, hearsay: &Hearsay, first: Dot, rival: Dot) -> bool {
-    level.has(Feature::Abstention) && hearsay.has_both(first, rival)
+/// Whether a ballot still matters beside the leader of its row.
+fn is_open(level: ClusterLevel, leader: &Leader, ballot: &Version) -> bool {
+    let leads = leader.write() == ballot.dot;
+    let may_change = match leader.standing {
+        Standing::Written | Standing::Marked => {
+            !leads || level.has(Feature::Abstention) && !leader.is_dropped
+        }
+        Standing::Counted => !leads && level.has(Feature::DurableBallots),
+    };
+    leader.held.stamp == ballot.stamp && may_change
 }
 
-/// The only version of a key, if it is a value without increments or a changed deadline.
-fn plain_value(store: &impl Read, key: &Key) -> Result<Option<Version>, StorageError> {
-    let versions = rows::record(store, key)?.row().unwrap_or_default().versions;
-    let only = <[Version; 1]>::try_from(versions).ok().map(|[only]| only);
-    Ok(only.filter(|only| !only.tombstone && !matches!(only.causality, Causality::Cell(_))))
+/// The header of the value that a row has dropped unasked, if its marker is all that is left. It has the marker's dot.
+pub(crate) fn dropped_value(versions: &[Version]) -> Option<Version> {
+    let [marker] = versions else { return None };
+    let state = cell::of(marker).filter(|state| !state.is_counted && cell::dropped_at(versions).is_some())?;
+    let base = state.base?;
+    Some(Version {
+        stamp: base.stamp,
+        author_joined: base.author_joined.0,
+        votes: base.votes,
+        tombstone: false,
+        causality: Default::default(),
+        ..marker.clone()
+    })
+}
+
+/// Whether `held` is a client's write with the timestamp of a dropped value, but not that value.
+pub(crate) fn is_other_write(dropped: &Version, held: &Version) -> bool {
+    let is_written = !held.tombstone && held.votes == 0 && cell::of(held).is_none();
+    is_written
+        && held.stamp == dropped.stamp
+        && dropped.vote_winner != Some(held.vote_winner.unwrap_or(held.dot))
 }
 
 #[cfg(test)]

@@ -25,7 +25,7 @@
 //! streams, so it waits up to 30 seconds for running ones. A node that has lost its disk believes that it is
 //! alone. It collects nothing until it has received the member table of another node.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use crate::model::{
@@ -93,6 +93,10 @@ pub struct Collector {
     may_join: bool,
     /// Whether the node cannot catch up before it has collected.
     is_urgent: bool,
+    /// Whether the disk is full, so that deleted histories cannot wait for other members.
+    frees_histories: bool,
+    /// The end of the change log when the last round for these began.
+    freed_at: Option<u64>,
 }
 
 /// Finds the dots that are stable twice.
@@ -151,6 +155,7 @@ struct Round {
     /// As in [`Collector`].
     may_join: bool,
     is_urgent: bool,
+    frees_histories: bool,
     /// Whether a deadline has passed here that the peers have not confirmed.
     has_unconfirmed: bool,
 }
@@ -175,6 +180,8 @@ impl Collector {
             empty_at: None,
             may_join: true,
             is_urgent: false,
+            frees_histories: false,
+            freed_at: None,
         }
     }
 
@@ -190,6 +197,10 @@ impl Collector {
 
     pub(crate) fn set_node_state(&mut self, may_join: bool, is_urgent: bool) {
         (self.may_join, self.is_urgent) = (may_join, is_urgent);
+    }
+
+    pub(crate) fn set_frees_histories(&mut self, frees_histories: bool) {
+        self.frees_histories = frees_histories;
     }
 
     /// Returns the time of the next check.
@@ -268,6 +279,11 @@ impl Collector {
                 return Ok(());
             }
             self.look(cx, handshakes)?;
+            let end = Some(cx.replica.log().end());
+            if self.frees_histories && self.freed_at != end {
+                self.freed_at = end;
+                self.round.get_or_insert_default().frees_histories = true;
+            }
         }
         let Some(mut round) = self.round.take() else { return Ok(()) };
         (round.may_join, round.is_urgent) = (self.may_join, round.is_urgent || self.is_urgent);
@@ -426,6 +442,12 @@ impl Round {
         let clock = cx.replica.clock();
         let confirmed = handshakes.confirmed_time(cx, &cx.membership.reachable()).after(clock.drift_max());
         let unconfirmed = confirmed.0.saturating_add(1)..=clock.read_millis(cx.now);
+        if self.frees_histories {
+            let histories = page.iter().map(|(_, key)| key).filter(|key| is_history(&cx.replica, key));
+            for key in BTreeSet::from_iter(histories) {
+                histories::free_deleted(cx, handshakes.level(), key)?;
+            }
+        }
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {
             if is_history(&cx.replica, &key) {
                 by_history.entry(key).or_default().push(dot);
@@ -462,8 +484,11 @@ impl Round {
             if let Some(twice) = &self.twice {
                 truncated += histories::truncate(cx, level, &key, &dots, twice)?;
             }
+            // As for a plain version, nothing becomes stable twice while this node has no room to catch up.
+            let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories);
             let is_final = |dot| {
-                self.cut.contains(dot) && self.without_concurrent.as_ref().is_some_and(|it| it.contains(dot))
+                let is_stable_twice = self.without_concurrent.as_ref().is_some_and(|it| it.contains(dot));
+                self.cut.contains(dot) && (is_stable_twice || cannot_wait)
             };
             if level.has(Feature::CollectedHistories) && dots.iter().copied().all(is_final) {
                 dropped += histories::drop_deleted(cx, level, &key, is_final)?;

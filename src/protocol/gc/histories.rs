@@ -52,10 +52,32 @@ pub(super) fn drop_deleted(
 ) -> Result<u64, StorageError> {
     let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
     let may_go = |version: &Version| may_go(version.dot) && !cx.replica.clock().is_far(version.stamp, cx.now);
-    if !row.versions.iter().all(may_go) || !history::dag(&row.versions, cx.replica.seen()).is_deleted() {
+    if !row.versions.iter().all(may_go) {
+        return Ok(0);
+    }
+    let dag = history::dag(&row.versions, cx.replica.seen());
+    // Earlier releases keep a row with several deletes, and would hand it back.
+    if !dag.is_deleted() || dag.heads().len() > 1 && !level.has(Feature::FreedHistories) {
         return Ok(0);
     }
     remove(cx, level, key, &row, &row.versions.iter().map(|version| version.dot).collect())
+}
+
+/// Removes the edits below the delete of a history without waiting for any member, as a tombstone replaces its value.
+///
+/// No view and no fingerprint depends on them. A member that forks below the delete has the ancestors of its branch, and a repair fetches these.
+pub(crate) fn free_deleted(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+) -> Result<(), StorageError> {
+    if !history::is_deleted(rows::recent(&cx.store, key)?.versions()) {
+        return Ok(());
+    }
+    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(()) };
+    let freed = remove(cx, level, key, &row, &history::past(&row.versions))?;
+    cx.out.count("transactions_truncated", freed);
+    Ok(())
 }
 
 fn remove(
@@ -80,7 +102,7 @@ fn remove(
     Ok(removed.len() as u64)
 }
 
-/// Puts a deleted history into the index of the collector. Below cluster level 9, it has left that index.
+/// Puts a deleted history into the index of the collector. At lower cluster levels, it has left that index.
 pub(crate) fn index_deleted(batch: &mut Batch, key: &Key, versions: &[Version]) {
     if history::is_deleted(versions) {
         for delete in versions.iter().filter(|version| version.deletes_history()) {

@@ -8,12 +8,13 @@ use std::collections::BTreeMap;
 use rand::Rng;
 
 use super::{Arrival, Merged, Replica};
-use crate::model::{DotSet, Entry, Key, Member, Now, Policy, Row, Version, WallTime};
-use crate::protocol::conflict::history::sides::{self, Meeting};
+use crate::model::{Causality, Dot, DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
+use crate::protocol::conflict::history::shelving;
+use crate::protocol::conflict::history::sides::{self, Witness};
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::{cell, counter, history, merge, siblings};
 use crate::protocol::gc::evidence;
-use crate::storage::rows;
+use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
 
 impl Replica {
@@ -43,7 +44,10 @@ impl Replica {
         };
         let key = &entries[first].key;
         let policy = self.policy(key);
-        let current = rows::record(store, key)?;
+        let current = match policy.is_history() {
+            true => self.history_for_merge(store, key, entries, &mut results)?,
+            false => rows::record(store, key)?,
+        };
         let current = self.saved(store, key, &current)?;
         let held = current.versions();
         if arrival == Arrival::Repaired {
@@ -59,6 +63,9 @@ impl Replica {
         for version in &versions {
             was_lost |= self.forget_lost(store, held, version.dot)?;
             self.clock.observe(version.stamp, now);
+        }
+        if policy.is_history() && !versions.is_empty() && !self.damaged.contains_key(key) {
+            self.owe_notes(now, store, key, held, &versions)?;
         }
         let merged = self.add_concurrent(store, policy, key, held, &versions)?;
         for (entry, result) in entries.iter().zip(&mut results).filter(|(_, result)| **result == Merged::Won)
@@ -100,11 +107,8 @@ impl Replica {
             return Ok(DotSet::default());
         }
         self.notices.extend(merge::events(policy, key, held, &versions));
-        if policy.is_history() && !self.damaged.contains_key(key) {
-            let is_first = |it: &Meeting| !self.hearsay.has_both(it.had, it.lacked);
-            let meetings: Vec<Meeting> =
-                sides::meetings(held, &versions).into_iter().filter(is_first).collect();
-            self.meetings.extend(meetings.into_iter().map(|meeting| (key.clone(), meeting)));
+        if policy.is_history() && versions.iter().any(Version::deletes_history) {
+            self.histories_with_deletes.insert(key.clone());
         }
         let is_gone = |parent| self.seen.contains(parent) || self.collected.contains(parent);
         let orphans = new.iter().filter(|new| history::missing_parents(new, &versions).any(is_gone));
@@ -115,19 +119,68 @@ impl Replica {
         Ok(stored)
     }
 
-    /// Writes the note that tells this member's side in a fork, unless the key has it.
-    pub(crate) fn take_side(
+    /// The recent versions of a history if these suffice for a merge, and otherwise all. Sets the result to `Known` for stored entries.
+    fn history_for_merge(
+        &self,
+        store: &impl Storage,
+        key: &Key,
+        entries: &[&Entry],
+        results: &mut [Merged],
+    ) -> Result<Record, StorageError> {
+        let recent = rows::recent(store, key)?;
+        if !recent.is_sound() || !rows::has_shelf(store, key)? {
+            return Ok(recent);
+        }
+        let mut new = Vec::new();
+        for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
+            match rows::is_stored_apart(store, key, &entry.version)? {
+                true => *result = Merged::Known,
+                false => new.push(entry.version.clone()),
+            }
+        }
+        let is_unseen = new.iter().all(|version| !self.seen.contains(version.dot));
+        if new.is_empty() || is_unseen && shelving::is_recent_enough(recent.versions(), &new) {
+            return Ok(recent);
+        }
+        rows::record(store, key)
+    }
+
+    /// Finds the side notes that `new` versions of a history call for.
+    fn owe_notes(
+        &mut self,
+        now: Now,
+        store: &impl Storage,
+        key: &Key,
+        held: &[Version],
+        new: &[Version],
+    ) -> Result<(), StorageError> {
+        let witness = Witness { member: self.member, origin: self.origin, now: now.wall };
+        let mut failure = None;
+        let arrival = |dot| rows::place(store, dot).map_err(|error| failure = Some(error)).ok().flatten();
+        let notes = sides::owed_notes(witness, held, &history::merge(held, new), arrival);
+        self.owed_notes.extend(notes.into_iter().map(|note| (key.clone(), note)));
+        failure.map_or(Ok(()), Err)
+    }
+
+    /// Writes a side note, unless the key is gone or has it already.
+    pub(crate) fn write_note(
         &mut self,
         store: &mut impl Storage,
         rng: &mut impl Rng,
         key: Key,
-        meeting: Meeting,
-        me: &Member,
+        note: Causality,
+        author_joined: WallTime,
     ) -> Result<Option<Entry>, StorageError> {
-        let record = rows::record(store, &key)?;
+        let mut record = rows::recent(store, &key)?;
+        let unnamed = sides::version(note.clone(), Dot::NEVER, author_joined);
+        if rows::has_shelf(store, &key)? && !shelving::is_recent_enough(record.versions(), &[unnamed]) {
+            record = rows::record(store, &key)?;
+        }
         let held = record.versions();
-        let Some(note) = meeting.note(&me.id, held).filter(|_| !held.is_empty()) else { return Ok(None) };
-        let version = sides::version(note, self.next_dot(rng), me.joined);
+        if held.is_empty() || held.iter().any(|version| version.causality == note) {
+            return Ok(None);
+        }
+        let version = sides::version(note, self.next_dot(rng), author_joined);
         self.mark(version.dot);
         let versions = history::merge(held, std::slice::from_ref(&version));
         self.set_row(store, &key, &Row { versions }, held)?;

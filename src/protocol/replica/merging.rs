@@ -80,13 +80,20 @@ impl Replica {
         if cell::applies(policy, current.versions().iter().chain([&entry.version])) {
             let new = std::slice::from_ref(&entry.version);
             let stored = self.add_concurrent(store, policy, &entry.key, current.versions(), new)?;
+            if let [held] = current.versions()
+                && !stored.is_empty()
+                && vote::dropped_value(new).is_some_and(|dropped| vote::is_other_write(&dropped, held))
+            {
+                let (key, came) = (entry.key.clone(), entry.version.clone());
+                self.collisions.push(Collision { key, held: held.clone(), came });
+            }
             return Ok(if stored.is_empty() { Merged::Lost } else { Merged::Won });
         }
         self.mark(entry.version.dot);
         let held = order::greatest(current.versions());
-        if let Some(held) =
-            held.filter(|held| order::collide(held, &entry.version) || order::outvotes(&entry.version, held))
-        {
+        if let Some(held) = held.filter(|held| {
+            order::collide(held, &entry.version) || order::is_result_beside(&entry.version, held)
+        }) {
             let (key, came) = (entry.key.clone(), entry.version.clone());
             self.collisions.push(Collision { key, held: held.clone(), came });
         }

@@ -45,9 +45,27 @@ struct Pending {
     deadline: Instant,
     /// Whether the elements that it has removed still lack tombstones. No confirmation counts meanwhile.
     is_removing: bool,
+    /// For the patch of a history: the dots that a peer must hold, if its own is not enough.
+    required: Option<RequiredDots>,
+}
+
+#[derive(Debug)]
+struct RequiredDots {
+    all: DotSet,
+    /// Those that each peer has confirmed.
+    held: BTreeMap<NodeId, DotSet>,
 }
 
 impl Pending {
+    /// Notes the dots that a peer has confirmed. Returns whether they confirm this write.
+    fn on_durable(&mut self, peer: &NodeId, dots: &DotSet) -> bool {
+        let Some(required) = &mut self.required else { return dots.contains(self.entry.version.dot) };
+        let news = dots.intersection(&required.all);
+        let held = required.held.entry(peer.clone()).or_default();
+        held.union(&news);
+        !news.is_empty() && held.includes(&required.all)
+    }
+
     /// Number of nodes that hold the write durably, including this node.
     fn acked(&self) -> u16 {
         u16::try_from(self.by.len() + 1).unwrap_or(u16::MAX)
@@ -82,10 +100,32 @@ impl Acks {
         self.bytes += entry.version.size();
         self.question.get_or_insert_with(|| OpenQuestion::new(now + PUSH_AGAIN));
         let first_push = Asking::sent(now, PUSH_AGAIN);
-        let pending =
-            Pending { id, entry, needed, by: BTreeMap::new(), first_push, deadline, is_removing: false };
+        let pending = Pending {
+            id,
+            entry,
+            needed,
+            by: BTreeMap::new(),
+            first_push,
+            deadline,
+            is_removing: false,
+            required: None,
+        };
         let earlier = self.pending.insert(pending.entry.version.dot, pending);
         debug_assert!(earlier.is_none(), "two writes have one dot");
+    }
+
+    /// Lets the copies of a waiting write count only together with these versions, and asks the peers for them.
+    pub(crate) fn require<S>(&mut self, cx: &mut Context<S>, write: Dot, below: DotSet) {
+        if below.is_empty() {
+            return;
+        }
+        for peer in cx.membership.data_peers() {
+            cx.out.send(&peer, Message::DurableRequest(below.clone()));
+        }
+        let mut all = below;
+        all.insert(write);
+        self.pending.get_mut(&write).expect("it waits").required =
+            Some(RequiredDots { all, held: BTreeMap::new() });
     }
 
     /// Notes under which keys a removal still lacks tombstones.
@@ -105,10 +145,12 @@ impl Acks {
         membership: &Membership,
         out: &mut Outbox,
     ) {
-        let waiting = self.pending.iter().filter(|(_, pending)| !pending.is_removing);
-        let confirmed: Vec<Dot> = waiting.map(|(dot, _)| *dot).filter(|dot| dots.contains(*dot)).collect();
-        for dot in &confirmed {
-            self.pending.get_mut(dot).expect("just listed").by.insert(peer.clone(), quorum);
+        let mut confirmed = Vec::new();
+        for (dot, pending) in self.pending.iter_mut().filter(|(_, pending)| !pending.is_removing) {
+            if pending.on_durable(peer, dots) {
+                pending.by.insert(peer.clone(), quorum);
+                confirmed.push(*dot);
+            }
         }
         if !confirmed.is_empty() {
             self.acknowledge(confirmed, &membership.quorum(), out);
@@ -155,7 +197,7 @@ impl Acks {
                 }
             }
             for peer in question.round(now, &cx.out.links, lacked.keys().cloned().collect(), PUSH_AGAIN) {
-                push_again(cx, &peer, lacked.remove(&peer).expect("just listed"));
+                self.push_again(cx, &peer, lacked.remove(&peer).expect("just listed"));
             }
             self.question = Some(question);
         }
@@ -171,7 +213,7 @@ impl Acks {
     fn still_held(&self, store: &impl Read) -> Result<BTreeSet<Dot>, StorageError> {
         let mut held = BTreeSet::new();
         for (dot, pending) in &self.pending {
-            let record = rows::record(store, &pending.entry.key)?;
+            let record = rows::version(store, &pending.entry.key, *dot)?;
             if record.versions().iter().any(|version| version.dot == *dot) {
                 held.insert(*dot);
             }
@@ -218,15 +260,26 @@ impl Acks {
         self.bytes -= pending.entry.version.size();
         pending
     }
-}
 
-/// A far peer gets the bytes from a push, a hub or a stream, and is only asked.
-fn push_again<S>(cx: &mut Context<S>, peer: &NodeId, entries: Vec<Entry>) {
-    if is_spared(cx, peer) {
-        let dots = entries.iter().map(|entry| entry.version.dot).collect();
-        return cx.out.send(peer, Message::DurableRequest(dots));
-    }
-    for entries in batches(entries) {
-        cx.out.send(peer, Message::Push(Push { entries }));
+    /// A far peer gets the bytes from a push, a hub or a stream, and is only asked.
+    fn push_again<S>(&self, cx: &mut Context<S>, peer: &NodeId, entries: Vec<Entry>) {
+        let is_spared = is_spared(cx, peer);
+        let mut asked = DotSet::default();
+        for entry in &entries {
+            match &self.pending[&entry.version.dot].required {
+                Some(required) => asked.union(&required.all),
+                None if is_spared => _ = asked.insert(entry.version.dot),
+                None => {}
+            }
+        }
+        if !asked.is_empty() {
+            cx.out.send(peer, Message::DurableRequest(asked));
+        }
+        if is_spared {
+            return;
+        }
+        for entries in batches(entries) {
+            cx.out.send(peer, Message::Push(Push { entries }));
+        }
     }
 }

@@ -296,10 +296,7 @@ impl Pulls {
         let moved_before = pull.moved;
         for (entry, merged) in taken {
             match merged {
-                Merged::Won | Merged::Lost => {
-                    pull.moved += 1;
-                    pull.brought.insert_within(entry.version.dot, cx.replica.bounds().ranges_per_origin);
-                }
+                Merged::Won | Merged::Lost => pull.moved += 1,
                 Merged::Known => {}
                 Merged::Malformed => {
                     // This node rejects the entry, which may have replaced a version in the peer's `seen`. The step

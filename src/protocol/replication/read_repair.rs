@@ -166,6 +166,12 @@ impl Reads {
         self.by_poll.remove(&poll)
     }
 
+    /// Ends the read of this request without a reply.
+    pub(crate) fn abandon(&mut self, request: RequestId) {
+        self.by_poll
+            .retain(|_, it| !matches!(it.purpose, RowPurpose::Read { id, .. } if id == Some(request)));
+    }
+
     /// The key of the question with the number `poll`, if `from` was asked and has not answered yet.
     pub fn key_of(&self, poll: u64, from: &NodeId) -> Option<&Key> {
         self.get(poll).filter(|question| question.peers.awaits(from)).map(|question| &question.key)

@@ -15,9 +15,12 @@ mod bookmarks;
 mod items_last;
 mod key_order;
 
+use std::collections::BTreeSet;
+
 use rand::Rng;
 
-use crate::model::{ClusterLevel, DotSet, Entry, Feature, Key, LogPosition, NodeId};
+use crate::model::{ClusterLevel, Dot, DotSet, Entry, Feature, Key, LogPosition, NodeId, Version};
+use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::push::{batches, is_spared, size};
@@ -54,6 +57,9 @@ struct StepContent {
     /// Whether the log has nothing behind that place.
     is_end: bool,
     corrupt: Vec<Key>,
+    /// The histories that it has met, and the dots that it has [added ahead](StepContent::add_ahead).
+    histories: BTreeSet<Key>,
+    ahead: BTreeSet<Dot>,
 }
 
 /// Answers a pull of a peer that has seen `known`. Returns the keys of records that fail their checksums. The caller
@@ -180,6 +186,10 @@ fn read_step(
                 if step.bytes >= credit && !step.entries.is_empty() {
                     return Ok(step);
                 }
+                if replica.policy(&entry.key).is_history() && step.histories.insert(entry.key.clone()) {
+                    let is_lacked = |dot| is_wanted(&LogEntry { dot, ..entry.clone() });
+                    step.add_ahead(&entry.key, rows::recent(store, &entry.key)?.versions(), is_lacked);
+                }
                 step.add(store, replica, pull.selection, entry)?;
             }
             (step.at, left) = (at, left - 1);
@@ -194,6 +204,20 @@ fn read_step(
 }
 
 impl StepContent {
+    /// Adds the versions of a history that go ahead of its other ones. From the notes, the puller knows that it only copies a branch which has
+    /// met its rival. From a final delete, one without room knows that it need not keep the rest.
+    fn add_ahead(&mut self, key: &Key, versions: &[Version], is_lacked: impl Fn(Dot) -> bool) {
+        let is_deleted = history::is_deleted(versions);
+        let goes_ahead =
+            |version: &Version| version.side_note().is_some() || is_deleted && version.deletes_history();
+        for version in versions.iter().filter(|version| goes_ahead(version) && is_lacked(version.dot)) {
+            let entry = Entry { key: key.clone(), version: version.clone() };
+            self.ahead.insert(version.dot);
+            self.bytes += size(&entry);
+            self.entries.push(entry);
+        }
+    }
+
     fn add(
         &mut self,
         store: &impl Read,
@@ -220,7 +244,7 @@ impl StepContent {
                 version.stamp.millis < since || at > until.at || !replica.log().is_valid(until)
             }
         };
-        if is_wanted {
+        if is_wanted && !self.ahead.contains(&dot) {
             let entry = Entry { key, version };
             self.bytes += size(&entry);
             self.entries.push(entry);

@@ -63,7 +63,9 @@ pub(crate) fn unpack(
         | Causality::Counter(_)
         | Causality::Cell(_)
         | Causality::After(_)
-        | Causality::Side(_) => {
+        | Causality::Side(_)
+        | Causality::Majority(_)
+        | Causality::Together(_) => {
             unreachable!("format 1 has no such head")
         }
     };
@@ -168,7 +170,9 @@ fn write(causality: &Causality) -> Vec<u8> {
         | Causality::Counter(_)
         | Causality::Cell(_)
         | Causality::After(_)
-        | Causality::Side(_) => {}
+        | Causality::Side(_)
+        | Causality::Majority(_)
+        | Causality::Together(_) => {}
         Causality::Replaces(dots) => {
             out.push(SIBLING);
             out.extend((dots.run_count() as u16).to_be_bytes());

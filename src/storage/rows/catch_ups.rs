@@ -1,37 +1,10 @@
-//! The rows of [`Table::Meta`] about a replica's catch-ups. Earlier releases ignore them.
+//! The empty row `behind` of [`Table::Meta`]: the replica is catching up now. Earlier releases ignore it.
 //!
-//! ```text
-//! behind               empty; the replica is catching up now
-//! catch-up- | slot u8  number u64 | the dots that a peer had and this replica lacked
-//! ```
+//! Releases 0.1.7 to 0.1.9 also leave up to 16 rows that begin with `catch-up-`. Nothing reads these.
 
-use std::ops::Bound;
-
-use super::{decode_set, encode_set};
-use crate::model::DotSet;
 use crate::storage::{Batch, Read, StorageError, Table};
 
-const PREFIX: &[u8] = b"catch-up-";
-const END: &[u8] = b"catch-up.";
 const BEHIND: &[u8] = b"behind";
-
-pub(crate) fn put(batch: &mut Batch, slot: u8, number: u64, news: &DotSet) {
-    batch.put(
-        Table::Meta,
-        [PREFIX, &[slot]].concat(),
-        [&number.to_be_bytes()[..], &encode_set(news)].concat(),
-    );
-}
-
-/// All readable catch-ups with their numbers.
-pub(crate) fn load(store: &impl Read) -> Result<Vec<(u64, DotSet)>, StorageError> {
-    let decode = |(_, value): (Vec<u8>, Vec<u8>)| {
-        let (number, news) = value.split_first_chunk()?;
-        Some((u64::from_be_bytes(*number), decode_set(news)?))
-    };
-    let rows = store.scan(Table::Meta, (Bound::Included(PREFIX), Bound::Excluded(END)), usize::MAX, false)?;
-    Ok(rows.into_iter().filter_map(decode).collect())
-}
 
 pub(crate) fn put_behind(batch: &mut Batch, is_behind: bool) {
     match is_behind {

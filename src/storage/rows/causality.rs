@@ -6,6 +6,8 @@
 //! cell:        4 | see `cell`
 //! after:       5 | writes u32 | (partition u64, dot) for each
 //! side note:   6 | member u64 | had dot | lacked dot
+//! together:    8 | as a side note
+//! majority:    7 | stamp | as a transaction
 //! transaction: 2 | kind u8 | offset u64 | parents u32 | (id u128, dot) for each | [origins u32 | (dot) for each]
 //! ```
 //!
@@ -28,6 +30,8 @@ const COUNTER: u8 = 3;
 const CELL: u8 = 4;
 const AFTER: u8 = 5;
 const SIDE: u8 = 6;
+const MAJORITY: u8 = 7;
+const TOGETHER: u8 = 8;
 
 const FULL: u8 = 0;
 const PATCH: u8 = 1;
@@ -62,13 +66,36 @@ pub fn encode_causality(out: &mut Vec<u8>, causality: &Causality) {
                 out.extend_from_slice(&encode_dot(*dot));
             }
         }
-        Causality::Side(note) => {
-            out.push(SIDE);
-            out.extend_from_slice(&note.member.to_be_bytes());
-            out.extend_from_slice(&encode_dot(note.had));
-            out.extend_from_slice(&encode_dot(note.lacked));
+        Causality::Side(note) => encode_note(out, SIDE, note),
+        Causality::Together(note) => encode_note(out, TOGETHER, note),
+        Causality::Majority(marked) => {
+            out.push(MAJORITY);
+            encode_stamp(out, marked.latest);
+            encode_edit(out, &marked.edit);
         }
     }
+}
+
+/// Like [`encode_causality`], but leaves out the mark of a majority edit.
+pub(crate) fn encode_unmarked(out: &mut Vec<u8>, causality: &Causality) {
+    match causality.edit() {
+        Some(edit) => {
+            out.push(TRANSACTION);
+            encode_edit(out, edit);
+        }
+        None => encode_causality(out, causality),
+    }
+}
+
+fn encode_note(out: &mut Vec<u8>, kind: u8, note: &SideNote) {
+    out.push(kind);
+    out.extend_from_slice(&note.member.to_be_bytes());
+    out.extend_from_slice(&encode_dot(note.had));
+    out.extend_from_slice(&encode_dot(note.lacked));
+}
+
+fn decode_note(at: &mut Cursor<'_>) -> Option<Box<SideNote>> {
+    Some(Box::new(SideNote { member: at.u64()?, had: at.dot()?, lacked: at.dot()? }))
 }
 
 /// Decodes the output of [`encode_causality`]. `bytes` must contain nothing else.
@@ -80,7 +107,7 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
 
 /// Whether this release knows the kind of metadata that begins with this byte.
 pub(super) fn is_known(kind: u8) -> bool {
-    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER, SIDE].contains(&kind)
+    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER, SIDE, MAJORITY, TOGETHER].contains(&kind)
 }
 
 /// Reads metadata that is not [`Causality::None`].
@@ -94,8 +121,11 @@ pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
             let writes = (0..at.u32()?).map(|_| Some((PartitionId(at.u64()?), at.dot()?)));
             writes.collect::<Option<_>>().map(Causality::After)
         }
-        SIDE => {
-            Some(Causality::Side(Box::new(SideNote { member: at.u64()?, had: at.dot()?, lacked: at.dot()? })))
+        SIDE => decode_note(at).map(Causality::Side),
+        TOGETHER => decode_note(at).map(Causality::Together),
+        MAJORITY => {
+            let latest = decode_stamp(at)?;
+            Some(Causality::of_edit(decode_edit(at)?, Some(latest)))
         }
         _ => None,
     }

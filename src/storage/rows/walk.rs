@@ -241,14 +241,15 @@ pub(crate) fn chunk_spans(
     Ok(spans)
 }
 
-/// The number of keys from `from` and before `to` that have a version with a value at this time. `None` if that takes more rows
-/// than are left.
+/// The number of keys from `from` and before `to` that have a value at this time. `has_value` tells that of a row. `None` if
+/// that takes more rows than are left.
 pub(crate) fn count_live(
     store: &dyn Read,
     from: &[u8],
     to: Option<&[u8]>,
     now: u64,
     rows_left: &mut usize,
+    has_value: &dyn Fn(&Key, &[Version]) -> bool,
 ) -> Result<Option<u64>, StorageError> {
     let whole = (Bound::Included(from), to.map_or(Bound::Unbounded, Bound::Excluded));
     if store.scan(Table::Records, whole, 1, false)?.is_empty() {
@@ -274,9 +275,7 @@ pub(crate) fn count_live(
         let Some(left) = rows_left.checked_sub(1) else { return Ok(None) };
         *rows_left = left;
         let (key, record) = row?;
-        count += u64::from(
-            key.row_part().is_none() && record.versions().iter().any(|version| version.is_live_at(now)),
-        );
+        count += u64::from(key.row_part().is_none() && has_value(&key, record.versions()));
     }
     Ok(Some(count))
 }

@@ -100,14 +100,17 @@ fn listings_and_counts_are_right_at_any_time_and_read_few_dead_rows() {
             [(Bound::Included(from), Bound::Excluded(to)), (Bound::Excluded(from), Bound::Included(to)), ALL];
         assert_eq!(live(ranges[round as usize % 3], Some(now)), live(ranges[round as usize % 3], None));
         assert_eq!(
-            count_live(&store.0, from, Some(to), now, &mut 9999).unwrap(),
+            count_live(&store.0, from, Some(to), now, &mut 9999, &|_, row| row
+                .iter()
+                .any(|it| it.is_live_at(now)))
+            .unwrap(),
             Some(live(ranges[0], None).len() as u64)
         );
     }
 
     store.survey(99_000);
     assert!([false, true].iter().all(|reverse| store.walk(ALL, *reverse, Some(99_000)).len() < 60));
-    assert!(count_live(&store.0, b"", None, 99_000, &mut 0).unwrap().is_some());
+    assert!(count_live(&store.0, b"", None, 99_000, &mut 0, &|_, _| true).unwrap().is_some());
     assert_eq!(store.1.next_to_survey(b"", 0, false), None);
     assert_eq!([1000, 90_000].map(|saved| store.1.has_deadline_between(saved, 99_000)), [true, false]);
 }

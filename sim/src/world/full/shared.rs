@@ -231,7 +231,8 @@ impl FullState {
         let nodes = self.harness.inspected_nodes();
         for &node in &nodes {
             let machine = &self.machines[node];
-            let findings = machine.read_durable(|store| Ok(check::disk::judge(store)));
+            let policies = self.harness.policies_of(node);
+            let findings = machine.read_durable(|store| Ok(check::disk::judge_under(store, policies)));
             let members = machine.read_durable(|store| check::membership::stored_members(store));
             self.harness.disk_judged(at, node, findings, members);
         }

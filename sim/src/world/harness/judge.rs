@@ -34,6 +34,10 @@ impl Harness {
         self.membership.tables.insert(self.nodes[node].settings.id.clone(), members);
     }
 
+    pub(crate) fn policies_of(&self, node: usize) -> &reknit::model::Policies {
+        &self.nodes[node].settings.policies
+    }
+
     /// Receives the records that [`Order::Inspect`](crate::world::order::Order::Inspect)
     /// requested.
     pub fn inspected(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {

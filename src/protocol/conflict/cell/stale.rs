@@ -155,7 +155,9 @@ pub(crate) fn make_lasting(version: &mut Version, old: Origin) {
         | Causality::Replaces(_)
         | Causality::Transaction(_)
         | Causality::After(_)
-        | Causality::Side(_) => {}
+        | Causality::Side(_)
+        | Causality::Majority(_)
+        | Causality::Together(_) => {}
     }
 }
 

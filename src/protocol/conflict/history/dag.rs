@@ -7,7 +7,7 @@
 //! is linked to those that this node holds, including orphaned patches that its writer had seen. The first patch after a
 //! delete stands alone in the same way.
 //!
-//! Concurrent branches are *ranked*: that of the [larger side](super::sides) comes first, and then that of the older author.
+//! Concurrent branches are [ranked](super::rank). The first one is the network's.
 //!
 //! The graph is a function of the set of transactions, so nodes with equal sets show equal values. The set `seen` of
 //! a node only decides whether a transaction that is not shown counts as waiting or as orphaned.
@@ -16,7 +16,6 @@
 //! make no difference to any view, so they are truncated once no node can write concurrently with it any
 //! more.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
@@ -39,6 +38,8 @@ pub struct Dag {
     pub(super) transactions: Vec<Transaction>,
     /// The side notes, each with its own dot.
     pub(super) notes: Vec<(Dot, SideNote)>,
+    /// The notes that two branches come from one side, each with its own dot.
+    pub(super) joins: Vec<(Dot, SideNote)>,
     pub(super) by_dot: BTreeMap<Dot, usize>,
     pub(super) hidden: BTreeMap<usize, Hidden>,
     /// Shown parents of shown transactions.
@@ -96,7 +97,7 @@ impl Dag {
             .filter(|branches| branches.len() > 1)
     }
 
-    /// The branches of the forks after the latest checkpoint whose sides have overruled the ages of their authors.
+    /// The branches of the forks after the latest checkpoint whose ranks differ from the ages of their authors.
     pub(super) fn outranked(&self) -> Vec<usize> {
         let is_overruled = |branches: &&[usize]| !branches.is_sorted_by_key(|&at| self.age_of(at));
         let mut branches: Vec<usize> = self.forks().filter(is_overruled).flatten().copied().collect();
@@ -108,15 +109,12 @@ impl Dag {
         branches
     }
 
-    /// Whether nothing is left of the value: all transactions lead to one delete.
+    /// Whether nothing is left of the value under any strategy: all heads are deletes, and no patch waits beside them.
     pub(crate) fn is_deleted(&self) -> bool {
-        match self.heads()[..] {
-            [head] => {
-                self.transactions[head].kind == EditKind::Delete
-                    && self.hidden_past(head).count() == self.hidden.len()
-            }
-            _ => self.transactions.is_empty(),
-        }
+        let heads = self.heads();
+        let is_below_a_head = |hidden: &usize| heads.iter().any(|&head| self.covers(head, *hidden));
+        heads.iter().all(|&head| self.transactions[head].kind == EditKind::Delete)
+            && self.hidden.keys().all(is_below_a_head)
     }
 
     /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones.
@@ -130,7 +128,11 @@ impl Dag {
             Some(at) => past.contains(&at),
             None => vector.is_some_and(|vector| vector.covers(had)),
         };
-        self.notes.iter().filter(move |(_, note)| is_past(note.had)).map(|(dot, _)| *dot)
+        self.notes
+            .iter()
+            .chain(&self.joins)
+            .filter(move |(_, note)| is_past(note.subject()))
+            .map(|(dot, _)| *dot)
     }
 
     /// The nearest shown ancestors of a transaction.
@@ -199,10 +201,15 @@ impl Dag {
     }
 
     fn hidden_past(&self, at: usize) -> impl Iterator<Item = usize> + '_ {
-        let vector = self.transactions[at].vector.as_ref();
-        let is_below =
-            move |hidden: &usize| vector.is_some_and(|vector| vector.covers(self.transactions[*hidden].dot));
-        self.hidden.keys().copied().filter(is_below)
+        self.hidden.keys().copied().filter(move |hidden| self.covers(at, *hidden))
+    }
+
+    /// Whether the version vector of a transaction names another one.
+    fn covers(&self, at: usize, other: usize) -> bool {
+        self.transactions[at]
+            .vector
+            .as_ref()
+            .is_some_and(|vector| vector.covers(self.transactions[other].dot))
     }
 
     /// The transactions that lie on every path from the beginning to every head, the latest first: the
@@ -227,22 +234,12 @@ impl Dag {
         self.by_dot.get(&parent.dot).copied().filter(|&at| self.transactions[at].has_id(parent.id))
     }
 
-    /// Sorts roots and children by rank, once all transactions are linked.
-    pub(super) fn rank(&mut self) {
-        let mut order = self.order.clone();
-        let sides = side_sizes(self);
-        order.sort_by_key(|&at| (Reverse(sides[at]), self.age_of(at)));
-        for at in order {
-            if self.parents[at].is_empty() {
-                self.roots.push(at);
-            }
-            for &parent in &self.parents[at] {
-                self.children[parent].push(at);
-            }
-        }
+    /// The index of a shown transaction.
+    pub(super) fn shown_place(&self, dot: Dot) -> Option<usize> {
+        self.place(dot).filter(|at| self.hidden(*at).is_none())
     }
 
-    fn age_of(&self, at: usize) -> (WallTime, Dot) {
+    pub(super) fn age_of(&self, at: usize) -> (WallTime, Dot) {
         (self.transactions[at].author_joined, self.transactions[at].dot)
     }
 }
@@ -271,24 +268,4 @@ impl Dominators {
         }
         Some(met)
     }
-}
-
-/// For each transaction of a linked graph, the number of members that had the branch which it begins.
-fn side_sizes(dag: &Dag) -> Vec<usize> {
-    let shown = |dot| dag.place(dot).filter(|at| dag.hidden(*at).is_none());
-    let side = |(_, note): &(Dot, SideNote)| {
-        let mut first = shown(note.had)?;
-        // The member may have lacked the beginning of its branch: a full write is shown without its parents.
-        while let (&[parent], Some(other)) = (dag.parents(first), shown(note.lacked))
-            && !dag.is_above(other, parent)
-        {
-            first = parent;
-        }
-        Some((first, note.member))
-    };
-    let mut sizes = vec![0; dag.transactions().len()];
-    for (first, _) in dag.notes.iter().filter_map(side).collect::<BTreeSet<_>>() {
-        sizes[first] += 1;
-    }
-    sizes
 }

@@ -10,13 +10,14 @@ use crate::model::{Dot, DotSet, EditKind, Origin, SideNote, VersionVector};
 impl Dag {
     /// Links transactions. `seen` are the dots that the node has seen.
     pub fn new(transactions: Vec<Transaction>, seen: &DotSet) -> Dag {
-        Dag::with_notes(transactions, Vec::new(), seen)
+        Dag::with_notes(transactions, Vec::new(), Vec::new(), seen)
     }
 
-    /// Like [`Dag::new`], and ranks the branches by these side notes.
+    /// Like [`Dag::new`], and ranks the branches by these notes of both kinds.
     pub(super) fn with_notes(
         mut transactions: Vec<Transaction>,
         notes: Vec<(Dot, SideNote)>,
+        joins: Vec<(Dot, SideNote)>,
         seen: &DotSet,
     ) -> Dag {
         transactions.sort_by_key(|transaction| transaction.dot);
@@ -26,6 +27,7 @@ impl Dag {
         let mut dag = Dag {
             transactions,
             notes,
+            joins,
             by_dot,
             hidden: BTreeMap::new(),
             parents: vec![Vec::new(); count],
@@ -35,7 +37,7 @@ impl Dag {
             ancestors: Chains::new(count),
         };
         Linker::new(&mut dag, seen).link_all();
-        dag.rank();
+        super::rank::sort_branches(&mut dag);
         dag
     }
 }

@@ -8,6 +8,8 @@
 mod chains;
 pub mod dag;
 mod linker;
+mod rank;
+pub(crate) mod shelving;
 pub(crate) mod sides;
 pub mod transaction;
 pub mod view;
@@ -18,20 +20,29 @@ pub use view::{Fate, State, View, state_at};
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::model::{Causality, Dot, DotSet, Edit, EditKind, Key, Parent, Strategy, Version, VersionVector};
+use crate::model::{
+    Causality, Dot, DotSet, Edit, EditKind, Key, Parent, Stamp, Strategy, Version, VersionVector,
+};
 use crate::protocol::conflict::key_state::Known;
 use crate::protocol::conflict::order;
 
-/// Maximum number of transactions of a key. A patch that would exceed it is refused. Full writes, deletes and merges
-/// have no limit: the first two make it possible to truncate the history.
+/// Maximum number of transactions of a key from its latest full write or delete on. A patch that would exceed it is refused. Full
+/// writes, deletes and merges have no limit.
 pub const TRANSACTIONS_MAX: usize = 1024;
-/// Maximum total size of all transactions of a key, in bytes. A patch that would exceed it is refused.
+/// Maximum total size of these transactions, in bytes. A patch that would exceed it is refused.
 pub const BYTES_MAX: usize = 8 << 20;
 
 /// The graph of a key's versions at a node that has seen `seen`.
 pub fn dag(versions: &[Version], seen: &DotSet) -> Dag {
-    let notes = versions.iter().filter_map(|version| Some((version.dot, *version.side_note()?))).collect();
-    Dag::with_notes(transactions(versions).map(Transaction::read).collect(), notes, seen)
+    let (mut notes, mut joins) = (Vec::new(), Vec::new());
+    for version in versions {
+        match &version.causality {
+            Causality::Side(note) => notes.push((version.dot, **note)),
+            Causality::Together(note) => joins.push((version.dot, **note)),
+            _ => {}
+        }
+    }
+    Dag::with_notes(transactions(versions).map(Transaction::read).collect(), notes, joins, seen)
 }
 
 /// The versions that are no side notes.
@@ -39,7 +50,7 @@ pub(crate) fn transactions(versions: &[Version]) -> impl Iterator<Item = &Versio
     versions.iter().filter(|version| version.side_note().is_none())
 }
 
-/// Whether all transactions lead to one delete. Such a row is garbage-collected like a tombstone.
+/// Whether all heads are deletes. Every strategy shows such a key as absent, and its row is garbage-collected like a tombstone.
 pub fn is_deleted(versions: &[Version]) -> bool {
     versions.iter().any(Version::deletes_history) && dag(versions, &DotSet::default()).is_deleted()
 }
@@ -66,6 +77,39 @@ pub(crate) fn begin_anew(held: &[Version], known: Known<'_>, was_collected: bool
     if edit.vector.is_none() && follows_delete() {
         edit.vector = Some(heads(held, known).1).filter(|vector| vector.len() <= VersionVector::ORIGINS_MAX);
     }
+}
+
+/// Gives a new transaction the timestamp of the latest majority edit: its own if `is_majority_edit`, or that of an ancestor.
+pub(crate) fn mark_majority(held: &[Version], is_majority_edit: bool, version: &mut Version) {
+    let Causality::Transaction(edit) = &version.causality else { return };
+    let latest = if is_majority_edit { Some(version.stamp) } else { latest_majority_below(held, edit) };
+    if latest.is_some() {
+        version.causality = Causality::of_edit(Edit::clone(edit), latest);
+    }
+}
+
+/// Each parent repeats the marks of its own ancestors.
+fn latest_majority_below(held: &[Version], edit: &Edit) -> Option<Stamp> {
+    let parent = |dot: Dot| held.binary_search_by_key(&dot, |version| version.dot).ok().map(|at| &held[at]);
+    edit.parents.iter().filter_map(|named| parent(named.dot)?.causality.majority()).max()
+}
+
+/// The transactions that a node needs beside a new one in order to show it.
+pub(crate) fn basis(held: &[Version], new: &Version) -> DotSet {
+    let mut needed = BTreeSet::new();
+    let mut todo = vec![new];
+    while let Some(version) = todo.pop() {
+        let parents =
+            edit(version).filter(|edit| edit.vector.is_none()).into_iter().flat_map(|edit| &edit.parents);
+        for parent in parents {
+            if needed.insert(parent.dot)
+                && let Ok(at) = held.binary_search_by_key(&parent.dot, |version| version.dot)
+            {
+                todo.push(&held[at]);
+            }
+        }
+    }
+    needed.into_iter().collect()
 }
 
 /// The parents and the version vector of a new transaction on top of these versions.
@@ -100,7 +144,7 @@ pub(crate) fn needs(versions: &[Version], old: &[Version]) -> bool {
     let dag = dag(versions, &DotSet::default());
     let names_held = |old: &Version| {
         let is_named = |held: &Version| match old.side_note() {
-            Some(note) => note.had == held.dot,
+            Some(note) => note.subject() == held.dot,
             None => held.dot != old.dot && knows(std::slice::from_ref(old), held.dot),
         };
         versions.iter().any(is_named)
@@ -109,6 +153,18 @@ pub(crate) fn needs(versions: &[Version], old: &[Version]) -> bool {
         || !dag.hidden.is_empty()
         || old.iter().any(names_held)
         || begins_with(&dag, versions, old)
+        || forks_with_delete(&dag, versions, old)
+}
+
+/// Whether an old delete is concurrent with the edits of a row. A node that still held it when they arrived has a fork, and can no longer
+/// remove it.
+fn forks_with_delete(before: &Dag, versions: &[Version], old: &[Version]) -> bool {
+    if before.transactions().is_empty() {
+        return false;
+    }
+    let after = dag(&merge(versions, old), &DotSet::default());
+    let is_head = |delete: &Version| after.place(delete.dot).is_some_and(|at| after.heads().contains(&at));
+    old.iter().filter(|old| old.deletes_history()).any(is_head)
 }
 
 /// Whether old versions lie below the heads of a row, but below no checkpoint: a delete below concurrent first writes that a
@@ -155,11 +211,20 @@ pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {
 
 /// The limit that a patch of `bytes` bytes would exceed, if there is one.
 pub fn exceeded_limit(versions: &[Version], bytes: usize) -> Option<usize> {
-    if transactions(versions).count() >= TRANSACTIONS_MAX {
+    if limited(versions).count() >= TRANSACTIONS_MAX {
         return Some(TRANSACTIONS_MAX);
     }
-    let held: usize = versions.iter().map(Version::size).sum();
+    let held: usize = limited(versions).map(Version::size).sum();
     (held + bytes > BYTES_MAX).then_some(BYTES_MAX)
+}
+
+/// The transactions that count for the limits: the latest full write or delete, and all later ones.
+pub(crate) fn limited(versions: &[Version]) -> impl Iterator<Item = &Version> {
+    let is_patch =
+        |version: &Version| edit(version).is_some_and(|edit| matches!(edit.kind, EditKind::Patch { .. }));
+    let whole = transactions(versions).filter(|version| !is_patch(version));
+    let since = whole.map(|version| version.stamp).max().unwrap_or_default();
+    transactions(versions).filter(move |version| version.stamp >= since)
 }
 
 /// Whether `dot` is one of `versions`, or a known ancestor of one of them. Some ancestors may be unknown, because a
@@ -181,15 +246,7 @@ pub fn ends(versions: &[Version]) -> usize {
 }
 
 fn edit(version: &Version) -> Option<&Edit> {
-    match &version.causality {
-        Causality::Transaction(edit) => Some(edit),
-        Causality::None
-        | Causality::Replaces(_)
-        | Causality::Counter(_)
-        | Causality::Cell(_)
-        | Causality::After(_)
-        | Causality::Side(_) => None,
-    }
+    version.causality.edit()
 }
 
 /// The union of two sets of transactions, in dot order.
@@ -235,6 +292,9 @@ mod laws_tests;
 #[cfg(test)]
 #[path = "traces_tests.rs"]
 mod traces_tests;
+#[cfg(test)]
+#[path = "majority_model_tests.rs"]
+mod majority_model_tests;
 #[cfg(test)]
 #[path = "sides_tests.rs"]
 mod sides_tests;

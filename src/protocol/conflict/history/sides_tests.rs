@@ -1,7 +1,7 @@
-use super::sides::{self, Meeting};
+use super::sides::{self, Witness};
 use super::view::state_under;
 use super::*;
-use crate::model::{NodeId, Origin, Stamp, WallTime};
+use crate::model::{NodeId, Origin, SideNote, Stamp, WallTime};
 use crate::protocol::conflict::change::Change;
 
 /// A patch on top of `held`, by the node that joined as number `author`.
@@ -13,9 +13,33 @@ fn patch(held: &[Version], author: u64, offset: u64, text: &'static str) -> Vers
     link(held, Known { seen: &none, collected: &none }, kind, version)
 }
 
+fn word(member: &str, had: Dot, lacked: &Version) -> Box<SideNote> {
+    Box::new(SideNote { member: sides::name_of(&NodeId::new(member).unwrap()), had, lacked: lacked.dot })
+}
+
 fn note(member: &str, seq: u64, had: &Version, lacked: &Version) -> Version {
-    let note = Meeting { had: had.dot, lacked: lacked.dot }.note(&NodeId::new(member).unwrap(), &[]).unwrap();
-    sides::version(note, Dot { origin: Origin(99), seq }, WallTime(0))
+    sides::version(
+        Causality::Side(word(member, had.dot, lacked)),
+        Dot { origin: Origin(99), seq },
+        WallTime(0),
+    )
+}
+
+fn together(seq: u64, one: &Version, other: &Version) -> Version {
+    sides::version(
+        Causality::Together(word("b", one.dot, other)),
+        Dot { origin: Origin(98), seq },
+        WallTime(0),
+    )
+}
+
+/// The notes that the member `b` writes at this time, in seconds. It is the author with the number 2, and has received `held` in this order.
+fn owed(seconds: u64, held: &[&Version], new: &[&Version]) -> Vec<Causality> {
+    let member = sides::name_of(&NodeId::new("b").unwrap());
+    let witness = Witness { member, origin: Some(Origin(2)), now: WallTime(seconds * 1000) };
+    let row = |versions: &[&Version]| merge(&[], &Vec::from_iter(versions.iter().copied().cloned()));
+    let arrival = |dot| held.iter().position(|version| version.dot == dot).map(|place| place as u64);
+    sides::owed_notes(witness, &row(held), &merge(&row(held), &row(new)), arrival)
 }
 
 /// A common value, the patch of the older author, and that of the younger one.
@@ -60,12 +84,68 @@ fn a_late_note_that_changes_a_closed_fork_changes_its_tag() {
 #[test]
 fn only_a_node_that_had_one_branch_takes_a_side() {
     let [base, old, young] = fork();
-    let all = merge(&[], &[base.clone(), old.clone(), young.clone()]);
-    let meetings = |held: &[Version]| sides::meetings(&merge(&[], held), &all);
 
-    assert_eq!(meetings(&[base.clone(), young.clone()]), [Meeting { had: young.dot, lacked: old.dot }]);
-    assert_eq!(meetings(&[base]), []);
-    assert_eq!(meetings(&all), []);
+    assert_eq!(owed(60, &[&base, &young], &[&old]), [Causality::Side(word("b", young.dot, &old))]);
+    assert_eq!(owed(60, &[&base], &[&old, &young]), []);
+    assert_eq!(owed(60, &[&base, &old, &young], &[]), []);
+}
+
+#[test]
+fn a_member_that_copies_a_branch_with_the_news_of_its_rival_never_takes_its_side() {
+    let [base, old, young] = fork();
+    let news = note("a", 1, &old, &young);
+    let abstention = Causality::Side(word("b", Dot::NEVER, &old));
+
+    assert_eq!(owed(60, &[&base], &[&news, &old]), std::slice::from_ref(&abstention));
+    let stored = sides::version(abstention, Dot { origin: Origin(2), seq: 9 }, WallTime(0));
+    assert_eq!(owed(60, &[&base, &news, &old, &stored], &[&young]), []);
+    assert_eq!(owed(60, &[&base, &old, &news], &[&young]), [Causality::Side(word("b", old.dot, &young))]);
+}
+
+#[test]
+fn a_member_that_met_a_fork_before_there_were_notes_answers_the_first_one() {
+    let [base, old, young] = fork();
+    let first = note("a", 1, &old, &young);
+
+    assert_eq!(owed(60, &[&base, &young, &old], &[&first]), [Causality::Side(word("b", young.dot, &old))]);
+    assert_eq!(owed(60, &[&base, &old, &young, &first], &[&note("c", 2, &old, &young)]), []);
+}
+
+#[test]
+fn only_a_writer_that_meets_a_rival_at_once_calls_it_a_race() {
+    let [base, old, young] = fork();
+    let race = Causality::Together(word("b", young.dot, &old));
+
+    assert!(owed(1, &[&base, &young], &[&old]).contains(&race));
+    assert!(!owed(60, &[&base, &young], &[&old]).contains(&race));
+    assert_eq!(owed(1, &[&base, &old], &[&young]), [Causality::Side(word("b", old.dot, &young))]);
+}
+
+#[test]
+fn the_branches_of_a_race_count_as_one_side_once_both_writers_say_so() {
+    let [base, stale, one] = fork();
+    let other = patch(std::slice::from_ref(&base), 3, 2, "zz");
+    let mut row = vec![base, stale.clone(), one.clone(), other.clone()];
+    row.extend([note("a", 1, &stale, &one), note("b", 2, &one, &other), note("c", 3, &other, &one)]);
+    row.push(together(1, &one, &other));
+    assert_eq!(shown(&row, Strategy::PreferNetwork).value, "oo..");
+
+    row.push(together(2, &other, &one));
+    assert_eq!(shown(&row, Strategy::PreferNetwork).value, ".yy.");
+    assert_eq!(shown(&row, Strategy::PreferLocal).value, "oo..");
+}
+
+#[test]
+fn a_majority_edit_outranks_sides_and_ages_also_after_a_patch_has_closed_its_fork() {
+    let [base, old, mut young] = fork();
+    mark_majority(&[], true, &mut young);
+    let mut row = merge(&[], &[base, old.clone(), young.clone(), note("a", 1, &old, &young)]);
+    assert_eq!(shown(&row, Strategy::PreferNetwork).value, ".yy.");
+
+    let mut closing = patch(&row, 1, 3, "!");
+    mark_majority(&row, true, &mut closing);
+    row.push(closing);
+    assert_eq!(shown(&row, Strategy::PreferNetwork).value, ".yy!");
 }
 
 #[test]

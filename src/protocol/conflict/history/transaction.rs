@@ -1,5 +1,9 @@
 //! A transaction of a history: a version, its hash, and its place in the graph.
 
+use std::sync::LazyLock;
+
+use blake3::hazmat::{ContextKey, HasherExt, hash_derive_key_context};
+
 use crate::model::{
     Causality, Dot, Edit, EditKind, Parent, Stamp, TransactionId, Version, VersionVector, WallTime,
 };
@@ -30,6 +34,8 @@ pub struct Transaction {
     pub expires_at: Option<WallTime>,
     /// The client's bytes.
     pub bytes: Bytes,
+    /// The timestamp of the latest majority edit among this one and its ancestors.
+    pub(super) majority: Option<Stamp>,
     /// The causal metadata of a version that was written before the key had this policy.
     of_other_policy: Option<Causality>,
 }
@@ -38,10 +44,10 @@ impl Transaction {
     /// Reads a version. A version written before the key had this policy counts as a full write or delete without
     /// parents.
     pub fn read(version: &Version) -> Transaction {
-        let (kind, parents, vector) = match &version.causality {
-            Causality::Transaction(edit) => (edit.kind, edit.parents.clone(), edit.vector.clone()),
-            _ if version.tombstone => (EditKind::Delete, Vec::new(), None),
-            _ => (EditKind::Full, Vec::new(), None),
+        let (kind, parents, vector) = match version.causality.edit() {
+            Some(edit) => (edit.kind, edit.parents.clone(), edit.vector.clone()),
+            None if version.tombstone => (EditKind::Delete, Vec::new(), None),
+            None => (EditKind::Full, Vec::new(), None),
         };
         Transaction {
             id: id(version),
@@ -54,8 +60,8 @@ impl Transaction {
             content_type: version.content_type.clone(),
             expires_at: version.expires_at,
             bytes: version.value.clone(),
-            of_other_policy: (!matches!(version.causality, Causality::Transaction(_)))
-                .then(|| version.causality.clone()),
+            majority: version.causality.majority(),
+            of_other_policy: version.causality.edit().is_none().then(|| version.causality.clone()),
         }
     }
 
@@ -117,7 +123,10 @@ pub fn is_well_formed(edit: &Edit, len: usize) -> bool {
         && edit.vector.as_ref().is_none_or(|vector| vector.len() <= VersionVector::ORIGINS_MAX)
 }
 
+/// The mark of a majority edit is no part of the id, so earlier releases can import such transactions without it.
 fn id(version: &Version) -> TransactionId {
+    static CONTEXT: LazyLock<ContextKey> =
+        LazyLock::new(|| hash_derive_key_context("reknit 2026-12 id of a transaction"));
     let mut header = Vec::with_capacity(256);
     header.extend_from_slice(&version.stamp.millis.to_be_bytes());
     header.extend_from_slice(&version.stamp.counter.to_be_bytes());
@@ -127,8 +136,8 @@ fn id(version: &Version) -> TransactionId {
     header.extend_from_slice(&version.expires_at.map_or(0, |deadline| deadline.0).to_be_bytes());
     header.extend_from_slice(&(version.content_type.len() as u64).to_be_bytes());
     header.extend_from_slice(version.content_type.as_bytes());
-    rows::encode_causality(&mut header, &version.causality);
-    let mut hasher = blake3::Hasher::new_derive_key("reknit 2026-12 id of a transaction");
+    rows::encode_unmarked(&mut header, &version.causality);
+    let mut hasher = blake3::Hasher::new_from_context_key(&CONTEXT);
     hasher.update(&(header.len() as u64).to_be_bytes());
     hasher.update(&header);
     hasher.update(&version.value);

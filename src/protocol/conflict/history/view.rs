@@ -1,6 +1,6 @@
 //! The view of a history: a pure function of its graph, chosen by the strategy.
 //!
-//! Let P be the common part, N the first branch by [rank](super::dag) (the network's updates) and L the last
+//! Let P be the common part, N the first branch by [rank](super::rank) (the network's updates) and L the last
 //! one (the local updates). The five strategies show P N, P L, P N L, P L N, and P alone with a conflict.
 
 use std::collections::BTreeSet;
@@ -66,12 +66,13 @@ impl View {
     /// The view of a graph.
     pub fn of(dag: &Dag, strategy: Strategy) -> View {
         let heads = dag.heads();
-        let conflict = strategy == Strategy::Fail && heads.len() > 1;
+        let conflict = strategy == Strategy::Fail && heads.len() > 1 && !dag.is_deleted();
         let order = match strategy {
             Strategy::PreferNetwork => follow(dag, |children| children.first().copied()),
             Strategy::PreferLocal => follow(dag, |children| children.last().copied()),
             Strategy::LocalOverNetwork => all(dag, false),
             Strategy::NetworkOverLocal => all(dag, true),
+            Strategy::Fail if heads.len() > 1 && !conflict => all(dag, false),
             Strategy::Fail => common_part(dag),
         };
         let (state, skipped) = replay(dag, &order);
@@ -109,7 +110,7 @@ impl View {
     }
 
     /// The view as one version, as a read shows it. Its dot is that of the head. It is an artificial dot if there are several
-    /// heads, or if side notes have changed the view.
+    /// heads, or if the ranks of branches have changed the view.
     pub fn version(&self, dag: &Dag) -> Option<Version> {
         let state = self.state.as_ref()?;
         let stamp = self.heads.iter().map(|at| dag.transaction(*at).stamp).max()?;

@@ -64,8 +64,6 @@ pub struct PullStream {
     /// The value of `question` when the current step was requested.
     pub step_question: Option<u64>,
     pub moved: u64,
-    /// The new versions of this stream, as far as they fit.
-    pub brought: DotSet,
     /// The retired ranges in the current step, and the word of the peer at its end.
     pub ranges: DotSet,
     pub testimony: Testimony,
@@ -111,7 +109,6 @@ impl PullStream {
             question: None,
             step_question: None,
             moved: 0,
-            brought: DotSet::default(),
             ranges: DotSet::default(),
             testimony: Testimony::default(),
             is_fresh: false,
@@ -151,7 +148,7 @@ impl PullStream {
         self.closes = false;
         self.look_at = None;
         self.retry_at = None;
-        (self.moved, self.brought) = Default::default();
+        self.moved = 0;
         self.heard_at = now.mono;
         self.silent_at = now.mono + silence_max;
     }
@@ -226,9 +223,6 @@ impl PullStream {
                 replica.set_position(peer, Some(position));
                 self.closes = seen.is_some();
                 if let Some(seen) = seen {
-                    let mut news = std::mem::take(&mut self.brought);
-                    news.union(&seen.minus(replica.seen()));
-                    replica.hearsay.add(news);
                     replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
                     // A peer of an earlier level does not say that it is empty.

@@ -47,6 +47,9 @@ impl KeyPass {
         for row in RecordWalk::new(store, (from, Bound::Unbounded), false, RecordNeed::ALL, 2) {
             let (key, record) = row?;
             step.corrupt.extend((!record.is_sound()).then(|| key.clone()));
+            if after.as_ref().is_none_or(|(last, _)| *last != key) {
+                step.add_ahead(&key, record.versions(), |dot| !known.contains(dot));
+            }
             for version in record.row().unwrap_or_default().versions {
                 self.last = Some((key.clone(), version.dot));
                 if self.last <= after {
@@ -58,7 +61,7 @@ impl KeyPass {
                     Selection::Rest { since, .. } => version.stamp.millis < since,
                 };
                 read = (read.0 + 1, read.1 + version.size());
-                if is_wanted && !known.contains(version.dot) {
+                if is_wanted && !known.contains(version.dot) && !step.ahead.contains(&version.dot) {
                     let entry = Entry { key: key.clone(), version };
                     step.bytes += size(&entry);
                     step.entries.push(entry);

@@ -1,0 +1,36 @@
+//! The row of [`Table::Meta`] with the age of this node as an author. Earlier releases ignore it.
+//!
+//! ```text
+//! age   first start u64 | [after u64]
+//! ```
+
+use crate::model::WallTime;
+use crate::storage::{Batch, Read, StorageError, Table};
+
+const ROW: &[u8] = b"age";
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct AuthorAge {
+    /// The time of the node's first start, by its own clock.
+    pub first_start: WallTime,
+    /// A time after the joins of the members that it has found. `None` until it has met them.
+    pub after: Option<WallTime>,
+}
+
+pub(crate) fn put(batch: &mut Batch, age: AuthorAge) {
+    let times = std::iter::once(age.first_start).chain(age.after);
+    batch.put(Table::Meta, ROW, Vec::from_iter(times.flat_map(|time| time.0.to_be_bytes())));
+}
+
+/// `None` if the node has joined under an earlier release, or if the row is damaged.
+pub(crate) fn load(store: &impl Read) -> Result<Option<AuthorAge>, StorageError> {
+    let time = |bytes: &[u8; 8]| WallTime(u64::from_be_bytes(*bytes));
+    let row = store.get(Table::Meta, ROW)?.unwrap_or_default();
+    Ok(match row.as_chunks() {
+        ([first_start], []) => Some(AuthorAge { first_start: time(first_start), after: None }),
+        ([first_start, after], []) => {
+            Some(AuthorAge { first_start: time(first_start), after: Some(time(after)) })
+        }
+        _ => None,
+    })
+}
