@@ -19,6 +19,8 @@ pub(super) struct DeletePart {
     resync: Resync,
     collector: Collector,
     retirement: Retirement,
+    /// For the replica of a partition, [`Node::awaits_evidence`] of the node that holds it.
+    host_awaits_evidence: bool,
 }
 
 impl DeletePart {
@@ -31,7 +33,12 @@ impl DeletePart {
         let (mut resync, grace) = (Resync::new(timing.clone()), timing.tombstone_grace);
         resync.resume(cx, handshakes)?;
         let retirement = Retirement::new(collector::interval(grace), cx.now);
-        Ok(DeletePart { resync, collector: Collector::new(grace, cx.now), retirement })
+        Ok(DeletePart {
+            resync,
+            collector: Collector::new(grace, cx.now),
+            retirement,
+            host_awaits_evidence: false,
+        })
     }
 
     pub fn resync(&self) -> &Resync {
@@ -160,10 +167,19 @@ impl<S: Storage> Node<S> {
         let is_reference = self.deletes.resync.is_reference(self.cx.now.mono);
         // A collection ends all handshakes, so the data in the pipes would have to cross again.
         let has_bulk = !is_urgent && self.links().has_any_bulk();
-        // The seed node for which the level waits may have older values of these keys. Only evidence tells them from new writes.
-        let awaits_evidence = !is_urgent && self.cx.membership.is_rising_to(Feature::Evidence.level());
+        let awaits_evidence = !is_urgent && self.awaits_evidence();
         let must_wait = is_reference || has_bulk || awaits_evidence;
         self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
+    }
+
+    /// Whether the cluster level is about to allow evidence of deletes. The seed node for which it waits may have older values of
+    /// deleted keys, and only evidence tells those from new writes.
+    pub(crate) fn awaits_evidence(&self) -> bool {
+        self.deletes.host_awaits_evidence || self.cx.membership.is_rising_to(Feature::Evidence.level())
+    }
+
+    pub(crate) fn set_host_awaits_evidence(&mut self, awaits: bool) {
+        self.deletes.host_awaits_evidence = awaits;
     }
 
     /// Finds out whether a replica holds anything for garbage collection. It cannot become dormant before it knows.

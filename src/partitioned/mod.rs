@@ -128,6 +128,8 @@ pub struct PartitionedNode<S> {
     reports_all: bool,
     /// The cluster level that all replicas have reached.
     replicas_level: ClusterLevel,
+    /// Whether they were told that it is about to allow evidence of deletes.
+    replicas_await_evidence: bool,
     outputs: Vec<Output>,
 }
 
@@ -173,6 +175,7 @@ impl<S: Storage> PartitionedNode<S> {
         let cursors = KeptCursors::load(disk)?;
         let mut node = PartitionedNode {
             replicas_level: main.cluster_level(),
+            replicas_await_evidence: false,
             upkeep: Upkeep::new(&settings.timing, now),
             main,
             settings,
@@ -263,10 +266,17 @@ impl<S: Storage> PartitionedNode<S> {
     /// Brings all replicas to the cluster level of this node.
     fn spread_level(&mut self, now: Now) -> Result<(), StorageError> {
         let level = self.cluster_level();
-        if std::mem::replace(&mut self.replicas_level, level) != level {
-            for partition in self.held.keys().copied().collect::<Vec<_>>() {
-                self.run(partition, |node| node.follow_level(now, level))?;
-            }
+        let awaits_evidence = self.main.awaits_evidence();
+        if (self.replicas_level, self.replicas_await_evidence) == (level, awaits_evidence) {
+            return Ok(());
+        }
+        self.replicas_level = level;
+        self.replicas_await_evidence = awaits_evidence;
+        for partition in self.held.keys().copied().collect::<Vec<_>>() {
+            self.run(partition, |node| {
+                node.set_host_awaits_evidence(awaits_evidence);
+                node.follow_level(now, level)
+            })?;
         }
         Ok(())
     }

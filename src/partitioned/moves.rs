@@ -242,6 +242,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         let mut node = Node::open(store, settings, rng, now)?;
         node.follow_level(now, self.cluster_level())?;
+        node.set_host_awaits_evidence(self.replicas_await_evidence);
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);

@@ -51,7 +51,7 @@ impl Membership {
     pub(crate) fn is_rising_to(&self, level: ClusterLevel) -> bool {
         let own = self.me.protocol;
         let is_possible = (own.min + 1..=own.max).contains(&level.number());
-        self.hosted.is_none() && is_possible && !self.others().any(|member| level.waits_for(member))
+        is_possible && !self.others().any(|member| level.waits_for(member))
     }
 
     /// Announces a higher level of this node. The caller must store it in the same turn.
