@@ -27,9 +27,9 @@ struct Share {
 }
 
 const SHARES: [Share; 14] = [
-    Share { name: variations::NAME, percent: 50, millis: 60 },
-    Share { name: pairs::NAME, percent: 2, millis: 15 },
-    Share { name: RANDOM_TINY, percent: 10, millis: 70 },
+    Share { name: variations::NAME, percent: 50, millis: 75 },
+    Share { name: pairs::NAME, percent: 2, millis: 20 },
+    Share { name: RANDOM_TINY, percent: 10, millis: 110 },
     Share { name: RANDOM, percent: 6, millis: 400 },
     Share { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
     Share { name: RANDOM_DENSE, percent: 5, millis: 450 },

@@ -9,7 +9,7 @@ mod returns;
 
 use std::collections::BTreeSet;
 
-use majorities::Opening;
+use majorities::MajorityEpisode;
 
 use super::calls::TOGGLE_SCRIPT;
 use super::commands::CommandDraw;
@@ -68,8 +68,8 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     // With a credit, nodes also retire origins after four starts.
     config.extend(rng.chance(60).then(|| format!(", stream_credit: {}", rng.pick(&[1, 4000]))));
     config.extend((partitions > 0).then(|| format!(", placement: [=1x{replicas}]")));
-    let opening = Opening::draw(seed, nodes.len()).filter(|_| commands.is_none());
-    let has_cache = opening.is_some_and(|opening| opening.has_cache);
+    let majority = MajorityEpisode::draw(seed, nodes.len()).filter(|_| commands.is_none());
+    let has_cache = majority.is_some_and(|episode| episode.has_cache);
     config.extend(has_cache.then_some(", cache_limits: [page/=64KiB]"));
     let head = format!(
         "about: Tiny run of seed {seed}.\nseed: {seed}\ncluster: {{ nodes: {}, config: {{ {config} }} }}\n\
@@ -97,8 +97,8 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {
         story.play(TinyStory::young_survivor);
     }
-    if let Some(opening) = opening {
-        story.play(opening.episode);
+    if let Some(episode) = majority.filter(|episode| !episode.is_last) {
+        story.play(episode.steps);
     }
     for _ in 0..story.rng.number(1, 2) {
         story.command("a", CommandDraw::add);
@@ -109,10 +109,14 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         story.anything(4);
     }
     story.maybe_return(seed);
+    if let Some(episode) = majority.filter(|episode| episode.is_last) {
+        story.play(TinyStory::mend);
+        story.play(episode.steps);
+    }
     story.mend("");
     let mut run =
         parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text));
-    if let Some(strategy) = opening.and_then(|opening| opening.strategy) {
+    if let Some(strategy) = majority.and_then(|episode| episode.strategy) {
         run.config.set_policy("log/", &format!("history:{}", strategy.name()));
     }
     run

@@ -13,7 +13,7 @@ use super::editor::Editor;
 use super::way_out::{end_lasting_states, has_way_out};
 use crate::plan::draws::Draws;
 use crate::plan::{materialise, with_drawn_last_phase};
-use crate::scenario::calls::CallKind;
+use crate::scenario::calls::{CallKind, uses_item};
 use crate::scenario::mistakes::check_fields;
 use crate::scenario::parse::{ScenarioError, all_scenarios, load};
 use crate::scenario::{CheckedNodes, Expectation, Scenario, SharedStep, Step};
@@ -111,6 +111,7 @@ pub fn variation(name: &str, source: &Scenario, seed: u64) -> Scenario {
     story.name = format!("{VARIATION_OF}{plain}");
     story.about = format!("Variation {seed} of {stem}.");
 
+    let jobs = steps_about_jobs(&story);
     let mut editor = Editor::new(story, Draws::of(seed, &format!("variation/{stem}")));
     let mut wanted = editor.rng.weighted(&CHANGE_COUNTS);
     for _ in 0..DRAWS_MAX {
@@ -126,9 +127,34 @@ pub fn variation(name: &str, source: &Scenario, seed: u64) -> Scenario {
             break;
         }
     }
+    if steps_about_jobs(&editor.story) != jobs {
+        editor.story.timeline.iter_mut().for_each(|timed| drop_read_of_job(&mut timed.step));
+    }
     end_lasting_states(&mut editor.story);
     // The sources differ in the seeds that have all phases.
     with_drawn_last_phase(editor.story, seed, xxh3_64(stem.as_bytes()))
+}
+
+/// The steps that decide whether each item of a queue names a key that exists: requests, and faults that lose or move data.
+fn steps_about_jobs(story: &Scenario) -> Vec<Step> {
+    let loses_data = |step: &Step| {
+        matches!(
+            step,
+            Step::Wipe(_) | Step::Restore(_) | Step::Clone { .. } | Step::Corrupt(..) | Step::Remove(_)
+        )
+    };
+    let steps = story.timeline.iter().map(|timed| &timed.step);
+    steps.filter(|step| step.is_of_client() || loses_data(step)).cloned().collect()
+}
+
+/// A worker expects the key that its item names. That holds only among the requests for which it was written.
+fn drop_read_of_job(step: &mut Step) {
+    if let Step::Call { call, .. } = step
+        && let CallKind::Redis(commands) = &mut call.kind
+        && uses_item(commands)
+    {
+        commands.pop();
+    }
 }
 
 /// Keeps the read of an expectation, for the standing checks, and its time.

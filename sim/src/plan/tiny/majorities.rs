@@ -1,38 +1,44 @@
-//! Episodes in which the word of a majority must hold. One of them opens some stories, with keys and settings of its own.
+//! Episodes in which the word of a majority must hold. Some stories have one, with keys and settings of its own.
 
 use reknit::model::Strategy;
 
 use super::{Draws, Move, TinyStory};
 
-/// The share of the stories with three nodes or more that begin with such an episode.
+/// The share of the stories with three nodes or more that have such an episode.
 const PERCENT: u32 = 30;
 const HISTORY: &str = "log/k";
 const CACHED: &str = "page/k";
+/// With it, a backlog takes half a second.
+const SLOW_LINKS: &str = "set bandwidth 200000";
 
-/// The first episode of a story, and the settings that it needs.
+/// An episode, and the settings that it needs.
 #[derive(Clone, Copy)]
-pub(super) struct Opening {
-    pub episode: Move,
+pub(super) struct MajorityEpisode {
+    pub steps: Move,
     /// The strategy of the histories under `log/`.
     pub strategy: Option<Strategy>,
     /// Whether it needs a limit for `page/`, and clocks on which timestamps collide.
     pub has_cache: bool,
+    /// Whether it may slow links down. Such an episode ends its story, because `READY` and `ABSENT` judge nothing after it.
+    /// The others begin theirs, while all members are still there.
+    pub is_last: bool,
 }
 
-impl Opening {
-    pub fn draw(seed: u64, nodes: usize) -> Option<Opening> {
-        let mut rng = Draws::of(seed, "tiny opening");
+impl MajorityEpisode {
+    pub fn draw(seed: u64, nodes: usize) -> Option<MajorityEpisode> {
+        let mut rng = Draws::of(seed, "tiny majority");
         // Only the default strategy promises to keep confirmed edits. The others must still converge.
-        let strategy = if rng.chance(70) { Strategy::default() } else { *rng.pick(&Strategy::ALL) };
-        let of_history = |episode: Move| Opening { episode, strategy: Some(strategy), has_cache: false };
-        let opening = rng.weighted(&[
-            (2, of_history(TinyStory::far_writer)),
-            (5, of_history(TinyStory::stale_minority)),
-            (1, of_history(TinyStory::returning_writer)),
-            (1, Opening { episode: TinyStory::joint_return, strategy: None, has_cache: false }),
-            (1, Opening { episode: TinyStory::evicted_rival, strategy: None, has_cache: true }),
+        let strategy = Some(if rng.chance(70) { Strategy::default() } else { *rng.pick(&Strategy::ALL) });
+        let first = |steps: Move| MajorityEpisode { steps, strategy, has_cache: false, is_last: false };
+        let last = |steps: Move| MajorityEpisode { is_last: true, ..first(steps) };
+        let episode = rng.weighted(&[
+            (5, first(TinyStory::stale_minority)),
+            (2, last(TinyStory::far_writer)),
+            (1, last(TinyStory::returning_writer)),
+            (2, MajorityEpisode { strategy: None, ..last(TinyStory::joint_return) }),
+            (1, MajorityEpisode { strategy: None, has_cache: true, ..first(TinyStory::evicted_rival) }),
         ]);
-        (nodes >= 3 && rng.chance(PERCENT)).then_some(opening)
+        (nodes >= 3 && rng.chance(PERCENT)).then_some(episode)
     }
 }
 
@@ -115,13 +121,13 @@ impl TinyStory {
         self.begin_history(other);
         self.crash(node);
         self.write_backlog(other);
+        self.say(SLOW_LINKS);
         self.confirmed_edit(other);
         self.now += 500;
         self.restart(node);
         self.now += self.rng.number(20, 400);
         self.confirmed_edit(node);
         self.read_history();
-        self.say("set bandwidth unlimited");
     }
 
     /// Two nodes miss many writes and return together. Each can answer the other sooner than their source does.
@@ -133,22 +139,22 @@ impl TinyStory {
         self.write_backlog(source);
         self.say(&format!("put {source} late v"));
         self.now += self.rng.pick(&[500, 4000]);
-        self.say(&format!("delay every read-reply {source} -> {} by 20ms", away[0]));
+        // Otherwise, only a small credit of streams makes the copy slow.
+        if self.rng.chance(40) {
+            self.say(SLOW_LINKS);
+            self.say(&format!("delay every read-reply {source} -> {} by 20ms", away[0]));
+        }
         away.iter().for_each(|node| self.restart(node));
         for round in 0..5 {
             self.now += self.rng.number(10, 40 << round);
             let verb = *self.rng.pick(&["read", "get"]);
             self.say(&format!("{verb} {} late", away[0]));
         }
-        self.say("heal");
-        self.say("set bandwidth unlimited");
     }
 
-    /// Writes as much as a link carries in half a second, and limits the links to that rate.
     fn write_backlog(&mut self, node: &str) {
         self.say(&format!("put {node} backlog/1..20 size=5000"));
         self.now += 500;
-        self.say("set bandwidth 200000");
     }
 
     /// A node that is cut off evicts its value, whose timestamp collides with that of the majority's lasting one.

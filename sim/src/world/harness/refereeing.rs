@@ -9,7 +9,7 @@ use reknit::node::settings::CollisionRule;
 use super::Harness;
 use crate::check::{Dump, Finding, Phase, Site};
 use crate::referee::tap::TurnTap;
-use crate::scenario::Step;
+use crate::scenario::{SharedStep, Step};
 
 /// A peer is near if no message and no disk sync takes longer than this.
 const NEAR_DELAY_MAX: Duration = Duration::from_millis(60);
@@ -123,7 +123,8 @@ impl Harness {
                 | Step::Change { .. }
                 | Step::Get { .. }
                 | Step::Call { .. }
-                | Step::Expect(_) => true,
+                | Step::Expect(_)
+                | Step::Shared(SharedStep::Wait) => true,
                 Step::SetLoss(_)
                 | Step::SetDelay(_)
                 | Step::SetBandwidth(_)
