@@ -266,6 +266,7 @@ Words, in any order, also as --word value or --word=value:
                      random-collections: hashes, sets, sorted sets, lists and streams
                      random-queues: workers at all nodes, and racing transactions at one
                      random-turns: long pipelines and transactions beside other clients
+                     random-unseen: nodes that are stale, evict, or have a clock that is ahead
                      random-sites: shops and hubs on links that stay slow
                      random-mixed: all features, drawn independently, with bad states that last
                      random-pairs: the stories of two moves

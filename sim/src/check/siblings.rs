@@ -311,7 +311,7 @@ impl SiblingFacts {
     fn judge_write(&self, dot: Dot) -> Option<String> {
         let (version, seen) = (self.versions.get(&dot)?, self.seen_by_client.get(&dot)?);
         let replaced = siblings::replaces(version);
-        if let Some(other) = self.replaced_unseen_version(&replaced, seen) {
+        if let Some(other) = self.replaced_unseen_version(version, &replaced, seen) {
             return Some(format!("{dot} replaced {other}, which its client had not seen"));
         }
         // The only holder of a key sends its writes to nobody, so one may be replaced before it is observed.
@@ -331,7 +331,7 @@ impl SiblingFacts {
     }
 
     /// A version among those that a write has `replaced`, which its client had not `seen`.
-    fn replaced_unseen_version(&self, replaced: &DotSet, seen: &DotSet) -> Option<Dot> {
+    fn replaced_unseen_version(&self, write: &Version, replaced: &DotSet, seen: &DotSet) -> Option<Dot> {
         // Any write replaces tombstones and expired versions, and with them everything that those had replaced.
         let mut may_replace = seen.clone();
         may_replace.union(&self.hidden);
@@ -341,6 +341,15 @@ impl SiblingFacts {
         // A client's token leaves out garbage-collected dots, so the dots that its siblings had replaced are added.
         may_replace
             .union(&self.replaced_by(self.versions.values().filter(|version| seen.contains(version.dot))));
+        // A write also takes the place of a lasting sibling with its own content, if it lasts itself.
+        let is_equal =
+            |old: &&Version| (&old.value, &old.content_type) == (&write.value, &write.content_type);
+        for equal in self.versions.values().filter(is_equal) {
+            if self.is_permanent(write.dot) && equal.dot != write.dot {
+                may_replace.insert(equal.dot);
+                may_replace.union(&siblings::replaces(equal));
+            }
+        }
         // A delete or an expiring value that was never observed may have replaced any version. So this check runs
         // only if all of them were observed.
         let hiders = self.versions.values().filter(|version| !self.is_permanent(version.dot));

@@ -30,6 +30,7 @@ mod storm;
 mod surroundings;
 mod tiny;
 pub(crate) mod turns;
+mod unseen;
 
 use std::time::Duration;
 
@@ -85,6 +86,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
         queues::NAME => Some(|seed| drawn(queues::queues_run, seed)),
         turns::NAME => Some(|seed| drawn(turns::turns_run, seed)),
+        unseen::NAME => Some(|seed| drawn(unseen::unseen_run, seed)),
         service::NAME => Some(|seed| drawn(service::service_run, seed)),
         storm::NAME => Some(|seed| drawn(storm::storm_run, seed)),
         RANDOM_SITES => Some(|seed| drawn(sites::sites_run, seed)),

@@ -7,6 +7,7 @@ use reknit::model::{
     Ack, Causality, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime,
 };
 
+use super::absences::{Absence, PATIENCE_MIN};
 use super::ledger::{KeyLedger, RowMoment};
 use super::meaning::number;
 use super::state::{OpenRequest, Referee, RequestName, RequestPart};
@@ -78,24 +79,35 @@ impl Referee {
     pub(super) fn answered(&mut self, node: usize, name: RequestName, reply: &Reply) {
         let Some(open) = self.processes.entry(node).or_default().open.remove(&name) else { return };
         self.judge_refusal(node, &open, reply);
+        let process = &self.processes[&node];
+        // Steps on several partitions cannot wait.
+        let may_wait = open.parts.len() == 1 || process.rules.partitions().is_empty();
+        let is_hasty = may_wait && process.last_turn.since(open.began) < PATIENCE_MIN;
+        let is_read = matches!(open.request, Request::Get { .. } | Request::Read { .. });
+        let from = if is_read { open.wall } else { self.losses.earliest_write_time(open.wall) };
         for (position, part) in open.parts.iter().enumerate() {
             let Some(answer) = answer_to(part, position, reply) else { continue };
             let ledger = self.keys.get_mut(&part.key).expect("the request has added it");
-            let case = AnswerCase {
-                ledger,
-                part,
-                policy: self.policies.of(&part.key),
-                from: open.wall,
-                until: self.latest,
-            };
+            let case =
+                AnswerCase { ledger, part, policy: self.policies.of(&part.key), from, until: self.latest };
             let ruling = match answer {
                 PartAnswer::Values(told) => best(part.rows.iter().map(|row| case.read(row, told))),
                 PartAnswer::Condition(false) if part.meets_collection => Some(Ok(())),
                 PartAnswer::Condition(held) => best(part.rows.iter().map(|row| case.condition(row, held))),
                 PartAnswer::Written(dot, told) => case.write(dot, told),
             };
-            if matches!(answer, PartAnswer::Values([])) && part.rows.iter().all(|row| row.dots.is_empty()) {
-                self.absences.push((node, part.key.clone()));
+            let is_absent = match answer {
+                PartAnswer::Values(told) => {
+                    told.is_empty() && part.rows.iter().all(|row| row.dots.is_empty())
+                }
+                PartAnswer::Written(dot, _) => {
+                    builds_on_row(part) && ledger.versions.get(&dot).is_some_and(|it| it.base.dots.is_empty())
+                }
+                PartAnswer::Condition(_) => false,
+            };
+            if is_absent {
+                let is_write = matches!(answer, PartAnswer::Written(..));
+                self.absences.push(Absence { node, key: part.key.clone(), is_write, is_hasty });
             }
             let kind = match (&answer, &part.write) {
                 (PartAnswer::Values(_), _) => "reads",
@@ -157,6 +169,12 @@ fn answer_to<'a>(part: &RequestPart, position: usize, reply: &'a Reply) -> Optio
         }
         _ => return None,
     })
+}
+
+/// Whether a write would have had another outcome on a string with a value.
+fn builds_on_row(part: &RequestPart) -> bool {
+    let is_increment = matches!(part.write, Some(Request::Add { .. } | Request::AddDecimal { .. }));
+    part.key.owner().is_none() && (is_increment || part.condition == Condition::Absent)
 }
 
 fn is_conditional(part: &RequestPart) -> bool {

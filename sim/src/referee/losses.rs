@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Causality, Dot, Key, Lifetime, Request, Stamp, Version, WallTime};
+use reknit::model::{Causality, ClusterLevel, Dot, Key, Lifetime, Request, Stamp, Version, WallTime};
 use reknit::protocol::conflict::view;
 
-use super::collections::{element_end, is_eviction};
+use super::collections::{element_end, evicted_until, is_eviction, is_renewed_past, names_deadline};
+use super::ledger::KeyLedger;
 use super::state::Referee;
 use crate::check::Finding;
 use crate::check::promises::{NO_ROWS, VANISH};
@@ -19,11 +20,17 @@ pub(crate) const CLOCK_ERROR_MAX: Duration = Duration::from_secs(900);
 /// The size from which an expired value does not wait for an absent member.
 const BULKY_BYTES_MIN: usize = 512;
 const NEVER: u64 = u64::MAX;
+/// No handshake takes longer than this, apart from those that a node replaces at once.
+const HANDSHAKE_AGE_MAX: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
     /// The time of a correct clock.
     pub true_time: WallTime,
+    /// The nodes' setting `max_clock_drift`.
+    pub drift_max: Duration,
+    /// The greatest lag of any clock behind true time so far, in milliseconds.
+    lag_max: u64,
     /// The prefixes of caches, with their limits.
     pub caches: Vec<(Vec<u8>, u64)>,
     /// The keys that clients only write, renew and read. A delete of one is an eviction.
@@ -38,6 +45,8 @@ pub(crate) struct Losses {
     is_alone: bool,
     /// The true time of each key's last eviction. Its deadline then lies in the past.
     evicted: BTreeMap<Key, WallTime>,
+    /// By the time at which an eviction has ended a collection: the latest timestamp that its node had of each row.
+    ended: BTreeMap<(Key, u64), BTreeMap<Key, Stamp>>,
     /// The unasked tombstones, with the value that each has replaced at its writer.
     drops: BTreeMap<Dot, HeldValue>,
     /// The values that the current turn has lost to those of other nodes.
@@ -45,11 +54,11 @@ pub(crate) struct Losses {
 }
 
 #[derive(Clone, Debug)]
-struct HeldValue {
-    dots: Vec<Dot>,
+pub(super) struct HeldValue {
+    pub dots: Vec<Dot>,
     stamp: Stamp,
     /// Its deadline, or that of its collection.
-    end: u64,
+    pub end: u64,
 }
 
 /// The reason why a node has written a version.
@@ -64,10 +73,25 @@ impl Losses {
     /// A turn begins. It is the first of its process if `is_first`.
     pub(super) fn turn_began(&mut self, node: usize, wall: WallTime, is_first: bool) {
         self.is_clock_wrong = wall.0.abs_diff(self.true_time.0) > CLOCK_ERROR_MAX.as_millis() as u64;
+        self.lag_max = self.lag_max.max(self.true_time.0.saturating_sub(wall.0));
         if self.is_clock_wrong && wall > self.true_time {
             self.ahead.insert(node);
             self.started_ahead.extend(is_first.then_some(node));
         }
+    }
+
+    /// The earliest time by which a write may judge deadlines. A node that is far ahead goes by the clocks of its peers.
+    pub(super) fn earliest_write_time(&self, wall: WallTime) -> WallTime {
+        let slowest = WallTime(self.true_time.0.saturating_sub(self.lag_max));
+        if wall <= slowest.after(self.drift_max) {
+            return wall;
+        }
+        WallTime(slowest.0.saturating_sub((self.drift_max + HANDSHAKE_AGE_MAX).as_millis() as u64))
+    }
+
+    /// Whether the clock of this turn is the only one that has been far ahead, and has had no part in the deadline of a key.
+    pub(super) fn could_know_better(&self, node: usize, owner: &Key) -> bool {
+        self.is_clock_wrong && self.ahead.iter().eq([&node]) && !self.mistimed.contains(owner)
     }
 
     /// Counts the members of the turn's node, if its clock is wrong.
@@ -88,12 +112,23 @@ impl Referee {
         if cause == Some(WriteCause::Eviction) {
             self.losses.evicted.insert(owner.clone(), self.losses.true_time);
         }
+        if let Some(end) = new.and_then(|new| evicted_until(key, new)) {
+            self.note_ended(node, &owner, end);
+        }
         let mut fault =
             (cause == Some(WriteCause::Eviction)).then(|| self.needless_eviction(&owner)).flatten();
         if cause != Some(WriteCause::Client)
             && row.iter().all(|version| version.tombstone)
-            && let Some(held) = self.held_value(node, key)
+            && let Some(mut held) = self.held_value(node, key)
         {
+            // A renewal can arrive between the eviction of a collection and its last marker.
+            if let Some(end) = new.and_then(evicted_deadline) {
+                let lives = self
+                    .ledgers_of(&owner)
+                    .flat_map(|(row, it)| it.versions.values().map(move |it| (row, it)));
+                let is_known = lives.into_iter().any(|(row, known)| names_deadline(row, &known.version, end));
+                held.end = if is_known { end } else { NEVER };
+            }
             fault = fault.or(match cause {
                 Some(WriteCause::Eviction) => {
                     (held.end == NEVER).then(|| "evicted a value without a deadline".to_owned())
@@ -122,7 +157,10 @@ impl Referee {
             let is_renewed = match key.owner() {
                 // The rows of the deadline may have come in the same turn.
                 Some(owner) => {
-                    element_end(&self.life_rows_at(node, &owner), held.stamp.millis).min(held.end) > seen.end
+                    let rows = self.life_rows_at(node, &owner);
+                    element_end(&rows, held.stamp.millis).min(held.end) > seen.end
+                        && (evicted_deadline(ledger.version(tombstone)).is_none()
+                            || is_renewed_past(&rows, held.stamp.millis, seen.end))
                 }
                 None => {
                     let (past, write) = (ledger.past(tombstone), ledger.version(seen.dots[0]).uuid());
@@ -146,6 +184,35 @@ impl Referee {
         }
     }
 
+    /// A node ends all elements before a time. Below level 10, a cluster has no other way to evict them.
+    fn note_ended(&mut self, node: usize, owner: &Key, end: u64) {
+        if self.processes[&node].level >= Some(ClusterLevel::TENTH) {
+            let latest = |(key, ledger): (&Key, &KeyLedger)| {
+                Some((key.clone(), ledger.dots(node).iter().map(|dot| ledger.version(*dot).stamp).max()?))
+            };
+            let seen = self.ledgers_of(owner).filter_map(latest).collect();
+            self.losses.ended.insert((owner.clone(), end), seen);
+        }
+    }
+
+    /// A turn has changed these rows. No eviction may hide an element that its node had not seen.
+    pub(super) fn judge_evicted_elements(&mut self, node: usize, changed: &[Key]) {
+        let mut hidden = Vec::new();
+        for ((owner, end), seen) in &self.losses.ended {
+            if !changed.iter().any(|key| key.owner().as_ref() == Some(owner)) {
+                continue;
+            }
+            for (key, _) in self.ledgers_of(owner).filter(|(key, _)| key.element().is_some()) {
+                let held = self.held_value(node, key);
+                if held.is_some_and(|it| it.end == *end && seen.get(key) < Some(&it.stamp)) {
+                    let text = "an eviction hides this element, although its node had not seen it";
+                    hidden.push((node, Finding::of_key(VANISH, key, text)));
+                }
+            }
+        }
+        self.findings.extend(hidden);
+    }
+
     /// NO-ROWS: a large value that a node holds although twice its lifetime, and then `patience`, have passed since its write
     /// and since `calm`.
     pub fn overdue_value(&self, node: usize, calm: WallTime, patience: Duration) -> Option<Finding> {
@@ -163,6 +230,9 @@ impl Referee {
     }
 
     fn cause_of(&self, node: usize, owner: &Key, key: &Key, new: &Version) -> WriteCause {
+        if key.element().is_some() && evicted_deadline(new).is_some() {
+            return WriteCause::Eviction;
+        }
         let parts = self.processes[&node].open.values().flat_map(|open| &open.parts);
         let is_about_it = |named: &Key| {
             named == key
@@ -189,7 +259,7 @@ impl Referee {
     }
 
     /// The value of a string or an element at a node, whether or not it has expired.
-    fn held_value(&self, node: usize, key: &Key) -> Option<HeldValue> {
+    pub(super) fn held_value(&self, node: usize, key: &Key) -> Option<HeldValue> {
         let (ledger, policy) = (self.keys.get(key)?, self.policies.of(key));
         let dots = ledger.dots(node).to_vec();
         let values =
@@ -248,9 +318,16 @@ pub(super) fn evicts_string(request: &Request) -> bool {
     matches!(request, Request::Expire { lifetime: Lifetime::For(Duration::ZERO), .. })
 }
 
-/// Whether a tombstone names a written value without increments, and ranks with it.
+/// The deadline of an evicted element. Its marker is from before that time.
+pub(super) fn evicted_deadline(version: &Version) -> Option<u64> {
+    let (true, Causality::Cell(cell)) = (version.tombstone, &version.causality) else { return None };
+    let cell = super::collections::fields_of(cell);
+    cell["ended"].as_u64().filter(|ended| cell["since"].as_u64() < Some(*ended))
+}
+
+/// Whether a tombstone names an evicted element or a written value without increments, and ranks with it.
 pub(super) fn is_marker(version: &Version) -> bool {
     let (true, Causality::Cell(cell)) = (version.tombstone, &version.causality) else { return false };
     let cell = super::collections::fields_of(cell);
-    cell["base"]["tombstone"] == false && cell["is_counted"] == false
+    cell["base"]["tombstone"] == false && cell["is_counted"] == false || evicted_deadline(version).is_some()
 }

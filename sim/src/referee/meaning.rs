@@ -19,9 +19,9 @@ impl KeyLedger {
             _ => {
                 let live =
                     row.iter().filter(|one| !one.tombstone && one.expires_at.is_none_or(|end| at < end));
-                let mut values: Vec<Bytes> = live.map(|one| one.value.clone()).collect();
-                values.sort();
-                Some(values)
+                // Siblings with equal bytes and media types are one value.
+                let contents = BTreeSet::from_iter(live.map(|one| (&one.value, &one.content_type)));
+                Some(contents.into_iter().map(|(value, _)| value.clone()).collect())
             }
         }
     }

@@ -5,6 +5,7 @@
 //!
 //! An excuse covers one answer, or the versions that existed at a fault. [`shares`] counts the answers that were judged.
 
+pub(crate) mod absences;
 mod answers;
 mod claims;
 pub(crate) mod collections;
@@ -22,6 +23,7 @@ mod sides;
 mod state;
 pub(crate) mod tap;
 mod votes;
+mod wrong_clocks;
 pub(crate) mod work;
 
 pub(crate) use state::SharedReferee;

@@ -44,8 +44,8 @@ pub(crate) struct Referee {
     pub(super) latest: WallTime,
     /// Each with its node. The harness takes them after each turn.
     pub findings: Vec<(usize, Finding)>,
-    /// The keys that a node without a row has called absent. The harness takes them, and knows whom the node could ask.
-    pub absences: Vec<(usize, Key)>,
+    /// The harness takes these, and knows whom the node could ask.
+    pub absences: Vec<super::absences::Absence>,
     /// The new versions of histories. The harness takes them, too.
     pub edits: Vec<(Key, Version)>,
     pub shares: JudgedShares,
@@ -70,6 +70,10 @@ pub(super) struct WatchedProcess {
     pub is_copy: Option<bool>,
     /// The versions that the other nodes held at its start, each with its holder.
     pub backlog: Vec<(usize, Key, Dot)>,
+    /// The moment of its start.
+    pub began: u64,
+    /// By replica, the dots that any handshake to this process has named.
+    pub told: BTreeMap<PartitionId, DotSet>,
     /// The cluster level before its current turn.
     pub level: Option<ClusterLevel>,
     /// The forks of this turn in which it has written a branch, with the edits of that branch.
@@ -165,7 +169,8 @@ impl Referee {
                     owed.filter(|dot| is_lasting(ledger.version(*dot)));
             }
         }
-        self.processes.insert(node, WatchedProcess { rules, is_copy, backlog, ..WatchedProcess::default() });
+        let began = self.moment;
+        self.processes.insert(node, WatchedProcess { rules, is_copy, backlog, began, ..Default::default() });
     }
 
     /// A disk has this content after a crash. Its last turn may have become durable without any output.

@@ -194,7 +194,11 @@ impl TurnTap {
                 TurnNote::Ended(_) => referee.work_ended(self.node),
                 TurnNote::Hidden(rows) => referee.hiding(self.node, rows, false),
                 TurnNote::Heard { is_push, handshakes } => {
-                    referee.processes.entry(self.node).or_default().is_pushed = is_push;
+                    let process = referee.processes.entry(self.node).or_default();
+                    process.is_pushed = is_push;
+                    for (replica, seen) in &handshakes {
+                        process.told.entry(*replica).or_default().union(seen);
+                    }
                     handshakes
                         .into_iter()
                         .for_each(|(replica, seen)| referee.greeted(self.node, replica, seen));
@@ -215,6 +219,7 @@ impl TurnTap {
                     if self.has_collections {
                         referee.storing(self.node, &key, &row);
                     }
+                    referee.judge_mistimed_write(self.node, &key, &row);
                     referee.judge_loss(self.node, &key, &row);
                     referee.judge_sides(self.node, &key, &row);
                     referee.judge_past_values(self.node, &key, &row);
@@ -224,6 +229,7 @@ impl TurnTap {
             }
         }
         referee.judge_lost_values(self.node);
+        referee.judge_evicted_elements(self.node, &changed);
         referee.judge_owed_sides(self.node);
         let process = referee.processes.entry(self.node).or_default();
         process.is_pushed = false;

@@ -137,6 +137,7 @@ impl Harness {
         let referee = SharedReferee::new(scenario.config.policies.clone());
         referee.lock().calls.are_used = has_collections;
         referee.lock().losses.undeleted = losses::undeleted_keys(scenario);
+        referee.lock().losses.drift_max = bounds.drift_max;
         referee.lock().losses.caches = losses::caches(scenario);
         referee.lock().removals.may_miss_renewals = !bounds.are_within_drift();
         Harness {

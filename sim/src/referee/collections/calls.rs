@@ -116,8 +116,9 @@ impl Referee {
                 times_elsewhere.insert(now);
                 continue;
             }
-            let is_in_doubt =
-                !keys.iter().all(is_known) || keys.values().any(|key| self.has_lost_row(node, key));
+            let is_in_doubt = !keys.iter().all(is_known)
+                || keys.values().any(|key| self.has_lost_row(node, key))
+                || self.may_use_expired(node, commands, keys, &before);
             let mut rows =
                 keys.values().flat_map(|key| self.upset_ledgers_of(key)).filter_map(|it| it.disks.get(&node));
             let may_wait = rows.any(|row| !row.corrupt.is_empty());
@@ -269,6 +270,25 @@ impl Referee {
         let mut dots = self.keys.get(owner).into_iter().flat_map(|ledger| ledger.dots(node));
         let is_plain = self.ledgers_of(owner).all(|(row, ledger)| row == owner || ledger.versions.is_empty());
         dots.any(|dot| is_plain || self.removals.writers.get(dot) == Some(&node))
+    }
+
+    /// Whether commands may rest on values that have expired only by the clock of their node. COUNT and VANISH judge these.
+    fn may_use_expired(
+        &mut self,
+        node: usize,
+        commands: &[Vec<String>],
+        keys: &BTreeMap<String, Key>,
+        before: &ModelRedis,
+    ) -> bool {
+        let earliest = self.losses.earliest_write_time(WallTime(before.now)).0;
+        let reads_element = commands.iter().any(|words| {
+            ["HINCRBY", "HINCRBYFLOAT", "HSETNX", "ZINCRBY", "ZADD", "SMOVE"].contains(&words[0].as_str())
+        });
+        earliest < before.now
+            && self.contents(node, keys, earliest).iter().any(|(name, earlier)| {
+                let content = &before.keys[name];
+                earlier.string != content.string || reads_element && earlier.expired != content.expired
+            })
     }
 
     /// Whether a row of this owner is corrupt at a node, and no peer may have it.

@@ -129,7 +129,10 @@ impl Referee {
     }
 
     /// The histories of a key, and of the rows of its collection.
-    pub(super) fn ledgers_of<'a>(&'a self, owner: &'a Key) -> impl Iterator<Item = (&'a Key, &'a KeyLedger)> {
+    pub(in crate::referee) fn ledgers_of<'a>(
+        &'a self,
+        owner: &'a Key,
+    ) -> impl Iterator<Item = (&'a Key, &'a KeyLedger)> {
         let rows = self.ledgers_below([owner.as_bytes(), &SEPARATOR].concat());
         self.keys
             .get_key_value(owner)

@@ -20,7 +20,7 @@ pub(crate) use pops::CallFaults;
 pub(crate) use redis::{keys_of, kind_of};
 pub(crate) use removals::RowRemovals;
 pub(crate) use rows::{Leftover, leftover};
-pub(super) use rows::{element_end, fields_of, is_eviction};
+pub(super) use rows::{element_end, evicted_until, fields_of, is_eviction, is_renewed_past, names_deadline};
 
 #[cfg(test)]
 mod tests;

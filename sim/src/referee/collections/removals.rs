@@ -9,7 +9,7 @@ use super::rows::{LIFE, ModelLife, bounds, lives, value_of};
 use crate::check::Finding;
 use crate::check::dump::{is_probe, tag};
 use crate::check::promises::{MERGE, QUEUE};
-use crate::referee::losses::is_marker;
+use crate::referee::losses::{evicted_deadline, is_marker};
 use crate::referee::state::Referee;
 
 #[derive(Debug, Default)]
@@ -47,6 +47,9 @@ impl Referee {
     pub(in crate::referee) fn storing(&mut self, node: usize, key: &Key, row: &[Version]) {
         for version in self.unknown(key, row) {
             let fault = match key.owner() {
+                Some(_) if evicted_deadline(version).is_some() => {
+                    self.judge_evicted(node, key, version).map(|text| (MERGE, text))
+                }
                 Some(owner) if is_marker(version) => {
                     self.judge_marker(node, &owner, key).map(|text| (MERGE, text))
                 }
@@ -155,6 +158,13 @@ impl Referee {
         let (floor, _) = bounds(&lives(&self.life_rows_at(node, owner)), self.latest.0);
         (time >= floor)
             .then(|| format!("dropped an element of {time}, but only those before {floor} have expired"))
+    }
+
+    /// The marker of an eviction takes the place of versions that the record of a removal covers. VANISH judges its reason.
+    fn judge_evicted(&mut self, node: usize, key: &Key, marker: &Version) -> Option<String> {
+        self.removals.dropped.push(key.clone());
+        let hidden = self.hidden_versions(node, key).iter().map(|version| version.stamp).max();
+        (hidden != Some(marker.stamp)).then(|| "evicted an element that no eviction covers".to_owned())
     }
 
     fn judge_tombstone(&mut self, node: usize, owner: &Key, key: &Key, new: &Version) -> Option<String> {

@@ -22,6 +22,8 @@ pub(super) struct ModelLife {
     pub floor: u64,
     until: u64,
     replaces: BTreeMap<u64, Stamp>,
+    /// The last time at which a client began the collection anew, as far as the writer knew.
+    began: u64,
 }
 
 /// The reason why the rows of a disk will still change.
@@ -59,7 +61,24 @@ pub(crate) fn element_end(rows: &BTreeMap<Key, Vec<Version>>, written: u64) -> u
 
 /// Whether this is the life row of an eviction.
 pub(crate) fn is_eviction(key: &Key, version: &Version) -> bool {
-    ModelLife::of(key, version).is_some_and(|life| life.until < life.floor)
+    evicted_until(key, version).is_some()
+}
+
+/// The time before which the life row of an eviction ends all elements.
+pub(crate) fn evicted_until(key: &Key, version: &Version) -> Option<u64> {
+    ModelLife::of(key, version).filter(|life| life.until < life.floor).map(|life| life.until)
+}
+
+/// Whether this is a life row with this deadline.
+pub(crate) fn names_deadline(key: &Key, version: &Version, deadline: u64) -> bool {
+    ModelLife::of(key, version).is_some_and(|life| life.until == deadline)
+}
+
+/// Whether a client has kept an element of this time beyond `end`. One that has begun a new collection has not.
+pub(crate) fn is_renewed_past(rows: &BTreeMap<Key, Vec<Version>>, written: u64, end: u64) -> bool {
+    let lives = lives(rows);
+    let mut current = lives.iter().filter(|life| !lives.iter().any(|other| other.has_seen(life)));
+    current.any(|life| life.floor.max(life.began) <= written && life.until > end)
 }
 
 impl ModelLife {
@@ -73,9 +92,10 @@ impl ModelLife {
             [floor, 1, until, _, replaces @ ..] => (*floor, *until, replaces),
             _ => return None,
         };
+        let began = replaces.chunks_exact(3).remainder().first().copied().unwrap_or(0);
         let replaces =
             replaces.chunks_exact(3).map(|it| (it[0], Stamp { millis: it[1], counter: it[2] as u16 }));
-        Some(ModelLife { writer, stamp: version.stamp, floor, until, replaces: replaces.collect() })
+        Some(ModelLife { writer, stamp: version.stamp, floor, until, replaces: replaces.collect(), began })
     }
 
     /// The last time that it names.

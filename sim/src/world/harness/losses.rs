@@ -13,7 +13,19 @@ use crate::scenario::process::node_config;
 use crate::scenario::{ProcessStep, Scenario, Step};
 
 /// The commands that remove nothing under their key.
-const KEEPING: [&str; 8] = ["HSET", "SADD", "EXPIRE", "PEXPIRE", "PERSIST", "GET", "HGETALL", "EXISTS"];
+const KEEPING: [&str; 11] = [
+    "HSET",
+    "SADD",
+    "HINCRBY",
+    "HINCRBYFLOAT",
+    "ZINCRBY",
+    "EXPIRE",
+    "PEXPIRE",
+    "PERSIST",
+    "GET",
+    "HGETALL",
+    "EXISTS",
+];
 /// The time in which nodes notice an absent member, and take their turns at dropping.
 const DROP_TIME_MAX: Duration = Duration::from_secs(25);
 /// The time in which a cluster forms.

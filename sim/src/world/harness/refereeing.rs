@@ -7,9 +7,11 @@ use reknit::model::{Key, MemberState, NodeId};
 use reknit::node::settings::CollisionRule;
 
 use super::Harness;
+use crate::check::promises::ABSENT;
 use crate::check::{Dump, Finding, Phase, Site};
+use crate::referee::absences::{Absence, Witness};
 use crate::referee::tap::TurnTap;
-use crate::scenario::{SharedStep, Step};
+use crate::scenario::{SharedStep, Step, Timed};
 
 /// A peer is near if no message and no disk sync takes longer than this.
 const NEAR_DELAY_MAX: Duration = Duration::from_millis(60);
@@ -71,8 +73,11 @@ impl Harness {
         }
         let mut findings = std::mem::take(&mut self.referee.lock().findings);
         let absences = std::mem::take(&mut self.referee.lock().absences);
-        for (node, key) in absences {
-            findings.extend(self.judge_absence(at, node, &key).map(|finding| (node, finding)));
+        for absence in absences {
+            let read = Some(&absence).filter(|it| !it.is_write);
+            let finding = read.and_then(|read| self.judge_absence(at, read.node, &read.key));
+            let finding = finding.or_else(|| self.judge_unasked_peer(at, &absence));
+            findings.extend(finding.map(|finding| (absence.node, finding)));
         }
         findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
     }
@@ -104,13 +109,59 @@ impl Harness {
         let others = (0..self.nodes.len()).filter(|peer| *peer != node && self.is_on(*peer)).collect();
         let finding = self.referee.lock().judge_absence(node, key, &others)?;
         let scenario = &self.scenario;
-        let is_near = !scenario.sites.are_used()
-            && scenario.network.bandwidth.is_none()
-            && scenario.network.tail == 0.0
-            && scenario.network.delay.greatest() <= NEAR_DELAY_MAX
-            && self.nodes.iter().all(|peer| peer.disk.persist_max() <= NEAR_DELAY_MAX);
+        let is_near =
+            !scenario.sites.are_used() && scenario.network.bandwidth.is_none() && self.has_short_delays();
         (is_near && scenario.config.disk_size.is_none() && self.reachable_since_start(at, node) == others)
             .then_some(finding)
+    }
+
+    /// A node has acted on an absence, although one near peer has the key. The word of the others is not enough.
+    fn judge_unasked_peer(&self, at: Duration, absence: &Absence) -> Option<Finding> {
+        let witnesses = self.referee.lock().witnesses(absence);
+        let (scenario, node) = (&self.scenario, absence.node);
+        let since = self.nodes[node].started_at;
+        let past = || scenario.timeline.iter().take_while(|timed| timed.at <= at);
+        let is_calm = |timed: &Timed| match timed.step {
+            Step::Restart(_) | Step::SetBandwidth(_) => true,
+            Step::Shared(SharedStep::Message(_) | SharedStep::Wait) => true,
+            Step::SetLoss(_) | Step::SetDelay(_) | Step::Shared(_) | Step::Clog(_) | Step::Slow(..) => false,
+            _ => timed.step.is_of_client() || timed.at <= since,
+        };
+        let is_near = || {
+            !scenario.sites.are_used()
+                && scenario.config.disk_size.is_none()
+                && self.links.counts.lost == 0
+                && self.has_short_delays()
+                && past().all(is_calm)
+        };
+        // Until a handshake arrives, a node cannot tell a slow peer from one that is off.
+        let is_prompt = || {
+            let delays = |timed: &Timed| {
+                matches!(timed.step, Step::SetBandwidth(_) | Step::Shared(SharedStep::Message(_)))
+            };
+            scenario.network.bandwidth.is_none() && !past().any(delays)
+        };
+        let is_reachable = |peer: usize| {
+            self.judged_nodes().contains(&peer)
+                && self.nodes[peer].started_at <= since
+                && self.is_connected(node, peer)
+        };
+        let Witness { peer, dot, .. } = witnesses
+            .into_iter()
+            .find(|it| is_near() && is_reachable(it.peer) && (it.is_announced || is_prompt()))?;
+        let text =
+            format!("took the key for absent without the word of {}, which has {dot}", self.nodes[peer].name);
+        Some(Finding::of_key(ABSENT, &absence.key, text))
+    }
+
+    fn has_short_delays(&self) -> bool {
+        self.scenario.network.tail == 0.0
+            && self.scenario.network.delay.greatest() <= NEAR_DELAY_MAX
+            && self.nodes.iter().all(|peer| peer.disk.persist_max() <= NEAR_DELAY_MAX)
+    }
+
+    fn is_connected(&self, node: usize, peer: usize) -> bool {
+        self.can_reach(node, peer) && !self.has_regained(node, peer)
     }
 
     /// Peers count as reachable if no fault has happened since the start of the node, or still lasts.
@@ -135,11 +186,10 @@ impl Harness {
                 | Step::Hold(..) => false,
                 _ => timed.at <= since,
             });
-        let is_whole = |peer: &usize| self.can_reach(node, *peer) && !self.has_regained(node, *peer);
         let is_reliable = is_calm && self.links.counts.lost == 0;
         self.judged_nodes()
             .into_iter()
-            .filter(|peer| is_reliable && *peer != node && is_whole(peer))
+            .filter(|peer| is_reliable && *peer != node && self.is_connected(node, *peer))
             .collect()
     }
 }
