@@ -155,9 +155,9 @@ impl<S: Storage> Node<S> {
         let is_peer =
             |row: &rows::MemberRow| row.member.id != settings.id && row.member.state <= MemberState::Down;
         let is_joining = known.is_empty() && !settings.seeds.is_empty() && !settings.is_partition;
-        let has_peers = is_joining || known.iter().any(is_peer);
+        let peers = known.iter().filter(|row| is_peer(row)).map(|row| row.member.id.clone()).collect();
         let mut timers = timers::NodeTimers::default();
-        let lag = replication::lag::Lag::start(&store, &mut batch, &mut timers, now.mono, has_peers)?;
+        let lag = replication::lag::Lag::start(&store, &mut batch, &mut timers, now.mono, peers, is_joining)?;
         store.apply(batch)?;
         let index = CollectionIndex::load(&mut store, settings.bounds.removed_elements())?;
         replica.reports_strings = index.is_used();

@@ -3,11 +3,16 @@
 //! It gives the row, or a [`Doubt`]. The node then asks its peers. If the doubt remains, it refuses every request that would give
 //! a wrong answer, or would leave a part of the value behind.
 
+use std::time::Duration;
+
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition};
 use crate::model::{Amount, Key, KeyAccess, Policies, Policy, Request, RequestTarget, Version};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError, Table};
+
+/// Maximum time for which a request waits because its replica is behind.
+pub(crate) const LAG_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// The reason why a replica does not know a row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

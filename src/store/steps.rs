@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use itertools::Itertools;
+
 use super::error::{Cause, StoreError};
 use super::state::Store;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, STEPS_MAX, StepAction, StepOutcome};
 use crate::model::{Reply, Request};
+use crate::protocol::gate::{LAG_WAIT_MAX, RowUse};
 
 impl Store {
     /// Carries out all steps on one node, or none. The error of a single step names its number and its key.
@@ -14,6 +17,7 @@ impl Store {
             return Ok(Vec::new());
         }
         self.check_steps(&steps)?;
+        self.confirm_absences(&steps).await?;
         let keys: Vec<_> = steps.iter().map(|step| step.key.clone()).collect();
         match self.write(Request::Atomic { steps }, Duration::ZERO).await? {
             Reply::Applied(outcomes) if outcomes.len() == keys.len() => Ok(outcomes),
@@ -25,6 +29,24 @@ impl Store {
             }
             other => Err(StoreError::unexpected(&other)),
         }
+    }
+
+    /// Steps on several partitions cannot wait at the gate of one. While this node is behind, reads of their keys wait in their place.
+    async fn confirm_absences(&self, steps: &[AtomicStep]) -> Result<(), StoreError> {
+        let mut partitions = steps.iter().map(|step| self.0.placement.partition_of(step.key.as_bytes()));
+        if partitions.all_equal() || !self.is_behind()? {
+            return Ok(());
+        }
+        let began = self.uptime();
+        for step in
+            steps.iter().filter(|step| RowUse::of_step(step, self.policy(&step.key)) == RowUse::Builds)
+        {
+            if self.uptime().since(began) < LAG_WAIT_MAX {
+                // The steps report the reason for a failure.
+                drop(Box::pin(self.read_now(&step.key, None)).await);
+            }
+        }
+        Ok(())
     }
 
     fn check_steps(&self, steps: &[AtomicStep]) -> Result<(), StoreError> {

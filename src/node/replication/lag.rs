@@ -1,7 +1,8 @@
 //! A replica is *behind* while it catches up with a near peer after its start or a network partition.
 //!
-//! It is complete, so it never refuses a request for that. But before it calls a key absent, the [gate](crate::node::sync) asks its
-//! peers for a short time. Peers behind slow links do not count, because a site must answer at once.
+//! It is complete, so it never refuses a request for that. But before it calls a key absent, the [gate](crate::node::sync) asks the
+//! peers that have what it lacks, for a short time. Any other peer may be just as stale. Peers behind slow links do not count, because a
+//! site must answer at once.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -11,23 +12,35 @@ use crate::node::Node;
 use crate::node::timers::{NodeTimer, NodeTimers};
 use crate::protocol::completeness::Completeness;
 use crate::protocol::context::Context;
+use crate::protocol::gate::LAG_WAIT_MAX;
 use crate::protocol::replication::pull::Pulls;
 use crate::storage::rows::catch_ups;
 use crate::storage::{Batch, Read, Storage, StorageError};
 
-/// Maximum time for which a request waits because its replica is behind.
-pub(in crate::node) const WAIT_MAX: Duration = Duration::from_secs(2);
 /// Time after its start in which a replica expects the first message of a running peer.
 const CONTACT_TIME_MAX: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Default)]
 pub(in crate::node) struct Lag {
-    /// Whether a near peer has sent a message since the start.
-    has_heard: bool,
+    started: Instant,
+    /// The stored members, and the near peers that were heard, until [`NodeTimer::FirstContact`] ends.
+    contacts: BTreeMap<NodeId, FirstContact>,
     /// For each peer that has become reachable.
     owed: BTreeMap<NodeId, Owed>,
+    /// The size of `owed`, and whether further sources were expected, when the gate was last told.
+    progress: (usize, bool),
     /// The value on the disk, where readers of snapshots find it.
     pub is_behind: bool,
+}
+
+/// The progress of a peer since the start of this replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum FirstContact {
+    Silent,
+    /// Its first message arrived at this time.
+    Heard(Instant),
+    /// Its handshake has told what it has.
+    Told,
 }
 
 #[derive(Debug)]
@@ -46,13 +59,27 @@ impl Lag {
         batch: &mut Batch,
         timers: &mut NodeTimers,
         now: Instant,
-        has_peers: bool,
+        members: Vec<NodeId>,
+        is_joining: bool,
     ) -> Result<Lag, StorageError> {
+        let has_peers = is_joining || !members.is_empty();
         if catch_ups::is_behind(store)? != has_peers {
             catch_ups::put_behind(batch, has_peers);
         }
         timers[NodeTimer::FirstContact] = has_peers.then_some(now + CONTACT_TIME_MAX);
-        Ok(Lag { has_heard: false, owed: BTreeMap::new(), is_behind: has_peers })
+        let contacts = members.into_iter().map(|member| (member, FirstContact::Silent)).collect();
+        Ok(Lag { started: now, contacts, is_behind: has_peers, ..Lag::default() })
+    }
+
+    /// Notes the progress of a peer. Returns the time until which any peer may still tell that this replica is behind.
+    fn on_contact(&mut self, peer: &NodeId, contact: FirstContact) -> Option<Instant> {
+        self.contacts.insert(peer.clone(), contact);
+        let end = |contact: &FirstContact| match contact {
+            FirstContact::Silent => Some(self.started + CONTACT_TIME_MAX),
+            FirstContact::Heard(at) => Some(*at + LAG_WAIT_MAX),
+            FirstContact::Told => None,
+        };
+        self.contacts.values().filter_map(end).max()
     }
 
     pub fn on_met(&mut self, now: Instant, peer: &NodeId) {
@@ -61,12 +88,38 @@ impl Lag {
 }
 
 impl<S: Storage> Node<S> {
-    /// The first near peer that is heard gets time for its handshake.
+    /// Each near peer that is heard just after the start gets time for its handshake.
     pub(in crate::node) fn note_contact(&mut self, from: &NodeId) {
-        if !self.replication.lag.has_heard && !self.links().is_known_as_far(from) {
-            self.replication.lag.has_heard = true;
-            self.timers.move_if_set(NodeTimer::FirstContact, self.cx.now.mono + WAIT_MAX);
+        if self.timers[NodeTimer::FirstContact].is_none() || self.links().is_known_as_far(from) {
+            return;
         }
+        let lag = &mut self.replication.lag;
+        if lag.contacts.get(from).is_none_or(|contact| *contact == FirstContact::Silent) {
+            self.timers[NodeTimer::FirstContact] =
+                lag.on_contact(from, FirstContact::Heard(self.cx.now.mono));
+        }
+    }
+
+    /// The near peers with dots that neither this replica has, nor any peer that `has_answered`. Only these can confirm an absence.
+    pub(in crate::node) fn unheard_sources(&self, has_answered: impl Fn(&NodeId) -> bool) -> Vec<NodeId> {
+        let sources = self.replication.lag.owed.iter().filter_map(|(peer, owed)| match owed {
+            Owed::Dots(dots) => Some((peer, dots)),
+            Owed::Unknown { .. } => None,
+        });
+        let (answered, unheard): (Vec<_>, Vec<_>) = sources.partition(|(peer, _)| has_answered(peer));
+        let has_more = |dots: &DotSet| {
+            let rest = answered.iter().fold(dots.clone(), |rest, (_, theirs)| rest.minus(theirs));
+            !self.cx.replica.seen().includes(&rest)
+        };
+        unheard.into_iter().filter(|(_, dots)| has_more(dots)).map(|(peer, _)| peer.clone()).collect()
+    }
+
+    /// Whether a near peer may have more than this replica, and has not told so yet.
+    pub(in crate::node) fn expects_sources(&self) -> bool {
+        let is_untold = |(peer, owed): (&NodeId, &Owed)| {
+            matches!(owed, Owed::Unknown { .. }) && !self.links().is_known_as_far(peer)
+        };
+        self.timers[NodeTimer::FirstContact].is_some() || self.replication.lag.owed.iter().any(is_untold)
     }
 
     /// Notes what a peer has beyond this replica, if this is their first handshake since they met.
@@ -84,8 +137,8 @@ impl<S: Storage> Node<S> {
         news.union(&theirs.minus(self.cx.replica.seen()));
         self.replication.lag.owed.insert(peer.clone(), Owed::Dots(news));
         // The stored table may still call the peer down. Another handshake follows when it is back.
-        if self.cx.membership.reachable().contains(peer) {
-            self.timers[NodeTimer::FirstContact] = None;
+        if self.timers[NodeTimer::FirstContact].is_some() && self.cx.membership.reachable().contains(peer) {
+            self.timers[NodeTimer::FirstContact] = self.replication.lag.on_contact(peer, FirstContact::Told);
         }
     }
 
@@ -130,11 +183,16 @@ impl<S: Storage> Node<S> {
                 .any(|(peer, owed)| matches!(owed, Owed::Dots(_)) || is_resyncing && is_near(peer));
         }
         is_behind = is_behind && self.intake() == Intake::Everything;
-        if std::mem::replace(&mut self.replication.lag.is_behind, is_behind) == is_behind {
+        let was_behind = std::mem::replace(&mut self.replication.lag.is_behind, is_behind);
+        let progress = (self.replication.lag.owed.len(), self.expects_sources());
+        let has_progress = std::mem::replace(&mut self.replication.lag.progress, progress) != progress;
+        if has_progress || was_behind != is_behind {
+            // The waiting requests check their doubts again.
+            self.timers.move_if_set(NodeTimer::Gate, self.cx.now.mono);
+        }
+        if was_behind == is_behind {
             return Ok(());
         }
-        // The waiting requests check their doubts again.
-        self.timers.move_if_set(NodeTimer::Gate, self.cx.now.mono);
         let mut batch = Batch::default();
         catch_ups::put_behind(&mut batch, is_behind);
         self.cx.store.apply(batch)

@@ -9,11 +9,10 @@ use std::time::Duration;
 use crate::model::steps::AtomicStep;
 use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
 use crate::node::Node;
-use crate::node::replication::lag;
 use crate::node::steps::StepReplicas;
 use crate::node::timers::NodeTimer;
 use crate::protocol::conflict::view;
-use crate::protocol::gate::{Doubt, RowUse, doubt_about};
+use crate::protocol::gate::{Doubt, LAG_WAIT_MAX, RowUse, doubt_about};
 use crate::protocol::questions;
 use crate::protocol::replication::read_repair::{READ_PATIENCE, READS_MAX, RowAnswer, RowPurpose};
 use crate::storage::rows::{self, Record};
@@ -39,8 +38,10 @@ struct WaitingRequest {
     /// Each key with its use, and with the number of its question.
     rows: Vec<(Key, RowUse, Option<u64>)>,
     ends_at: Instant,
-    /// Set if it waits only because the replica is behind: the end of that wait.
-    lags_until: Option<Instant>,
+    /// Whether it waits only because the replica is behind.
+    only_lags: bool,
+    /// The end of its wait for the peers that are ahead.
+    lags_until: Instant,
 }
 
 impl Gate {
@@ -118,9 +119,8 @@ impl<S: Storage> Node<S> {
             Request::Get { .. } => now + READ_PATIENCE,
             _ => questions::deadline(now, self.links(), self.settings.timing.silence_max),
         };
-        let lag_ends_at = now + lag::WAIT_MAX.min(ends_at.since(now) / 2);
-        let lags_until = only_lags.then_some(lag_ends_at);
-        self.sync.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, lags_until });
+        let lags_until = now + LAG_WAIT_MAX.min(ends_at.since(now) / 2);
+        self.sync.gate.waiting.push(WaitingRequest { id, request, rows, ends_at, only_lags, lags_until });
         self.timers[NodeTimer::Gate] = Some(self.cx.now.mono);
         Ok(())
     }
@@ -216,8 +216,13 @@ impl<S: Storage> Node<S> {
         }
         let (counted, mut peers) = (self.counted_peers(), self.cx.membership.reachable());
         peers.retain(|peer| self.handshakes.is_open(peer));
+        let sources = self.unheard_sources(|_| false);
         peers.sort_by_key(|peer| {
-            (counted.binary_search(peer).is_err(), self.replication.pulls().digest(peer).is_none())
+            (
+                !sources.contains(peer),
+                counted.binary_search(peer).is_err(),
+                self.replication.pulls().digest(peer).is_none(),
+            )
         });
         peers.truncate(ASKED_MAX);
         Some(self.sync.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers))
@@ -228,18 +233,58 @@ impl<S: Storage> Node<S> {
         &mut self,
         poll: u64,
         from: &NodeId,
-        is_vouched: bool,
+        answer: RowAnswer,
     ) -> Result<(), StorageError> {
         let fetch = self.sync.reads.get(poll).filter(|question| matches!(question.purpose, RowPurpose::Gate));
         let Some(key) = fetch.map(|fetch| fetch.key.clone()) else { return Ok(()) };
         let doubt = self.examine(&key, RowUse::Builds)?;
         let fetch = self.sync.reads.get_mut(poll).expect("just found");
-        fetch.peers.on_answer(from, RowAnswer { vouches: is_vouched, ..RowAnswer::default() });
-        if doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && is_vouched) {
-            fetch.peers.stop_waiting();
+        fetch.peers.on_answer(from, answer);
+        if doubt.is_none_or(|(doubt, _)| doubt != Doubt::Corrupt && self.confirms_absence(poll)) {
+            self.sync.reads.get_mut(poll).expect("just found").peers.stop_waiting();
         }
         self.timers[NodeTimer::Gate] = Some(self.cx.now.mono);
         Ok(())
+    }
+
+    /// Whether a key is absent if the answers to a fetch lack it: one is from a complete replica, and no peer that is ahead is missing.
+    fn confirms_absence(&self, poll: u64) -> bool {
+        self.sync.reads.get(poll).is_some_and(|fetch| {
+            fetch.is_vouched() && self.unheard_sources(|peer| fetch.has_copy_of(peer)).is_empty()
+        })
+    }
+
+    /// Asks the peers that are ahead, and returns whether a fetch has to wait for one.
+    fn awaits_sources(&mut self, poll: u64, only_lags: bool) -> bool {
+        let Some(fetch) = self.sync.reads.get(poll).filter(|_| self.replication.is_behind()) else {
+            return false;
+        };
+        // No answer has the rows of a collection. A complete replica waits for its catch-up instead, and a copy refuses.
+        let is_settled = |peer: &NodeId| match only_lags {
+            true => fetch.has_copy_of(peer),
+            false => fetch.peers.answers.contains_key(peer),
+        };
+        let sources = self.unheard_sources(is_settled);
+        for peer in sources.iter().take(ASKED_MAX) {
+            self.sync.reads.ask_also(&mut self.cx, poll, peer);
+        }
+        !sources.is_empty() || self.expects_sources()
+    }
+
+    /// The time until which a request waits for answers, if it still needs one.
+    fn end_of_wait(&mut self, waiting: &WaitingRequest) -> Option<Instant> {
+        let now = self.cx.now.mono;
+        let mut end = None;
+        for poll in waiting.rows.iter().filter_map(|(.., poll)| *poll) {
+            if now < waiting.lags_until && self.awaits_sources(poll, waiting.only_lags) {
+                end = Some(waiting.lags_until);
+            }
+            let is_asking = self.sync.reads.get(poll).is_some_and(|fetch| fetch.peers.awaits_any());
+            if now < waiting.ends_at && is_asking && !waiting.only_lags {
+                end = end.or(Some(waiting.ends_at));
+            }
+        }
+        end
     }
 
     /// Carries out or refuses the requests whose wait is over.
@@ -249,14 +294,8 @@ impl<S: Storage> Node<S> {
         }
         (self.sync.gate.keys, self.timers[NodeTimer::Gate]) = Default::default();
         for mut waiting in std::mem::take(&mut self.sync.gate.waiting) {
+            let until = self.end_of_wait(&waiting);
             let (gate, next) = (&mut self.sync.gate, &mut self.timers[NodeTimer::Gate]);
-            let mut asked = waiting.rows.iter().filter_map(|(.., poll)| self.sync.reads.get((*poll)?));
-            let (end, is_asking) = match waiting.lags_until {
-                // Without a peer to ask, or for a collection, the request waits for the end of the catch-up.
-                Some(end) => (end, self.replication.is_behind() && asked.any(|fetch| !fetch.is_vouched())),
-                None => (waiting.ends_at, asked.any(|fetch| fetch.peers.awaits_any())),
-            };
-            let until = Some(end).filter(|at| is_asking && *at > self.cx.now.mono);
             if until.is_some() || waiting.rows.iter().any(|(key, ..)| gate.holds(key)) {
                 *next = next.iter().copied().chain(until).min();
                 gate.keys.extend(waiting.rows.iter().map(|(key, ..)| key.clone()));
@@ -265,8 +304,10 @@ impl<S: Storage> Node<S> {
             }
             let mut refusal = None;
             for (key, usage, poll) in &waiting.rows {
-                let is_vouched =
-                    poll.and_then(|poll| self.sync.reads.close(poll)).is_some_and(|fetch| fetch.is_vouched());
+                let is_vouched = poll.is_some_and(|poll| self.confirms_absence(poll));
+                if let Some(poll) = poll {
+                    self.sync.reads.close(*poll);
+                }
                 refusal = refusal.or(self.refusal(key, *usage, is_vouched)?);
             }
             if let Request::Read { timeout, .. } = &mut waiting.request {

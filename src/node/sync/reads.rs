@@ -10,7 +10,7 @@ use crate::protocol::completeness::Testimony;
 use crate::protocol::membership::Copies;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replication::push::send_ahead;
-use crate::protocol::replication::read_repair::READS_MAX;
+use crate::protocol::replication::read_repair::{READS_MAX, RowAnswer};
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::rows::Record;
@@ -95,7 +95,9 @@ impl<S: Storage> Node<S> {
         {
             self.cx.out.reply(id, self.read(&key, &record));
         }
-        self.on_fetched(reply.poll, from, is_sound && told.vouches())
+        let answer =
+            RowAnswer { is_copy: is_sound, vouches: is_sound && told.vouches(), ..RowAnswer::default() };
+        self.on_fetched(reply.poll, from, answer)
     }
 }
 

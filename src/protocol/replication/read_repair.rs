@@ -44,7 +44,7 @@ pub(crate) enum RowPurpose {
         needed: Copies,
         ends_at: Instant,
     },
-    /// It stays with its first peers.
+    /// The gate chooses its peers.
     Gate,
     Search,
 }
@@ -55,13 +55,19 @@ pub(crate) struct RowAnswer {
     pub held: BTreeSet<Dot>,
     /// Digest of the quorum that it knew.
     pub quorum: u64,
-    /// Whether a key is absent if this peer lacks it.
+    /// Whether the answer has the whole state of the key. That of a damaged row or of a collection has not.
+    pub is_copy: bool,
+    /// Whether it also comes from a complete replica.
     pub vouches: bool,
 }
 
 impl RowQuestion {
     pub fn is_vouched(&self) -> bool {
         self.peers.answers.values().any(|answer| answer.vouches)
+    }
+
+    pub fn has_copy_of(&self, peer: &NodeId) -> bool {
+        self.peers.answers.get(peer).is_some_and(|answer| answer.is_copy)
     }
 
     /// Number of nodes that have answered, including this node.
@@ -152,6 +158,16 @@ impl Reads {
         question.ask(cx, poll, peers);
         self.by_poll.insert(poll, question);
         poll
+    }
+
+    /// Asks a further peer, unless it was asked before.
+    pub(crate) fn ask_also<S>(&mut self, cx: &mut Context<S>, poll: u64, peer: &NodeId) {
+        let is_new = |it: &&mut RowQuestion| !it.peers.awaits(peer) && !it.peers.answers.contains_key(peer);
+        if let Some(question) = self.by_poll.get_mut(&poll).filter(is_new) {
+            question.peers.next_round = cx.now.mono + ASK_AGAIN;
+            question.peers.on_sent(cx.now.mono, peer);
+            question.send(poll, peer, &mut cx.out);
+        }
     }
 
     pub(crate) fn get(&self, poll: u64) -> Option<&RowQuestion> {
