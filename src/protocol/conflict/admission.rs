@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use crate::model::{
-    ClusterLevel, Condition, EditKind, Feature, Lifetime, Policy, Refusal, Stamp, Strategy, Version,
-    VersionId,
+    ClusterLevel, Condition, Dot, EditKind, Feature, Lifetime, Origin, Policy, Refusal, Stamp, Strategy, Version,
+    VersionId, WallTime,
 };
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};
@@ -147,10 +147,17 @@ fn refuse_partial(policy: Policy, change: &Change) -> Option<Refusal> {
 
 /// Refuses a write that would exceed a limit of policy `siblings`.
 fn refuse_sibling(key: KeyState<'_>, condition: &Condition, change: &Change) -> Option<Refusal> {
-    let replaced = siblings::replaced_by(&Saw::of(condition, change), key.versions, key.known, key.millis);
-    let adds = matches!(change, Change::Value { .. });
+    if !matches!(change, Change::Value { .. }) {
+        return None;
+    }
+    let saw = Saw::of(condition, change);
+    // Like the write itself, its draft is later than all versions of the key.
+    let stamp = key.versions.iter().map(|version| version.stamp).max().unwrap_or_default().next();
+    let nobody = Dot { origin: Origin(0), seq: 0 };
+    let draft = change.clone().into_version(WallTime(key.millis), stamp, nobody, WallTime(0));
+    let replaced = siblings::replaced_by_version(key, &saw, &draft);
     let count = siblings::count_after(key.versions, &replaced, key.millis);
-    (adds && count > SIBLINGS_MAX).then_some(Refusal::TooManySiblings { limit: SIBLINGS_MAX })
+    (count > SIBLINGS_MAX).then_some(Refusal::TooManySiblings { limit: SIBLINGS_MAX })
 }
 
 /// Refuses a write that policy `history` does not allow.

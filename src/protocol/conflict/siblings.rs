@@ -7,10 +7,13 @@
 //! The stored sets are transitively closed: a version that replaces another one also replaces everything that
 //! the other one replaced. Merges are commutative, associative and idempotent because of this. Clients return
 //! the set in a token, which is authenticated, so a client cannot shorten it.
+//!
+//! Siblings with equal content are stored like any others, but read as one value. Programs at several sites can then resolve the
+//! same conflict without causing the next one.
 
 use std::collections::BTreeSet;
 
-use crate::model::{Causality, Dot, DotSet, Key, Origin, Retired, Token, Version};
+use crate::model::{Causality, Dot, DotSet, Key, Origin, Retired, Token, Version, WallTime};
 use crate::protocol::conflict::key_state::{KeyState, Known};
 use crate::protocol::conflict::order;
 
@@ -53,6 +56,20 @@ pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
     all.retain(|version| !replaced.contains(version.dot));
     all.sort_by_key(|version| version.dot);
     all
+}
+
+/// The values that a read at hybrid time `millis` shows, in dot order. Of equal ones it shows the one that lives longest, so the
+/// expiry of the others changes nothing.
+pub(crate) fn distinct(versions: &[Version], millis: u64) -> impl Iterator<Item = &Version> {
+    let live = move || versions.iter().filter(move |version| version.is_live_at(millis));
+    live().filter(move |version| !live().any(|other| stands_for(other, version)))
+}
+
+/// Whether a value makes another one needless: it has the same bytes and media type, and lives longer, or as long and is the greater.
+fn stands_for(value: &Version, other: &Version) -> bool {
+    let end = |version: &Version| version.expires_at.unwrap_or(WallTime(u64::MAX));
+    let is_ahead = || end(value).cmp(&end(other)).then_with(|| order::compare(value, other)).is_gt();
+    !value.tombstone && value.content_type == other.content_type && value.value == other.value && is_ahead()
 }
 
 /// Whether a merge has dropped this sibling, although the merged versions do not name all that it had replaced.
@@ -128,12 +145,28 @@ pub fn origins(versions: &[Version]) -> BTreeSet<Origin> {
 /// The dots that a write replaces at hybrid time `millis`. Every write also replaces tombstones and expired
 /// values, because a reader could not see them.
 pub fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u64) -> DotSet {
+    replaced_with(saw, versions, known, |old| !old.is_live_at(millis))
+}
+
+/// The dots that a new version replaces. It also takes the place of the values for which it [stands](stands_for), so a client
+/// that repeats one write piles up nothing.
+pub(crate) fn replaced_by_version(key: KeyState<'_>, saw: &Saw, new: &Version) -> DotSet {
+    replaced_with(saw, key.versions, key.known, |old| !old.is_live_at(key.millis) || stands_for(new, old))
+}
+
+/// The dots that the client of a write has seen, and those of the versions that no reader would miss.
+fn replaced_with(
+    saw: &Saw,
+    versions: &[Version],
+    known: Known<'_>,
+    is_needless: impl Fn(&Version) -> bool,
+) -> DotSet {
     let token = match saw {
         Saw::Everything => return shorten(context(versions, known), versions, WRITE_RUNS_MAX),
         Saw::Nothing => DotSet::default(),
         Saw::Token(token) => token.context.clone(),
     };
-    let is_gone = |version: &&Version| token.contains(version.dot) || !version.is_live_at(millis);
+    let is_gone = |version: &&Version| token.contains(version.dot) || is_needless(version);
     let gone: Vec<Version> = versions.iter().filter(is_gone).cloned().collect();
     let mut out = token.clone();
     for version in &gone {
@@ -154,7 +187,7 @@ pub fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u6
 
 /// Names the dots that a new version replaces.
 pub fn link(key: KeyState<'_>, saw: &Saw, version: Version) -> Version {
-    let mut replaced = replaced_by(saw, key.versions, key.known, key.millis);
+    let mut replaced = replaced_by_version(key, saw, &version);
     // The set contains the new version's own dot only if the token is invalid.
     replaced.remove(version.dot);
     Version { causality: Causality::Replaces(replaced), ..version }
@@ -179,14 +212,17 @@ pub fn rename(old: &Version, dot: Dot) -> Version {
 
 /// The event of a merge that adds a concurrent value.
 pub fn event(key: &Key, held: &[Version], merged: &[Version]) -> Option<(&'static str, String)> {
-    let values = |versions: &[Version]| versions.iter().filter(|version| !version.tombstone).count();
+    let values = |versions: &[Version]| distinct(versions, 0).count();
     let is_new = values(merged) > values(held).max(1);
     is_new.then(|| ("siblings-concurrent", format!("{key}: {} concurrent values", values(merged))))
 }
 
-/// Number of values that a read at hybrid time `millis` shows after a write that replaces `replaced`.
+/// Number of values that count for [`SIBLINGS_MAX`] at hybrid time `millis`, after a write that replaces `replaced`.
+///
+/// Equal values count once, unless they have deadlines: a write that lives shorter replaces none of them.
 pub fn count_after(versions: &[Version], replaced: &DotSet, millis: u64) -> usize {
-    1 + versions.iter().filter(|old| !replaced.contains(old.dot) && old.is_live_at(millis)).count()
+    let kept = || versions.iter().filter(|old| !replaced.contains(old.dot) && old.is_live_at(millis));
+    1 + kept().filter(|old| old.expires_at.is_some() || !kept().any(|other| stands_for(other, old))).count()
 }
 
 /// The dots that a version replaces.

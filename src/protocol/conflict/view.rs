@@ -84,9 +84,9 @@ pub fn tag(policy: Policy, versions: &[Version], millis: u64) -> Option<Uuid> {
     }
 }
 
-/// The siblings that a read shows, in dot order.
+/// The siblings that a read shows, in dot order. Equal ones are shown once.
 pub fn live(versions: &[Version], millis: u64) -> impl Iterator<Item = Version> {
-    versions.iter().filter(move |version| version.is_live_at(millis)).cloned()
+    siblings::distinct(versions, millis).cloned()
 }
 
 /// The heads of a fork that a client has to resolve before the key can be read, if there are several.
