@@ -43,6 +43,7 @@ impl Element {
     /// Whether a marker stands in the place of an element. A delete must find it, because a renewal may bring the value back.
     pub fn is_dropped(versions: &[Version]) -> bool {
         cell::dropped_at(versions).is_some() && Element::may_be_dropped(versions)
+            || cell::is_evicted_element(versions)
     }
 
     /// Whether a removal has to replace these versions.
@@ -50,7 +51,7 @@ impl Element {
         versions.iter().any(|version| !version.tombstone) || Element::is_dropped(versions)
     }
 
-    /// Whether a marker can stand for these versions. Increments would make its meaning depend on the time.
+    /// Whether a marker can stand for these versions after their deadline. Increments would make its meaning depend on the time.
     pub fn may_be_dropped(versions: &[Version]) -> bool {
         versions.iter().filter_map(cell::of).all(|cell| !cell.is_counted)
     }

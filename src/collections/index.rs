@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::census::{self, CollectionCounts};
 use super::element::Element;
 use super::life::Lives;
-use super::removal::Removals;
+use super::removal::{DoomedRow, Removals};
 use super::section::{INDEX, IndexSection, SectionId};
 use super::summary::{OwnerSummary, Timetable};
 use crate::model::collection::{CollectionKind, LIFE};
@@ -31,8 +31,8 @@ pub(crate) struct CollectionIndex {
     /// The owners with a record of removals, each with the time at which this process began the last one. `None` if the record
     /// only waits for rows in quarantine.
     pub removing: BTreeMap<Key, Option<Instant>>,
-    /// The removed elements that the index has met, with the versions that their tombstones have to replace.
-    pub doomed: Vec<(Key, Vec<Version>)>,
+    /// The removed elements that the index has met.
+    pub doomed: Vec<DoomedRow>,
     /// The number of elements whose tombstones are written at a time.
     pub step_rows: usize,
 }
@@ -44,7 +44,7 @@ pub(crate) struct OwnerEdit<'a, S> {
     pub(super) log_end: u64,
     pub(super) now: u64,
     pub(super) corrupt: &'a mut Vec<Key>,
-    pub(super) doomed: &'a mut Vec<(Key, Vec<Version>)>,
+    pub(super) doomed: &'a mut Vec<DoomedRow>,
     pub step_rows: usize,
     pub(super) removals: Removals,
     pub summary: OwnerSummary,
@@ -163,7 +163,7 @@ impl CollectionIndex {
         if new == old {
             return Ok(result);
         }
-        if new.count(SectionId::Hidden) > old.count(SectionId::Hidden) {
+        if new.has_expired_elements() && new.count(SectionId::Hidden) > old.count(SectionId::Hidden) {
             self.expired.push((owner.clone(), new.floor));
         }
         match is_needed {
@@ -196,16 +196,18 @@ impl<S: Storage> OwnerEdit<'_, S> {
     /// Takes in the new versions of the owner or of one of its rows.
     pub fn follow(&mut self, key: &Key, versions: &[Version]) -> Result<(), StorageError> {
         match (key.element(), key.row_part()) {
-            (Some((kind, name)), _) if self.removals.covers(self.store, key, versions)? => {
-                self.doomed.push((key.clone(), versions.to_vec()));
-                self.follow_element(kind, name, None, false)?;
+            (Some((kind, name)), _) => {
+                match self.removals.covering(key, versions, |at| rows::place(self.store, versions[at].dot))? {
+                    Some(scope) => {
+                        self.doomed.push(scope.doom(key, versions));
+                        self.follow_element(kind, name, None, false)?;
+                    }
+                    None => {
+                        let element = Element::of_row(key, versions);
+                        self.follow_element(kind, name, element, Element::is_dropped(versions))?;
+                    }
+                }
             }
-            (Some((kind, name)), _) => self.follow_element(
-                kind,
-                name,
-                Element::of_row(key, versions),
-                Element::is_dropped(versions),
-            )?,
             (_, Some([LIFE, ..])) if !versions.is_empty() || self.summary.over_at.is_some() => {
                 let mut new = Lives::default();
                 new.add(key, versions);
@@ -231,8 +233,8 @@ impl<S: Storage> OwnerEdit<'_, S> {
         versions: &[Version],
         places: &[Option<u64>],
     ) -> Result<(), StorageError> {
-        if self.removals.covers_by(key, versions, |at| Ok(places[at]))? {
-            self.doomed.push((key.clone(), versions.to_vec()));
+        if let Some(scope) = self.removals.covering(key, versions, |at| Ok(places[at]))? {
+            self.doomed.push(scope.doom(key, versions));
         }
         Ok(())
     }

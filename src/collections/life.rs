@@ -3,7 +3,8 @@
 //! The rows that no other has replaced count, and those that overlap form one life. The last of their *boundaries* in the past is
 //! the *floor*: elements from before it have expired. The next one is the deadline.
 //!
-//! An eviction writes a row whose floor lies after its end. That row has two boundaries and spans no time, so it loses to any other.
+//! Below cluster level 10, an eviction writes a row whose floor lies after its end. That row has two boundaries and spans no time, so
+//! it loses to any other.
 
 use std::collections::BTreeMap;
 
@@ -25,6 +26,25 @@ struct LifeValue {
     until: Option<u64>,
     /// The timestamps of the rows of other nodes that the writer knew, directly or through others.
     replaces: BTreeMap<u64, Stamp>,
+    /// The last time at which a client filled the collection anew after an eviction, as far as the writer knew. Unless it is 0, it
+    /// follows the other fields.
+    #[serde(skip)]
+    began: u64,
+}
+
+impl LifeValue {
+    fn decode(bytes: &[u8]) -> Option<LifeValue> {
+        let (life, rest) = postcard::take_from_bytes(bytes).ok()?;
+        Some(LifeValue { began: postcard::from_bytes(rest).unwrap_or(0), ..life })
+    }
+
+    fn encode(&self) -> Bytes {
+        let bytes = match self.began {
+            0 => postcard::to_allocvec(self),
+            began => postcard::to_allocvec(&(self, began)),
+        };
+        bytes.expect("these are numbers").into()
+    }
 }
 
 /// The life rows of one collection, by the number of their node. A removed one has no value.
@@ -51,8 +71,7 @@ impl Lives {
         if let (Some([LIFE, node @ ..]), Some(version)) = (key.row_part(), order::greatest(versions))
             && let Ok(node) = node.try_into()
         {
-            self.0
-                .insert(u64::from_be_bytes(node), (version.stamp, postcard::from_bytes(&version.value).ok()));
+            self.0.insert(u64::from_be_bytes(node), (version.stamp, LifeValue::decode(&version.value)));
         }
     }
 
@@ -63,14 +82,24 @@ impl Lives {
 
     /// The value of a row of `node` that replaces all of these.
     pub fn successor(&self, node: u64, floor: u64, until: Option<WallTime>) -> Bytes {
+        self.successor_since(0, node, floor, until)
+    }
+
+    /// Like [`Lives::successor`], for a collection that `began` anew at some time. The row renews no element that was evicted before.
+    pub fn successor_since(&self, began: u64, node: u64, floor: u64, until: Option<WallTime>) -> Bytes {
         let known = self.0.iter().map(|(node, (stamp, _))| (node, stamp));
         let known =
             known.chain(self.values().flat_map(|life| &life.replaces)).filter(|(other, _)| **other != node);
         // The last timestamp of each node stays.
         let replaces = known.map(|(node, stamp)| (*node, *stamp)).sorted().collect();
-        postcard::to_allocvec(&LifeValue { floor, until: until.map(|until| until.0), replaces })
-            .expect("these are numbers")
-            .into()
+        let began = self.values().map(|life| life.began).fold(began, u64::max);
+        LifeValue { floor, until: until.map(|until| until.0), replaces, began }.encode()
+    }
+
+    /// Whether a client that saw an element of this time has let it live beyond `end`.
+    pub fn renews(&self, written: u64, end: WallTime) -> bool {
+        let outlasts = |life: &LifeValue| life.until.is_none_or(|until| until > end.0);
+        self.current().any(|life| life.floor.max(life.began) <= written && outlasts(life))
     }
 
     /// The value of a row of `node` that ends the elements before `end`, and leaves the deadline to later ones.
@@ -97,9 +126,7 @@ impl Lives {
     }
 
     pub(super) fn boundaries(&self) -> Vec<u64> {
-        let is_current = |node, stamp| self.values().all(|other| other.replaces.get(node) < Some(stamp));
-        let current = self.0.iter().filter(|(node, (stamp, _))| is_current(*node, stamp));
-        let current = Vec::from_iter(current.filter_map(|(_, (_, life))| life.as_ref()));
+        let current = Vec::from_iter(self.current());
         let is_inside = |end: u64| {
             current.iter().any(|life| life.floor < end && life.until.is_none_or(|until| end < until))
         };
@@ -114,6 +141,13 @@ impl Lives {
 
     pub(super) fn lowest_floor(&self) -> Option<u64> {
         self.values().map(|life| life.floor).min()
+    }
+
+    /// The rows that no other has replaced.
+    fn current(&self) -> impl Iterator<Item = &LifeValue> {
+        let is_current = move |node, stamp| self.values().all(|other| other.replaces.get(node) < Some(stamp));
+        let current = self.0.iter().filter(move |(node, (stamp, _))| is_current(*node, stamp));
+        current.filter_map(|(_, (_, life))| life.as_ref())
     }
 
     fn values(&self) -> impl Iterator<Item = &LifeValue> {

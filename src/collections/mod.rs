@@ -27,7 +27,9 @@ pub(crate) use head::{KeyHead, fill_head, head_of, quarantined};
 pub(crate) use index::CollectionIndex;
 pub(crate) use life::Lives;
 pub use removal::removed_rows;
-pub(crate) use removal::{REMOVED_RANGES_MAX, Removals, RemovedRange, has_removals};
+pub(crate) use removal::{
+    DoomedRow, Eviction, REMOVED_RANGES_MAX, RemovalScope, Removals, RemovedRange, has_removals,
+};
 pub(crate) use section::SectionId;
 pub(crate) use summary::{OwnerSummary, Timetable};
 

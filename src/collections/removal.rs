@@ -7,6 +7,8 @@
 //! The record names the versions that the replica had, so the rows alone tell what is removed, and a rebuild of the index keeps it hidden.
 //! The node writes the tombstone of a covered row whenever the index meets it, also after a merge has replaced it. Peers therefore end with
 //! the same rows as if all tombstones had been written at once and had reached them late.
+//!
+//! An eviction is such a removal, but writes markers in the place of tombstones.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +17,7 @@ use super::entries::{INDEX, PlaceSpan, below, borrowed};
 use super::section::SectionId;
 use super::summary::{OwnerSummary, checksum, owner_in};
 use crate::model::collection::CollectionKind;
-use crate::model::{DotSet, Key, PartitionId, Version};
+use crate::model::{DotSet, Key, PartitionId, Version, WallTime};
 use crate::storage::partition::{PartitionReader, stored_partitions};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Read, Storage, StorageError, rows};
@@ -32,10 +34,35 @@ pub(crate) struct RemovedRange {
     pub floor: u64,
 }
 
+/// The eviction of a collection with these bounds.
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) struct Eviction {
+    /// Older elements had expired, and stay as they are.
+    pub floor: u64,
+    pub deadline: WallTime,
+}
+
+/// The elements that a removal takes. The order of the variants is part of the stored format.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub(crate) enum RemovalScope {
+    /// Also the hidden ones.
+    All,
+    Range(RemovedRange),
+    Evicted(Eviction),
+}
+
+/// A row whose element is removed, but which still has these versions.
+#[derive(Debug)]
+pub(crate) struct DoomedRow {
+    pub key: Key,
+    pub versions: Vec<Version>,
+    /// The deadline of its collection, if that was evicted.
+    pub evicted_before: Option<WallTime>,
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct OpenRemoval {
-    /// `None` for all elements, also hidden ones.
-    pub(super) range: Option<RemovedRange>,
+    pub(super) scope: RemovalScope,
     /// The generation of its cut in the index.
     pub(super) cut: u64,
     /// The dots that the replica had seen.
@@ -68,10 +95,40 @@ impl RemovedRange {
     pub fn encode(ranges: &[RemovedRange]) -> Vec<u8> {
         postcard::to_allocvec(ranges).expect("these are numbers and bytes")
     }
+}
 
-    pub fn decode(bytes: &[u8]) -> Vec<RemovedRange> {
-        let ranges: Vec<RemovedRange> = postcard::from_bytes(bytes).unwrap_or_default();
-        ranges.into_iter().filter(|range| range.section().is_sorted()).take(REMOVED_RANGES_MAX).collect()
+impl Eviction {
+    /// The value of the step with which a transaction asks for it: an empty list of ranges, and then the bounds.
+    pub fn encode(self) -> Vec<u8> {
+        postcard::to_extend(&self, RemovedRange::encode(&[])).expect("these are numbers")
+    }
+}
+
+impl RemovalScope {
+    /// Reverses [`RemovedRange::encode`] and [`Eviction::encode`].
+    pub fn decode(bytes: &[u8]) -> Vec<RemovalScope> {
+        let (ranges, rest): (Vec<RemovedRange>, &[u8]) = postcard::take_from_bytes(bytes).unwrap_or_default();
+        let ranges = ranges.into_iter().filter(|range| range.section().is_sorted()).take(REMOVED_RANGES_MAX);
+        ranges.map(RemovalScope::Range).chain(postcard::from_bytes(rest).map(RemovalScope::Evicted)).collect()
+    }
+
+    fn contains(&self, key: &Key, versions: &[Version]) -> bool {
+        match self {
+            RemovalScope::All => key.element().is_some() && Element::needs_tombstone(versions),
+            RemovalScope::Range(range) => range.contains(key, versions),
+            RemovalScope::Evicted(Eviction { floor, .. }) => {
+                Element::of_row(key, versions).is_some_and(|(_, time)| time >= *floor)
+            }
+        }
+    }
+
+    /// The note that a row in this scope needs its tombstone or its marker.
+    pub(super) fn doom(&self, key: &Key, versions: &[Version]) -> DoomedRow {
+        let evicted_before = match self {
+            RemovalScope::Evicted(eviction) => Some(eviction.deadline),
+            RemovalScope::All | RemovalScope::Range(_) => None,
+        };
+        DoomedRow { key: key.clone(), versions: versions.to_vec(), evicted_before }
     }
 }
 
@@ -112,21 +169,18 @@ impl Removals {
 
     /// Whether a stored row has an element that is removed.
     pub fn covers(&self, store: &dyn Read, key: &Key, versions: &[Version]) -> Result<bool, StorageError> {
-        self.covers_by(key, versions, |at| rows::place(store, versions[at].dot))
+        Ok(self.covering(key, versions, |at| rows::place(store, versions[at].dot))?.is_some())
     }
 
-    /// Like [`Removals::covers`]. `place` finds the version with an index in the change log.
-    pub(super) fn covers_by(
+    /// The first removal that covers a row. `place` finds the version with an index in the change log.
+    pub(super) fn covering(
         &self,
         key: &Key,
         versions: &[Version],
         place: impl Fn(usize) -> Result<Option<u64>, StorageError>,
-    ) -> Result<bool, StorageError> {
+    ) -> Result<Option<&RemovalScope>, StorageError> {
         for removal in &self.0 {
-            let mut is_covered = match &removal.range {
-                Some(range) => range.contains(key, versions),
-                None => key.element().is_some() && Element::needs_tombstone(versions),
-            };
+            let mut is_covered = removal.scope.contains(key, versions);
             for (at, version) in versions.iter().enumerate() {
                 // A removed member can bring unseen writes of a retired origin.
                 is_covered = is_covered
@@ -135,10 +189,10 @@ impl Removals {
                         || place(at)?.is_some_and(|place| place <= removal.log_end));
             }
             if is_covered {
-                return Ok(true);
+                return Ok(Some(&removal.scope));
             }
         }
-        Ok(false)
+        Ok(None)
     }
 }
 

@@ -195,6 +195,16 @@ impl OwnerSummary {
         !self.sections.is_empty() || self.rebuild_after.is_some() || self.was_damaged || self.is_removing
     }
 
+    /// Whether rows may have elements that no client sees, but that a renewal would bring back.
+    pub fn hides_elements(&self) -> bool {
+        self.count(SectionId::Hidden) > 0 || self.stale > 0 || self.is_removing
+    }
+
+    /// Whether the sweep may find work. Hidden markers alone are left to the collector.
+    pub(super) fn has_expired_elements(&self) -> bool {
+        self.count(SectionId::Hidden) > 0 && self.hidden_before > 0
+    }
+
     /// Whether the stored number of collections includes it.
     pub(super) fn is_counted(&self) -> bool {
         self.shown_times.is_some() && !self.has_string
@@ -207,7 +217,7 @@ impl OwnerSummary {
     /// The time from which a review has work.
     pub(super) fn next_review(&self) -> Option<u64> {
         let (floor, deadline) = self.bounds(self.floor);
-        let needs_note = self.note.is_none() && self.count(SectionId::Hidden) > 0;
+        let needs_note = self.note.is_none() && self.has_expired_elements();
         let has_work = needs_note
             || self.is_removing && !self.was_damaged
             || self.sections.iter().any(IndexSection::has_coarse_tally);

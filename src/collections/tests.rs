@@ -67,7 +67,7 @@ impl IndexedDisk {
                 return;
             };
             self.index.edit(&mut self.store, &owner, self.writes, |edit| edit.review(now)).unwrap();
-            for (key, _) in std::mem::take(&mut self.index.doomed) {
+            for super::DoomedRow { key, .. } in std::mem::take(&mut self.index.doomed) {
                 let (kind, name) = key.element().unwrap();
                 self.write(kind.tag(), u64::from_be_bytes(name.try_into().unwrap()), None, 5);
             }
@@ -82,7 +82,9 @@ impl IndexedDisk {
             RemovedRange { kind: CollectionKind::List, span: place(names.start)..place(names.end), floor: 0 };
         let seen = (1..=self.writes).map(|seq| Dot { origin: Origin(1), seq }).collect();
         self.index
-            .edit(&mut self.store, &self.owner, self.writes, |edit| edit.begin_removal(Some(range), &seen))
+            .edit(&mut self.store, &self.owner, self.writes, |edit| {
+                edit.begin_removal(super::RemovalScope::Range(range), &seen)
+            })
             .unwrap();
         self.index.removing.insert(self.owner.clone(), Some(Default::default()));
     }
@@ -235,7 +237,7 @@ fn a_removal_covers_the_element_that_a_peer_sends_for_a_row_in_quarantine() {
 
     disk.index.edit(&mut disk.store, &disk.owner, 99, |edit| edit.follow(&key, lost.versions())).unwrap();
 
-    assert_eq!((disk.summary().counts()[3], &disk.index.doomed[0].0), (1, &key));
+    assert_eq!((disk.summary().counts()[3], &disk.index.doomed[0].key), (1, &key));
 }
 
 #[test]

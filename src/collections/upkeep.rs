@@ -5,7 +5,7 @@ use std::ops::Bound;
 use super::entries::{below, borrowed};
 use super::head::quarantined;
 use super::index::OwnerEdit;
-use super::removal::{OpenRemoval, RemovedRange};
+use super::removal::{OpenRemoval, RemovalScope};
 use super::section::{INDEX, IndexSection, SectionId};
 use super::summary::SweepNote;
 use crate::model::{DotSet, Key};
@@ -35,7 +35,7 @@ impl<S: Storage> OwnerEdit<'_, S> {
         let summary = &mut self.summary;
         debug_assert!(summary.floor <= now, "an index with a floor in the future cannot answer");
         let is_over = summary.is_over_by(now);
-        if summary.is_tidy() && (is_over || summary.count(SectionId::Hidden) > 0) {
+        if summary.is_tidy() && (is_over || summary.has_expired_elements()) {
             summary.note.get_or_insert(SweepNote { at: self.log_end, floor, is_over });
         }
         summary.review_at = None;
@@ -43,17 +43,19 @@ impl<S: Storage> OwnerEdit<'_, S> {
     }
 
     /// Hides all elements, or a range of them, until reviews have found them for their tombstones. `seen` are the dots of the replica.
-    pub fn begin_removal(&mut self, range: Option<RemovedRange>, seen: &DotSet) -> Result<(), StorageError> {
+    pub fn begin_removal(&mut self, scope: RemovalScope, seen: &DotSet) -> Result<(), StorageError> {
         let (summary, mut cut) = (&mut self.summary, 0);
-        if let Some(range) = &range {
+        if let RemovalScope::Range(range) = &scope {
             (_, cut) = summary.cut(self.store, self.owner, range)?;
         } else {
             summary.stale = summary.size();
             summary.sections.iter_mut().for_each(IndexSection::retire);
+        }
+        if scope == RemovalScope::All {
             self.removals.0.clear();
         }
         summary.changed_at = self.log_end;
-        self.removals.0.push(OpenRemoval { range, cut, seen: seen.clone(), log_end: self.log_end });
+        self.removals.0.push(OpenRemoval { scope, cut, seen: seen.clone(), log_end: self.log_end });
         self.removals.save(self.store, self.owner)
     }
 
@@ -70,8 +72,9 @@ impl<S: Storage> OwnerEdit<'_, S> {
         {
             return Ok(());
         }
-        self.removals.0.retain(|OpenRemoval { range, cut, .. }| {
-            let section = range.as_ref().and_then(|range| summary.section(range.section()));
+        self.removals.0.retain(|OpenRemoval { scope, cut, .. }| {
+            let RemovalScope::Range(range) = scope else { return false };
+            let section = summary.section(range.section());
             section.is_some_and(|section| section.annex.cuts.iter().any(|it| it.generation == *cut))
         });
         if self.removals.count() < count { self.removals.save(self.store, self.owner) } else { Ok(()) }

@@ -15,7 +15,7 @@ pub(crate) const NAME_BYTES_MAX: usize = 256;
 pub(crate) const LIFE: u8 = b'd';
 /// The tag of the tombstone with which a sweep waits for all members.
 pub(crate) const PROBE: u8 = b'p';
-/// The tag of the step that removes ranges of elements. Its value names them, and it is never stored.
+/// The tag of the step that removes ranges of elements, or evicts all. Its value names them, and it is never stored.
 pub(crate) const RANGES: u8 = b'r';
 /// Names the element with the last id of a stream. It follows all entries.
 pub(crate) const STREAM_MARK: &[u8] = &[0xff; 17];

@@ -41,6 +41,8 @@ pub(crate) enum Feature {
     DroppedValues,
     /// Collections, and calls that run at another node.
     Collections,
+    /// An eviction gives each element of a collection a marker, and life rows tell when their collection began.
+    EvictedElements,
     /// Items name the rest of their job in other partitions, and forwarded reads wait for it.
     JobsAcrossPartitions,
     /// A marker replaces an expired element early.
@@ -81,6 +83,7 @@ impl Feature {
                 ClusterLevel::NINTH
             }
             Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves => ClusterLevel::TENTH,
+            EvictedElements => ClusterLevel::TENTH,
         }
     }
 }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::Node;
 use super::space::growth::Growth;
-use crate::collections::RemovedRange;
+use crate::collections::RemovalScope;
 use crate::model::steps::{AtomicStep, STEPS_BYTES_MAX, StepAction, StepCondition, StepOutcome};
 use crate::model::{
     Ack, Amount, Condition, Dot, Key, Lifetime, NamedRefusal, Now, PartitionId, Refusal, Reply,
@@ -199,8 +199,7 @@ impl<S: Storage> Node<S> {
         if let (Some(owner), Change::Value { value, .. }) =
             (key.owner().filter(|_| key.names_ranges()), &change)
         {
-            let ranges = RemovedRange::decode(value).into_iter().map(Some).collect();
-            return self.begin_removals(&owner, ranges).map(|()| StepOutcome::default());
+            return self.begin_removals(&owner, RemovalScope::decode(value)).map(|()| StepOutcome::default());
         }
         if matches!(change, Change::Tombstone) && key.row_part().is_some() {
             return Ok(StepOutcome { written: self.remove_row(key)?, values: Vec::new() });

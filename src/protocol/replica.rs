@@ -377,7 +377,10 @@ impl Replica {
         }
         if cell::is_written(policy, level, replaced, &change) {
             let writer = self.own_writes.writer(stamp, dot, author_joined);
-            let version = cell::write(policy, self.key_state(now, replaced), writer, change);
+            let mut version = cell::write(policy, self.key_state(now, replaced), writer, change);
+            if key.element().is_some() {
+                version = cell::with_lifetime(version);
+            }
             return self.replace_row(store, Entry { key, version }, replaced);
         }
         let kind = change.kind();

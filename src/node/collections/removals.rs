@@ -2,10 +2,10 @@
 //!
 //! Peers learn of a removal only by its tombstones. So a departure, a count of copies and a call about its key wait for the last one.
 
-use crate::collections::{self, Element, RemovedRange};
+use crate::collections::{self, DoomedRow, Element, RemovalScope};
 use crate::model::key_scope::KeyScope;
 use crate::model::{
-    Ack, Condition, Dot, Entry, HeadDeletion, Instant, Key, Refusal, Reply, Version, VersionId,
+    Ack, Condition, Dot, Entry, HeadDeletion, Instant, Key, Refusal, Reply, Version, VersionId, WallTime,
 };
 use crate::node::Node;
 use crate::protocol::conflict::cell;
@@ -27,7 +27,7 @@ impl<S: Storage> Node<S> {
                 self.remove_row(&key)?;
             }
             if before.is_none() && summary.needs_more_than(self.removals_max()) {
-                return self.begin_removals(&owner, vec![None]);
+                return self.begin_removals(&owner, vec![RemovalScope::All]);
             }
             // Without progress, the entries are wrong.
             let (is_stuck, end) = (before.as_ref() == Some(&summary), self.cx.replica.log().end());
@@ -44,18 +44,18 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    /// Hides ranges of elements, and writes the first tombstones. `None` stands for all elements.
+    /// Hides elements, and writes their first tombstones or markers.
     pub(in crate::node) fn begin_removals(
         &mut self,
         owner: &Key,
-        ranges: Vec<Option<RemovedRange>>,
+        scopes: Vec<RemovalScope>,
     ) -> Result<(), StorageError> {
         self.index_changes()?;
         let (now, replica) = (self.read_millis(self.cx.now), &self.cx.replica);
         let is_turn_long = self.cx.store.is_turn_long();
         let has_work =
             self.collections.index.edit(&mut self.cx.store, owner, replica.log().end(), |edit| {
-                ranges.into_iter().try_for_each(|range| edit.begin_removal(range, replica.seen()))?;
+                scopes.into_iter().try_for_each(|scope| edit.begin_removal(scope, replica.seen()))?;
                 // `WAIT` knows a client's writes by their dots, so even a long turn writes one tombstone.
                 edit.step_rows = if is_turn_long { 1 } else { edit.step_rows };
                 edit.review(now)?;
@@ -119,18 +119,41 @@ impl<S: Storage> Node<S> {
         self.remove_doomed()
     }
 
-    /// Writes the tombstones of the removed elements that the index has met.
+    /// Writes the tombstones and markers of the removed elements that the index has met.
     fn remove_doomed(&mut self) -> Result<(), StorageError> {
         let dots = |versions: &[Version]| Vec::from_iter(versions.iter().map(|version| version.dot));
-        for (key, removed) in std::mem::take(&mut self.collections.index.doomed) {
-            let record = rows::head(&self.cx.store, &key)?;
-            let written = match dots(record.versions()) == dots(&removed) {
-                true => self.remove_row(&key)?.map(|id| id.dot),
-                false => self.remove_former(key, &removed)?,
+        for DoomedRow { key, versions, evicted_before } in std::mem::take(&mut self.collections.index.doomed)
+        {
+            let is_unchanged = dots(rows::head(&self.cx.store, &key)?.versions()) == dots(&versions);
+            let written = match (evicted_before, is_unchanged) {
+                (None, true) => self.remove_row(&key)?.map(|id| id.dot),
+                (None, false) => self.remove_former(key, &versions)?,
+                (Some(deadline), true) => self.mark_evicted(key, deadline)?,
+                // The write that has changed the row would beat the marker.
+                (Some(_), false) => None,
             };
             self.collections.last_late_tombstone = written.or(self.collections.last_late_tombstone);
         }
         Ok(())
+    }
+
+    /// Replaces an element of an evicted collection by its marker.
+    fn mark_evicted(&mut self, key: Key, deadline: WallTime) -> Result<Option<Dot>, StorageError> {
+        let cx = &mut self.cx;
+        let record = rows::record(&cx.store, &key)?;
+        if !record.is_sound() {
+            return Ok(self.remove_row(&key)?.map(|id| id.dot));
+        }
+        let dot = cx.replica.next_dot(&mut cx.rng);
+        let joined = cx.membership.me().joined;
+        let version =
+            cell::evicted_element(cx.replica.policy(&key), record.versions(), deadline, dot, joined);
+        self.replication.push(cx.replica.replace_row(
+            &mut cx.store,
+            Entry { key, version },
+            record.versions(),
+        )?);
+        Ok(Some(dot))
     }
 
     /// Merges the tombstone of an element's former versions into its row, unless that would change nothing.

@@ -32,7 +32,7 @@ pub(super) enum Ending {
     Own(u64),
     /// The deadline of an element's collection, and the row from whose write it counts.
     Shared(u64, Key),
-    /// The eviction of an element's collection, and its life row.
+    /// The eviction of an element's collection below cluster level 10, and its life row.
     Evicted(u64, Key),
 }
 
@@ -171,14 +171,15 @@ impl<S: Storage> Node<S> {
             let end =
                 cell::dropped_at(markers.versions()).filter(|_| Element::is_dropped(markers.versions()));
             let (Some(end), Some((_, written))) = (end, Element::of_row(&key, &former)) else { continue };
-            let (floor, _) = Lives::load(&cx.store, &owner)?.unwrap_or_default().bounds(end.0);
-            if written < floor {
+            let lives = Lives::load(&cx.store, &owner)?.unwrap_or_default();
+            let is_evicted = cell::is_evicted_element(markers.versions());
+            let is_renewed =
+                if is_evicted { lives.renews(written, end) } else { written >= lives.bounds(end.0).0 };
+            if !is_renewed && !is_evicted {
                 // On a clock that is behind, a client could still renew the rest of the collection.
                 cx.replica.observe_clock(cx.now, Stamp::at(end));
-            } else if former
-                .iter()
-                .any(|old| markers.versions().iter().all(|marker| marker.stamp == old.stamp))
-            {
+            }
+            if is_renewed && cell::mark_write_of(cx.replica.policy(&key), markers.versions(), &former) {
                 let renewal =
                     cx.replica.renewed(cx.now, &mut cx.rng, &key, &former, cx.membership.me().joined);
                 cx.replica.merge(cx.now, &mut cx.store, &renewal)?;

@@ -77,7 +77,7 @@ impl Replica {
         self.replace_row(store, Entry { key: key.clone(), version }, record.versions())
     }
 
-    /// A new version that renews the value in these versions, and so beats its markers.
+    /// A new version that renews the element in these versions, and so beats its markers.
     pub(crate) fn renewed(
         &mut self,
         now: Now,
@@ -89,10 +89,8 @@ impl Replica {
         let dot = self.next_dot(rng);
         let (writer, state) =
             (self.own_writes.writer(Stamp::at(now.wall), dot, author_joined), self.key_state(now, versions));
-        Entry {
-            key: key.clone(),
-            version: cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Keep)),
-        }
+        let version = cell::write(self.policy(key), state, writer, Change::Expire(Lifetime::Forever));
+        Entry { key: key.clone(), version }
     }
 
     /// The tombstone that would have removed the `former` versions of an element.

@@ -58,8 +58,9 @@ impl Collection<'_, '_> {
     pub fn remove(&mut self, name: &[u8]) -> Result<bool, StoreError> {
         let row = self.row(name);
         let Some(old) = self.known_element(&row)? else {
-            // A late renewal must not bring an expired element back.
-            if self.open().floor > 0 && self.open().stored.has_elements() {
+            // A late renewal must not bring an expired or evicted element back.
+            let OpenCollection { floor, stored, .. } = self.open();
+            if *floor > 0 && stored.has_elements() || stored.hides_elements() {
                 self.transaction.edit(&row, KeyEdit::delete())?;
             }
             return Ok(false);
@@ -216,8 +217,7 @@ impl Collection<'_, '_> {
         if self.len() == 0 {
             self.transaction.check_owner(&self.owner)?;
             if self.open().deadline.is_some() {
-                // A delete leaves the deadline to the elements that it has not seen.
-                self.transaction.set_life(&self.owner, None)?;
+                self.transaction.begin_anew(&self.owner)?;
             }
         }
         let open = self.transaction.collections.get_mut(&self.owner).expect("it is open");

@@ -8,7 +8,7 @@ use crate::collections::{
 };
 use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, RANGES, STREAM_MARK};
 use crate::model::procedure::TurnReader;
-use crate::model::{Key, Refusal, Version, WallTime};
+use crate::model::{Feature, Key, Refusal, Version, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
 use crate::store::error::{Cause, StoreError};
@@ -21,6 +21,8 @@ pub(super) struct OpenCollection {
     pub shows_stored: bool,
     pub floor: u64,
     pub deadline: Option<WallTime>,
+    /// The time at which the transaction fills it anew, if evicted elements may be left; otherwise 0.
+    pub began: u64,
     /// By type.
     pub counts: [u64; 5],
     /// The entries that the transaction adds, or removes.
@@ -158,6 +160,7 @@ impl<'a> KeyTransaction<'a> {
             shows_stored,
             floor,
             deadline,
+            began: 0,
             counts,
             entries: BTreeMap::new(),
             damaged,
@@ -223,8 +226,19 @@ impl<'a> KeyTransaction<'a> {
         let lives = self.read_rows(key, |rows| Lives::load(rows, key))?.map_err(|row| self.mend(row))?;
         let (node, open) = (self.writer_numbers().0, self.collections.get_mut(key).expect("it is open"));
         open.deadline = deadline;
-        let value = lives.successor(node, open.floor, deadline);
+        let value = lives.successor_since(open.began, node, open.floor, deadline);
         self.edit(&key.row(LIFE, &node.to_be_bytes()), KeyEdit::put(LiveValue::bare(value)))
+    }
+
+    /// Takes the deadline from an empty collection that gets an element. A delete or an eviction has left it to the elements that
+    /// its node had not seen.
+    pub(super) fn begin_anew(&mut self, key: &Key) -> Result<(), StoreError> {
+        if self.collections[key].stored.hides_elements() && !self.store.lacks(Feature::EvictedElements) {
+            // Its next deadline could otherwise reach a peer before the markers, and look like a renewal.
+            let now = self.now().0;
+            self.collections.get_mut(key).expect("it is open").began = now;
+        }
+        self.set_life(key, None)
     }
 
     /// Fails the transaction if a key cannot have a collection.

@@ -25,7 +25,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::model::cell::Share;
 use crate::model::{Causality, Cell, Dot, Origin, Policy, Stamp, Version, WallTime};
 use crate::protocol::conflict::order;
-pub(crate) use marker::{dropped_at, is_evicted, marker};
+pub(crate) use marker::{
+    dropped_at, evicted_element, is_evicted, is_evicted_element, mark_write_of, marker, with_lifetime,
+};
 pub(crate) use write::{CellWriter, is_written, refuse, write};
 
 /// Maximum number of shares of a valid cell.
