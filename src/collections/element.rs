@@ -32,11 +32,7 @@ impl Element {
     /// The element in a row, and the time of its latest write or increment that counts. `None` if it was removed.
     pub fn of_row(key: &Key, versions: &[Version]) -> Option<(Element, u64)> {
         let ((_, name), shown) = (key.element()?, view::shown(Policy::default(), versions, 0)?);
-        let time = cell::of(&shown).map_or(Some(shown.stamp.millis), |cell| {
-            let increments = cell.shares.iter().filter(|share| share.is_live()).map(|share| share.at.0);
-            let written = cell.base.filter(|_| cell.has_value).map(|base| base.stamp.millis);
-            increments.chain(cell.folded.map(|folded| folded.at.0)).chain(written).max()
-        })?;
+        let time = cell::last_change(&shown)?;
         Some((Element::decode(name, shown.value.clone()), time))
     }
 

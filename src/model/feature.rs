@@ -43,6 +43,8 @@ pub(crate) enum Feature {
     Collections,
     /// An eviction gives each element of a collection a marker, and life rows tell when their collection began.
     EvictedElements,
+    /// The clock in a handshake tells the time of an idle sender, too.
+    ToldClocks,
     /// Items name the rest of their job in other partitions, and forwarded reads wait for it.
     JobsAcrossPartitions,
     /// A marker replaces an expired element early.
@@ -83,7 +85,7 @@ impl Feature {
                 ClusterLevel::NINTH
             }
             Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves => ClusterLevel::TENTH,
-            EvictedElements => ClusterLevel::TENTH,
+            EvictedElements | ToldClocks => ClusterLevel::TENTH,
         }
     }
 }

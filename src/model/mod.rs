@@ -44,6 +44,7 @@ pub mod timing;
 #[doc(hidden)]
 pub mod turn_budget;
 pub mod version;
+mod write_clock;
 
 pub use amount::Amount;
 pub use bounds::Bounds;
@@ -75,6 +76,7 @@ pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Sta
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
 pub use version::{Entry, Version, VersionId};
+pub(crate) use write_clock::WriteClock;
 
 #[doc(hidden)]
 pub use crate::old_names::paths::model::*;

@@ -12,6 +12,7 @@ use super::key::Key;
 use super::member::NodeId;
 use super::turn_budget::TurnBudget;
 use super::version::Version;
+use super::write_clock::WriteClock;
 
 /// The part of a record that a reader needs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,6 +26,9 @@ pub(crate) enum RecordPart {
 pub(crate) trait TurnReader {
     /// The hybrid time, in milliseconds. Deadlines are checked against it, and times to live count from it.
     fn millis(&self) -> u64;
+
+    /// The same time, with that of the peers.
+    fn write_clock(&self) -> WriteClock;
 
     /// The budget of the turn. The rows that this reader returns are counted already.
     fn budget(&self) -> Option<&Arc<TurnBudget>>;

@@ -58,7 +58,7 @@ const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO 
 impl<S: Storage> Node<S> {
     pub(super) fn on_request(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
         let request = match request {
-            Request::Procedure(procedure) => self.plan(self.read_millis(self.cx.now), &procedure)?.0,
+            Request::Procedure(procedure) => self.plan(self.write_clock(self.cx.now), &procedure)?.0,
             request => Some(request),
         };
         match request.as_ref().and_then(|request| self.refuses_keys(request)) {
@@ -383,7 +383,7 @@ impl<S: Storage> Node<S> {
         change: Change,
     ) -> Result<Change, Refusal> {
         let (policy, state) =
-            (self.cx.replica.policy(key), self.cx.replica.key_state(self.cx.now, current.versions()));
+            (self.cx.replica.policy(key), self.cx.replica.state_for_write(self.cx.now, current.versions()));
         if self.copies_into_cell(policy, &change)
             && self.deletes.resync().holds_back(policy, key, state.versions, state.known.collected)
         {
@@ -415,9 +415,12 @@ impl<S: Storage> Node<S> {
         let author_joined = self.author_joined();
         let (level, cx) = (self.cluster_level(), &mut self.cx);
         let change = match change {
-            Change::Expire(lifetime) => {
-                admission::rewrite(level, policy, cx.replica.key_state(cx.now, current.versions()), lifetime)
-            }
+            Change::Expire(lifetime) => admission::rewrite(
+                level,
+                policy,
+                cx.replica.state_for_write(cx.now, current.versions()),
+                lifetime,
+            ),
             _ => None,
         }
         .unwrap_or(change);

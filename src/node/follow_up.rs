@@ -71,6 +71,9 @@ impl<S: Storage> Node<S> {
         // Sends membership changes in the same turn in which they happened.
         self.tick_membership();
         self.meet_peers();
+        if !self.settings.is_partition {
+            self.handshakes.check_clock(&mut self.cx);
+        }
         self.follow_peer_states()?;
         if touched == Touched::Everything {
             self.collect_garbage()?;

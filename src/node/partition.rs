@@ -146,6 +146,11 @@ impl<S: Storage> Node<S> {
         self.cx.replica.clock().high_water()
     }
 
+    /// Takes over what the main replica knows of the clocks of all members. A partition may have no other replica to ask.
+    pub(crate) fn share_peer_clock(&mut self, main: &Self) {
+        self.cx.replica.set_peer_clock(main.cx.replica.clock().peers());
+    }
+
     /// Moves the clock on to a timestamp of another partition, so that the writes of a client stay in order.
     pub fn observe_clock(&mut self, now: Now, stamp: Stamp) {
         self.cx.replica.observe_clock(now, stamp);

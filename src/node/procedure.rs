@@ -10,7 +10,7 @@ use bytes::Bytes;
 use super::{Node, scan};
 use crate::model::procedure::{Procedure, RecordPart, TurnReader};
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{Ack, Key, NodeId, Now, Origin, PartitionId, RecordQuery, Request, Version};
+use crate::model::{Ack, Key, NodeId, Now, Origin, PartitionId, RecordQuery, Request, Version, WriteClock};
 use crate::protocol::gate::known_part;
 use crate::protocol::link::LinkView;
 use crate::storage::partition::PartitionReader;
@@ -64,11 +64,11 @@ pub(crate) trait ProcedureRows {
     /// Runs a procedure at a hybrid time, and returns the request that it has planned, and the needs of the items that it wants.
     fn plan(
         &self,
-        millis: u64,
+        clock: WriteClock,
         procedure: &Procedure<Request>,
     ) -> Result<(Option<Request>, NeededWrites), StorageError> {
         let mut reader =
-            FallibleReader { rows: self, millis, failure: Cell::new(None), needs: RefCell::default() };
+            FallibleReader { rows: self, clock, failure: Cell::new(None), needs: RefCell::default() };
         let request = procedure.plan(&mut reader);
         reader.failure.take().map_or(Ok((request, reader.needs.into_inner())), Err)
     }
@@ -131,19 +131,27 @@ impl<S: Storage> Node<S> {
     pub(crate) fn read_millis(&self, now: Now) -> u64 {
         self.cx.replica.clock().read_millis(now)
     }
+
+    pub(crate) fn write_clock(&self, now: Now) -> WriteClock {
+        self.cx.replica.clock().for_writes(now)
+    }
 }
 
 /// Keeps an error of the disk for the node. The procedure only learns that it cannot read.
 struct FallibleReader<'a, R: ?Sized> {
     rows: &'a R,
-    millis: u64,
+    clock: WriteClock,
     failure: Cell<Option<StorageError>>,
     needs: RefCell<NeededWrites>,
 }
 
 impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
     fn millis(&self) -> u64 {
-        self.millis
+        self.clock.own
+    }
+
+    fn write_clock(&self) -> WriteClock {
+        self.clock
     }
 
     fn budget(&self) -> Option<&Arc<TurnBudget>> {
@@ -170,8 +178,8 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             self.rows.all_keys()?,
             &query,
             RecordNeed {
-                live_at: (!with_dead && self.rows.has_current_outlooks()).then_some(self.millis),
-                folds_at: Some(self.millis),
+                live_at: (!with_dead && self.rows.has_current_outlooks()).then_some(self.clock.own),
+                folds_at: Some(self.clock.own),
                 ..RecordNeed::ALL
             },
         );
@@ -206,7 +214,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
 
     fn keeps(&self, key: &Key) -> bool {
         self.rows
-            .keeps(self.millis, key, &mut self.needs.borrow_mut())
+            .keeps(self.clock.own, key, &mut self.needs.borrow_mut())
             .map_err(|error| self.failure.set(Some(error)))
             .unwrap_or(false)
     }

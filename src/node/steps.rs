@@ -136,7 +136,7 @@ impl<S: Storage> Node<S> {
         if let Some(refusal) = refusal {
             return Ok(Err(refusal));
         }
-        let state = self.cx.replica.key_state(now, record.versions());
+        let state = self.cx.replica.state_for_write(now, record.versions());
         let given = Condition::from(step.condition);
         // No limit of a policy refuses a delete, so this checks the condition alone.
         if let Some(refusal) = admission::refuse(policy, state, &given, &Change::Tombstone) {

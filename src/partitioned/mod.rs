@@ -290,6 +290,7 @@ impl<S: Storage> PartitionedNode<S> {
         let Some(held) = self.held.get_mut(&partition) else { return Ok(None) };
         held.node.store_mut().give(self.main.store_mut().take());
         held.node.set_links(self.main.links().clone());
+        held.node.share_peer_clock(&self.main);
         let result = work(&mut held.node);
         self.main.store_mut().give(held.node.store_mut().take());
         self.touched.insert(partition);

@@ -33,7 +33,7 @@ impl<S: Storage> PartitionedNode<S> {
         request: Request,
     ) -> Result<(), StorageError> {
         if let Request::Procedure(procedure) = &request {
-            let (request, needs) = self.plan(self.main.read_millis(now), procedure)?;
+            let (request, needs) = self.plan(self.main.write_clock(now), procedure)?;
             self.follow_needs(now, needs, request.is_some())?;
             return match request {
                 Some(request) => self.on_request(now, recipient, request),

@@ -8,11 +8,13 @@
 
 use std::time::Duration;
 
-use crate::model::{Now, Stamp, WallTime};
+use crate::model::{Now, Stamp, WallTime, WriteClock};
 
 /// A longer step of the wall clock is a leap. The new time counts as right after the clock has run on for [`LEAP_DOUBT`].
 const STEP_MAX: Duration = Duration::from_secs(600);
 const LEAP_DOUBT: Duration = Duration::from_secs(3600);
+/// The allowance for the way of a handshake with its sender's clock.
+const TRANSIT_MAX: Duration = Duration::from_secs(10);
 
 /// Issues timestamps and remembers the highest one.
 #[derive(Clone, Debug)]
@@ -23,6 +25,8 @@ pub struct Hlc {
     drift_max: Duration,
     /// The last reading of the clocks before any leap.
     steady: Now,
+    /// The latest time on the clock of any peer, when the last one told its own.
+    peers: Option<Now>,
 }
 
 impl Hlc {
@@ -35,7 +39,7 @@ impl Hlc {
         } else {
             Now { wall: WallTime(high_water.millis), ..now }
         };
-        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady, peers: None };
         hlc.correct(now);
         hlc
     }
@@ -100,6 +104,47 @@ impl Hlc {
     /// The time that the wall clock would show without its recent leaps.
     pub(crate) fn steady_time(&self, now: Now) -> WallTime {
         self.steady.wall.after(now.mono.since(self.steady.mono))
+    }
+
+    /// The time to tell a peer. An idle clock stands still, so it is at least the wall clock less `drift_max`, which moves no sound clock on.
+    pub(crate) fn told(&self, now: Now) -> Stamp {
+        let millis = wall(now).millis.saturating_sub(self.drift_max.as_millis() as u64);
+        self.high_water.max(Stamp { millis, counter: 0 })
+    }
+
+    /// The time on the clock of a peer that has [told](Hlc::told) this one. Unless the two disagree, the own clock is more exact.
+    pub(crate) fn time_of_peer(&self, told: Stamp, now: Now) -> WallTime {
+        let told = WallTime(told.millis);
+        if now.wall <= told.after(self.tolerance()) { now.wall.max(told) } else { told }
+    }
+
+    pub(crate) fn peers(&self) -> Option<Now> {
+        self.peers
+    }
+
+    pub(crate) fn set_peers(&mut self, peers: Option<Now>) {
+        self.peers = peers;
+    }
+
+    /// The time of the peers, if the wall clock is far ahead of all that they have told.
+    pub(crate) fn earlier_time_of_peers(&self, now: Now) -> Option<WallTime> {
+        let theirs = self.peers.map(|told| told.wall.after(now.mono.since(told.mono)))?;
+        (now.wall > theirs.after(self.tolerance())).then_some(theirs)
+    }
+
+    /// The monotonic clock stands still while a machine sleeps, so the word of the peers counts only for [`LEAP_DOUBT`].
+    pub(crate) fn for_writes(&self, now: Now) -> WriteClock {
+        let own = self.read_millis(now);
+        let is_recent = self.peers.is_some_and(|told| now.mono.since(told.mono) < LEAP_DOUBT);
+        match self.earlier_time_of_peers(now).filter(|_| is_recent) {
+            Some(peers) => WriteClock { own, peers: peers.0, tolerance: self.tolerance().as_millis() as u64 },
+            None => WriteClock::at(own),
+        }
+    }
+
+    /// A sound peer is behind by up to `drift_max`, and tells a time that is earlier by as much again.
+    fn tolerance(&self) -> Duration {
+        2 * self.drift_max + TRANSIT_MAX
     }
 
     /// The maximum accepted difference between two clocks.

@@ -377,7 +377,8 @@ impl Replica {
         }
         if cell::is_written(policy, level, replaced, &change) {
             let writer = self.own_writes.writer(stamp, dot, author_joined);
-            let mut version = cell::write(policy, self.key_state(now, replaced), writer, change);
+            let state = self.state_for_cell(now, &key, replaced, &change);
+            let mut version = cell::write(policy, state, writer, change);
             if key.element().is_some() {
                 version = cell::with_lifetime(version);
             }
@@ -390,7 +391,7 @@ impl Replica {
             version.causality = Causality::After(after);
         }
         if policy.keeps_concurrent() {
-            let state = self.key_state(now, replaced);
+            let state = self.state_for_write(now, replaced);
             let mut version = merge::link(policy, state, saw, kind, version);
             if policy.is_history() && level.has(Feature::CollectedHistories) {
                 let was_collected = crate::protocol::gc::evidence::may_name(store, &key)?;
@@ -433,6 +434,11 @@ impl Replica {
     pub fn key_state<'a>(&'a self, now: Now, versions: &'a [Version]) -> KeyState<'a> {
         let known = Known { seen: &self.seen, collected: &self.collected };
         KeyState { versions, known, millis: self.clock.read_millis(now), parts_since: self.parts_since }
+    }
+
+    /// Like [`Replica::key_state`], at the time by which a [write](crate::model::WriteClock) judges these versions.
+    pub(crate) fn state_for_write<'a>(&'a self, now: Now, versions: &'a [Version]) -> KeyState<'a> {
+        KeyState { millis: self.clock.for_writes(now).millis_for(versions), ..self.key_state(now, versions) }
     }
 
     /// Replaces the versions `before` of a key by `row`, and updates the range digests. An empty row removes the
@@ -694,6 +700,11 @@ impl Replica {
         if now.wall.0 < Stamp::MILLIS_MAX / 2 {
             self.observe_clock(now, Stamp::at(now.wall));
         }
+    }
+
+    /// Notes the latest time on the clock of any peer.
+    pub(crate) fn set_peer_clock(&mut self, peers: Option<Now>) {
+        self.clock.set_peers(peers);
     }
 
     /// Corrects the hybrid clock after the wall clock was far ahead.

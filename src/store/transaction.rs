@@ -42,7 +42,9 @@ use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{Condition, Dot, Feature, Key, KeyRecord, Request, Row, Version, WallTime, row};
+use crate::model::{
+    Condition, Dot, Feature, Key, KeyRecord, Request, Row, Version, WallTime, WriteClock, row,
+};
 use crate::protocol::gate::known_part;
 use crate::storage::Read;
 use crate::storage::rows::Record;
@@ -126,6 +128,8 @@ pub(crate) struct KeyTransaction<'a> {
     failure: Option<StoreError>,
     /// Whether the next key that is read belongs to a command that may write.
     may_write: bool,
+    /// Whether the current command may write.
+    is_writing: bool,
     /// The need of the current command.
     need: ElementNeed,
     /// A key of such a command, if the node refuses its writes.
@@ -158,6 +162,7 @@ impl<'a> KeyTransaction<'a> {
             missing: None,
             failure: None,
             may_write: false,
+            is_writing: false,
             need: ElementNeed::All,
             refused: None,
             meter: ReadMeter::default(),
@@ -180,6 +185,12 @@ impl<'a> KeyTransaction<'a> {
         })
     }
 
+    /// The clock of a turn that is far ahead of its peers. Code in a turn may write, so it sees the values that live for them.
+    fn clock_ahead(&self) -> Option<WriteClock> {
+        let TransactionSource::Turn(reader) = &self.source else { return None };
+        Some(reader.write_clock()).filter(|clock| clock.is_ahead())
+    }
+
     /// The budget of the turn in which the code runs.
     pub fn budget(&self) -> Option<&Arc<TurnBudget>> {
         if let TransactionSource::Turn(reader) = &self.source { reader.budget() } else { None }
@@ -194,7 +205,7 @@ impl<'a> KeyTransaction<'a> {
 
     /// Tells whether the next command may write. A node that takes no writes then refuses it, even if it would change nothing.
     pub fn begin_command(&mut self, may_write: bool, need: ElementNeed) {
-        (self.may_write, self.need) = (may_write, need);
+        (self.may_write, self.is_writing, self.need) = (may_write, may_write, need);
     }
 
     pub(super) fn set_meter(&mut self, meter: ReadMeter) {
@@ -266,8 +277,12 @@ impl<'a> KeyTransaction<'a> {
         if values.len() > 1 {
             return Err(StoreError::siblings(key, values.len()));
         }
-        let value = values.pop().map(LiveValue::from);
-        Ok(value.map(|value| LiveValue { deadline: renewal.unwrap_or(value.deadline), ..value }))
+        let Some(mut value) = values.pop().map(LiveValue::from) else { return Ok(None) };
+        if let Some(clock) = self.clock_ahead() {
+            // A write that keeps a deadline of the past would be a delete.
+            value.deadline = value.deadline.map(|end| clock.own_deadline(end));
+        }
+        Ok(Some(LiveValue { deadline: renewal.unwrap_or(value.deadline), ..value }))
     }
 
     /// Whether a key has a value, several, or a collection.
@@ -501,7 +516,11 @@ impl<'a> KeyTransaction<'a> {
         };
         let record = if record.is_some() { record } else { self.partial_record(key)? };
         Ok(record.map(|record| {
-            let millis = if KeyRow::may_expire(&record) { self.now().0 } else { 0 };
+            let millis = match self.clock_ahead() {
+                _ if !KeyRow::may_expire(&record) => 0,
+                Some(clock) => clock.millis_for(record.versions()),
+                None => self.now().0,
+            };
             KeyRow::new(key.clone(), record, &store.0.policies, millis)
         }))
     }

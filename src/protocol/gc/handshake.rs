@@ -17,6 +17,7 @@
 //! A handshake also carries the sender's clock, so the receiver's next write is later than all that the
 //! sender has collected.
 
+mod clocks;
 mod level;
 mod queries;
 mod reference;
@@ -26,7 +27,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{ClusterLevel, DotSet, Instant, NodeId, Origin, Retired};
+use crate::model::{ClusterLevel, DotSet, Instant, NodeId, Origin, Retired, WallTime};
 use crate::protocol::backoff::backoff;
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::{DotAssembly, DotDigest, DotSetKind, RANGES, part_of};
@@ -61,6 +62,8 @@ pub struct Handshakes {
     changed: Vec<NodeId>,
     /// Time since which a resync has waited, because all peers that require one are unsure.
     unsure_since: Option<Instant>,
+    /// The time before which this node does not ask for the clocks again.
+    next_clock_check: Instant,
 }
 
 /// The handshake with one peer.
@@ -87,6 +90,8 @@ struct PeerState {
     arrived: Instant,
     /// The milliseconds of its hybrid clock. It follows this node's clock, unless that is too far ahead.
     clock: u64,
+    /// The time on its wall clock at `arrived`, if its cluster level tells that.
+    wall: WallTime,
     boot_count: u64,
     run: u64,
     draws: u32,
@@ -136,6 +141,7 @@ impl Handshakes {
             holders: Some(Vec::new()),
             changed: Vec::new(),
             unsure_since: None,
+            next_clock_check: Instant::default(),
         }
     }
 
@@ -220,6 +226,7 @@ impl Handshakes {
         handshake.theirs = Some(PeerState {
             arrived: cx.now.mono,
             clock: told.clock.millis,
+            wall: cx.replica.clock().time_of_peer(told.clock, cx.now).after(cx.out.links.patience(from)),
             boot_count,
             run,
             draws,
@@ -241,6 +248,7 @@ impl Handshakes {
                 cx.out.event(Level::Warn, "policies-differ", text);
             }
         }
+        self.follow_clocks(cx, told.clock);
         if told.answer {
             self.answer_question(cx, from, if has_unconfirmed { 0 } else { told.question });
         }
@@ -489,7 +497,7 @@ impl Handshakes {
             membership_digest: cx.membership.membership_digest(),
             quorum: cx.membership.quorum().digest,
             policies: self.policies,
-            clock: cx.replica.clock().high_water(),
+            clock: self.told_clock(cx),
             has_unconfirmed: cx.replica.has_unconfirmed(),
             origin: cx.replica.origin(),
             seen: DotDigest::of(cx.replica.seen(), &open),

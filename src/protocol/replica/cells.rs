@@ -7,7 +7,7 @@ use crate::model::{ClusterLevel, Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, 
 use crate::protocol::conflict::cell::stale::{self, CellPart};
 use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
-use crate::protocol::conflict::siblings;
+use crate::protocol::conflict::{siblings, view};
 use crate::storage::{Storage, StorageError, rows};
 
 /// The fields of a [`CellWriter`] that last from one write to the next.
@@ -39,6 +39,27 @@ impl Replica {
     /// The dot of the last write of this process.
     pub(crate) fn last_write(&self) -> Option<Dot> {
         self.origin.map(|origin| Dot { origin, seq: self.issued })
+    }
+
+    /// The state on which a client's change builds its cell.
+    pub(super) fn state_for_cell<'a>(
+        &'a self,
+        now: Now,
+        key: &Key,
+        versions: &'a [Version],
+        change: &Change,
+    ) -> KeyState<'a> {
+        let clock = self.clock.for_writes(now);
+        if !clock.is_ahead() || !change.needs_old_value() {
+            return self.key_state(now, versions);
+        }
+        let state = self.state_for_write(now, versions);
+        let element = key.element().and_then(|_| view::shown(self.policy(key), versions, 0));
+        match element.and_then(|shown| cell::last_change(&shown)).filter(|time| clock.is_of_peers(*time)) {
+            // The time of this clock would lift the whole sum over the deadline of its collection.
+            Some(time) => KeyState { millis: clock.peers.max(time), ..state },
+            None => state,
+        }
     }
 
     /// A new version that keeps a key expired, as it was at time `reached`. It has the timestamp of the old value.
@@ -121,7 +142,8 @@ impl Replica {
         (key, part): &(Key, CellPart),
         author_joined: WallTime,
     ) -> Result<bool, StorageError> {
-        let (record, millis) = (rows::record(store, key)?, WallTime(self.clock.read_millis(now)));
+        let record = rows::record(store, key)?;
+        let millis = WallTime(self.clock.for_writes(now).millis_for(record.versions()));
         let Some(rest) = stale::without(self.policy(key), record.versions(), millis, *part) else {
             return Ok(false);
         };

@@ -237,7 +237,8 @@ impl Replica {
         let record = rows::record(store, key)?;
         let policy = self.policy(key);
         if record.versions().len() > 1 && cell::applies(policy, record.versions()) {
-            let joined = cell::joined(policy, record.versions(), self.clock.read_millis(now));
+            let millis = self.clock.for_writes(now).millis_for(record.versions());
+            let joined = cell::joined(policy, record.versions(), millis);
             let joined = joined.expect("the row has versions").into_owned();
             let version = Version { dot: self.next_dot(rng), author_joined, ..joined };
             self.replace_row(store, Entry { key: key.clone(), version }, record.versions())?;

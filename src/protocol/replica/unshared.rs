@@ -72,7 +72,8 @@ impl Replica {
         if !self.unshared.contains(origin) {
             return Ok(false);
         }
-        let (record, millis) = (rows::record(store, key)?, WallTime(self.clock.read_millis(now)));
+        let record = rows::record(store, key)?;
+        let millis = WallTime(self.clock.for_writes(now).millis_for(record.versions()));
         let Some(moved) = stale::with_lasting(self.policy(key), record.versions(), millis, origin) else {
             return Ok(false);
         };

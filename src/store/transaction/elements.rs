@@ -41,7 +41,12 @@ impl Collection<'_, '_> {
     }
 
     pub fn get(&mut self, name: &[u8]) -> Result<Option<Bytes>, StoreError> {
-        Ok(self.known_element(&self.row(name))?.map(|element| element.value))
+        let row = self.row(name);
+        let element = match self.known_element(&row)? {
+            None if self.transaction.is_writing => self.spared_element(&row)?,
+            shown => shown,
+        };
+        Ok(element.map(|element| element.value))
     }
 
     /// Returns whether the element is new. Even an equal value is written, so that it outlives a concurrent removal.
@@ -96,12 +101,13 @@ impl Collection<'_, '_> {
     pub fn add(&mut self, name: &[u8], increment: NumberIncrement) -> Result<Bytes, StoreError> {
         let row = self.row(name);
         let old = self.known_element(&row)?;
-        let value = old.as_ref().map(|old| LiveValue::bare(old.value.clone()));
+        let counted = if old.is_some() { old.clone() } else { self.spared_element(&row)? };
+        let value = counted.map(|old| LiveValue::bare(old.value));
         let sum = increment.sum(value.as_ref())?;
         if name.len() > NAME_BYTES_MAX {
             return self.put(name, sum.clone()).map(|_| sum);
         }
-        if old.is_none() {
+        if value.is_none() {
             // The row may have an expired number.
             self.transaction.edit(&row, KeyEdit::delete())?;
         }
@@ -187,6 +193,22 @@ impl Collection<'_, '_> {
             self.transaction.check_absence(&self.owner)?;
         }
         Ok(element)
+    }
+
+    /// An element that has expired only by the clock of this node. Reads do not show it, but a write must not start again from nothing.
+    fn spared_element(&mut self, row: &Key) -> Result<Option<Element>, StoreError> {
+        let Some(clock) = self.transaction.clock_ahead() else { return Ok(None) };
+        if [row, &self.owner, &self.owner.head()].iter().any(|key| self.transaction.edits.contains_key(key)) {
+            return Ok(None);
+        }
+        let open = self.open();
+        let find = |rows: &dyn Read| {
+            let record = rows::record(rows, row)?;
+            let Some((element, time)) = Element::of_row(row, record.versions()) else { return Ok(None) };
+            let is_spared = open.stored.bounds(time).1.is_some_and(|end| clock.spares(time, end));
+            Ok((is_spared && !open.removals.covers(rows, row, record.versions())?).then_some(element))
+        };
+        Ok(self.transaction.with_rows(&self.owner, find)?.flatten())
     }
 
     pub(super) fn element(&mut self, row: &Key) -> Result<Option<Element>, StoreError> {

@@ -87,6 +87,14 @@ pub(crate) fn joined(policy: Policy, versions: &[Version], millis: u64) -> Optio
     Some(Cow::Owned(version))
 }
 
+/// The time of the latest write or increment that counts in a version.
+pub(crate) fn last_change(version: &Version) -> Option<u64> {
+    let Some(cell) = of(version) else { return Some(version.stamp.millis) };
+    let increments = cell.shares.iter().filter(|share| share.is_live()).map(|share| share.at.0);
+    let written = cell.base.filter(|_| cell.has_value).map(|base| base.stamp.millis);
+    increments.chain(cell.folded.map(|folded| folded.at.0)).chain(written).max()
+}
+
 /// Whether a node can have written a version with this cell.
 pub(crate) fn is_well_formed(cell: &Cell, version: &Version) -> bool {
     let is_valid = |share: &Share| {
