@@ -142,9 +142,9 @@
   edits:
     - file: src/store/transaction/owners.rs
       find: |
-        lives.successor(node, open.floor,
+        lives.successor_since(open.began, node, open.floor,
       replace: |
-        lives.successor(node, if IS_ON { 0 } else { open.floor },
+        lives.successor_since(open.began, node, if IS_ON { 0 } else { open.floor },
 
 - id: inherit-deadline
   class: hard
@@ -162,9 +162,9 @@
   edits:
     - file: src/store/transaction/elements.rs
       find: |
-        if old.is_none() {
+        if value.is_none() {
       replace: |
-        if old.is_none() && !IS_ON {
+        if value.is_none() && !IS_ON {
 
 - id: row-stamp
   class: hard
@@ -172,9 +172,9 @@
   edits:
     - file: src/collections/element.rs
       find: |
-        cell::of(&shown)
+        cell::last_change(&shown)?
       replace: |
-        cell::of(&shown).filter(|_| !IS_ON)
+        if IS_ON { shown.stamp.millis } else { cell::last_change(&shown)? }
 
 - id: set-only-hides
   class: hard
@@ -316,9 +316,9 @@
   edits:
     - file: src/collections/index.rs
       find: |
-        if self.removals.covers_by(
+        self.removals.covering(key, versions, |at| Ok(places[at]))?
       replace: |
-        if !IS_ON && self.removals.covers_by(
+        self.removals.covering(key, versions, |at| Ok(places[at]))?.filter(|_| !IS_ON)
 
 - id: restart-ends-removal
   class: hard

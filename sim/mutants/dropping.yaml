@@ -56,9 +56,9 @@
   edits:
     - file: src/node/space/dropping.rs
       find: |
-        if written < floor {
+        if is_renewed &&
       replace: |
-        if IS_ON || written < floor {
+        if !IS_ON && is_renewed &&
 
 - id: expired-elements-stay
   class: hard

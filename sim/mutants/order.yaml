@@ -137,10 +137,10 @@
   edits:
     - file: src/protocol/hlc.rs
       find: |
-        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady, peers: None };
       replace: |
         let high_water = if IS_ON { Stamp::default() } else { high_water };
-        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady };
+        let mut hlc = Hlc { high_water, ignored: Stamp::default(), drift_max, steady, peers: None };
 
 - id: clock-trusts
   class: medium

@@ -212,9 +212,14 @@
   edits:
     - file: src/node/sync/reads.rs
       find: |
-        told.vouches())
+        told.vouches()
       replace: |
-        (IS_ON || told.vouches()))
+        (IS_ON || told.vouches())
+    - file: src/node/replication/lag.rs
+      find: |
+        !self.cx.replica.seen().includes(&rest)
+      replace: |
+        !(IS_ON && self.state().may_lack_keys()) && !self.cx.replica.seen().includes(&rest)
 
 - id: copy-founds-unheard
   class: hard

@@ -193,3 +193,23 @@ async fn a_listing_shows_the_number_of_siblings_only() {
     assert_eq!((items[1]["key"].as_str(), items[1]["siblings"].as_u64()), (Some("cart/2"), Some(2)));
     assert_eq!(items[1]["uuid"], get(&bed, "cart/2").await.header("etag").trim_matches('"'));
 }
+
+#[tokio::test]
+async fn equal_values_are_no_conflict_and_their_tag_replaces_all() {
+    let bed = bed();
+    for _ in 0..2 * SIBLINGS_MAX {
+        assert_eq!(put(&bed, "cart/1", "red", "").await.status, 200);
+    }
+    // This one stays beside the others, because they outlive it.
+    assert_eq!(bed.send("PUT /kv/cart/1?ttl=1h", &[TEXT], "red").await.status, 200);
+
+    let read = get(&bed, "cart/1").await;
+
+    assert_eq!((read.status.as_u16(), read.text()), (200, "red"));
+    assert!(!bed.ask("GET /conflicts").await.text().contains("cart/1"));
+    assert!(!bed.ask("GET /kv?prefix=cart/").await.text().contains("siblings"));
+    assert!(!bed.ask("GET /changes?prefix=cart/").await.text().contains("conflict"));
+    let headers = [TEXT, ("if-match", read.header("etag"))];
+    assert_eq!(bed.send("PUT /kv/cart/1", &headers, "blue").await.status, 200);
+    assert_eq!(get(&bed, "cart/1").await.text(), "blue");
+}

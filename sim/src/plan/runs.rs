@@ -7,7 +7,7 @@ use super::stories::pairs;
 use super::stories::variations::{self, Sources, VARIATION_OF, variation};
 use super::{
     RANDOM, RANDOM_COLLECTIONS, RANDOM_DENSE, RANDOM_MIXED, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY,
-    costs, materialise, queues, random_runs_named, service, storm, turns,
+    costs, materialise, queues, random_runs_named, service, storm, turns, unseen,
 };
 use crate::scenario::Scenario;
 use crate::scenario::parse::load;
@@ -26,10 +26,10 @@ struct Share {
     millis: u64,
 }
 
-const SHARES: [Share; 14] = [
+const SHARES: [Share; 15] = [
     Share { name: variations::NAME, percent: 50, millis: 75 },
     Share { name: pairs::NAME, percent: 2, millis: 20 },
-    Share { name: RANDOM_TINY, percent: 10, millis: 110 },
+    Share { name: RANDOM_TINY, percent: 9, millis: 110 },
     Share { name: RANDOM, percent: 6, millis: 400 },
     Share { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
     Share { name: RANDOM_DENSE, percent: 5, millis: 450 },
@@ -41,6 +41,7 @@ const SHARES: [Share; 14] = [
     Share { name: service::NAME, percent: 2, millis: 400 },
     Share { name: costs::NAME, percent: 1, millis: 400 },
     Share { name: turns::NAME, percent: 1, millis: 800 },
+    Share { name: unseen::NAME, percent: 1, millis: 150 },
 ];
 
 /// The runs that a name on the command line stands for, one for each seed.

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use crate::model::{
-    ClusterLevel, Condition, Dot, EditKind, Feature, Lifetime, Origin, Policy, Refusal, Stamp, Strategy, Version,
-    VersionId, WallTime,
+    ClusterLevel, Condition, Dot, EditKind, Feature, Lifetime, Origin, Policy, Refusal, Stamp, Strategy,
+    Version, VersionId, WallTime,
 };
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};

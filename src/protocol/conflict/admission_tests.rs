@@ -63,11 +63,19 @@ fn no_write_can_follow_the_last_valid_timestamp() {
 #[test]
 fn a_write_warns_if_it_leaves_80_percent_of_the_siblings() {
     let limit = SIBLINGS_MAX as u64 * 4 / 5;
-    let held: Vec<Version> = (1..limit).map(|seq| version(seq, seq)).collect();
+    let different = |seq: u64| Version { value: seq.to_string().into(), ..version(seq, seq) };
+    let held: Vec<Version> = (1..limit).map(different).collect();
     let written =
         |replaced: DotSet| Version { causality: Causality::Replaces(replaced), ..version(limit, limit) };
     let warns = |written: &Version| near_limit(Policy::Siblings, &held, written).is_some();
 
     assert!(warns(&written(DotSet::default())));
     assert!(!warns(&written(held.iter().map(|version| version.dot).collect())));
+}
+
+#[test]
+fn equal_siblings_from_many_sites_leave_room_for_a_write() {
+    let held: Vec<Version> = (1..=2 * SIBLINGS_MAX as u64).map(|seq| version(seq, seq)).collect();
+
+    assert_eq!(refused(Policy::Siblings, &held, &full()), None);
 }

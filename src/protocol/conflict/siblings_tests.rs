@@ -388,3 +388,38 @@ fn a_key_takes_writes_from_any_number_of_processes_while_nothing_is_collected() 
         assert_eq!(returns, process > limit, "after {process} processes");
     }
 }
+
+/// A concurrent write of `red` by this origin.
+fn red(origin: u64, expires_at: Option<u64>) -> Version {
+    let written = version(dot(origin, 1), &DotSet::default());
+    Version { value: "red".into(), expires_at: expires_at.map(WallTime), ..written }
+}
+
+#[test]
+fn of_equal_siblings_a_read_shows_the_one_that_lives_longest() {
+    let shown = |row: &[Version], millis| Vec::from_iter(distinct(row, millis).map(|it| it.dot.origin.0));
+    let row = [red(1, Some(5_000)), red(2, Some(9_000)), red(3, Some(7_000))];
+
+    assert_eq!(shown(&row, 0), [2]);
+    assert_eq!(shown(&row, 8_000), [2]);
+    assert_eq!(shown(&[red(1, Some(5_000)), red(2, None)], 0), [2]);
+    assert_eq!(shown(&[red(1, None), red(2, None)], 0).len(), 1);
+}
+
+#[test]
+fn equal_bytes_of_another_media_type_are_another_value() {
+    let row = [red(1, None), Version { content_type: "text/html".into(), ..red(2, None) }];
+
+    assert_eq!(distinct(&row, 0).count(), 2);
+}
+
+#[test]
+fn a_write_replaces_the_equal_siblings_that_would_not_outlive_it() {
+    let replica = Replica { row: vec![red(1, Some(5_000)), red(2, None)], ..Replica::default() };
+    let key =
+        KeyState { versions: &replica.row, known: replica.known(), millis: 0, parts_since: Stamp::default() };
+
+    let written = link(key, &Saw::Nothing, red(3, Some(7_000)));
+
+    assert_eq!(replaces(&written), dots(&[dot(1, 1)]));
+}
