@@ -1,0 +1,179 @@
+//! The lives of the nodes: their processes, disks, levels and membership.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use crate::clocks::Clocks;
+use crate::history::{Event, History, NewDisk, Policy, Settings};
+use crate::network::{NEVER, Network};
+
+#[derive(Debug)]
+pub(crate) struct Cluster<'a> {
+    pub settings: &'a Settings,
+    pub clocks: Clocks,
+    pub network: Network,
+    pub nodes: Vec<NodeLife>,
+    /// The time from which reads are final.
+    pub settled: Duration,
+    placed: Vec<PlacedPrefix>,
+}
+
+/// All times are in ascending order.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeLife {
+    pub starts: Vec<Duration>,
+    pub stops: Vec<Duration>,
+    pub losses: Vec<DiskLoss>,
+    /// The times at which it was removed, or left without a handover.
+    pub removals: Vec<Duration>,
+    /// The times at which it left after a handover.
+    pub handovers: Vec<Duration>,
+    pub imports: Vec<Duration>,
+    pub kept_without_evidence: Vec<Duration>,
+    pub is_final_member: bool,
+    levels: Vec<(Duration, u16)>,
+    last_backup: Option<Duration>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct DiskLoss {
+    pub at: Duration,
+    /// The only key that is lost; `None` if the whole disk is.
+    pub key: Option<Bytes>,
+    /// The time of the backup that the node has now.
+    pub backup: Option<Duration>,
+}
+
+#[derive(Debug)]
+struct PlacedPrefix {
+    prefix: Bytes,
+    since: Duration,
+    is_everywhere: bool,
+}
+
+impl<'a> Cluster<'a> {
+    pub fn of(history: &'a History) -> Cluster<'a> {
+        let mut cluster = Cluster {
+            settings: &history.settings,
+            clocks: Clocks::of(history),
+            network: Network::of(history),
+            nodes: vec![NodeLife::default(); history.settings.nodes.len()],
+            settled: NEVER,
+            placed: Vec::new(),
+        };
+        for (at, event) in &history.events {
+            cluster.follow(*at, event);
+        }
+        cluster
+    }
+
+    fn follow(&mut self, at: Duration, event: &Event) {
+        match event {
+            Event::Started(node) => self.nodes[*node].starts.push(at),
+            Event::Stopped(node) => self.nodes[*node].stops.push(at),
+            Event::Left { node, has_handed_over } => {
+                let life = &mut self.nodes[*node];
+                life.stops.push(at);
+                if *has_handed_over { life.handovers.push(at) } else { life.removals.push(at) }
+            }
+            Event::Removed(node) => self.nodes[*node].removals.push(at),
+            Event::BackedUp(node) => self.nodes[*node].last_backup = Some(at),
+            Event::DiskReplaced(node, disk) => self.replace_disk(at, *node, *disk),
+            Event::Corrupted(node, key) => {
+                self.nodes[*node].losses.push(DiskLoss { at, key: Some(key.clone()), backup: None });
+            }
+            Event::Level(node, level) => self.nodes[*node].levels.push((at, *level)),
+            Event::Placed { prefix, is_everywhere } => {
+                self.placed.push(PlacedPrefix {
+                    prefix: prefix.clone(),
+                    since: at,
+                    is_everywhere: *is_everywhere,
+                });
+            }
+            Event::Imported(node) => self.nodes[*node].imports.push(at),
+            Event::KeptWithoutEvidence(node) => self.nodes[*node].kept_without_evidence.push(at),
+            Event::Settled(members) => {
+                self.settled = at;
+                for node in members {
+                    self.nodes[*node].is_final_member = true;
+                }
+            }
+            Event::Cuts(_) | Event::Disturbed(_) | Event::Clock(..) => {}
+        }
+    }
+
+    fn replace_disk(&mut self, at: Duration, node: usize, disk: NewDisk) {
+        let backup = self.nodes[node].last_backup.filter(|_| disk == NewDisk::Backup);
+        let level = match disk {
+            NewDisk::Empty => 0,
+            NewDisk::Backup => backup.map_or(0, |backup| self.nodes[node].level_at(backup)),
+            NewDisk::CloneOf(source) => self.nodes[source].level_at(at),
+        };
+        self.nodes[node].levels.push((at, level));
+        self.nodes[node].losses.push(DiskLoss { at, key: None, backup });
+    }
+
+    pub fn policy_of(&self, key: &[u8]) -> Policy {
+        let rules = self.settings.policies.iter().filter(|(prefix, _)| key.starts_with(prefix));
+        rules.max_by_key(|(prefix, _)| prefix.len()).map_or(Policy::Lww, |(_, policy)| *policy)
+    }
+
+    /// The time from which another node than the client's may serve a key.
+    pub fn placed_since(&self, key: &[u8]) -> Duration {
+        self.rules_of(key).map(|rule| rule.since).min().unwrap_or(NEVER)
+    }
+
+    /// Whether each node always had a replica of a key.
+    pub fn is_everywhere(&self, key: &[u8]) -> bool {
+        self.rules_of(key).all(|rule| rule.is_everywhere)
+    }
+
+    fn rules_of(&self, key: &[u8]) -> impl Iterator<Item = &PlacedPrefix> {
+        self.placed.iter().filter(move |rule| key.starts_with(&rule.prefix))
+    }
+
+    /// The number of nodes that have ever started until `at`. No member knows more.
+    pub fn size_at(&self, at: Duration) -> usize {
+        self.nodes.iter().filter(|life| life.has_started_by(at)).count()
+    }
+
+    /// Whether `one` has joined the cluster before `other`, in true time and by their clocks.
+    pub fn is_older(&self, one: usize, other: usize) -> bool {
+        let first_start =
+            |node: usize| self.nodes[node].starts.first().map(|at| (*at, self.clocks.range(node, *at, *at)));
+        let Some(((early, early_clock), (late, late_clock))) = first_start(one).zip(first_start(other))
+        else {
+            return false;
+        };
+        early < late && early_clock.1 < late_clock.0
+    }
+}
+
+impl NodeLife {
+    pub fn has_started_by(&self, at: Duration) -> bool {
+        self.starts.first().is_some_and(|start| *start <= at)
+    }
+
+    pub fn level_at(&self, at: Duration) -> u16 {
+        let next = self.levels.partition_point(|(since, _)| *since < at);
+        next.checked_sub(1).map_or(0, |last| self.levels[last].1)
+    }
+
+    /// The end of the process that runs at `at`.
+    pub fn next_stop(&self, at: Duration) -> Duration {
+        self.stops.get(self.stops.partition_point(|stop| *stop <= at)).copied().unwrap_or(NEVER)
+    }
+
+    /// The losses that concern a key.
+    pub fn losses_of(&self, key: &[u8]) -> impl DoubleEndedIterator<Item = &DiskLoss> {
+        self.losses.iter().filter(move |loss| loss.key.as_ref().is_none_or(|lost| lost == key))
+    }
+
+    /// Whether the others may have collected tombstones without this node until `at`: it was no member, or has an old disk.
+    pub fn was_outsider_by(&self, at: Duration) -> bool {
+        let replacements = self.losses.iter().filter(|loss| loss.key.is_none()).map(|loss| &loss.at);
+        let departures = self.removals.first().into_iter().chain(self.handovers.first());
+        replacements.chain(departures).any(|since| *since <= at)
+    }
+}

@@ -1,0 +1,316 @@
+//! Sorts the operations of a history by the keys and elements that they concern.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+
+use crate::cluster::Cluster;
+use crate::history::{Action, Change, Context, Found, History, Lifetime, Operation, Outcome, Stamp};
+use crate::network::NEVER;
+use crate::redis;
+
+/// The place and the time of a read or a write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Moment {
+    pub node: usize,
+    pub began: Duration,
+    /// A write without an answer can take effect until its process ends.
+    pub ended: Duration,
+    /// Its position in the history.
+    pub operation: usize,
+    /// Its position within that operation.
+    pub step: usize,
+}
+
+/// The types of collections. Each hides those after it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Hash,
+    Set,
+    SortedSet,
+    List,
+    Stream,
+}
+
+/// The part of a key that a write changes.
+#[derive(Clone, Debug)]
+pub(crate) enum Target {
+    /// Its string, and all its elements.
+    Key,
+    /// One element. The items of a list go by their values.
+    Element(Kind, Bytes),
+    /// Any elements of this type.
+    Elements(Kind),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Write {
+    pub at: Moment,
+    pub change: Change,
+    pub context: Context,
+    pub outcome: Outcome,
+    /// Whether a delete removes only what its node shows. Otherwise it is a version with a timestamp of its own.
+    pub is_observed: bool,
+    /// Whether the keeper of a queue may have run it.
+    pub is_routed: bool,
+    /// Whether it has pushed an item to the right end of a list.
+    pub is_append: bool,
+    /// The least and the greatest timestamp that it can have.
+    pub stamps: (Stamp, Stamp),
+    /// The reads that have returned it, and so prove that their nodes had it.
+    pub sightings: RefCell<Vec<Moment>>,
+}
+
+/// The writes of a string or an element, each kind in the order of their beginnings.
+#[derive(Debug, Default)]
+pub(crate) struct Register {
+    pub puts: Vec<Write>,
+    pub patches: Vec<Write>,
+    pub deletes: Vec<Write>,
+    pub adds: Vec<Write>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct KeyFacts {
+    pub string: Register,
+    pub elements: BTreeMap<Kind, BTreeMap<Bytes, Register>>,
+    /// Removals of unknown elements.
+    pub trims: BTreeMap<Kind, Vec<Write>>,
+    /// The writes that set or lift a deadline, other than puts.
+    pub renewals: Vec<Write>,
+    pub evictions: Vec<Write>,
+    /// The beginning of the first command whose effect the judge does not know.
+    pub unknown_since: Option<Duration>,
+    pub reads: Vec<Read>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Read {
+    pub at: Moment,
+    pub is_majority: bool,
+    pub seen: Seen,
+}
+
+/// The content of an answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Seen {
+    String(Found),
+    Element(Kind, Bytes, Option<Bytes>),
+    /// All elements with their values.
+    Elements(Kind, Vec<(Bytes, Bytes)>),
+    Count(Kind, usize),
+    /// The error of a command for this type, or for strings.
+    WrongType(Option<Kind>),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Keys {
+    pub facts: BTreeMap<Bytes, KeyFacts>,
+    /// The beginning of the first unknown command that may have changed any key.
+    pub unknown_since: Option<Duration>,
+}
+
+impl Write {
+    pub fn new(at: Moment, change: Change, outcome: Outcome) -> Write {
+        Write {
+            at,
+            change,
+            context: Context::Held,
+            outcome,
+            is_observed: false,
+            is_routed: false,
+            is_append: false,
+            stamps: (Stamp(0, 0), Stamp(u64::MAX, 0)),
+            sightings: RefCell::default(),
+        }
+    }
+
+    pub fn is_acknowledged(&self) -> bool {
+        matches!(self.outcome, Outcome::Stored { .. })
+    }
+
+    /// The number of nodes that are known to have stored it.
+    pub fn copies(&self) -> usize {
+        if let Outcome::Stored { copies, .. } = self.outcome { copies } else { 0 }
+    }
+
+    pub fn stamp(&self) -> Option<Stamp> {
+        match self.outcome {
+            Outcome::Stored { stamp, .. } | Outcome::TimedOut(stamp) => stamp,
+            Outcome::Unknown => None,
+        }
+    }
+
+    pub fn value(&self) -> Option<&Bytes> {
+        if let Change::Put(value, _) = &self.change { Some(value) } else { None }
+    }
+
+    pub fn lifetime(&self) -> Lifetime {
+        match self.change {
+            Change::Put(_, lifetime) | Change::Add(_, lifetime) | Change::Expire(lifetime) => lifetime,
+            Change::Patch(..) | Change::Delete => Lifetime::Keep,
+        }
+    }
+
+    pub fn ttl(&self) -> Option<Duration> {
+        if let Lifetime::For(ttl) = self.lifetime() { Some(ttl) } else { None }
+    }
+}
+
+impl Register {
+    pub fn lists(&self) -> [&[Write]; 4] {
+        [&self.puts, &self.patches, &self.deletes, &self.adds]
+    }
+
+    pub fn len(&self) -> usize {
+        self.lists().iter().map(|list| list.len()).sum()
+    }
+}
+
+impl KeyFacts {
+    fn writes_mut(&mut self) -> impl Iterator<Item = &mut Vec<Write>> {
+        let registers = self.elements.values_mut().flat_map(BTreeMap::values_mut).chain([&mut self.string]);
+        let of_registers =
+            registers.flat_map(|it| [&mut it.puts, &mut it.patches, &mut it.deletes, &mut it.adds]);
+        of_registers.chain(self.trims.values_mut()).chain([&mut self.renewals, &mut self.evictions])
+    }
+}
+
+impl Keys {
+    pub fn of(history: &History, cluster: &Cluster<'_>) -> Keys {
+        let mut keys = Keys::default();
+        let operations =
+            || history.operations.iter().enumerate().map(|(number, one)| (moment(number, one), &one.action));
+        for (at, action) in operations() {
+            keys.add_operation(at, action);
+        }
+        // These concern the keys that the others have named.
+        for (at, action) in operations() {
+            match action {
+                Action::Purge { prefix, is_done } => keys.add_purge(at, prefix, *is_done),
+                Action::List { prefix, found } => keys.add_listing(at, prefix, found),
+                _ => {}
+            }
+        }
+        for (key, facts) in &mut keys.facts {
+            let placed_since = cluster.placed_since(key);
+            for writes in facts.writes_mut() {
+                writes.sort_by_key(|write| (write.at.began, write.at.operation, write.at.step));
+                for write in writes {
+                    bound(write, cluster, placed_since);
+                }
+            }
+            facts.reads.sort_by_key(|read| (read.at.ended, read.at.operation, read.at.step));
+        }
+        keys
+    }
+
+    fn add_operation(&mut self, at: Moment, action: &Action) {
+        match action {
+            Action::Write { key, change, context, outcome } => {
+                let write = Write { context: context.clone(), ..Write::new(at, change.clone(), *outcome) };
+                self.add_write(key, Target::Key, write);
+            }
+            Action::Read { key, is_majority, found } => {
+                let read = Read { at, is_majority: *is_majority, seen: Seen::String(found.clone()) };
+                self.key(key).reads.push(read);
+            }
+            Action::Sum(key, sum) => {
+                let at = Moment { operation: at.operation.saturating_sub(1), step: 1, ..at };
+                let seen = Seen::String(Found::Values(vec![sum.clone()]));
+                self.key(key).reads.push(Read { at, is_majority: false, seen });
+            }
+            Action::Redis { commands, replies } => redis::add(self, at, commands, replies),
+            Action::Evict(key) => {
+                self.key(key).evictions.push(Write::new(at, Change::Delete, Outcome::TimedOut(None)))
+            }
+            Action::List { .. } | Action::Purge { .. } | Action::DiskFull { .. } => {}
+        }
+    }
+
+    pub fn key(&mut self, key: &Bytes) -> &mut KeyFacts {
+        self.facts.entry(key.clone()).or_default()
+    }
+
+    pub fn add_write(&mut self, key: &Bytes, target: Target, write: Write) {
+        let facts = self.key(key);
+        let sets_deadline = matches!(write.change, Change::Add(..) | Change::Expire(_));
+        if sets_deadline && write.lifetime() != Lifetime::Keep {
+            facts.renewals.push(write.clone());
+        }
+        let register = match target {
+            Target::Key => &mut facts.string,
+            Target::Element(kind, name) => facts.elements.entry(kind).or_default().entry(name).or_default(),
+            Target::Elements(kind) => return facts.trims.entry(kind).or_default().push(write),
+        };
+        match write.change {
+            Change::Put(..) => register.puts.push(write),
+            Change::Patch(..) => register.patches.push(write),
+            Change::Delete => register.deletes.push(write),
+            Change::Add(..) => register.adds.push(write),
+            Change::Expire(_) => {}
+        }
+    }
+
+    fn below(&mut self, prefix: &Bytes) -> impl Iterator<Item = (&Bytes, &mut KeyFacts)> {
+        self.facts.range_mut(prefix.clone()..).take_while(move |(key, _)| key.starts_with(prefix))
+    }
+
+    fn add_purge(&mut self, at: Moment, prefix: &Bytes, is_done: bool) {
+        let stored = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
+        let outcome = if is_done { stored } else { Outcome::Unknown };
+        for (_, facts) in self.below(prefix) {
+            facts.string.deletes.push(Write { is_observed: true, ..Write::new(at, Change::Delete, outcome) });
+        }
+    }
+
+    fn add_listing(&mut self, at: Moment, prefix: &Bytes, found: &[(Bytes, Option<Vec<Bytes>>)]) {
+        let listed: BTreeMap<&Bytes, &Option<Vec<Bytes>>> =
+            found.iter().map(|(key, values)| (key, values)).collect();
+        // A NUL marks a key that Redis clients know by another name.
+        for key in listed.keys().filter(|key| !key.contains(&0)) {
+            self.key(key);
+        }
+        // A listing shows a collection without its elements.
+        for (key, facts) in self.below(prefix).filter(|(_, facts)| facts.elements.is_empty()) {
+            if let Some(values) = listed.get(key).map_or(Some(Vec::new()), |values| (*values).clone()) {
+                facts.reads.push(Read { at, is_majority: false, seen: Seen::String(Found::Values(values)) });
+            }
+        }
+    }
+}
+
+fn moment(number: usize, operation: &Operation) -> Moment {
+    Moment {
+        node: operation.node,
+        began: operation.began,
+        ended: operation.ended,
+        operation: number,
+        step: 0,
+    }
+}
+
+/// Fills in the latest time at which a write can have taken effect, and the timestamps that it can have.
+fn bound(write: &mut Write, cluster: &Cluster<'_>, placed_since: Duration) {
+    let Moment { node, began, ended, .. } = write.at;
+    let may_be_forwarded = write.is_routed || placed_since <= ended;
+    if write.outcome == Outcome::Unknown {
+        write.at.ended =
+            if may_be_forwarded { NEVER } else { cluster.nodes[node].next_stop(began).max(ended) };
+    }
+    let ended = write.at.ended;
+    write.stamps = match write.stamp() {
+        Some(stamp) => (stamp, stamp),
+        None => {
+            let clocks = &cluster.clocks;
+            let least = if may_be_forwarded {
+                clocks.slowest(began, ended)
+            } else {
+                clocks.range(node, began, ended).0
+            };
+            (Stamp(least, 0), Stamp(clocks.fastest(ended), u16::MAX))
+        }
+    };
+}

@@ -1,0 +1,106 @@
+//! The sides of a timestamp collision or a fork: how many members had each of two writes first.
+
+use std::time::Duration;
+
+use crate::case::Case;
+use crate::keys::Write;
+
+/// The level from which members note their sides, and those without a value abstain.
+const SIDES_LEVEL: u16 = 9;
+
+/// What is certain about the sides of two concurrent writes.
+#[derive(Clone, Copy)]
+struct Sides {
+    /// The least number of members that had the favourite first.
+    own_min: usize,
+    /// The greatest number of members that had its rival first.
+    rival_max: usize,
+    /// Whether the author of the favourite has joined the cluster earlier.
+    is_older: bool,
+}
+
+impl Sides {
+    /// The larger side wins, and the older author wins a tie.
+    fn is_larger(self) -> bool {
+        self.own_min > self.rival_max || self.own_min == self.rival_max && self.is_older
+    }
+}
+
+impl<'a> Case<'a> {
+    /// Whether a value must have won the vote against the only other one with its timestamp.
+    pub fn wins_vote(&self, favourite: &'a Write, rival: &'a Write) -> bool {
+        let facts = self.subject.facts;
+        let may_tie = |put: &&Write| (put.stamps.0..=put.stamps.1).contains(&rival.stamps.0);
+        let is_plain = facts.renewals.is_empty() && facts.string.adds.is_empty();
+        if !is_plain || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
+            return false;
+        }
+        // A poll ends with a value that expires or is replaced before all votes are in.
+        let may_end_early = self.may_expire(favourite, self.read.at) || self.may_expire(rival, self.read.at);
+        let decides = |sides: Sides| {
+            if self.cluster.settings.decides_by_age { sides.is_older } else { sides.is_larger() }
+        };
+        !may_end_early && self.sides(favourite, rival).is_some_and(decides)
+    }
+
+    /// Whether an edit is certainly on the network's branch, if only one other edit is concurrent with it.
+    pub fn is_of_network(&self, edit: &'a Write, rival: &'a Write) -> bool {
+        let Some(sides) = self.sides(edit, rival) else { return false };
+        if self.cluster.settings.decides_by_age {
+            return sides.is_older;
+        }
+        // Below the level of sides, age may have decided.
+        sides.is_larger() && (sides.is_older || self.has_sides_from(edit.at.began.min(rival.at.began)))
+    }
+
+    fn has_sides_from(&self, at: Duration) -> bool {
+        self.cluster
+            .nodes
+            .iter()
+            .filter(|life| !life.starts.is_empty())
+            .all(|life| life.level_at(at) >= SIDES_LEVEL)
+    }
+
+    /// `None` unless the read is final, and all members have stayed and kept their disks.
+    fn sides(&self, favourite: &'a Write, rival: &'a Write) -> Option<Sides> {
+        let cluster = self.cluster;
+        let members = || cluster.nodes.iter().enumerate().filter(|(_, life)| !life.starts.is_empty());
+        let has_stayed = members().all(|(_, life)| {
+            life.is_final_member
+                && !life.was_outsider_by(self.read.at.ended)
+                && life.losses_of(self.subject.key).next().is_none()
+        });
+        let were_local = !self.is_placed(favourite.at) && !self.is_placed(rival.at);
+        if !self.is_final() || !has_stayed || !were_local || !cluster.is_everywhere(self.subject.key) {
+            return None;
+        }
+        let arrival =
+            |write: &Write, node: usize| cluster.network.earliest(write.at.node, write.at.began, node);
+        let have_met = |at: Duration| {
+            self.holds(favourite, rival.at.node, at) && self.holds(rival, favourite.at.node, at)
+        };
+        let abstains = self.has_sides_from(favourite.at.began.min(rival.at.began));
+        let mut own_min = 0;
+        let mut rival_max = 0;
+        let mut reached_in_time = 0;
+        for (node, _) in members() {
+            let rival_arrival = arrival(rival, node);
+            let is_own = node == favourite.at.node
+                || node != rival.at.node && self.holds(favourite, node, rival_arrival);
+            let is_late = abstains && have_met(rival_arrival.min(arrival(favourite, node)));
+            own_min += usize::from(is_own);
+            rival_max += usize::from(!is_own && !is_late);
+            reached_in_time += usize::from(
+                node == rival.at.node || node != favourite.at.node && rival_arrival <= favourite.at.ended,
+            );
+        }
+        // The nodes that have acknowledged the favourite had it first, unless the rival could reach them by then.
+        let could_acknowledge = |node: usize| arrival(favourite, node) <= favourite.at.ended;
+        let is_unreached = !could_acknowledge(rival.at.node) && reached_in_time == 1;
+        if is_unreached && favourite.copies() > own_min {
+            own_min = favourite.copies();
+            rival_max = rival_max.min(members().count().saturating_sub(own_min));
+        }
+        Some(Sides { own_min, rival_max, is_older: cluster.is_older(favourite.at.node, rival.at.node) })
+    }
+}

@@ -1,0 +1,145 @@
+//! The value of a string or an element that has increments (docs/conflicts.md, Counters).
+
+use bytes::Bytes;
+
+use crate::case::{Breach, Case, EVIDENCE_LEVEL, Ruling};
+use crate::history::Change;
+use crate::keys::Write;
+use crate::names::{Limit, Rule};
+use crate::redis::number;
+use crate::values::Slot;
+
+/// The increments that a read can have counted.
+#[derive(Default)]
+struct Increments {
+    /// The sum of those that it must count; `None` if there is none.
+    certain: Option<i128>,
+    /// The others, the largest first.
+    optional: Vec<i128>,
+}
+
+impl<'a> Case<'a> {
+    /// Judges a value that must be a base, plus each increment at most once.
+    pub fn judge_sum(&self, slot: Slot<'a>, owed: &[&'a Write], found: Option<&Bytes>) -> Ruling {
+        let may_restart = self.may_restart_early(&slot.register.adds);
+        let increments = self.increments(slot, owed, may_restart);
+        let may_start_at_zero =
+            may_restart || self.unexplained_put(slot, owed).is_none() || self.may_lose_base(slot);
+        let is_unbeaten = |put: &&'a Write| self.winner_over(slot, owed, put).is_none();
+        let mut bases = self.possible(&slot.register.puts).filter(is_unbeaten).filter_map(Write::value);
+        let is_right = match found.map(|value| (value, number(value))) {
+            None => may_start_at_zero && (increments.certain.is_none() || self.may_hide_increments(slot)),
+            Some((_, Some(sum))) => {
+                let rest = i128::from(sum) - increments.certain.unwrap_or(0);
+                let fits = |base: i64| self.is_sum_of(rest - i128::from(base), &increments.optional);
+                may_start_at_zero && fits(0) || bases.filter_map(|base| number(base)).any(fits)
+            }
+            Some((text, None)) => {
+                bases.any(|base| base == text)
+                    && (increments.certain.is_none() || self.excuses(Limit::TextHidesSum, || true))
+            }
+        };
+        if is_right {
+            return Ok(());
+        }
+        let text = format!(
+            "although the increments that must count add up to {}, and {} more may count",
+            increments.certain.unwrap_or(0),
+            increments.optional.len()
+        );
+        Err(Breach { rule: Rule::Sum, text })
+    }
+
+    /// An increment can give a deadline to a put that it has not seen, and so can a renewal of other increments.
+    fn may_lose_base(&self, slot: Slot<'a>) -> bool {
+        let mut puts = self.possible(&slot.register.puts);
+        slot.kind.is_some() && puts.any(|put| self.may_have_ended_with_key(put, true))
+    }
+
+    /// Whether a text that has expired since can still hide increments.
+    fn may_hide_increments(&self, slot: Slot<'a>) -> bool {
+        let is_text = |put: &Write| put.value().is_some_and(|value| number(value).is_none());
+        self.excuses(Limit::TextHidesSum, || self.possible(&slot.register.puts).any(is_text))
+    }
+
+    fn increments(&self, slot: Slot<'a>, owed: &[&'a Write], may_restart: bool) -> Increments {
+        let mut increments = Increments::default();
+        let deadline = self.passed_deadline().filter(|_| slot.kind.is_none());
+        for add in self.possible(&slot.register.adds) {
+            let Change::Add(amount, _) = add.change else { continue };
+            let amount = i128::from(amount);
+            let has_expired = deadline.is_some_and(|last| last.at == add.at || self.saw(add, last.at));
+            if has_expired || owed.iter().any(|reset| self.has_replaced(reset, add)) {
+                continue;
+            }
+            let may_be_ended = may_restart
+                && self
+                    .earlier(&slot.register.adds)
+                    .any(|later| later.at != add.at && self.may_see(add, later.at));
+            if self.is_owed(add) && !may_be_ended && !self.may_be_replaced(slot, add) {
+                *increments.certain.get_or_insert(0) += amount;
+            } else {
+                increments.optional.push(amount);
+            }
+            if self.excuses(Limit::IncrementsTwice, || self.may_count_twice(add)) {
+                increments.optional.push(amount);
+            }
+        }
+        increments.optional.sort_by_key(|amount| std::cmp::Reverse(amount.abs()));
+        increments
+    }
+
+    /// A write or a delete replaces the increments that its node has seen. A removal takes only those that its node shows.
+    fn has_replaced(&self, reset: &'a Write, add: &'a Write) -> bool {
+        let facts = self.subject.facts;
+        let mut lives = self.earlier(&facts.renewals).chain(self.earlier(&facts.string.puts));
+        self.saw(add, reset.at)
+            && !lives.any(|life| self.may_expire(life, reset.at))
+            && !self.is_below(EVIDENCE_LEVEL, reset.at)
+            && !self.may_return(add, reset)
+    }
+
+    fn may_be_replaced(&self, slot: Slot<'a>, add: &'a Write) -> bool {
+        let is_old_level =
+            |reset: &Write| self.is_below(EVIDENCE_LEVEL, reset.at) || self.is_below(EVIDENCE_LEVEL, add.at);
+        let replaces = |reset: &Write| {
+            self.may_see(add, reset.at) || self.excuses(Limit::IncrementsBelow3, || is_old_level(reset))
+        };
+        self.possible(&slot.register.puts).chain(self.removals(slot)).any(replaces)
+            || self.may_have_ended_with_key(add, slot.kind.is_some())
+    }
+
+    /// Whether an increment is in a backup that was restored in a cluster which may have retired its origin.
+    fn may_count_twice(&self, add: &Write) -> bool {
+        let losses = &self.cluster.nodes[add.at.node].losses;
+        let is_restored =
+            losses.iter().any(|loss| loss.at <= self.read.at.ended && loss.backup >= Some(add.at.began));
+        is_restored && self.cluster.settings.may_lack_evidence
+    }
+
+    /// Whether some of these amounts add up to `target`.
+    fn is_sum_of(&self, target: i128, amounts: &[i128]) -> bool {
+        let mut least: i128 = amounts.iter().filter(|amount| **amount < 0).sum();
+        let mut most: i128 = amounts.iter().filter(|amount| **amount > 0).sum();
+        let mut rests = vec![target];
+        for amount in amounts {
+            if rests.contains(&0) {
+                return true;
+            }
+            least -= amount.min(&0);
+            most -= amount.max(&0);
+            rests = rests
+                .iter()
+                .flat_map(|rest| [*rest, rest - amount])
+                .filter(|rest| (least..=most).contains(rest))
+                .collect();
+            rests.sort_unstable();
+            rests.dedup();
+            self.steps.set(self.steps.get().saturating_sub(rests.len()));
+            if self.steps.get() == 0 {
+                break;
+            }
+        }
+        rests.contains(&0)
+    }
+}

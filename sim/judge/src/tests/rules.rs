@@ -1,0 +1,268 @@
+use std::time::Duration;
+
+use super::story::*;
+use crate::*;
+
+#[test]
+fn an_acknowledged_write_outlives_fewer_lost_disks_than_it_has_copies() {
+    let story = Story::lww().put_on(A, "v", 2).wipe(A).settle();
+    story.clone().get(A, "v").passes();
+    story.get(A, "").breaks(Rule::Durable);
+}
+
+#[test]
+fn a_restored_node_has_the_writes_of_its_backup() {
+    let story =
+        Story::lww().put(A, "v").event(Event::BackedUp(A)).event(Event::DiskReplaced(A, NewDisk::Backup));
+    story.settle().get(B, "").breaks(Rule::Durable);
+}
+
+#[test]
+fn final_reads_agree_even_if_each_is_possible() {
+    let maybe = Change::Put(bytes("v"), Lifetime::Forever);
+    let story = Story::lww().write_with(A, maybe, Context::None, Outcome::Unknown).settle().get(A, "");
+    story.clone().get(B, "").passes();
+    story.get(B, "v").breaks(Rule::Converge);
+}
+
+#[test]
+fn a_connected_node_gets_a_write_in_time() {
+    let story = Story::lww().with(|settings| settings.delivery_time = Duration::from_secs(2));
+    story.clone().put(A, "v").get(B, "").needs(Limit::StaleRead);
+    story.clone().isolate(B).put(A, "v").wait(5).get(B, "").needs(Limit::StaleRead);
+    story.put(A, "v").wait(5).get(B, "").breaks(Rule::Durable);
+}
+
+#[test]
+fn a_deleted_value_does_not_return() {
+    let story = Story::lww().put(A, "v").delete(B).settle();
+    story.clone().get(C, "").passes();
+    story.get(C, "v").breaks(Rule::StaysDeleted);
+}
+
+#[test]
+fn a_majority_read_returns_a_majority_write_under_each_policy() {
+    for policy in [Policy::Lww, Policy::Siblings, Policy::Counter, NETWORK] {
+        let story = Story::new(policy).put_on(A, "1", 2);
+        story.clone().read(C, true, "1").passes();
+        story.read(C, true, "").breaks(Rule::MajorityRead);
+    }
+}
+
+#[test]
+fn only_a_later_edit_undoes_a_confirmed_one() {
+    let story = Story::new(NETWORK).isolate(A);
+    story
+        .clone()
+        .put(A, "stale")
+        .put_on(B, "confirmed", 2)
+        .settle()
+        .get(A, "stale")
+        .breaks(Rule::ConfirmedEdit);
+    story.put_on(B, "confirmed", 2).heal().put(A, "later").settle().get(A, "later").passes();
+}
+
+#[test]
+fn a_clock_that_is_far_ahead_hides_a_value_only_at_its_node() {
+    let story = Story::lww().put_for(A, "v", 3600).skew(C, 7200);
+    story.clone().get(C, "").passes();
+    story.get(A, "").breaks(Rule::WrongClock);
+}
+
+#[test]
+fn a_value_needs_a_write_that_can_have_arrived() {
+    Story::lww().put(A, "v").get(A, "w").breaks(Rule::OnlyWritten);
+    Story::lww().isolate(B).put(A, "v").get(B, "v").breaks(Rule::OnlyWritten);
+}
+
+#[test]
+fn a_disk_has_room_long_after_all_keys_were_deleted() {
+    let refusal = || Action::DiskFull { bytes: 1, capacity: 1000 };
+    let story = Story::new(NETWORK).put(A, "v");
+    story.clone().wait(100).act(A, refusal()).passes();
+    story.clone().delete(A).isolate(C).wait(100).act(A, refusal()).passes();
+    story.delete(A).wait(100).act(A, refusal()).breaks(Rule::SpaceReturns);
+}
+
+#[test]
+fn the_later_timestamp_wins() {
+    let story = Story::lww().isolate(A).put(A, "early").put(B, "late").settle();
+    story.clone().get(C, "late").passes();
+    story.get(C, "early").breaks(Rule::LastWriter);
+}
+
+fn collision(story: Story) -> Story {
+    let put = |value| Change::Put(bytes(value), Lifetime::Forever);
+    let stored = |copies| Outcome::Stored { stamp: Some(Stamp(7, 1)), copies, is_majority: false };
+    let story = story.isolate(A).write_with(A, put("red"), Context::None, stored(1));
+    story.write_with(B, put("blue"), Context::None, stored(2)).settle()
+}
+
+#[test]
+fn the_larger_side_wins_a_vote_unless_age_decides() {
+    collision(Story::lww()).get(A, "blue").passes();
+    collision(Story::lww()).get(A, "red").breaks(Rule::Vote);
+    collision(Story::lww().with(|settings| settings.decides_by_age = true)).get(A, "blue").breaks(Rule::Vote);
+}
+
+#[test]
+fn a_write_replaces_exactly_the_siblings_of_its_context() {
+    let stored = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
+    let story = Story::new(Policy::Siblings).put(A, "x").get(A, "x").put(A, "y");
+    let story = story.write_with(A, Change::Put(bytes("z"), Lifetime::Forever), Context::Read(1), stored);
+    story.clone().get(A, "y z").passes();
+    story.clone().get(A, "x y z").breaks(Rule::ContextReplaces);
+    story.get(A, "z").breaks(Rule::SiblingsStay);
+}
+
+#[test]
+fn a_write_replaces_only_the_increments_that_it_has_seen() {
+    let story = Story::new(Policy::Counter).add(A, 1).isolate(B).add(B, 5).put(A, "100").settle();
+    story.clone().get(C, "105").passes();
+    for wrong in ["100", "106", "110", ""] {
+        story.clone().get(C, wrong).breaks(Rule::Sum);
+    }
+}
+
+#[test]
+fn a_deadline_ends_only_the_increments_before_it() {
+    let story = Story::lww().add(A, 1).renew(A, seconds(5)).wait(10).add(A, 2);
+    story.clone().get(A, "2").passes();
+    story.clone().get(A, "3").breaks(Rule::Sum);
+    story.get(A, "").breaks(Rule::Sum);
+}
+
+#[test]
+fn a_value_ends_at_its_deadline() {
+    for policy in [Policy::Lww, Policy::Siblings, NETWORK] {
+        let story = Story::new(policy).put_for(A, "v", 5).get(A, "v").wait(10);
+        story.clone().get(A, "").passes();
+        story.get(A, "v").breaks(Rule::Expires);
+    }
+    let hash = Story::lww().run(A, "HSET k f v").run(A, "EXPIRE k 5").wait(10);
+    hash.list(A, "HGETALL k", "f v").breaks(Rule::Expires);
+}
+
+#[test]
+fn the_longest_of_concurrent_lives_wins() {
+    let story = Story::lww()
+        .put_on(A, "v", 3)
+        .isolate(B)
+        .renew(B, seconds(9000))
+        .renew(A, seconds(5))
+        .wait(10)
+        .settle();
+    story.clone().get(C, "v").passes();
+    story.get(C, "").breaks(Rule::LongestLife);
+}
+
+#[test]
+fn a_short_step_of_the_clock_revives_nothing() {
+    let story = Story::lww().put_for(A, "v", 20).wait(25).get(A, "");
+    story.skew(A, -30).get(A, "v").breaks(Rule::StaysExpired);
+}
+
+#[test]
+fn a_removal_loses_to_the_elements_that_it_has_not_seen() {
+    let story =
+        Story::lww().run(A, "HSET k old 1").isolate(B).run(B, "HSET k new 2").run(A, "DEL k").settle();
+    story.clone().list(C, "HGETALL k", "new 2").passes();
+    story.clone().list(C, "HGETALL k", "").breaks(Rule::Elements);
+    story.clone().list(C, "HGETALL k", "new 2 old 1").breaks(Rule::Elements);
+    story.redis(C, "HLEN k", Reply::Integer(2)).breaks(Rule::Elements);
+}
+
+#[test]
+fn each_type_keeps_its_elements() {
+    for (write, count) in [
+        ("SADD k m", "SCARD k"),
+        ("ZADD k 1 m", "ZCARD k"),
+        ("RPUSH k m", "LLEN k"),
+        ("XADD k * f v", "XLEN k"),
+    ] {
+        let story = Story::lww().run(A, write).settle();
+        story.clone().redis(B, count, Reply::Integer(1)).passes();
+        story.redis(B, count, Reply::Integer(0)).breaks(Rule::Elements);
+    }
+}
+
+#[test]
+fn a_popped_item_is_gone() {
+    let story = Story::lww().run(A, "RPUSH k job").redis(B, "LPOP k", Reply::Text(bytes("job"))).settle();
+    story.clone().list(C, "LRANGE k 0 -1", "").passes();
+    story.list(C, "LRANGE k 0 -1", "job").breaks(Rule::Elements);
+}
+
+#[test]
+fn an_eviction_loses_to_a_write_that_its_node_has_not_seen() {
+    let story = Story::lww().with(|settings| settings.caches = vec![(bytes("k"), 10)]);
+    let story = story.run(A, "HSET k old 1").run(A, "EXPIRE k 9000").isolate(B).run(A, "HSET k unseen 2");
+    let story = story.act(B, Action::Evict(bytes("k"))).settle();
+    story.clone().list(A, "HGETALL k", "unseen 2").passes();
+    story.list(A, "HGETALL k", "").breaks(Rule::Elements);
+}
+
+#[test]
+fn concurrent_pushes_are_ordered_by_time() {
+    let story = Story::lww().isolate(B).run(B, "RPUSH k first").run(A, "RPUSH k second").settle();
+    story.clone().list(C, "LRANGE k 0 -1", "first second").passes();
+    story.list(C, "LRANGE k 0 -1", "second first").breaks(Rule::PushOrder);
+}
+
+#[test]
+fn only_an_earlier_type_hides_a_collection() {
+    let wrong_type = || Reply::Error("WRONGTYPE".to_owned());
+    let story = Story::lww().isolate(B).run(A, "SADD k m");
+    story.clone().run(B, "HSET k f v").settle().redis(A, "SMEMBERS k", wrong_type()).passes();
+    story.redis(A, "SMEMBERS k", wrong_type()).breaks(Rule::Types);
+}
+
+#[test]
+fn an_edit_is_based_on_all_that_its_node_held() {
+    let story = Story::new(NETWORK).put(A, "one").put(A, "two");
+    story.clone().get(A, "one").breaks(Rule::Edits);
+    let story = story.write(A, Change::Patch(1, bytes("x")), 1);
+    story.clone().get(A, "txo").passes();
+    story.get(A, "two").breaks(Rule::Edits);
+}
+
+#[test]
+fn each_strategy_shows_its_branch() {
+    let views = [
+        (Strategy::PreferNetwork, "network", "local"),
+        (Strategy::PreferLocal, "local", "network"),
+        (Strategy::LocalOverNetwork, "local", "network"),
+        (Strategy::NetworkOverLocal, "network", "local"),
+    ];
+    for (strategy, right, wrong) in views {
+        let story =
+            Story::new(Policy::History(strategy)).isolate(A).put_on(B, "network", 2).put(A, "local").settle();
+        story.clone().get(C, right).passes();
+        story.get(C, wrong).breaks(Rule::LargerSide);
+    }
+}
+
+#[test]
+fn the_strategy_fail_reports_forks_and_nothing_else() {
+    let fork = || Action::Read { key: bytes("k"), is_majority: false, found: Found::Fork };
+    let story = Story::new(Policy::History(Strategy::Fail)).isolate(A).put(A, "x");
+    story.clone().put(B, "y").settle().act(C, fork()).passes();
+    story.clone().put(B, "y").settle().get(C, "y").breaks(Rule::ForkFails);
+    story.put(A, "y").settle().act(C, fork()).breaks(Rule::ForkFails);
+}
+
+#[test]
+fn an_unknown_command_leaves_only_its_keys_without_a_verdict() {
+    let story = Story::lww().put(A, "v");
+    let verdict = judge(&story.clone().run(A, "APPEND k w").get(A, "vw").history);
+    assert_eq!((verdict.violations, verdict.shares["lww"]), (vec![], Share { judged: 0, excused: 1 }));
+    story.run(A, "APPEND other w").get(A, "vw").breaks(Rule::OnlyWritten);
+}
+
+#[test]
+fn each_read_of_a_long_history_is_judged_within_its_steps() {
+    for policy in [Policy::Lww, NETWORK] {
+        let round = |story: Story, number: u32| story.put(A, &number.to_string()).get(A, &number.to_string());
+        (0..3_000).fold(Story::new(policy), round).settle().get(B, "2999").passes();
+    }
+}
