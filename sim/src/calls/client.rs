@@ -36,6 +36,8 @@ pub(crate) struct Remembered {
     export: Vec<Entry>,
     /// The answers to the pops of workers, by the ids of their calls.
     pub pops: BTreeMap<u64, CallAnswer>,
+    /// The replies to Redis commands, by the ids of their calls.
+    pub replies: BTreeMap<u64, Vec<RedisReply>>,
     /// The answers that the harness has not judged yet, by the ids of their calls.
     pub answers: Vec<(u64, CallAnswer)>,
 }
@@ -122,7 +124,9 @@ impl StoreClient {
             CallKind::Redis(commands) => {
                 let (first, second) = commands.split_at(commands.len() - usize::from(uses_item(commands)));
                 let mut session = self.redis.connect();
-                let mut last = session.ask_all(as_bytes(first)).await.pop();
+                let replies = session.ask_all(as_bytes(first)).await;
+                let mut last = replies.last().cloned();
+                self.memory.lock().replies.insert(id, replies);
                 if !second.is_empty() {
                     self.memory.lock().pops.insert(id, as_answer(last.clone()));
                 }
@@ -280,7 +284,7 @@ fn shown_value(value: &KeyValue) -> ShownValue {
 }
 
 /// Fills a value up with random letters, so that compression leaves it large.
-fn filled(value: &str, size: usize) -> Bytes {
+pub(crate) fn filled(value: &str, size: usize) -> Bytes {
     let mut rng = MomentRng::new(random::key(0, value), Duration::ZERO, 0);
     let letters = std::iter::repeat_with(|| b'0' + rng.below(64) as u8);
     value.bytes().chain([b' ']).chain(letters).take(size.max(value.len())).collect()

@@ -15,6 +15,7 @@ macro_rules! promises {
 }
 
 promises! {
+    PROMISE = "PROMISE": "an answer to a client breaks a rule of docs/promises.md or docs/conflicts.md, and no documented limit excuses it";
     ORD = "ORD": "a node replaced a version by one that loses, or did not end with the greatest one";
     CONV = "CONV": "two nodes hold different records after the quiet phase";
     DUR = "DUR": "an acknowledged write is lost, and no version that beats it is there";

@@ -17,7 +17,7 @@ const CALLS: (u64, u64) = (20, 50);
 /// Number of Redis transactions, scripts and deletes.
 const REDIS_CALLS: usize = 10;
 /// Writes a key unless it exists, and deletes it otherwise.
-pub(super) const TOGGLE_SCRIPT: &str =
+pub(crate) const TOGGLE_SCRIPT: &str =
     "return redis.call('SET',KEYS[1],ARGV[1],'NX')or(redis.call('DEL',KEYS[1]))";
 /// Number and size of the values in a run with large listings. Together they exceed a message.
 const LARGE_VALUES: (usize, usize) = (5, 280_000);

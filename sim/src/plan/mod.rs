@@ -5,7 +5,7 @@
 //! other draw.
 
 mod backlogs;
-mod calls;
+pub(crate) mod calls;
 pub mod catalogue;
 mod cells;
 mod clients;

@@ -36,7 +36,7 @@ impl Referee {
             return Vec::new();
         };
         // A resync and a move close the way to a peer for a while.
-        let is_steady = self.upset_at <= process.began && !self.has_resynced && ledger.upset_at == 0;
+        let is_steady = self.upset_at <= process.began && self.resynced.is_empty() && ledger.upset_at == 0;
         if !is_hasty || !is_steady || self.policies.of(key) != Policy::Lww {
             return Vec::new();
         }

@@ -287,7 +287,7 @@ impl Referee {
         let is_only_copy = ledger.disks.iter().all(|(other, row)| *other == node || row.dots.is_empty());
         let born = held.dots.iter().map(|dot| ledger.versions[dot].born).min()?;
         // Resyncs and moves also remove rows.
-        let is_final = !is_local || is_only_copy && !self.has_resynced && self.upset_at <= born;
+        let is_final = !is_local || is_only_copy && !self.was_resynced(key) && self.upset_at <= born;
         // Wrong clocks confirm each other, and a process without a peer has only its own.
         let could_know = losses.ahead.len() < 2
             && !((is_only_copy || losses.is_alone) && losses.started_ahead.contains(&node));

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use reknit_judge::{Limit, Verdict};
+
 /// The prefixes of these numbers among the counts of a run.
 const JUDGED: &str = "judged_";
 const EXCUSED: &str = "excused_";
@@ -10,23 +12,37 @@ const ANSWERS: [&str; 6] = ["collections", "reads", "writes", "conditions", "sum
 
 /// The numbers of cases, by their kind and by whether they were judged.
 #[derive(Debug, Default)]
-pub(crate) struct JudgedShares(BTreeMap<(&'static str, bool), u64>);
+pub(crate) struct JudgedShares {
+    cases: BTreeMap<(&'static str, bool), u64>,
+    /// The numbers of reads that each documented limit has excused, by its name.
+    limits: BTreeMap<&'static str, u64>,
+}
 
 impl JudgedShares {
     pub fn add(&mut self, kind: &'static str, is_judged: bool) {
-        *self.0.entry((kind, is_judged)).or_default() += 1;
+        *self.cases.entry((kind, is_judged)).or_default() += 1;
+    }
+
+    /// Adds the reads of each policy and type that the judge has seen, and the limits that it has used.
+    pub fn add_verdict(&mut self, verdict: &Verdict) {
+        for (kind, share) in &verdict.shares {
+            let cases = [((*kind, true), share.judged), ((*kind, false), share.excused)];
+            self.cases.extend(cases.into_iter().filter(|(_, count)| *count > 0));
+        }
+        self.limits.extend(verdict.limits.iter().map(|(limit, count)| (limit.name(), *count)));
     }
 
     /// Adds the numbers to the counts of a run.
     pub fn count_in(&self, counts: &mut BTreeMap<String, u64>) {
-        for ((kind, is_judged), count) in &self.0 {
+        for ((kind, is_judged), count) in &self.cases {
             *counts.entry(format!("{}{kind}", if *is_judged { JUDGED } else { EXCUSED })).or_default() +=
                 count;
         }
+        counts.extend(self.limits.iter().map(|(name, count)| ((*name).to_owned(), *count)));
     }
 }
 
-/// Takes these numbers out of the counts of a sweep, and returns them as a table.
+/// Takes these numbers out of the counts of a sweep, and returns them as tables.
 pub(crate) fn take_table(counts: &mut BTreeMap<String, u64>) -> String {
     let mut rows: BTreeMap<(bool, String), (u64, u64)> = BTreeMap::new();
     counts.retain(|name, count| {
@@ -42,5 +58,12 @@ pub(crate) fn take_table(counts: &mut BTreeMap<String, u64>) -> String {
     let lines = rows.iter().map(|((_, kind), (judged, all))| {
         format!("\n  {kind:16} {:5.1} % of {all}", *judged as f64 * 100.0 / *all as f64)
     });
-    format!("judged:{}", lines.collect::<String>())
+    let limits = Limit::ALL
+        .iter()
+        .map(|limit| format!("\n  {:32} {}", limit.name(), counts.remove(limit.name()).unwrap_or(0)));
+    format!(
+        "judged:{}\nreads that a limit has excused:{}",
+        lines.collect::<String>(),
+        limits.collect::<String>()
+    )
 }

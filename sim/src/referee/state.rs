@@ -53,7 +53,8 @@ pub(crate) struct Referee {
     pub rows_written: usize,
     /// The nodes that have had a full disk since then.
     pub full_disks: BTreeSet<usize>,
-    pub has_resynced: bool,
+    /// The nodes that have begun a resync.
+    pub(super) resynced: BTreeSet<usize>,
     /// Whether majorities decide collisions and forks.
     pub counts_votes: bool,
     pub calls: CollectionCalls,
@@ -233,6 +234,15 @@ impl Referee {
         self.found(node, disk);
         self.upset();
         self.replaced_at.insert(node, self.moment);
+    }
+
+    pub fn resync_began(&mut self, node: usize) {
+        self.resynced.insert(node);
+    }
+
+    /// Whether a node that has held a key has begun a resync.
+    pub(super) fn was_resynced(&self, key: &Key) -> bool {
+        self.keys.get(key).is_some_and(|ledger| ledger.disks.keys().any(|node| self.resynced.contains(node)))
     }
 
     /// A record was corrupted at a node that knows these members.

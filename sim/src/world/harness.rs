@@ -30,6 +30,7 @@ mod refused_steps;
 mod script;
 mod sites;
 mod steps;
+mod witness;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -101,6 +102,7 @@ pub struct Harness {
     delays: delays::DelayMonitor,
     histories: NodeHistories,
     version_names: VersionNames,
+    witness: witness::Witness,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
     converged_after: Option<Duration>,
@@ -132,6 +134,7 @@ impl Harness {
         let bounds = clock_bounds::clock_bounds(scenario, &settings);
         let oracle =
             Groups::new(&scenario.placements().collect::<Vec<_>>(), &scenario.config.policies, bounds);
+        let witness = witness::Witness::of(scenario, &settings[0]);
         let nodes = names.iter().zip(settings);
         let has_collections = !collections::reads_of(scenario).is_empty();
         let referee = SharedReferee::new(scenario.config.policies.clone());
@@ -139,7 +142,7 @@ impl Harness {
         referee.lock().losses.undeleted = losses::undeleted_keys(scenario);
         referee.lock().losses.drift_max = bounds.drift_max;
         referee.lock().losses.caches = losses::caches(scenario);
-        referee.lock().removals.may_miss_renewals = !bounds.are_within_drift();
+        referee.lock().removals.have_clocks_drifted = !bounds.are_within_drift();
         Harness {
             links: SimLinks::new(&scenario.network, &names, seed),
             details: trace.wants_details().then(|| DetailMonitor::new(names.len())),
@@ -173,6 +176,7 @@ impl Harness {
             has_collections,
             has_standing_tasks: scenario.sets("cache_limits") || scenario.sets("redis_port"),
             version_names: VersionNames::default(),
+            witness,
             violations: Vec::new(),
             converged_after: None,
             has_node_failed: false,
@@ -291,6 +295,7 @@ impl Harness {
             self.report(at, Site::Phase(Phase::Quiet), None, finding);
         }
         self.judge_ended_calls(at);
+        self.judge_history(at);
         let mut violations = std::mem::take(&mut self.violations);
         for mut violation in self.oracle.violations() {
             violation.text = self.version_names.rewrite(violation.key.as_ref(), &violation.text);

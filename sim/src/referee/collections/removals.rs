@@ -18,8 +18,10 @@ pub(crate) struct RowRemovals {
     pub new: Vec<(usize, Key, VersionId)>,
     /// The elements that have got a marker since. Their versions have no order, because a renewal may follow.
     pub dropped: Vec<Key>,
-    /// Whether a sweep may miss a renewal: a member was removed, or clocks differ by more than nodes allow.
-    pub may_miss_renewals: bool,
+    /// Whether clocks differ by more than nodes allow.
+    pub have_clocks_drifted: bool,
+    /// The nodes that have left or were removed. A sweep does not wait for their renewals.
+    pub former: BTreeSet<usize>,
     /// The node of each put or delete of an owner.
     pub(super) writers: BTreeMap<Dot, usize>,
     /// The rows that a put or a delete of their owner has to remove in the current input.
@@ -40,6 +42,13 @@ struct SweptElement {
     /// The floor by which it was removed, and the lives from which that follows.
     floor: u64,
     lives: Vec<ModelLife>,
+}
+
+impl RowRemovals {
+    /// Whether clocks have drifted, or a member has gone.
+    pub fn is_any_renewal_at_risk(&self) -> bool {
+        self.have_clocks_drifted || !self.former.is_empty()
+    }
 }
 
 impl Referee {
@@ -189,7 +198,9 @@ impl Referee {
                     && self.removals.cleared.contains(&(node, owner.clone()));
                 let fault = fault.filter(|_| !is_repaired_and_removed);
                 // The oracle judges the deletes that a repair or a resync repeats.
-                if fault.is_some() && (was_corrupt || new.causality != Causality::None && self.has_resynced) {
+                if fault.is_some()
+                    && (was_corrupt || new.causality != Causality::None && self.was_resynced(key))
+                {
                     return None;
                 }
                 let stamp = old.iter().map(|version| version.stamp).max()?;
@@ -218,8 +229,14 @@ impl Referee {
         self.removals
             .swept
             .insert(owner.clone(), SweptElement { key: key.clone(), written: (time, born), floor, lives });
-        self.shares.add("sweeps", !self.removals.may_miss_renewals && self.is_steady_since(owner, born));
+        self.shares.add("sweeps", !self.may_miss_renewal(owner) && self.is_steady_since(owner, born));
         self.missed_renewal(owner, None)
+    }
+
+    /// Whether a renewal of this collection can come too late for a sweep: from a former member, or by a wrong clock.
+    fn may_miss_renewal(&self, owner: &Key) -> bool {
+        let mut holders = self.ledgers_of(owner).flat_map(|(_, ledger)| ledger.disks.keys());
+        self.removals.have_clocks_drifted || holders.any(|node| self.removals.former.contains(node))
     }
 
     /// A sweep changes nothing: its element has also expired by the deadlines on all other disks, and by a `new` one.
@@ -229,7 +246,7 @@ impl Referee {
         let others = self.processes.keys().flat_map(|node| lives(&self.life_rows_at(*node, owner)));
         let all: Vec<_> = others.chain(new).chain(known.clone()).collect();
         // A node that has missed a renewal may have started the key again: see docs/conflicts.md.
-        let is_final = !self.removals.may_miss_renewals
+        let is_final = !self.may_miss_renewal(owner)
             && self.is_steady_since(owner, *born)
             && known.iter().all(|life| life.floor <= *time);
         // A later life names only the last deadline that has passed.

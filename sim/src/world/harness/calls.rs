@@ -67,6 +67,11 @@ impl StoreCalls {
     pub fn open_count(&self) -> usize {
         self.open.len()
     }
+
+    /// The replies to the Redis commands of a call.
+    pub fn take_replies(&self, id: u64) -> Vec<reknit::redis::RedisReply> {
+        self.memory.lock().replies.remove(&id).unwrap_or_default()
+    }
 }
 
 impl fmt::Debug for StoreCalls {
@@ -96,6 +101,7 @@ impl Harness {
                 self.referee.lock().call_began(id, commands);
                 self.histories.call_began(id, at, &self.nodes[node].settings.id, commands);
             }
+            self.witness_call(at, node, id, &call.kind);
             self.calls.open.insert(id, open);
         } else {
             self.clients.unreachable += 1;

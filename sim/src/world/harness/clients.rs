@@ -96,6 +96,7 @@ impl Harness {
                 if let Some(needs) = Needs::of_request(&request) {
                     self.expect_service(at, self.clients.requests + 1, needs);
                 }
+                self.witness_request(at, node, self.clients.requests + 1, &request);
                 let request = ClientRequest { verb, key: Some(key), request, expected, removes: None };
                 self.send_request(at, node, request);
             }
@@ -114,6 +115,9 @@ impl Harness {
 
     /// A node replied to a request.
     pub fn answered(&mut self, at: Duration, id: u64, reply: &Reply) {
+        if self.witness_reply(at, id, reply) {
+            return;
+        }
         if let Some(pending) = self.clients.pending.get(&id) {
             self.oracle.set_wall(OpId(id), pending.wall.max(self.now(pending.node, at).wall));
         }
@@ -173,6 +177,7 @@ impl Harness {
     /// For each open request to a node, updates the latest time that the node's wall clock has shown. Called before
     /// and after its clock is changed.
     pub(super) fn note_wall(&mut self, at: Duration, node: usize) {
+        self.witness_clocks(at);
         let wall = self.now(node, at).wall;
         self.oracle.note_wall(at, &self.nodes[node].name, wall);
         let pending = self.clients.pending.values_mut().filter(|pending| pending.node == node);

@@ -45,7 +45,9 @@ impl Harness {
             self.oracle.invoked(at, OpId(self.clients.requests), &self.nodes[node].name, &put);
             self.oracle.lost(OpId(self.clients.requests));
         }
-        self.send_request(at, node, ClientRequest::operator("import", Request::Import { entries }));
+        let request = Request::Import { entries };
+        self.witness_request(at, node, self.clients.requests + 1, &request);
+        self.send_request(at, node, ClientRequest::operator("import", request));
     }
 
     /// Starts a second cluster from a backup of a node. Its seed nodes name only each other.

@@ -48,6 +48,7 @@ impl Harness {
 
     /// Shows which links are cut.
     pub(super) fn show_cut_links(&mut self, at: Duration) {
+        self.witness_cuts(at);
         if self.details.is_some() {
             let nodes = 0..self.nodes.len();
             let pairs = nodes.clone().flat_map(|from| nodes.clone().map(move |to| (from, to)));

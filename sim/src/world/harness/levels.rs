@@ -56,8 +56,7 @@ impl Harness {
             ("member-joined", Some(member)) => drop(self.levels.known.insert((node, member))),
             ("member-left" | "member-forgotten", Some(member)) => drop(self.levels.departed.insert(member)),
             ("level-raised", _) => {
-                let level = event.text.split([' ', ',']).find_map(|word| word.parse().ok());
-                if let Some(text) = self.judge_rise(node, level.expect("the event names its level")) {
+                if let Some(text) = self.judge_rise(node, level_in(event)) {
                     self.report(at, Site::Log, Some(node), Finding::new(LEVEL, text));
                 }
             }
@@ -72,7 +71,7 @@ impl Harness {
         // Only the first node decides. The others follow it.
         let follows = level <= self.levels.highest;
         self.levels.highest = level.max(self.levels.highest);
-        if follows || self.nodes[node].was_disk_replaced {
+        if follows {
             return None;
         }
         let lags = |member: &usize| {
@@ -85,4 +84,9 @@ impl Harness {
         let member = &self.nodes[(0..self.nodes.len()).find(lags)?].name;
         Some(format!("raised the cluster level although {member} has only run an earlier release"))
     }
+}
+
+/// The level in the event `level-raised`.
+pub(super) fn level_in(event: &Event) -> u16 {
+    event.text.split([' ', ',']).find_map(|word| word.parse().ok()).expect("the event names its level")
 }

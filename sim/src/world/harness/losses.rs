@@ -79,7 +79,7 @@ impl Harness {
         if !matches!(step, Step::Heal | Step::Restart(_))
             || self.has_sites()
             || self.oracle.has_rules()
-            || self.referee.lock().removals.may_miss_renewals
+            || self.referee.lock().removals.is_any_renewal_at_risk()
         {
             return;
         }

@@ -50,6 +50,7 @@ impl Harness {
         // The checks of the cluster do not concern the nodes of a copy.
         sim_node.is_removed = sim_node.copy.is_some();
         let restored = sim_node.copy.as_mut().and_then(|copy| copy.rows.take());
+        self.witness_start(at, node);
         self.identities.start(self.seed, node, &self.nodes[node]);
         let SimNode { starts: start, name, settings, .. } = &self.nodes[node];
         let start = *start;
@@ -272,8 +273,9 @@ impl Harness {
             self.report(at, Site::Log, Some(node), Finding::new(NOINV, text));
         }
         self.note_for_calls(node, replica, event.name);
+        self.witness_log(at, node, event);
         self.event_counts.add(event.name, node);
-        self.show_event(event.name);
+        self.show_event(node, event);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),
             _ => Cow::Owned(format!("partition {replica}: {}", event.text)),
@@ -403,6 +405,7 @@ impl Harness {
     /// The power of a node failed. `remaining` is the content of its disk.
     pub fn crashed(&mut self, at: Duration, node: usize, boundary: Boundary, remaining: &Dump) {
         self.note_end_of_process(node);
+        self.witness(at, node, reknit_judge::Event::Stopped(node));
         let sim_node = &mut self.nodes[node];
         sim_node.power = NodePower::Off;
         (sim_node.is_paused, sim_node.is_crash_armed) = (false, false);
@@ -430,6 +433,8 @@ impl Harness {
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
         self.note_end_of_process(node);
+        let has_handed_over = self.nodes[node].is_leaving;
+        self.witness(at, node, reknit_judge::Event::Left { node, has_handed_over });
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
         self.oracle.left(&self.nodes[node].name);
@@ -460,6 +465,7 @@ impl Harness {
 
     /// The new disk of a node has the members `known`. The others have yet to enter its table.
     pub(crate) fn members_replaced(&mut self, node: usize, known: &BTreeSet<String>) {
+        self.levels.known.retain(|(of, member)| *of != node || known.contains(&self.nodes[*member].name));
         self.collections.gone.retain(|(of, member), entered| {
             *of != node || entered.is_none() || known.contains(&self.nodes[*member].name)
         });
@@ -475,6 +481,7 @@ impl Harness {
         records: &Dump,
         others: Vec<(usize, Dump)>,
     ) {
+        self.witness_corruption(at, node, key);
         self.oracle.record_corrupted(&self.nodes[node].name, key);
         self.disk_changed(at, node, records, others);
     }

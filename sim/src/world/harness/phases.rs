@@ -56,6 +56,10 @@ impl Harness {
             }
             if let Some(order) = self.orders.pop_front() {
                 self.identities.follow(&order);
+                self.witness_order(at, &order);
+                return order;
+            }
+            if let Some(order) = self.order_final_reads(at) {
                 return order;
             }
             let Some(order) = self.order_for_calls(at).or_else(|| self.advance(at)) else { continue };
@@ -159,6 +163,7 @@ impl Harness {
                 self.orders.push_back(Order::Resume(number));
             }
         }
+        self.witness_clocks(at);
         (0..self.nodes.len()).for_each(|node| self.readmit(node));
         self.stop_copies();
         self.start_all();

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use reknit::model::{Key, MemberState, NodeId};
+use reknit::node::Event;
 use reknit::node::settings::CollisionRule;
 
 use super::Harness;
@@ -48,14 +49,16 @@ impl Harness {
         self.referee.lock().corrupted(node, key, peers.collect());
     }
 
-    pub(super) fn show_event(&mut self, event: &str) {
-        match event {
-            "member-left" | "member-forgotten" => self.referee.lock().removals.may_miss_renewals = true,
+    pub(super) fn show_event(&mut self, node: usize, event: &Event) {
+        match event.name {
+            "member-left" | "member-forgotten" => {
+                self.referee.lock().removals.former.extend(self.member_in(event))
+            }
             "member-suspect" => self.referee.lock().calls.were_apart = true,
-            "resync" => self.referee.lock().has_resynced = true,
+            "resync" => self.referee.lock().resync_began(node),
             _ => {}
         }
-        match event {
+        match event.name {
             "member-left" | "member-forgotten" | "forgotten-returned" | "partition-gaining"
             | "partition-lost" => {
                 self.referee.lock().upset();

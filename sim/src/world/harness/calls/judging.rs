@@ -208,6 +208,7 @@ impl Harness {
         let (node, StoreCall { kind, expected }) = (open.node, &open.call);
         let word = answer.word(kind);
         self.record_answer(at, id, node, answer, &word);
+        self.witness_answer(at, id, answer);
         self.refused_steps.answered(id, answer);
         self.judge_service(at, id, node, refusals::in_answer(answer));
         let mut finding = None;
