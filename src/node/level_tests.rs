@@ -64,7 +64,7 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     assert_eq!(cluster.get_everywhere("k"), ["raised"; 3]);
     assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
     cluster.crash('b');
-    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (10, Format::LATEST));
+    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (11, Format::LATEST));
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_level_never_falls() {
     restart(&mut cluster, "ab", EARLIER);
 
     assert_eq!(levels(&cluster, "ab"), [HIGHEST; 2]);
-    assert_eq!(fence(cluster.node('a').store()), 10);
+    assert_eq!(fence(cluster.node('a').store()), 11);
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let Reply::Refused(Refusal::NotMember(reason)) = cluster.put('c', "k", "v") else {
         panic!("c takes writes")
     };
-    assert!(reason.contains("is at cluster level 9, but c works at level 1 at most"), "{reason}");
+    assert!(reason.contains("is at cluster level 10, but c works at level 1 at most"), "{reason}");
     restart(&mut cluster, "c", LATEST);
     assert_eq!([cluster.get('a', "old"), cluster.get('c', "new")], ["1", "2"]);
 }

@@ -227,7 +227,7 @@ pub(crate) fn look_at(
             passed += usize::from(!is_followed);
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if is_followed && (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
-                let record = rows::record(store, &entry.key)?;
+                let record = rows::recent(store, &entry.key)?;
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
                     step.is_whole = false;

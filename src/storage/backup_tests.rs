@@ -90,7 +90,7 @@ fn a_backup_names_its_format_and_a_later_one_is_refused() {
     };
     assert!(in_format(Format::SECOND).starts_with(MAGIC), "release d5583f5 restores it");
     let mut latest = in_format(Format::LATEST);
-    assert!(latest.starts_with(b"reknit backup 10\n"));
+    assert!(latest.starts_with(b"reknit backup 11\n"));
     let mut restored = Memory::default();
     restore(&mut latest.as_slice(), &mut restored).unwrap();
     assert_eq!(format::of(&restored).unwrap(), Format::LATEST);
@@ -98,5 +98,5 @@ fn a_backup_names_its_format_and_a_later_one_is_refused() {
     latest.splice(..MAGIC.len(), *b"reknit backup 12\n");
 
     let error = check(&mut latest.as_slice()).unwrap_err().to_string();
-    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 10"), "{error}");
+    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 11"), "{error}");
 }

@@ -104,10 +104,7 @@ pub(crate) fn counts_as_key(policy: Policy, versions: &[Version], millis: u64) -
 pub(crate) fn is_absent_history(policy: Policy, versions: &[Version]) -> bool {
     let Policy::History(strategy) = policy else { return false };
     // Without a delete, an edit that needs no ancestors gives a value or a conflict.
-    let stands_alone = |version: &Version| {
-        version.causality.edit().is_some_and(|edit| edit.vector.is_some() || edit.parents.is_empty())
-    };
-    if versions.iter().any(stands_alone) && !versions.iter().any(Version::deletes_history) {
+    if versions.iter().any(history::stands_alone) && !versions.iter().any(Version::deletes_history) {
         return false;
     }
     let (_, view) = history::read(versions, strategy);
