@@ -182,6 +182,13 @@ def fill_cache(node: Node, run: int) -> None:
     node.change(f"cache/hash/{run}", "hash", put=[{"name": "after", "value": "small"}])
 
 
+def fill_shelf(node: Node, run: int) -> None:
+    """Majority edits, and a record with a shelf, which format 11 adds."""
+    for number in range(12):
+        node.write("prefer-network/saved" + "?ack=majority" * (number % 5 == 0), b"save %d of run %d" % (number, run))
+    node.write("prefer-network/saved?offset=0&ack=majority", b"S")
+
+
 def compress(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run(["zstd", "-q", "-19", source, "-o", f"{target}.zst"], check=True)
@@ -227,6 +234,8 @@ def alone(command: list[str], work: Path, folder: Path, flags: list[str], number
             fill_jobs(node, run)
         if number >= 10:
             fill_cache(node, run)
+        if number >= 11:
+            fill_shelf(node, run)
     save(node, folder, with_copies=True)
 
 

@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 21] = [
+const NODES: [&str; 23] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -31,6 +31,8 @@ const NODES: [&str; 21] = [
     "format-9/partitioned",
     "format-10/alone",
     "format-10/partitioned",
+    "format-11/alone",
+    "format-11/partitioned",
 ];
 
 /// Every third node, or all in CI.
