@@ -48,9 +48,9 @@
   edits:
     - file: src/protocol/changes.rs
       find: |
-        if may_have_missed {
+        if may_have_missed(cursor, &seen, &collected, at < log.end()) {
       replace: |
-        if may_have_missed && !IS_ON {
+        if !IS_ON && may_have_missed(cursor, &seen, &collected, at < log.end()) {
 
 - id: steps-one-by-one
   class: hard
@@ -259,9 +259,9 @@
         let is_all_new = !IS_ON &&
     - file: src/protocol/changes.rs
       find: |
-        known.is_recalled(&seen)
+        known.is_recalled(seen)
       replace: |
-        !IS_ON && known.is_recalled(&seen)
+        !IS_ON && known.is_recalled(seen)
 
 - id: no-recall
   class: hard

@@ -45,6 +45,7 @@ impl ClusterLevel {
     /// delete.
     pub const NINTH: ClusterLevel = ClusterLevel(9);
     /// Level 10: majority edits, joined sides and shelves in histories. The row of a collision or a fork tells that the rivals have met.
+    /// An eviction writes a marker for each element, and handshakes tell the clocks of idle nodes.
     pub const TENTH: ClusterLevel = ClusterLevel(10);
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::TENTH;

@@ -84,8 +84,8 @@ impl Feature {
             DroppedElements | RankedOffers | HeldCalls | SideNotes | CollectedHistories => {
                 ClusterLevel::NINTH
             }
-            Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves => ClusterLevel::TENTH,
-            EvictedElements | ToldClocks => ClusterLevel::TENTH,
+            Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves | EvictedElements
+            | ToldClocks => ClusterLevel::TENTH,
         }
     }
 }

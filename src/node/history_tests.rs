@@ -6,7 +6,7 @@ use crate::model::{
     Ack, Condition, DotSet, Key, Policies, Policy, Refusal, Reply, Request, Strategy, VersionId,
 };
 use crate::protocol::conflict::history;
-use crate::storage::{Batch, Storage, Table, rows};
+use crate::storage::{Table, rows};
 use crate::testing::Cluster;
 use crate::testing::counted_reads::count_rows;
 
@@ -333,9 +333,7 @@ fn a_record_is_corrupt_if_a_version_on_its_shelf_is_missing() {
     let key = Key::from_path(KEY).unwrap();
     let mut disk = saved_often(20).disk('a');
     let first = rows::record(&disk, &key).unwrap().versions()[0].dot;
-    let mut batch = Batch::default();
-    batch.remove(Table::Versions, [key.as_bytes(), &rows::encode_dot(first)].concat());
-    disk.apply(batch).unwrap();
+    disk.rows_mut(Table::Versions).remove(&[key.as_bytes(), &rows::encode_dot(first)].concat());
 
     assert!(!rows::record(&disk, &key).unwrap().is_sound());
 }

@@ -173,14 +173,7 @@ pub(crate) fn look_at(
     let Some(mut at) = start(store, cursor, &log, &seen, &untold)? else { return Ok(Look::Behind) };
     // A node may know of collected dots that it has not seen yet. They count once it has.
     let collected = rows::dot_set(store, Table::Collected)?.intersection(&seen);
-    let may_have_missed = match &cursor.known {
-        Some(known) => {
-            known.is_recalled(&seen)
-                || known.harmless().is_some_and(|harmless| !harmless.includes(&collected))
-        }
-        None => at < log.end() && cursor.collected.is_some_and(|digest| digest != collected.digest()),
-    };
-    if may_have_missed {
+    if may_have_missed(cursor, &seen, &collected, at < log.end()) {
         return Ok(Look::Lost);
     }
     let mut known = cursor.known.clone();
@@ -252,6 +245,16 @@ pub(crate) fn look_at(
     }
     step.cursor = after(&step, log.end(), known);
     Ok(Look::Step(step))
+}
+
+/// Whether a client may lack a delete that this node has garbage-collected. `has_news` tells whether the log goes on after its place.
+fn may_have_missed(cursor: &ChangeCursor, seen: &DotSet, collected: &DotSet, has_news: bool) -> bool {
+    match &cursor.known {
+        Some(known) => {
+            known.is_recalled(seen) || known.harmless().is_some_and(|harmless| !harmless.includes(collected))
+        }
+        None => has_news && cursor.collected.is_some_and(|digest| digest != collected.digest()),
+    }
 }
 
 /// The place in this node's log after which a client continues. `None` if the node is behind the client.

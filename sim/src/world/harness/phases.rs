@@ -348,7 +348,7 @@ impl Harness {
     pub(super) fn note_garbage(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) {
         let has_garbage = |(node, disk): (&usize, &Dump)| {
             let soon = self.now(*node, at).wall.0 + OBSERVATION_MAX.as_millis() as u64;
-            disk.with_partitions().iter().flat_map(|(_, row)| row).any(|version| !version.is_live_at(soon))
+            disk.with_partitions().values().flatten().any(|version| !version.is_live_at(soon))
         };
         self.collections.had_garbage = records.iter().any(has_garbage);
     }

@@ -174,7 +174,7 @@ fn explore(design: Design, nodes: usize, writes_max: usize) -> Result<usize, Wor
                     .map(|state| state.bytes[0])
             });
             if shown.is_none_or(|number| outdated >> number & 1 == 1) {
-                return Err(world);
+                return Err(world.clone());
             }
         }
         todo.extend(
