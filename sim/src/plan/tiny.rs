@@ -207,7 +207,7 @@ impl TinyStory {
             ("cell/k", 7) => format!("expire {node} {key} {life}"),
             ("cell/k", _) => format!("put {node} {key} {number}{ttl}"),
             (_, 2) => format!("apply {node} put {key} {value} if={}", self.rng.pick(&["absent", "read"])),
-            ("k", 3) => format!("redis {node} EVAL {TOGGLE_SCRIPT} 1 {key} {value}"),
+            ("k", 3) => format!("redis {node} EVAL {TOGGLE_SCRIPT:?} 1 {key} {value}"),
             ("k", 4) => format!("redis {node} MULTI and GETSET {key} {value} and EXEC"),
             ("h/k", 3..7) => format!("put {node} {key} {value} offset={}", self.rng.number(0, 3)),
             ("s/k", 3..7) => {
