@@ -110,14 +110,19 @@ impl HistoryFacts {
     }
 
     /// Whether a resync may have orphaned a transaction, or left it without its parents: it is based on a value whose delete
-    /// its writer had not seen, and that delete is collected.
+    /// its writer had not seen, or is itself such a value, and that delete is collected.
     fn is_of_deleted_value(&self, dot: Dot, deleted: &VersionVector) -> bool {
         let Some(transaction) = self.known().find(|it| it.dot == dot).map(Transaction::read) else {
             return false;
         };
         let parents = transaction.parents.iter().map(|parent| parent.dot);
         let named = parents.chain(transaction.vector.iter().flat_map(VersionVector::dots)).collect();
-        self.closure(named).dots().any(|ancestor| deleted.covers(ancestor))
+        let ancestors = self.closure(named);
+        let collected = self.deletes().filter(|delete| deleted.covers(delete.dot));
+        let deleted_at = collected.map(|delete| delete.stamp).max();
+        let mut branch = self.known().filter(|it| it.dot == dot || ancestors.covers(it.dot));
+        ancestors.dots().any(|ancestor| deleted.covers(ancestor))
+            || branch.any(|it| it.side_note().is_none() && Some(it.stamp) <= deleted_at)
     }
 
     /// Adds the parents and vectors of all ancestors. A version vector leaves out dots that were collected before it was

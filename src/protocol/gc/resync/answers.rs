@@ -1,7 +1,7 @@
 //! The peer's side of a resync: it answers the requests of a stale member.
 
 use super::*;
-use crate::model::{Strategy, Version};
+use crate::model::{Stamp, Strategy, Version};
 use crate::protocol::conflict::cell;
 use crate::storage::rows::evidence::Gaps;
 
@@ -94,7 +94,7 @@ impl Resync {
 ///
 /// The version stays if this node holds it, or if a merge with this node's versions will decide about it. A
 /// tombstone that this node has not seen always stays, because it cannot restore a value. A transaction that
-/// this node has not seen also stays, because it may be based on transactions that were truncated since.
+/// this node has not seen also stays, because it may be based on transactions that were truncated since, unless its key was deleted later.
 ///
 /// # Errors
 /// Fails if the disk is broken.
@@ -130,9 +130,14 @@ pub fn judge(
                 && (policy.keeps_concurrent() || !evidence::is_deleted(store, &held.key, held.stamp)?);
             // A strategy that applies or drops the member's branch must know that its value was deleted.
             let is_truncated = has_seen && versions.iter().all(|version| version.dot != held.dot);
-            let is_of_deleted = is_truncated
-                && policy.strategy().is_some_and(|it| !matches!(it, Strategy::PreferLocal | Strategy::Fail))
-                && evidence::is_deleted(store, &held.key, held.stamp)?;
+            let follows_deletes =
+                policy.strategy().is_some_and(|it| !matches!(it, Strategy::PreferLocal | Strategy::Fail));
+            let is_before_delete = follows_deletes && evidence::is_deleted(store, &held.key, held.stamp)?;
+            // A first edit has no base whose removal would take it along. Side notes have no timestamp.
+            if is_before_delete && !has_seen && held.stamp > Stamp::default() {
+                return Ok(ResyncVerdict::Orphan);
+            }
+            let is_of_deleted = is_truncated && is_before_delete;
             merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp) && !is_of_deleted
                 || cell::stale::is_continued(policy, versions, collected, held.dot)
         }
