@@ -14,8 +14,9 @@ fn bed() -> Bed {
 #[tokio::test]
 async fn only_keys_with_several_values_are_conflicts() {
     let bed = bed();
-    for key in ["cart/1", "cart/2", "cart/2", "cart/3", "cart/3", "log/1", "log/1", "plain"] {
-        bed.put(key, "1").await;
+    let keys = ["cart/1", "cart/2", "cart/2", "cart/3", "cart/3", "log/1", "log/1", "plain"];
+    for (number, key) in keys.into_iter().enumerate() {
+        bed.put(key, &number.to_string()).await;
     }
 
     let all = bed.ask("GET /conflicts").await.json();

@@ -10,8 +10,8 @@ async fn explain_lists_every_version_with_its_fate() {
         [(b"cart/".to_vec(), Policy::Siblings), (b"log/".to_vec(), Policy::History(Strategy::PreferNetwork))];
     setup.settings.policies = Policies::new(rules).unwrap();
     let bed = setup.start();
-    for key in ["cart/1", "cart/1", "log/1", "log/1", "plain"] {
-        bed.put(key, "1").await;
+    for (number, key) in ["cart/1", "cart/1", "log/1", "log/1", "plain"].into_iter().enumerate() {
+        bed.put(key, &number.to_string()).await;
     }
     bed.ask("DELETE /kv/gone").await;
     let explain = async |key: &str| bed.ask(&format!("GET /kv/{key}?explain")).await;

@@ -330,8 +330,8 @@ fn a_timestamp_from_the_far_future_does_not_move_the_clock() {
               reply #2: ok @9999000.8.a2 on 1
               send b: push k=blue @9999000.8.a2
             put m green
-              reply #3: ok @1000.2.a3 on 1
-              send b: push m=green @1000.2.a3
+              reply #3: ok @1000.3.a3 on 1
+              send b: push m=green @1000.3.a3
             get k
               reply #4: blue @9999000.8.a2
         "#]],

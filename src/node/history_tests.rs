@@ -147,9 +147,9 @@ fn a_node_that_crashes_between_merges_has_each_transaction_once() {
 
     assert_eq!(cluster.get_everywhere(KEY), ["ab.."; 3]);
     for name in ['a', 'b', 'c'] {
-        // Three transactions, and the side note of each node.
-        assert_eq!(cluster.records(name).len(), 6);
-        assert_eq!(cluster.row_count(name, Table::Versions), 6);
+        // Three transactions, the side note of each node, and the word of both writers that they have raced.
+        assert_eq!(cluster.records(name).len(), 8);
+        assert_eq!(cluster.row_count(name, Table::Versions), 8);
         assert_eq!(cluster.row_count(name, Table::Records), 1);
         assert_eq!(cluster.row_count(name, Table::Dots), 6);
     }
@@ -311,7 +311,7 @@ fn saved_often(saves: usize) -> Cluster {
 fn a_request_reads_as_few_rows_after_many_saves_as_after_ten_and_no_edit_is_lost() {
     let key = Key::from_path(KEY).unwrap();
     let rows_read =
-        |cluster: &Cluster, name| count_rows(&cluster.disk(name), |disk| rows::recent(disk, &key)).1;
+        |cluster: &Cluster, name| count_rows(cluster.node(name).store(), |disk| rows::recent(disk, &key)).1;
     let (few, many) = (saved_often(10), saved_often(100));
 
     for name in ['a', 'b'] {
@@ -331,7 +331,7 @@ fn a_full_write_makes_room_for_patches_at_once() {
 #[test]
 fn a_record_is_corrupt_if_a_version_on_its_shelf_is_missing() {
     let key = Key::from_path(KEY).unwrap();
-    let mut disk = saved_often(20).disk('a');
+    let mut disk = saved_often(20).node('a').store().tables().clone();
     let first = rows::record(&disk, &key).unwrap().versions()[0].dot;
     disk.rows_mut(Table::Versions).remove(&[key.as_bytes(), &rows::encode_dot(first)].concat());
 

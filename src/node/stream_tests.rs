@@ -146,6 +146,9 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
               send b: meet
             b: meet
               send b: pull
+              at the latest level:
+                send b: meet
+                send b: pull
             c: table
               event member-joined: c at c:7000
               send b: news a/1.0 c/1.0
@@ -306,6 +309,8 @@ fn a_silent_stream_is_retried_with_backoff() {
               event bootstrap-finished: received 1 entries; accepting writes
               event caught-up: took 1 entries from b
             after 60s
+              at the latest level:
+                61000 send b: meet seen b1
         "#]],
     );
 }
