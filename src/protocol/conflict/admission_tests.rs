@@ -1,7 +1,7 @@
 use bytes::Bytes;
 
 use super::*;
-use crate::model::{Causality, Dot, DotSet, Origin, WallTime};
+use crate::model::{Causality, Dot, DotSet, Edit, Origin, WallTime};
 use crate::protocol::conflict::key_state::Known;
 
 fn version(seq: u64, millis: u64) -> Version {
@@ -41,13 +41,17 @@ fn patch() -> Change {
 #[test]
 fn a_full_history_refuses_patches_only() {
     let history = Policy::History(Strategy::default());
-    let versions: Vec<Version> = (1..=TRANSACTIONS_MAX as u64).map(|seq| version(seq, seq)).collect();
+    let edit = Edit { kind: EditKind::Patch { offset: 0 }, parents: Vec::new(), vector: None };
+    let patched = |seq| Version { causality: Causality::of_edit(edit.clone(), None), ..version(seq, seq) };
+    let versions: Vec<Version> = (1..=TRANSACTIONS_MAX as u64).map(patched).collect();
 
     let limit = Refusal::HistoryFull { what: "transactions".into(), limit: TRANSACTIONS_MAX };
     assert_eq!(refused(history, &versions, &patch()), Some(limit));
     assert_eq!(refused(history, &versions[1..], &patch()), None);
     assert_eq!(refused(history, &versions, &full()), None);
     assert_eq!(refused(history, &versions, &Change::Tombstone), None);
+    let last = TRANSACTIONS_MAX as u64 + 1;
+    assert_eq!(refused(history, &[versions, vec![version(last, last)]].concat(), &patch()), None);
 }
 
 #[test]

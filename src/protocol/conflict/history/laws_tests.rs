@@ -146,7 +146,10 @@ proptest! {
                     let last = view.order.last().expect("there is a write");
                     prop_assert!(view.heads.contains(last), "it ends at a head");
                 }
-                Strategy::Fail => prop_assert_eq!(view.conflict, view.heads.len() > 1),
+                Strategy::Fail => {
+                    let has_value = view.heads.iter().any(|at| dag.transaction(*at).kind != EditKind::Delete);
+                    prop_assert_eq!(view.conflict, view.heads.len() > 1 && has_value);
+                }
             }
             let listed = (0..writes.len()).map(|at| view.fate(&dag, at));
             let kept = listed.filter(|fate| *fate == Fate::Kept).count();
