@@ -1,6 +1,6 @@
 about: >
   A counter has expired on a, which collects it and counts again. On the clock of b, the old deadline still lies ahead. When b joins
-  the two versions, that deadline must not come to cover the new increment.
+  the two versions, that deadline must not come to cover the new increment. From level 10 on, a would go by the clock of b.
 seed: 1
 
 cluster:
@@ -9,6 +9,7 @@ cluster:
 clocks:
   b: { skew: -200s }
 timeline:
+  - 0s downgrade b 9
   - 1s add b cell/n 1 ttl=80s
   - 8s add a cell/n 2
   - 90s expect get a cell/n is 2
