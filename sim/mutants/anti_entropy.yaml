@@ -6,12 +6,12 @@
   edits:
     - file: src/protocol/anti_entropy/chunks.rs
       find: |
-        let (old, new) = match history::appended_patch(before, after) {
+        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
       replace: |
         if IS_ON && !before.is_empty() {
             return Ok(());
         }
-        let (old, new) = match history::appended_patch(before, after) {
+        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
 
 - id: session-silent
   class: hard

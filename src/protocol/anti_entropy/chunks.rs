@@ -19,7 +19,6 @@ use crate::model::{Key, RangeDigest, Version};
 use crate::protocol::anti_entropy::chunk_table::ChunkTable;
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::key_range::KeyRange;
-use crate::protocol::conflict::history;
 use crate::storage::rows::StoredChunk;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Read, StorageError, rows};
@@ -131,14 +130,7 @@ impl Chunks {
         before: &[Version],
         after: &[Version],
     ) -> Result<(), StorageError> {
-        let (old, new) = match history::appended_patch(before, after) {
-            // A long chain of patches is not hashed again for each.
-            Some(patch) => {
-                let added = self.key.digest(key, std::slice::from_ref(patch));
-                (RangeDigest::default(), RangeDigest { keys: 0, ..added })
-            }
-            None => (self.large.take(&self.key, key, before), self.key.digest(key, after)),
-        };
+        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
         let replace = |digest: &mut RangeDigest| {
             digest.part(&old);
             digest.join(&new);

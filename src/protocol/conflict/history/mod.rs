@@ -197,30 +197,6 @@ pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     past.iter().map(|at| dag.transaction(*at).dot).chain(dag.notes_before(checkpoint, &past)).collect()
 }
 
-/// The only new version of a row, if it is a patch of its only head. The [`past`] of the row then stays, and so does the key.
-pub(crate) fn appended_patch<'a>(before: &[Version], after: &'a [Version]) -> Option<&'a Version> {
-    if before.is_empty() || after.len() != before.len() + 1 {
-        return None;
-    }
-    let place = before.iter().zip(after).position(|(old, new)| old != new).unwrap_or(before.len());
-    let patch = &after[place];
-    let is_plain = edit(patch).is_some_and(|edit| edit.vector.is_none() && edit.parents.len() == 1);
-    let has_value =
-        before.iter().all(|old| !old.deletes_history() && !old.tombstone) && before.iter().any(stands_alone);
-    let is_appended = is_plain && !patch.deletes_history() && before[place..] == after[place + 1..];
-    (is_appended
-        && has_value
-        && ends(before) == 1
-        && ends(after) == 1
-        && missing_parents(patch, before).count() == 0)
-        .then_some(patch)
-}
-
-/// Whether a transaction is shown without any other.
-pub(crate) fn stands_alone(version: &Version) -> bool {
-    edit(version).is_some_and(|edit| edit.vector.is_some() || edit.parents.is_empty())
-}
-
 /// The transactions that can be truncated if no node can write concurrently with those in `stable` any more.
 /// These are the ancestors of the latest checkpoint whose ancestors are all stable, and their stable side notes.
 pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {
