@@ -77,6 +77,11 @@ impl Clocks {
         (0..self.readings.len()).map(|node| self.range(node, from, to).0).min().unwrap_or(0)
     }
 
+    /// Whether a clock that shows `own` is ahead of one that shows `other` by more than twice `max_clock_drift`.
+    pub fn is_far_ahead(&self, own: u64, other: u64) -> bool {
+        own.saturating_sub(other) > self.drift_max.saturating_mul(2)
+    }
+
     /// The most that any clock can have shown until `at`.
     pub fn fastest(&self, at: Duration) -> u64 {
         let peaks = (0..self.readings.len()).map(|node| self.peak(node, at));

@@ -124,6 +124,15 @@ impl<'a> Cluster<'a> {
         self.rules_of(key).map(|rule| rule.since).min().unwrap_or(NEVER)
     }
 
+    /// Whether some nodes had a placement rule for a key, while others had not yet restarted with it.
+    pub fn did_rules_differ(&self, key: &[u8], at: Duration) -> bool {
+        let since = self.placed_since(key);
+        let lacks_rule = |life: &NodeLife| {
+            life.starts.iter().rfind(|start| **start <= at).is_some_and(|last| *last < since)
+        };
+        since <= at && self.nodes.iter().any(lacks_rule)
+    }
+
     /// Whether each node always had a replica of a key.
     pub fn is_everywhere(&self, key: &[u8]) -> bool {
         self.rules_of(key).all(|rule| rule.is_everywhere)

@@ -56,11 +56,9 @@ impl<'a> Case<'a> {
         let Moment { node, began, ended, .. } = self.read.at;
         let clocks = &self.cluster.clocks;
         let is_asked_elsewhere = self.is_placed(self.read.at) || self.read.is_majority || write.is_routed;
-        let earliest = if is_asked_elsewhere {
-            clocks.slowest(began, ended)
-        } else {
-            clocks.range(node, began, ended).0
-        };
+        let (own, slowest) = (clocks.range(node, began, ended).0, clocks.slowest(began, ended));
+        // In a transaction that writes, a node that is far ahead of its peers goes by their clocks.
+        let earliest = if is_asked_elsewhere || clocks.is_far_ahead(own, slowest) { slowest } else { own };
         earliest >= Case::latest_deadline(write)
     }
 

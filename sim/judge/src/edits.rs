@@ -107,6 +107,9 @@ impl<'a> Case<'a> {
             && head.at.ended < edit.at.began
             && !self.excuses(Limit::StaleBranch, is_unprotected)
             && !self.excuses(Limit::ClockAhead, seems_later)
+            && !self.excuses(Limit::MajorityLost, || {
+                [head, edit].iter().any(|it| self.cluster.did_rules_differ(self.subject.key, it.at.began))
+            })
     }
 
     /// Judges a fork of two single edits.

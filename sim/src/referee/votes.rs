@@ -67,11 +67,10 @@ impl Referee {
         result: &Version,
         [before, after]: [&KnownMembers; 2],
     ) {
-        let has_marks = self.processes.get(&node).is_some_and(|it| it.level >= Some(ClusterLevel::TENTH));
-        if result.votes == 1 && has_marks {
-            // A mark precedes its poll. If it stays, the end of the run judges it.
-            return;
-        }
+        // A node may learn of the level in the turn in which it marks.
+        let has_marks = self.processes.values().any(|it| it.level >= Some(ClusterLevel::TENTH));
+        // A mark precedes its poll, so it may be wrong. If it is right, it counts as judged.
+        let is_mark = result.votes == 1 && has_marks;
         let Some(ledger) = self.keys.get(key) else { return };
         let mut ballots = Ballots::at(ledger, result.stamp);
         let Some(since) = ballots.values.iter().map(|known| known.born).min() else { return };
@@ -98,7 +97,7 @@ impl Referee {
         let most = ballots.most(result.vote_winner.unwrap_or(result.dot));
         let is_tie = ballots.values.len() > 2 && most >= ballots.least(ballots.leader());
         let is_judged = fault.is_none() && ballots.possible_winners().count() == 1;
-        let fault = fault.filter(|_| !is_tie);
+        let fault = fault.filter(|_| !is_tie && !is_mark);
         self.findings.extend(fault.map(|text| (node, Finding::of_key(VOTE, key, text))));
         self.keys.entry(key.clone()).or_default().judged_results.extend(is_judged.then_some(result.dot));
     }

@@ -29,6 +29,8 @@ pub(super) struct ExpiryGuard {
     /// The time of the last input.
     last: Now,
     period: ClockPeriod,
+    /// The last write that this process made while it was far ahead of its peers. Its deadline may be in their time.
+    written_ahead: Option<Dot>,
     next_save: Instant,
     sweep: Option<ExpirySweep>,
 }
@@ -59,7 +61,13 @@ impl ExpiryGuard {
     pub(super) fn new(stored: Stamp, now: Now) -> ExpiryGuard {
         let wall = WallTime(stored.millis);
         let period = ClockPeriod { began: wall, written: None };
-        ExpiryGuard { last: Now { wall, ..now }, period, next_save: now.mono + SAVE_INTERVAL, sweep: None }
+        ExpiryGuard {
+            last: Now { wall, ..now },
+            period,
+            written_ahead: None,
+            next_save: now.mono + SAVE_INTERVAL,
+            sweep: None,
+        }
     }
 }
 
@@ -86,6 +94,9 @@ impl<S: Storage> Node<S> {
         let reached = Stamp::at(last.wall).max(replica.clock().high_water());
         let is_far = replica.clock().is_far(reached, now);
         let written = replica.last_write();
+        if replica.clock().for_writes(last).is_ahead() {
+            guard.written_ahead = written;
+        }
         if is_far {
             self.collections.on_clock_set_back();
             let (period, reached) = (guard.period, WallTime(reached.millis).max(expected));
@@ -151,8 +162,9 @@ impl<S: Storage> Node<S> {
         let has_set = cell::of(value).is_none_or(|cell| {
             cell.shares.iter().any(|it| Dot { origin: it.id.origin, seq: it.touched } == value.dot)
         });
+        let ExpiryGuard { period, written_ahead, .. } = &self.space.expiry;
         self.cx.replica.origin() == Some(value.dot.origin)
-            && self.space.expiry.period.written.is_none_or(|written| written < value.dot)
+            && [period.written, *written_ahead].into_iter().flatten().all(|written| written < value.dot)
             && value.votes == 0
             && has_set
             && deadline <= self.cx.now.wall

@@ -179,11 +179,11 @@ impl Harness {
         self.witness(at, node, Event::Corrupted(node, answers::bytes_of(&key)));
     }
 
-    /// A store has planned these writes in a turn of its node. An operator sees evictions as the event `evicted`.
-    pub(super) fn witness_plan(&mut self, at: Duration, node: usize, writes: &[(usize, Request)]) {
+    /// A store has planned this request in a turn of its node. An operator sees evictions as the event `evicted`.
+    pub(super) fn witness_plan(&mut self, at: Duration, node: usize, request: &Request) {
         if !self.witness.history.settings.caches.is_empty() {
             self.witness_time(at);
-            let evictions = writes.iter().filter_map(|(_, write)| answers::eviction(write));
+            let evictions = answers::evictions(request);
             // The store of a node can read the effect before the plan is reported.
             self.witness.add(node, at.saturating_sub(FINAL_TIME_MAX), at, evictions);
         }

@@ -197,6 +197,11 @@ pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     past.iter().map(|at| dag.transaction(*at).dot).chain(dag.notes_before(checkpoint, &past)).collect()
 }
 
+/// Whether a transaction is shown without any other.
+pub(crate) fn stands_alone(version: &Version) -> bool {
+    edit(version).is_some_and(|edit| edit.vector.is_some() || edit.parents.is_empty())
+}
+
 /// The transactions that can be truncated if no node can write concurrently with those in `stable` any more.
 /// These are the ancestors of the latest checkpoint whose ancestors are all stable, and their stable side notes.
 pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {

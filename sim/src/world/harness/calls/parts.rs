@@ -33,9 +33,9 @@ impl Harness {
         let planned = std::mem::take(&mut *self.calls.planned.lock().expect("no panic with the lock held"));
         for (id, request) in planned {
             let Some(node) = self.calls.requests.get(&id).map(|waiting| waiting.node) else { continue };
+            self.witness_plan(at, node, &request);
             let is_atomic = matches!(request, Request::Atomic { .. });
             let writes = if is_atomic { writes_of_steps(&request) } else { vec![(0, request)] };
-            self.witness_plan(at, node, &writes);
             let parts = self.invoke_parts(at, node, id, &writes);
             self.calls.requests.get_mut(&id).expect("it was just there").parts = parts;
         }

@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use reknit::StoreErrorKind;
+use reknit::model::steps::AtomicStep;
 use reknit::model::{Ack, Condition, Key, Lifetime, Refusal, Reply, Request, VersionId};
 use reknit::redis::RedisReply;
 use reknit_judge::{Action, Change, Context, Found, Outcome, Stamp};
 
 use crate::calls::client::filled;
 use crate::check::answers::{CallAnswer, Shown, ShownState};
+use crate::oracle::steps::write_of;
 use crate::plan::calls::TOGGLE_SCRIPT;
 use crate::scenario::calls::{ApplyPart, CallKind, ITEM, PartAction, without_scripts};
 
@@ -135,8 +137,18 @@ pub(super) fn full_disk(request: &Request, reply: &Reply, capacity: u32) -> Opti
     Some(Action::DiskFull { bytes: value.len() as u64, capacity: capacity.into() })
 }
 
+/// The evictions that a planned request may contain.
+pub(super) fn evictions(request: &Request) -> Vec<Action> {
+    let Request::Atomic { steps } = request else { return eviction(request).into_iter().collect() };
+    let of_step = |step: &AtomicStep| match step.key.names_ranges() {
+        true => Some(Action::Evict(bytes_of(&step.key.owner()?))),
+        false => eviction(&write_of(step)?),
+    };
+    steps.iter().filter_map(of_step).collect()
+}
+
 /// The eviction that a planned write may be: it ends the life of a string or of a collection.
-pub(super) fn eviction(write: &Request) -> Option<Action> {
+fn eviction(write: &Request) -> Option<Action> {
     let key = match write {
         Request::Put { key, .. } if key.element().is_none() => key.owner()?,
         Request::Delete { key, .. } | Request::Expire { key, .. } => {
