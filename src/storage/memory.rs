@@ -1,7 +1,7 @@
 //! Storage in memory. The fast world of the simulator uses it, and tests compare the real engine with it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use super::{Batch, Range, RawRow, Read, RowChange, Storage, StorageError, Table};
@@ -97,19 +97,29 @@ pub struct Memory {
     undo: Vec<(Table, Vec<u8>, Option<Vec<u8>>)>,
     persist_takes: Duration,
     fails: Option<Fails>,
-    follower: Mutex<Option<Follower>>,
+    journal: Journal,
 }
 
-/// A copy of the tables that gets their changes later. Images share rows with it, so a write copies no table.
-#[derive(Debug)]
-struct Follower {
+/// The rows that have changed since a [`Follower`] began.
+#[derive(Debug, Default)]
+struct Journal {
+    /// Each follower of this journal holds a clone.
+    name: Arc<()>,
+    rows: Vec<(Table, Vec<u8>)>,
+}
+
+/// A copy of a disk that gets its changes later. Images share rows with it, so a write copies no table.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct Follower {
+    journal: Arc<()>,
+    /// The number of the journal's rows that `tables` has.
+    applied: usize,
     tables: Tables,
-    /// The rows that have changed since the last image.
-    stale: Vec<(Table, Vec<u8>)>,
 }
 
-/// With more stale rows, the follower is dropped.
-const STALE_ROWS_MAX: usize = 4096;
+/// With more rows, a new journal begins.
+const JOURNAL_ROWS_MAX: usize = 4096;
 
 /// The operation that a failing disk refuses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,7 +148,7 @@ impl Memory {
 
     /// The rows on the disk, for simulated corruption.
     pub fn tables_mut(&mut self) -> &mut Tables {
-        self.follower = Mutex::default();
+        self.journal = Journal::default();
         &mut self.tables
     }
 
@@ -149,14 +159,15 @@ impl Memory {
 
     /// An image of [`Memory::tables`]. If the last one has been dropped, its cost follows the changes since then.
     #[doc(hidden)]
-    pub fn image(&self) -> Tables {
-        let mut follower = self.follower.lock().unwrap_or_else(PoisonError::into_inner);
-        let follower =
-            follower.get_or_insert_with(|| Follower { tables: self.tables.clone(), stale: Vec::new() });
-        for (table, key) in follower.stale.drain(..) {
-            let value = self.tables.rows(table).get(&key).cloned();
-            follower.tables.set(table, key, value);
+    pub fn image(&self, follower: &mut Follower) -> Tables {
+        let Journal { name, rows } = &self.journal;
+        if !Arc::ptr_eq(name, &follower.journal) {
+            *follower = Follower { journal: name.clone(), applied: rows.len(), tables: self.tables.clone() };
         }
+        for (table, key) in &rows[follower.applied..] {
+            follower.tables.set(*table, key.clone(), self.tables.rows(*table).get(key).cloned());
+        }
+        follower.applied = rows.len();
         follower.tables.clone()
     }
 
@@ -199,10 +210,11 @@ impl Storage for Memory {
             let before = self.tables.set(table, key.to_vec(), value.map(Vec::from));
             self.undo.push((table, key.to_vec(), before));
         }
-        let follower = self.follower.get_mut().unwrap_or_else(PoisonError::into_inner);
-        follower.take_if(|follower| follower.stale.len() > STALE_ROWS_MAX);
-        if let Some(follower) = follower {
-            follower.stale.extend(batch.iter().map(|change| (change.table, change.key.to_vec())));
+        if self.journal.rows.len() > JOURNAL_ROWS_MAX {
+            self.journal = Journal::default();
+        }
+        if Arc::strong_count(&self.journal.name) > 1 {
+            self.journal.rows.extend(batch.iter().map(|change| (change.table, change.key.to_vec())));
         }
         Ok(())
     }
@@ -226,19 +238,19 @@ mod tests {
     #[test]
     fn each_image_has_the_rows_of_its_moment() {
         let mut disk = Memory::default();
-        let mut images = Vec::new();
+        let (mut images, mut follower) = (Vec::new(), Follower::default());
         for value in [&b"red"[..], b"green", b"blue"] {
             let mut batch = Batch::default();
             batch.put(Table::Records, b"k", value);
             disk.apply(batch).unwrap();
-            images.push((disk.image(), value));
+            images.push((disk.image(&mut follower), value));
         }
         disk.tables_mut().rows_mut(Table::Records).clear();
 
         assert!(
             images.iter().all(|(image, value)| image.get(Table::Records, b"k").unwrap().unwrap() == *value)
         );
-        assert_eq!(&disk.image(), disk.tables());
+        assert_eq!(&disk.image(&mut follower), disk.tables());
     }
 
     #[test]

@@ -394,14 +394,27 @@ fn only_the_writers_of_colliding_values_may_request_votes() {
          put b k=blue @10 b1
          push a a1
          push b b1
-         version a2 k=blue @10 a2 winner=b1 votes=2 joined=98
-         version b2 k=red @10 b2 winner=a1 votes=1 joined=97
-         version b3 k=red @10 b3 winner=a1 votes=3 joined=97
-         version b4 k=blue @10 b4 winner=a2 votes=4 joined=98
+         version a2 k=blue @10 a2 winner=b1 votes=3 joined=98
+         version b2 k=red @10 b2 winner=a1 votes=2 joined=97
+         version b3 k=red @10 b3 winner=a1 votes=4 joined=97
+         version b4 k=blue @10 b4 winner=a2 votes=5 joined=98
          push a a2";
     passes(&format!("{collision}\n push b b2\n end a: a2 ; b: a2"));
     violates(&format!("{collision}\n push b b2\n push b b3\n end a: b3 ; b: b3"), &["VOTE"]);
     violates(&format!("{collision}\n push b b4\n end a: b4 ; b: b4"), &["NOINV"]);
+}
+
+#[test]
+fn each_node_marks_each_value_at_most_once() {
+    let marked = |marks: u32| {
+        let mark = |n| format!("version a{n} k=blue @10 a{n} winner=b1 votes=1 joined=98\n push a a{n}\n");
+        let (marks, last) = ((2..marks + 2).map(mark).collect::<String>(), marks + 1);
+        format!(
+            "put a k=red @10 a1\n put b k=blue @10 b1\n push a a1\n push b b1\n {marks} end a: a{last} ; b: a{last}"
+        )
+    };
+    passes(&marked(4));
+    violates(&marked(5), &["VOTE"]);
 }
 
 #[test]
@@ -410,10 +423,10 @@ fn a_backup_excuses_one_copy_of_its_vote_result() {
          put b k=blue @10 b1
          push a a1
          push b b1
-         version b2 k=red @10 b2 winner=a1 votes=1 joined=97
-         version a2 k=blue @10 a2 winner=b1 votes=2 joined=98
-         version a3 k=blue @10 a3 winner=b1 votes=2 joined=98
-         version a4 k=blue @10 a4 winner=b1 votes=2 joined=98
+         version b2 k=red @10 b2 winner=a1 votes=2 joined=97
+         version a2 k=blue @10 a2 winner=b1 votes=3 joined=98
+         version a3 k=blue @10 a3 winner=b1 votes=3 joined=98
+         version a4 k=blue @10 a4 winner=b1 votes=3 joined=98
          push b b2
          push a a2";
     let (restore, copy) = ("wipe a: a2 ; b: b2", "push a a3");

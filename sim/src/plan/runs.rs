@@ -17,7 +17,7 @@ pub const RANDOM_ALL: &str = "random-all";
 
 /// A kind of run in a sweep of all kinds.
 #[derive(Clone, Copy, Debug)]
-struct Share {
+struct SweepShare {
     name: &'static str,
     /// Its share of the sweep's time.
     percent: u64,
@@ -26,35 +26,35 @@ struct Share {
     millis: u64,
 }
 
-const SHARES: [Share; 15] = [
-    Share { name: variations::NAME, percent: 50, millis: 75 },
-    Share { name: pairs::NAME, percent: 2, millis: 20 },
-    Share { name: RANDOM_TINY, percent: 9, millis: 110 },
-    Share { name: RANDOM, percent: 6, millis: 400 },
-    Share { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
-    Share { name: RANDOM_DENSE, percent: 5, millis: 450 },
-    Share { name: RANDOM_COLLECTIONS, percent: 5, millis: 270 },
-    Share { name: RANDOM_MIXED, percent: 5, millis: 500 },
-    Share { name: queues::NAME, percent: 3, millis: 1300 },
-    Share { name: RANDOM_SITES, percent: 2, millis: 500 },
-    Share { name: storm::NAME, percent: 2, millis: 450 },
-    Share { name: service::NAME, percent: 2, millis: 400 },
-    Share { name: costs::NAME, percent: 1, millis: 400 },
-    Share { name: turns::NAME, percent: 1, millis: 800 },
-    Share { name: unseen::NAME, percent: 1, millis: 150 },
+const SHARES: [SweepShare; 15] = [
+    SweepShare { name: variations::NAME, percent: 50, millis: 75 },
+    SweepShare { name: pairs::NAME, percent: 2, millis: 20 },
+    SweepShare { name: RANDOM_TINY, percent: 9, millis: 110 },
+    SweepShare { name: RANDOM, percent: 6, millis: 400 },
+    SweepShare { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
+    SweepShare { name: RANDOM_DENSE, percent: 5, millis: 450 },
+    SweepShare { name: RANDOM_COLLECTIONS, percent: 5, millis: 270 },
+    SweepShare { name: RANDOM_MIXED, percent: 5, millis: 500 },
+    SweepShare { name: queues::NAME, percent: 3, millis: 1300 },
+    SweepShare { name: RANDOM_SITES, percent: 2, millis: 500 },
+    SweepShare { name: storm::NAME, percent: 2, millis: 450 },
+    SweepShare { name: service::NAME, percent: 2, millis: 400 },
+    SweepShare { name: costs::NAME, percent: 1, millis: 400 },
+    SweepShare { name: turns::NAME, percent: 1, millis: 800 },
+    SweepShare { name: unseen::NAME, percent: 1, millis: 150 },
 ];
 
 /// The runs that a name on the command line stands for, one for each seed.
 #[derive(Debug)]
-pub struct Runs(Selection);
+pub struct Runs(RunSelection);
 
 #[derive(Debug)]
-enum Selection {
+enum RunSelection {
     Written(Scenario),
     Drawn(fn(u64) -> Scenario),
     /// The name or path of the source, and its content.
     VariationsOf(String, Scenario),
-    Mix(Vec<Share>, Sources),
+    Mix(Vec<SweepShare>, Sources),
 }
 
 impl Runs {
@@ -72,12 +72,12 @@ impl Runs {
             let sources = Sources::load(left_out)?;
             ensure!(!sources.is_empty(), "'{name}' varies the files of scenarios/, but found none");
             let shares = SHARES.into_iter().filter(|share| name == RANDOM_ALL || share.name == name);
-            return Ok(Runs(Selection::Mix(shares.collect(), sources)));
+            return Ok(Runs(RunSelection::Mix(shares.collect(), sources)));
         }
         Ok(Runs(match (name.strip_prefix(VARIATION_OF), random_runs_named(name)) {
-            (Some(source), _) => Selection::VariationsOf(source.to_owned(), load(source)?),
-            (None, Some(draw)) => Selection::Drawn(draw),
-            (None, None) => Selection::Written(load(name)?),
+            (Some(source), _) => RunSelection::VariationsOf(source.to_owned(), load(source)?),
+            (None, Some(draw)) => RunSelection::Drawn(draw),
+            (None, None) => RunSelection::Written(load(name)?),
         }))
     }
 
@@ -85,13 +85,13 @@ impl Runs {
     pub(crate) fn drawn_only() -> Runs {
         let shares =
             SHARES.into_iter().filter(|share| ![variations::NAME, pairs::NAME].contains(&share.name));
-        Runs(Selection::Mix(shares.collect(), Sources::default()))
+        Runs(RunSelection::Mix(shares.collect(), Sources::default()))
     }
 
     /// The written scenario, if these are its runs.
     pub fn written(&self) -> Option<&Scenario> {
         match &self.0 {
-            Selection::Written(scenario) => Some(scenario),
+            RunSelection::Written(scenario) => Some(scenario),
             _ => None,
         }
     }
@@ -99,10 +99,10 @@ impl Runs {
     /// The explicit scenario of a seed.
     pub fn of_seed(&self, seed: u64) -> Scenario {
         match &self.0 {
-            Selection::Written(scenario) => materialise(scenario, seed),
-            Selection::Drawn(draw) => draw(seed),
-            Selection::VariationsOf(name, source) => variation(name, source, seed),
-            Selection::Mix(shares, sources) => {
+            RunSelection::Written(scenario) => materialise(scenario, seed),
+            RunSelection::Drawn(draw) => draw(seed),
+            RunSelection::VariationsOf(name, source) => variation(name, source, seed),
+            RunSelection::Mix(shares, sources) => {
                 let name = pick_kind(shares, seed);
                 match random_runs_named(name) {
                     Some(draw) => Scenario { name: name.to_owned(), ..draw(seed) },
@@ -114,8 +114,8 @@ impl Runs {
 }
 
 /// A kind with cheap runs gets more seeds for its share of the time.
-fn pick_kind(shares: &[Share], seed: u64) -> &'static str {
-    let runs = |share: &Share| (share.percent * 1_000_000 / share.millis, share.name);
+fn pick_kind(shares: &[SweepShare], seed: u64) -> &'static str {
+    let runs = |share: &SweepShare| (share.percent * 1_000_000 / share.millis, share.name);
     Draws::of(seed, "kind").weighted(&Vec::from_iter(shares.iter().map(runs)))
 }
 

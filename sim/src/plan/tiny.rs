@@ -9,8 +9,6 @@ mod returns;
 
 use std::collections::BTreeSet;
 
-use majorities::MajorityEpisode;
-
 use super::calls::TOGGLE_SCRIPT;
 use super::commands::CommandDraw;
 use super::draws::Draws;
@@ -68,7 +66,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     // With a credit, nodes also retire origins after four starts.
     config.extend(rng.chance(60).then(|| format!(", stream_credit: {}", rng.pick(&[1, 4000]))));
     config.extend((partitions > 0).then(|| format!(", placement: [=1x{replicas}]")));
-    let majority = MajorityEpisode::draw(seed, nodes.len()).filter(|_| commands.is_none());
+    let majority = TinyStory::majority_episode(seed, nodes.len()).filter(|_| commands.is_none());
     let has_cache = majority.is_some_and(|episode| episode.has_cache);
     config.extend(has_cache.then_some(", cache_limits: [page/=64KiB]"));
     let head = format!(

@@ -173,10 +173,12 @@ fn the_table_of_shares_adds_up_the_answers() {
     }
     shares.count_in(&mut counts);
     let table = take_table(&mut counts).split_whitespace().collect::<Vec<_>>().join(" ");
+    let (judged, excused) = table.split_once(" reads that a limit has excused: ").unwrap();
     assert_eq!(
-        table,
+        judged,
         "judged: reads 50.0 % of 2 sums 100.0 % of 2 all_answers 75.0 % of 4 collisions 0.0 % of 1"
     );
+    assert!(excused.starts_with("limit:stale-read 0 limit:ack-timeout 0 "), "{excused}");
     assert_eq!(counts.len(), 1);
 }
 

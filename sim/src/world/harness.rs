@@ -102,7 +102,7 @@ pub struct Harness {
     delays: delays::DelayMonitor,
     histories: NodeHistories,
     version_names: VersionNames,
-    witness: witness::Witness,
+    witness: witness::RunWitness,
     /// Violations found by the harness itself.
     violations: Vec<Violation>,
     converged_after: Option<Duration>,
@@ -134,7 +134,7 @@ impl Harness {
         let bounds = clock_bounds::clock_bounds(scenario, &settings);
         let oracle =
             Groups::new(&scenario.placements().collect::<Vec<_>>(), &scenario.config.policies, bounds);
-        let witness = witness::Witness::of(scenario, &settings[0]);
+        let witness = witness::RunWitness::of(scenario, &settings[0]);
         let nodes = names.iter().zip(settings);
         let has_collections = !collections::reads_of(scenario).is_empty();
         let referee = SharedReferee::new(scenario.config.policies.clone());

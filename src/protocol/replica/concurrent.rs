@@ -10,7 +10,7 @@ use rand::Rng;
 use super::{Arrival, Merged, Replica};
 use crate::model::{Causality, Dot, DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
 use crate::protocol::conflict::history::shelving;
-use crate::protocol::conflict::history::sides::{self, Witness};
+use crate::protocol::conflict::history::sides::{self, ForkWitness};
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::{cell, counter, history, merge, siblings};
 use crate::protocol::gc::evidence;
@@ -154,7 +154,7 @@ impl Replica {
         held: &[Version],
         new: &[Version],
     ) -> Result<(), StorageError> {
-        let witness = Witness { member: self.member, origin: self.origin, now: now.wall };
+        let witness = ForkWitness { member: self.member, origin: self.origin, now: now.wall };
         let mut failure = None;
         let arrival = |dot| rows::place(store, dot).map_err(|error| failure = Some(error)).ok().flatten();
         let notes = sides::owed_notes(witness, held, &history::merge(held, new), arrival);

@@ -39,10 +39,10 @@ const SMALL_SOURCE_WEIGHT: u64 = 4;
 
 /// The shipped scenarios that are worth varying.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sources(Vec<Source>);
+pub(crate) struct Sources(Vec<VariedScenario>);
 
 #[derive(Clone, Debug)]
-struct Source {
+struct VariedScenario {
     /// The stem of its file.
     name: String,
     scenario: Scenario,
@@ -64,7 +64,7 @@ impl Sources {
             steps_of(&scenario) <= SMALL_SOURCE_STEPS_MAX && scenario.end() <= SMALL_SOURCE_TIME_MAX;
         let weight = if is_small { SMALL_SOURCE_WEIGHT } else { 1 };
         if is_source(&scenario) {
-            self.0.push(Source { name: name.to_owned(), scenario, weight });
+            self.0.push(VariedScenario { name: name.to_owned(), scenario, weight });
         }
     }
 
@@ -75,7 +75,7 @@ impl Sources {
     /// The variation of this seed. Rendezvous hashing picks its source, so a new scenario takes its own share of the seeds,
     /// and all others keep their source.
     pub fn variation(&self, seed: u64) -> Scenario {
-        let rank = |source: &&Source| {
+        let rank = |source: &&VariedScenario| {
             let name = xxh3_64_with_seed(source.name.as_bytes(), seed);
             (0..source.weight).map(|lot| xxh3_64_with_seed(&lot.to_le_bytes(), name)).max()
         };

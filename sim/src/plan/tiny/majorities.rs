@@ -24,8 +24,8 @@ pub(super) struct MajorityEpisode {
     pub is_last: bool,
 }
 
-impl MajorityEpisode {
-    pub fn draw(seed: u64, nodes: usize) -> Option<MajorityEpisode> {
+impl TinyStory {
+    pub(super) fn majority_episode(seed: u64, nodes: usize) -> Option<MajorityEpisode> {
         let mut rng = Draws::of(seed, "tiny majority");
         // Only the default strategy promises to keep confirmed edits. The others must still converge.
         let strategy = Some(if rng.chance(70) { Strategy::default() } else { *rng.pick(&Strategy::ALL) });
@@ -40,9 +40,7 @@ impl MajorityEpisode {
         ]);
         (nodes >= 3 && rng.chance(PERCENT)).then_some(episode)
     }
-}
 
-impl TinyStory {
     /// A client writes or deletes the history, and waits for a majority.
     fn confirmed_edit(&mut self, node: &str) {
         let step = match self.rng.chance(40) {

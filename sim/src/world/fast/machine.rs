@@ -1,5 +1,6 @@
 //! One machine of the fast world: a node, its disk in memory, and the inputs that wait for it.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use reknit::model::{Request, RequestId};
 use reknit::node::{Input, Output, Pulse, RequestQueue, StateMachine};
 use reknit::protocol::link::Switch;
 use reknit::protocol::wire::codec::Assembler;
-use reknit::storage::memory::{Fails, Memory, Tables};
+use reknit::storage::memory::{Fails, Follower, Memory, Tables};
 use reknit::storage::{Read, StorageError};
 use reknit::store::SharedReader;
 
@@ -28,6 +29,8 @@ pub(super) struct FastMachine {
     /// The disk while no node runs.
     pub disk: Tables,
     pub backup: Option<Tables>,
+    /// The source of the images that the node's store reads.
+    follower: RefCell<Follower>,
     /// Assemblers that join frames into messages, one per sender.
     pub assemblers: BTreeMap<usize, Assembler>,
     pub switch: Option<Switch>,
@@ -204,9 +207,10 @@ impl WorldDisks for Vec<FastMachine> {
         // While the reader holds the last image, the next one would have to copy its tables.
         reader.set_image(Tables::default());
         let machine = &self[node];
-        reader.set_image(
-            machine.node.as_ref().map_or_else(|| machine.disk.clone(), |node| node.store().image()),
-        );
+        reader.set_image(machine.node.as_ref().map_or_else(
+            || machine.disk.clone(),
+            |node| node.store().image(&mut machine.follower.borrow_mut()),
+        ));
         true
     }
 }

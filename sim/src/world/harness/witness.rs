@@ -30,10 +30,10 @@ const FINAL_TIME_MAX: Duration = Duration::from_secs(2);
 const FINAL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Default)]
-pub(super) struct Witness {
+pub(super) struct RunWitness {
     history: History,
     /// The requests and calls without an answer, by id.
-    open: BTreeMap<u64, OpenRequest>,
+    open: BTreeMap<u64, WitnessedRequest>,
     /// By key, the read whose context the next write with `saw=last` sends.
     contexts: BTreeMap<Key, usize>,
     /// The number of writes of each string.
@@ -49,26 +49,26 @@ pub(super) struct Witness {
 }
 
 #[derive(Debug)]
-struct OpenRequest {
+struct WitnessedRequest {
     node: usize,
     began: Duration,
-    asked: Asked,
+    asked: WitnessedQuestion,
 }
 
 #[derive(Debug)]
-enum Asked {
+enum WitnessedQuestion {
     Request(Request, Context),
     Call(CallKind),
 }
 
-impl Witness {
-    pub fn of(scenario: &Scenario, settings: &reknit::node::Settings) -> Witness {
+impl RunWitness {
+    pub fn of(scenario: &Scenario, settings: &reknit::node::Settings) -> RunWitness {
         let history = History {
             settings: pace::settings_of(scenario, settings),
             operations: Vec::new(),
             events: pace::disturbances(scenario),
         };
-        Witness { history, ..Witness::default() }
+        RunWitness { history, ..RunWitness::default() }
     }
 
     fn add(
@@ -192,20 +192,20 @@ impl Harness {
     /// A client sends a request about a key, or an import.
     pub(super) fn witness_request(&mut self, at: Duration, node: usize, id: u64, request: &Request) {
         let context = answers::context_of(request, &self.witness.contexts);
-        self.witness_asked(at, node, id, Asked::Request(request.clone(), context));
+        self.witness_asked(at, node, id, WitnessedQuestion::Request(request.clone(), context));
     }
 
     pub(super) fn witness_call(&mut self, at: Duration, node: usize, id: u64, call: &CallKind) {
         if *call == CallKind::Import {
             self.witness(at, node, Event::Imported(node));
         }
-        self.witness_asked(at, node, id, Asked::Call(call.clone()));
+        self.witness_asked(at, node, id, WitnessedQuestion::Call(call.clone()));
     }
 
-    fn witness_asked(&mut self, at: Duration, node: usize, id: u64, asked: Asked) {
+    fn witness_asked(&mut self, at: Duration, node: usize, id: u64, asked: WitnessedQuestion) {
         if self.is_on(node) && self.nodes[node].copy.is_none() {
             self.witness_time(at);
-            self.witness.open.insert(id, OpenRequest { node, began: at, asked });
+            self.witness.open.insert(id, WitnessedRequest { node, began: at, asked });
         }
     }
 
@@ -218,7 +218,7 @@ impl Harness {
             let position = if is_known { self.witness.history.operations.len() } else { usize::MAX };
             self.witness.contexts.insert(key, position);
         }
-        if let Some(OpenRequest { node, began, asked: Asked::Request(request, context) }) =
+        if let Some(WitnessedRequest { node, began, asked: WitnessedQuestion::Request(request, context) }) =
             self.witness.open.remove(&id)
         {
             self.witness_time(at);
@@ -234,7 +234,9 @@ impl Harness {
 
     pub(super) fn witness_answer(&mut self, at: Duration, id: u64, answer: &CallAnswer) {
         let replies = self.calls.take_replies(id);
-        if let Some(OpenRequest { node, began, asked: Asked::Call(call) }) = self.witness.open.remove(&id) {
+        if let Some(WitnessedRequest { node, began, asked: WitnessedQuestion::Call(call) }) =
+            self.witness.open.remove(&id)
+        {
             self.witness_time(at);
             self.witness.add(node, began, at, answers::of_call(&call, answer, replies));
         }
@@ -276,10 +278,10 @@ impl Harness {
     /// Reports the violations that the judge finds, and counts what it has judged and excused.
     pub(super) fn judge_history(&mut self, at: Duration) {
         self.witness_clocks(at);
-        for (_, OpenRequest { node, began, asked }) in std::mem::take(&mut self.witness.open) {
+        for (_, WitnessedRequest { node, began, asked }) in std::mem::take(&mut self.witness.open) {
             let actions = match asked {
-                Asked::Request(request, context) => answers::of_request(request, context, None),
-                Asked::Call(call) => answers::of_call(&call, &CallAnswer::Silence, Vec::new()),
+                WitnessedQuestion::Request(request, context) => answers::of_request(request, context, None),
+                WitnessedQuestion::Call(call) => answers::of_call(&call, &CallAnswer::Silence, Vec::new()),
             };
             self.witness.add(node, began, began, actions);
         }

@@ -25,7 +25,7 @@ const RACE_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The member that takes sides.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Witness {
+pub(crate) struct ForkWitness {
     /// See [`name_of`].
     pub member: u64,
     pub origin: Option<Origin>,
@@ -39,7 +39,7 @@ pub(crate) fn name_of(member: &NodeId) -> u64 {
 
 /// The notes that a member owes after a merge. `arrival` tells the order in which it has received the `held` versions.
 pub(crate) fn owed_notes(
-    witness: Witness,
+    witness: ForkWitness,
     held: &[Version],
     merged: &[Version],
     arrival: impl FnMut(Dot) -> Option<u64>,
@@ -94,7 +94,7 @@ struct Meetings {
 }
 
 impl Meetings {
-    fn of(witness: Witness, held: &[Version], merged: &[Version]) -> Meetings {
+    fn of(witness: ForkWitness, held: &[Version], merged: &[Version]) -> Meetings {
         let mut meetings = Meetings::default();
         if held.is_empty() {
             return meetings;
@@ -117,7 +117,7 @@ impl Meetings {
     }
 
     /// `is_closed` tells whether a write has joined all that the member had.
-    fn add(&mut self, witness: Witness, dag: &Dag, own: &[usize], new: &[usize], is_closed: bool) {
+    fn add(&mut self, witness: ForkWitness, dag: &Dag, own: &[usize], new: &[usize], is_closed: bool) {
         let dot = |at: &usize| dag.transaction(*at).dot;
         let (first, others) = own.split_first().expect("the member had a branch");
         for racer in own.iter().filter(|at| has_just_written(witness, dag, **at)) {
@@ -143,7 +143,7 @@ impl Meetings {
 }
 
 /// Only the writer of a transaction can tell its age without trusting another clock.
-fn has_just_written(witness: Witness, dag: &Dag, at: usize) -> bool {
+fn has_just_written(witness: ForkWitness, dag: &Dag, at: usize) -> bool {
     let transaction = dag.transaction(at);
     witness.origin == Some(transaction.dot.origin)
         && witness.now <= WallTime(transaction.stamp.millis).after(RACE_TIME_MAX)

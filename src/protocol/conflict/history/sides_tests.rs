@@ -1,4 +1,4 @@
-use super::sides::{self, Witness};
+use super::sides::{self, ForkWitness};
 use super::view::state_under;
 use super::*;
 use crate::model::{NodeId, Origin, SideNote, Stamp, WallTime};
@@ -36,7 +36,7 @@ fn together(seq: u64, one: &Version, other: &Version) -> Version {
 /// The notes that the member `b` writes at this time, in seconds. It is the author with the number 2, and has received `held` in this order.
 fn owed(seconds: u64, held: &[&Version], new: &[&Version]) -> Vec<Causality> {
     let member = sides::name_of(&NodeId::new("b").unwrap());
-    let witness = Witness { member, origin: Some(Origin(2)), now: WallTime(seconds * 1000) };
+    let witness = ForkWitness { member, origin: Some(Origin(2)), now: WallTime(seconds * 1000) };
     let row = |versions: &[&Version]| merge(&[], &Vec::from_iter(versions.iter().copied().cloned()));
     let arrival = |dot| held.iter().position(|version| version.dot == dot).map(|place| place as u64);
     sides::owed_notes(witness, &row(held), &merge(&row(held), &row(new)), arrival)
