@@ -14,3 +14,4 @@ timeline:
   - 8s add a cell/n 2
   - 90s expect get a cell/n is 2
   - 90s expect get b cell/n is 2
+  - 92s heal

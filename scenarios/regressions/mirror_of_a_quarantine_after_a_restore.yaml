@@ -10,7 +10,7 @@ timeline:
   - 3s   snapshot a
   - 3s   isolate a
   - 4s   corrupt a flag
-  - 4s   read a flag is failed
+  - 4s   read a flag
   - 8s   watch a ""
   - 9s   crash a
   - 9s   restore a
