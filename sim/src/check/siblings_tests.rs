@@ -69,6 +69,7 @@ fn a_write_replaces_exactly_what_its_client_had_seen() {
     checker.observed("x", &key(), &version(dot(10, 1), &[]));
     checker.observed("x", &key(), &version(dot(11, 1), &[]));
     let more = Version { value: "other".into(), ..version(dot(12, 1), &[dot(10, 1), dot(11, 1)]) };
+    checker.keys.entry(key()).or_default().submitted.insert(more.value.clone());
     let less = version(dot(13, 1), &[]);
 
     checker.acked("x", &key(), more.dot, Some(dots(&[dot(10, 1)])));

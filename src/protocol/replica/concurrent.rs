@@ -199,8 +199,7 @@ impl Replica {
         let (mut deleted, mut others) = (Vec::new(), Vec::new());
         for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
             let Version { dot, stamp, .. } = entry.version;
-            // Both sets contain all dots of a retired origin, also those that never arrived.
-            let was_collected = self.collected.contains(dot) && rows::has_seen(store, &self.seen, dot)?;
+            let was_collected = self.collected.contains(dot) && self.seen.contains(dot);
             match was_collected && evidence::is_deleted(store, &entry.key, stamp)? {
                 true => deleted.push((&entry.version, result)),
                 false => others.push(entry.version.clone()),
