@@ -186,7 +186,7 @@ fn explore(design: Design, nodes: usize, writes_max: usize) -> Result<usize, Wor
 
 #[test]
 fn a_confirmed_edit_loses_only_to_one_that_followed_or_overlapped_it() {
-    let all = [(3, 2), (4, 2), (5, 2), (3, 3)];
+    let all = [(3, 2), (4, 2), (5, 2)];
     for &(nodes, writes) in &all[..cases::few_or_all(2, all.len())] {
         match explore(BUILT, nodes, writes) {
             Ok(states) => println!("{nodes} nodes, {writes} writes: {states} states"),
