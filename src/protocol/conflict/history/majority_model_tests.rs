@@ -173,7 +173,13 @@ fn explore(design: Design, nodes: usize, writes_max: usize) -> Result<usize, Wor
                     .state
                     .map(|state| state.bytes[0])
             });
-            if shown.is_none_or(|number| outdated >> number & 1 == 1) {
+            // A majority edit that overlaps the confirmed ones may win, and brings the edits on top of it along.
+            let may_win = |number: usize| outdated >> number & 1 == 0;
+            let has_rival_base = |number: usize| {
+                let mut bases = numbers(world.writes[number].based_on);
+                bases.any(|base| world.writes[base].asks_majority && may_win(base))
+            };
+            if !shown.map(usize::from).is_some_and(|number| may_win(number) || has_rival_base(number)) {
                 return Err(world.clone());
             }
         }
@@ -186,7 +192,7 @@ fn explore(design: Design, nodes: usize, writes_max: usize) -> Result<usize, Wor
 
 #[test]
 fn a_confirmed_edit_loses_only_to_one_that_followed_or_overlapped_it() {
-    let all = [(3, 2), (4, 2), (5, 2)];
+    let all = [(3, 2), (4, 2), (5, 2), (3, 3)];
     for &(nodes, writes) in &all[..cases::few_or_all(2, all.len())] {
         match explore(BUILT, nodes, writes) {
             Ok(states) => println!("{nodes} nodes, {writes} writes: {states} states"),
