@@ -179,7 +179,7 @@ fn explore(design: Design, nodes: usize, writes_max: usize) -> Result<usize, Wor
                 let mut bases = numbers(world.writes[number].based_on);
                 bases.any(|base| world.writes[base].asks_majority && may_win(base))
             };
-            if !shown.map(usize::from).is_some_and(|number| may_win(number) || has_rival_base(number)) {
+            if shown.map(usize::from).is_none_or(|number| !may_win(number) && !has_rival_base(number)) {
                 return Err(world.clone());
             }
         }
