@@ -8,7 +8,7 @@ use crate::keys::Write;
 /// The level from which members note their sides, and those without a value abstain.
 const SIDES_LEVEL: u16 = 9;
 
-/// What is certain about the sides of two concurrent writes.
+/// The certain facts about the sides of two concurrent writes.
 #[derive(Clone, Copy)]
 struct Sides {
     /// The least number of members that had the favourite first.

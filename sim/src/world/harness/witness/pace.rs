@@ -21,7 +21,7 @@ const FORMING_TIME: Duration = Duration::from_secs(60);
 const DELAY_MAX: Duration = Duration::from_millis(20);
 const KBIT_MIN: u64 = 10_000;
 const BYTES_MAX: usize = 100_000;
-/// What a step counts for, beside its values.
+/// The bytes that a step counts for, beside its values.
 const STEP_BYTES: usize = 300;
 /// From this number of process starts on, a cluster has retired origins.
 const STARTS_KEPT: u32 = 1_000;
