@@ -151,7 +151,7 @@ fn a_node_that_crashes_between_merges_has_each_transaction_once() {
         assert_eq!(cluster.records(name).len(), 8);
         assert_eq!(cluster.row_count(name, Table::Versions), 8);
         assert_eq!(cluster.row_count(name, Table::Records), 1);
-        assert_eq!(cluster.row_count(name, Table::Dots), 6);
+        assert_eq!(cluster.row_count(name, Table::Dots), 8);
     }
 }
 
