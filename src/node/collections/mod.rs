@@ -160,6 +160,9 @@ impl<S: Storage> Node<S> {
             None
         } else if replaces {
             self.is_searching(&owner).then_some(Refusal::Corrupt)
+        } else if matches!(condition, Condition::Matches(_)) {
+            // The string that the writer has read is gone. A transaction must run again, and then meets the collection.
+            self.collection_sight(key, record)?.refusal(Refusal::Condition { found: None })
         } else {
             self.collection_sight(key, record)?.refusal(NamedRefusal::WrongType)
         })
