@@ -105,11 +105,24 @@ impl<'a> Case<'a> {
         is_asked
             && self.is_confirmed(edit)
             && head.at.ended < edit.at.began
+            && !self.may_rest_on_rival(head, edit)
             && !self.excuses(Limit::StaleBranch, is_unprotected)
             && !self.excuses(Limit::ClockAhead, seems_later)
             && !self.excuses(Limit::MajorityLost, || {
                 [head, edit].iter().any(|it| self.cluster.did_rules_differ(self.subject.key, it.at.began))
             })
+    }
+
+    /// Whether `head` may be based on a majority edit that overlapped `edit`. That one may undo `edit`, and its branch then stays whole.
+    fn may_rest_on_rival(&self, head: &'a Write, edit: &'a Write) -> bool {
+        let overlaps = |rival: &Write| !rival.is_acknowledged() || rival.at.ended >= edit.at.began;
+        let is_rival = |rival: &Write| {
+            rival.at != head.at
+                && self.may_be_confirmed(rival)
+                && overlaps(rival)
+                && self.may_see(rival, head.at)
+        };
+        self.subject.facts.string.lists().into_iter().flat_map(|edits| self.earlier(edits)).any(is_rival)
     }
 
     /// Judges a fork of two single edits.
