@@ -393,9 +393,9 @@ impl Oracle {
         self.majorities.logged(node, event.name);
         match event.name {
             "resync" => {
+                self.histories.was_outside(node);
                 let node = self.facts.node_number(node);
                 self.facts.begin_resync(node);
-                self.histories.resync_began();
                 self.cells.may_lose_versions();
                 self.durability_epoch += 1;
                 self.tally.add(CountedEvent::Resync);

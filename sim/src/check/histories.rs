@@ -21,12 +21,11 @@ use super::violation::Finding;
 pub struct HistoryChecker {
     policies: Policies,
     keys: BTreeMap<Key, HistoryFacts>,
-    /// Whether any disk was replaced. A transaction may then remain whose parents are lost.
-    was_disk_replaced: bool,
-    /// Whether any node resynced. A node that missed a garbage collection may have written concurrently with a
-    /// checkpoint.
-    was_resynced: bool,
-    /// Whether a disk has been full. It then drops the transactions below a delete at once.
+    /// The nodes whose disks were replaced.
+    replaced: BTreeSet<String>,
+    /// The nodes that have missed a garbage collection.
+    outsiders: BTreeSet<String>,
+    /// Whether a disk has been full.
     was_disk_full: bool,
 }
 
@@ -41,6 +40,10 @@ struct HistoryFacts {
     written: BTreeMap<Dot, Version>,
     /// Transactions that were durable at each node.
     held: BTreeMap<String, BTreeSet<Dot>>,
+    /// Whether it had transactions when a disk was replaced, or got one from such a disk. Their parents may be lost.
+    was_disk_replaced: bool,
+    /// The same for a node that has missed a garbage collection. It may have written concurrently with a checkpoint.
+    was_resynced: bool,
 }
 
 /// The part of a transaction that its client chooses.
@@ -153,6 +156,11 @@ impl HistoryChecker {
         self.was_disk_full = true;
     }
 
+    /// Whether a full disk may have dropped the transactions below a delete, as it does at once.
+    fn may_be_freed(&self, facts: &HistoryFacts) -> bool {
+        self.was_disk_full && facts.deletes().next().is_some()
+    }
+
     /// Whether a key has a history.
     pub fn applies_to(&self, key: &Key) -> bool {
         matches!(self.policies.of(key), Policy::History(_))
@@ -170,9 +178,12 @@ impl HistoryChecker {
         self.keys.entry(key.clone()).or_default().submitted.insert(submitted);
     }
 
-    /// A transaction has reached its first disk.
-    pub(crate) fn written(&mut self, key: Key, version: Version) {
-        self.keys.entry(key).or_default().written.insert(version.dot, version);
+    /// A transaction has reached its first disk, which is that of `node`.
+    pub(crate) fn written(&mut self, node: &str, key: Key, version: Version) {
+        let facts = self.keys.entry(key).or_default();
+        facts.was_disk_replaced |= self.replaced.contains(node);
+        facts.was_resynced |= self.outsiders.contains(node);
+        facts.written.insert(version.dot, version);
     }
 
     /// `node` acknowledged the transaction `dot` to its client.
@@ -205,12 +216,24 @@ impl HistoryChecker {
 
     /// A node begins to resync: others garbage-collected without it.
     pub fn resync_began(&mut self) {
-        self.was_resynced = true;
+        self.begun().for_each(|facts| facts.was_resynced = true);
+    }
+
+    /// Like [`HistoryChecker::resync_began`], but also concerns the later writes of that node.
+    pub(crate) fn was_outside(&mut self, node: &str) {
+        self.resync_began();
+        self.outsiders.insert(node.to_owned());
+    }
+
+    /// The histories that have a transaction by now.
+    fn begun(&mut self) -> impl Iterator<Item = &mut HistoryFacts> {
+        self.keys.values_mut().filter(|facts| facts.known().next().is_some())
     }
 
     /// The disk of `node` is replaced: nothing is known of its content any more.
     pub fn forget(&mut self, node: &str) {
-        self.was_disk_replaced = true;
+        self.begun().for_each(|facts| facts.was_disk_replaced = true);
+        self.replaced.insert(node.to_owned());
         self.handed_off(node);
     }
 
@@ -256,9 +279,9 @@ impl HistoryChecker {
                 }
                 let versions = records.get(key).map_or(&[][..], Vec::as_slice);
                 let deleted = facts.deleted(&found.collected);
-                let may_be_hidden = |dot| self.was_resynced && facts.is_of_deleted_value(dot, &deleted);
-                let may_be_freed = self.was_disk_full && facts.deletes().next().is_some();
-                let text = self.judge_graph(versions, is_complete && !may_be_freed, may_be_hidden);
+                let may_be_hidden = |dot| facts.was_resynced && facts.is_of_deleted_value(dot, &deleted);
+                let text =
+                    facts.judge_graph(versions, is_complete && !self.may_be_freed(facts), may_be_hidden);
                 findings.extend(text.map(|text| Finding::of_key(HIST, key, format!("{node}: {text}"))));
             }
         }
@@ -277,10 +300,12 @@ impl HistoryChecker {
         dots.filter(|dot| !found.contains(*dot)).find(|dot| {
             let is_collected = deleted.covers(*dot) && found.collected.contains(*dot);
             let is_freed = self.was_disk_full && freed.covers(*dot);
-            !(is_collected || is_freed || self.was_resynced && facts.is_of_deleted_value(*dot, &deleted))
+            !(is_collected || is_freed || facts.was_resynced && facts.is_of_deleted_value(*dot, &deleted))
         })
     }
+}
 
+impl HistoryFacts {
     fn judge_graph(
         &self,
         versions: &[Version],

@@ -1,7 +1,7 @@
 //! MAJ: a majority read returns every write that a majority had acknowledged before, or a later one.
 //!
 //! This is judged only once all first members of the cluster count for majorities, and no longer after a disk was replaced
-//! or a member left or was removed. The referee judges single reads after such faults, too.
+//! or a member left or was removed. That excuses no read: the judge and the referee go on, and look at each one by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -148,9 +148,9 @@ impl Groups {
     }
 
     /// A transaction of a history has reached its first disk.
-    pub(crate) fn edit_written(&mut self, key: Key, version: reknit::model::Version) {
+    pub(crate) fn edit_written(&mut self, node: &str, key: Key, version: reknit::model::Version) {
         let group = self.group_of(&key);
-        self.groups[group].oracle.histories.written(key, version);
+        self.groups[group].oracle.histories.written(node, key, version);
     }
 
     pub(super) fn group_of(&self, key: &Key) -> usize {
@@ -316,9 +316,9 @@ impl Groups {
         self.each_in(node, replica, |group| group.losing.extend([node.to_owned()]));
     }
 
-    /// See [`Oracle::joined_late`].
-    pub fn joined_late(&mut self) {
-        self.oracles().for_each(Oracle::joined_late);
+    /// A node without data starts after the others.
+    pub(crate) fn newcomer_started(&mut self, node: &str) {
+        self.oracles().for_each(|oracle| oracle.histories.was_outside(node));
     }
 
     /// A node was removed, or others believe so.

@@ -36,13 +36,14 @@ impl Referee {
             return Vec::new();
         };
         // A resync and a move close the way to a peer for a while.
-        let is_steady = self.upset_at <= process.began && self.resynced.is_empty() && ledger.upset_at == 0;
+        let is_steady =
+            self.upset_at <= process.began && !self.resynced.contains(node) && ledger.upset_at == 0;
         if !is_hasty || !is_steady || self.policies.of(key) != Policy::Lww {
             return Vec::new();
         }
         let told = process.told.get(&process.rules.partition_of(key.as_bytes()));
         let witness = |(peer, missed, dot): &(usize, Key, Dot)| {
-            if missed != key || ledger.dots(*peer) != [*dot] {
+            if missed != key || ledger.dots(*peer) != [*dot] || self.resynced.contains(peer) {
                 return None;
             }
             let stamp = ledger.version(*dot).stamp;

@@ -46,8 +46,8 @@ pub(crate) struct Referee {
     pub findings: Vec<(usize, Finding)>,
     /// The harness takes these, and knows whom the node could ask.
     pub absences: Vec<super::absences::Absence>,
-    /// The new versions of histories. The harness takes them, too.
-    pub edits: Vec<(Key, Version)>,
+    /// The new versions of histories, each with its node. The harness takes them, too.
+    pub edits: Vec<(usize, Key, Version)>,
     pub shares: JudgedShares,
     /// The rows that all nodes have written since the harness last looked.
     pub rows_written: usize,
@@ -193,7 +193,7 @@ impl Referee {
         let ledger = self.keys.entry(key.clone()).or_default();
         if self.policies.of(key).is_history() {
             let new = row.iter().filter(|version| !ledger.versions.contains_key(&version.dot));
-            self.edits.extend(new.map(|version| (key.clone(), version.clone())));
+            self.edits.extend(new.map(|version| (node, key.clone(), version.clone())));
         }
         let mut process = self.processes.get_mut(&node);
         if let (Some(process), Some(first)) = (&mut process, row.first())

@@ -59,7 +59,7 @@ impl Harness {
             self.membership.claims.restarted(node, name);
         }
         if node >= self.scenario.nodes.len() {
-            self.oracle.joined_late();
+            self.oracle.newcomer_started(name);
         }
         self.membership.calm_since = self.membership.calm_since.map(|_| at);
         self.membership.views.reset();

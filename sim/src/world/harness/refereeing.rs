@@ -71,8 +71,8 @@ impl Harness {
     pub(super) fn report_rulings(&mut self, at: Duration) {
         self.note_full_disks(at);
         self.show_true_time(at);
-        for (key, version) in std::mem::take(&mut self.referee.lock().edits) {
-            self.oracle.edit_written(key, version);
+        for (node, key, version) in std::mem::take(&mut self.referee.lock().edits) {
+            self.oracle.edit_written(&self.nodes[node].name, key, version);
         }
         let mut findings = std::mem::take(&mut self.referee.lock().findings);
         let absences = std::mem::take(&mut self.referee.lock().absences);
