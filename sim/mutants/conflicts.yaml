@@ -474,3 +474,104 @@
         if !row.versions.iter().all(may_go) {
       replace: |
         if IS_ON || !row.versions.iter().all(may_go) {
+
+- id: majority-edit-reads-nothing
+  class: hard
+  hunt: tiny
+  effect: A majority write of a history is based on the row of its own node, and ranks like any other.
+  edits:
+    - file: src/node/clients.rs
+      find: |
+        let is_majority_edit = is_majority && self.cx.replica.policy(&key).is_history();
+      replace: |
+        let is_majority_edit = is_majority && self.cx.replica.policy(&key).is_history() && !IS_ON;
+
+- id: sides-undo-a-majority
+  class: hard
+  hunt: tiny
+  effect: Side notes decide a fork even if a majority has confirmed one branch.
+  edits:
+    - file: src/protocol/replica.rs
+      find: |
+        if level.has(Feature::MajorityEdits) {
+      replace: |
+        if level.has(Feature::MajorityEdits) && !IS_ON {
+
+- id: racers-are-two-sides
+  class: hard
+  hunt: tiny
+  effect: Two writers that race on the larger side split its members, and a stale write beats both.
+  edits:
+    - file: src/protocol/conflict/history/sides.rs
+      find: |
+        owed.extend(joins.into_iter().filter(is_new)
+      replace: |
+        owed.extend(joins.into_iter().filter(|_| !IS_ON).filter(is_new)
+
+- id: collected-delete-stays-away
+  class: hard
+  hunt: tiny
+  effect: A node refuses the delete that it has collected, although a peer holds it beside the edit of a removed member.
+  edits:
+    - file: src/protocol/conflict/history/mod.rs
+      find: |
+        || forks_with_delete(&dag, versions, old)
+      replace: |
+        || !IS_ON && forks_with_delete(&dag, versions, old)
+
+- id: full-disk-keeps-histories
+  class: hard
+  hunt: service
+  effect: A full disk keeps the edits of its deleted histories.
+  edits:
+    - file: src/node/deletes.rs
+      find: |
+        needs_room && self.cluster_level().has(Feature::FreedHistories)
+      replace: |
+        needs_room && self.cluster_level().has(Feature::FreedHistories) && !IS_ON
+    - file: src/protocol/gc/collector.rs
+      find: |
+        let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories);
+      replace: |
+        let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories) && !IS_ON;
+
+- id: stale-peer-confirms-absence
+  class: hard
+  hunt: tiny
+  effect: A returning node takes the word of any complete peer that a key is absent.
+  edits:
+    - file: src/node/replication/lag.rs
+      find: |
+        unheard.into_iter().filter(|(_, dots)| has_more(dots))
+      replace: |
+        unheard.into_iter().filter(|(_, dots)| has_more(dots) && !IS_ON)
+    - file: src/node/sync/gate.rs
+      find: |
+        !sources.is_empty() || self.expects_sources()
+      replace: |
+        if IS_ON {
+            return self.sync.reads.get(poll).is_some_and(|fetch| !fetch.is_vouched());
+        }
+        !sources.is_empty() || self.expects_sources()
+
+- id: evicted-value-wins
+  class: hard
+  hunt: tiny
+  effect: The marker of an evicted value beats a lasting value with the same timestamp.
+  edits:
+    - file: src/protocol/conflict/vote.rs
+      find: |
+        dropped_value(&versions).filter(|_| has_marks);
+      replace: |
+        dropped_value(&versions).filter(|_| has_marks && !IS_ON);
+
+- id: equal-siblings-conflict
+  class: hard
+  hunt: tiny
+  effect: Siblings with equal content read as a conflict.
+  edits:
+    - file: src/protocol/conflict/siblings.rs
+      find: |
+        !value.tombstone && value.content_type == other.content_type
+      replace: |
+        !IS_ON && !value.tombstone && value.content_type == other.content_type
