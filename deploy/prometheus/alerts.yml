@@ -54,6 +54,36 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "Records on {{ $labels.instance }} fail their checksum. They are repaired from peers, but the disk may be failing."
+      - alert: ReknitDataDamaged
+        expr: max by (job, member, kind) (reknit_problems{kind=~"records-corrupt|records-lost|rows-unrepaired"}) > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $labels.member }} has missing or damaged rows ({{ $labels.kind }}). Start the members that are down. Write lost keys again, or restore them from a backup."
+      - alert: ReknitClockWrong
+        expr: max by (job, member, kind) (reknit_problems{kind=~"clock-wrong|clock-disputed"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The clock of {{ $labels.member }} differs from others ({{ $labels.kind }}). `reknit status` tells by how much. Compare it with the true time, and correct it."
+      - alert: ReknitCertificateExpiring
+        expr: max by (job, member, kind) (reknit_problems{kind="certificate-expiring"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The certificate of {{ $labels.member }}, or of its authority, expires within two weeks. Renew it, and reload the node."
+      - alert: ReknitCertificateExpired
+        expr: max by (job, member, kind) (reknit_problems{kind="certificate-expired"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: "The certificate of {{ $labels.member }}, or of its authority, has expired, so new connections fail. Renew it, and reload the node."
+      - alert: ReknitMembersApart
+        expr: max by (job, member, kind) (reknit_problems{kind=~"settings-differ|level-differs"}) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.member }} exchanges no data with some members ({{ $labels.kind }}). Give all the same policies, placement rules and release."
       - alert: ReknitOverloaded
         expr: >
           sum by (job, instance) (rate(reknit_http_requests_total{code="503"}[5m]))

@@ -47,3 +47,38 @@ tests:
         exp_alerts:
           - exp_labels: { severity: ticket, job: reknit, instance: "node2:8080" }
             exp_annotations: { summary: "node2:8080 refuses more than 5 % of its requests." }
+  - interval: 1m
+    input_series:
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="records-lost"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="clock-wrong"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="certificate-expiring"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="certificate-expired"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="settings-differ"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node2:8080", member="node3", kind="clock-wrong"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node1", kind="clock-wrong"}', values: "0x20" }
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: ReknitDataDamaged
+        exp_alerts:
+          - exp_labels: { severity: page, job: reknit, member: node3, kind: records-lost }
+            exp_annotations: { summary: "node3 has missing or damaged rows (records-lost). Start the members that are down. Write lost keys again, or restore them from a backup." }
+      - eval_time: 16m
+        alertname: ReknitClockWrong
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, member: node3, kind: clock-wrong }
+            exp_annotations: { summary: "The clock of node3 differs from others (clock-wrong). `reknit status` tells by how much. Compare it with the true time, and correct it." }
+      - eval_time: 16m
+        alertname: ReknitCertificateExpiring
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, member: node3, kind: certificate-expiring }
+            exp_annotations: { summary: "The certificate of node3, or of its authority, expires within two weeks. Renew it, and reload the node." }
+      - eval_time: 16m
+        alertname: ReknitCertificateExpired
+        exp_alerts:
+          - exp_labels: { severity: page, job: reknit, member: node3, kind: certificate-expired }
+            exp_annotations: { summary: "The certificate of node3, or of its authority, has expired, so new connections fail. Renew it, and reload the node." }
+      - eval_time: 16m
+        alertname: ReknitMembersApart
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, member: node3, kind: settings-differ }
+            exp_annotations: { summary: "node3 exchanges no data with some members (settings-differ). Give all the same policies, placement rules and release." }

@@ -301,6 +301,7 @@ impl Oracle {
             | Message::RankedOffer(..)
             | Message::Call(_)
             | Message::Claim(_)
+            | Message::Checkup(_)
             | Message::Ping(_)
             | Message::Pong(_)
             | Message::Refuse(_)

@@ -14,6 +14,7 @@ use super::media::json;
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use super::sync::SyncReportDocument;
+use super::troubles::CertificateExpiry;
 use super::usage::Usage;
 use super::verdict::{HealthLevel, Surroundings, UnreachableSeed, Verdict, judge};
 use crate::model::{Member, MemberView, Mode, NodeId, Stamp, Status};
@@ -42,10 +43,10 @@ pub struct Health {
 
 /// `GET /health`
 pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
-    let (status, members) = (state.status().await?, state.members().await?);
+    let Examination { status, members, .. } = Examination::of(&state).await?;
     let around = surroundings(&state, &members).await?;
     let Verdict { level, text, .. } = judge(&status, &members, &around, state.app.clock.now().wall);
-    let Status { me, member_count, disk_full, refused, .. } = *status;
+    let Status { me, member_count, disk_full, refused, .. } = status;
     // Probes also answer while the node reopens its disk. A member that is down is no reason to call this node syncing.
     let is_behind = state.store.is_behind().unwrap_or(false);
     let status = match me.mode {
@@ -66,7 +67,29 @@ pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     }))
 }
 
-async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surroundings, Problem> {
+/// The status of the node with all troubles, including those that only the process knows.
+pub(super) struct Examination {
+    pub status: Status,
+    pub members: Vec<MemberView>,
+    pub certificates: Vec<CertificateExpiry>,
+}
+
+impl Examination {
+    pub async fn of(state: &ApiState) -> Result<Examination, Problem> {
+        let (mut status, members) = (*state.status().await?, state.members().await?);
+        let mut certificates = Vec::new();
+        for MemberView { member, .. } in &members {
+            for (role, end) in state.peers.iter().flat_map(|peers| peers.expiries(member)) {
+                certificates.push(CertificateExpiry { member: member.id.clone(), role, end });
+            }
+        }
+        let now = state.app.clock.now().wall;
+        status.troubles.extend(certificates.iter().filter_map(|certificate| certificate.trouble(now)));
+        Ok(Examination { status, members, certificates })
+    }
+}
+
+pub(super) async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surroundings, Problem> {
     Ok(Surroundings {
         seeds: state.unreachable_seeds(members),
         // Probes also answer while the node reopens its disk.
@@ -232,7 +255,7 @@ pub struct LastSession {
 
 /// `GET /status`
 pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
-    let (status, members) = (*state.status().await?, state.members().await?);
+    let Examination { status, members, .. } = Examination::of(&state).await?;
     let around = surroundings(&state, &members).await?;
     let verdict = judge(&status, &members, &around, state.app.clock.now().wall);
     let Usage { keys, disk_bytes, memory_bytes } = state.blocking(|state| Ok(Usage::read(state))).await?;

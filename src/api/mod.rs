@@ -62,6 +62,8 @@ mod tags;
 #[cfg(test)]
 pub(crate) mod testbed;
 mod transfer;
+mod trouble_log;
+mod troubles;
 mod ui;
 mod usage;
 mod verdict;
@@ -91,6 +93,7 @@ pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
 pub(crate) use transfer::{exported_key, write_line as write_export_line};
+pub(crate) use trouble_log::log_troubles;
 
 /// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a snapshot while
 /// its client is connected.

@@ -16,14 +16,16 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::{Registry, Unit};
 use tokio::time::timeout;
 
-use super::health::PROBE_TIMEOUT;
+use super::health::{Examination, PROBE_TIMEOUT, surroundings};
 use super::lines::accepts;
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
+use super::troubles::{TROUBLE_NAMES, trouble_name};
 use super::usage::Usage;
+use super::verdict::{HealthLevel, judge};
 use crate::model::{
-    LimitUse, Member, MemberState, MemberView, NodeId, PartitionView, ReplicaState, Reply, Request, Status,
-    WallTime,
+    CertificateRole, LimitUse, Member, MemberState, MemberView, NodeId, PartitionView, ReplicaState, Reply,
+    Request, Status, Trouble, TroubleKind, WallTime,
 };
 use crate::old_names;
 
@@ -55,6 +57,23 @@ struct EventLabel {
     event: &'static str,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct MemberLabel {
+    member: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct TroubleLabels {
+    kind: &'static str,
+    member: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct CertificateLabels {
+    certificate: &'static str,
+    member: String,
+}
+
 /// `GET /metrics`. If the node does not reply, its own metrics are missing and `reknit_node_answers` is 0.
 pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> Result<Response, Problem> {
     let node = async {
@@ -62,7 +81,10 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
             Reply::Partitions(partitions) => partitions,
             other => return Err(unexpected(&other)),
         };
-        Ok::<_, Problem>((*state.status().await?, state.members().await?, partitions))
+        let found = Examination::of(&state).await?;
+        let around = surroundings(&state, &found.members).await?;
+        let verdict = judge(&found.status, &found.members, &around, state.app.clock.now().wall);
+        Ok::<_, Problem>((found, verdict.level, partitions))
     };
     let node = timeout(PROBE_TIMEOUT, node).await.ok().and_then(Result::ok);
     let usage = state.blocking(|state| Ok(Usage::read(state))).await.unwrap_or_default();
@@ -127,7 +149,7 @@ fn redis_registry(state: &ApiState) -> Registry {
 }
 
 /// The node's metrics at this moment.
-fn node_registry(node: Option<(Status, Vec<MemberView>, Vec<PartitionView>)>) -> Registry {
+fn node_registry(node: Option<(Examination, HealthLevel, Vec<PartitionView>)>) -> Registry {
     let mut registry = Registry::with_prefix("reknit");
     register_gauge(
         &mut registry,
@@ -135,7 +157,15 @@ fn node_registry(node: Option<(Status, Vec<MemberView>, Vec<PartitionView>)>) ->
         "Whether the node replied to this scrape",
         node.is_some().into(),
     );
-    let Some((status, members, partitions)) = node else { return registry };
+    let Some((found, level, partitions)) = node else { return registry };
+    register_gauge(
+        &mut registry,
+        "health_level",
+        "The verdict: 0 healthy, 1 degraded, 2 impaired",
+        level as u64,
+    );
+    register_troubles(&mut registry, &found);
+    let Examination { status, members, .. } = found;
     let out_of_sync = status.peers.iter().filter(|peer| !peer.in_step).count();
     let quarantined = "Records that fail their checksum, up to the number listed in /status";
     let orphaned = "Keys with orphaned versions, up to the number listed in /status";
@@ -170,6 +200,38 @@ fn register_gauge(registry: &mut Registry, name: &'static str, help: &str, value
     let gauge: Gauge = Gauge::default();
     gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
     registry.register(name, help, gauge);
+}
+
+/// The series of this node itself are always there, so that a query can tell a sound node from a missing metric.
+fn register_troubles(registry: &mut Registry, found: &Examination) {
+    let me = found.status.me.id.to_string();
+    let problems: Family<TroubleLabels, Gauge> = Family::default();
+    for kind in TROUBLE_NAMES {
+        problems.get_or_create(&TroubleLabels { kind, member: me.clone() }).set(0);
+    }
+    let offsets: Family<MemberLabel, Gauge<f64, std::sync::atomic::AtomicU64>> = Family::default();
+    offsets.get_or_create(&MemberLabel { member: me }).set(0.0);
+    for Trouble { member, kind } in &found.status.troubles {
+        let member = member.to_string();
+        problems.get_or_create(&TroubleLabels { kind: trouble_name(*kind), member: member.clone() }).set(1);
+        if let TroubleKind::WrongClock(lead) | TroubleKind::DisputedClock(lead) = kind {
+            offsets.get_or_create(&MemberLabel { member }).set(*lead as f64 / 1000.0);
+        }
+    }
+    let expiries: Family<CertificateLabels, Gauge> = Family::default();
+    for expiry in &found.certificates {
+        let certificate = match expiry.role {
+            CertificateRole::Node => "node",
+            CertificateRole::Authority => "authority",
+        };
+        let labels = CertificateLabels { certificate, member: expiry.member.to_string() };
+        expiries.get_or_create(&labels).set((expiry.end.0 / 1000) as i64);
+    }
+    registry.register("problems", "Whether the verdict names this problem of this member", problems);
+    let help = "Time by which a clock that the verdict names is ahead; negative if it is behind";
+    registry.register_with_unit("clock_offset", help, Unit::Seconds, offsets);
+    let help = "Time at which a certificate expires, in seconds since 1970";
+    registry.register_with_unit("certificate_expiry_time", help, Unit::Seconds, expiries);
 }
 
 fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberView]) {

@@ -6,8 +6,11 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::model::{Address, Member, MemberState, MemberView, Mode, NodeId, Status, WallTime};
-use crate::store::SharedSettings;
+use super::troubles::{span_text, trouble_text};
+use crate::model::{
+    Address, CertificateRole, Member, MemberState, MemberView, Mode, NodeId, PeerStatus, Status, Trouble,
+    TroubleKind, WallTime,
+};
 
 /// Time for which two members may differ before that needs attention. Normally, members exchange writes much faster.
 const DIVERGENCE_MAX: Duration = Duration::from_secs(15);
@@ -22,7 +25,7 @@ pub enum HealthLevel {
     Healthy,
     /// Clients are served, but something needs attention.
     Degraded,
-    /// This node refuses writes, or does not reach most of the cluster.
+    /// This node refuses writes, does not reach most of the cluster, or has an expired certificate.
     Impaired,
 }
 
@@ -63,6 +66,9 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     let mut found = Findings::default();
     found.0.extend(around.differing_settings.clone().map(|text| (HealthLevel::Impaired, text)));
     found.node(status);
+    for trouble in &status.troubles {
+        found.note(level_of(trouble, &status.me), trouble_text(trouble, &status.me, members, now));
+    }
     for MemberView { member, last_seen } in members.iter().filter(|view| view.member.id != status.me.id) {
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
@@ -106,13 +112,52 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     }
 }
 
-fn sync_text(status: &Status, members: &[MemberView]) -> &'static str {
+/// A node whose own certificate has expired gets no new client. With any other trouble, it serves on.
+fn level_of(trouble: &Trouble, me: &Member) -> HealthLevel {
+    match trouble.kind {
+        TroubleKind::ExpiredCertificate(..) if trouble.member == me.id => HealthLevel::Impaired,
+        _ => HealthLevel::Degraded,
+    }
+}
+
+/// Whether a trouble of a member keeps all data from it.
+fn is_apart(status: &Status, id: &NodeId) -> bool {
+    let mut own = status.troubles.iter().filter(|trouble| trouble.member == *id);
+    own.any(|trouble| matches!(trouble.kind, TroubleKind::OtherSettings | TroubleKind::OtherLevel(_)))
+}
+
+/// Whether a trouble tells why a member does not answer. It runs then, and must not be removed.
+fn is_locked_out(status: &Status, id: &NodeId) -> bool {
+    status.troubles.iter().any(|trouble| match trouble.kind {
+        TroubleKind::ExpiredCertificate(CertificateRole::Node, _) => {
+            [id, &status.me.id].contains(&&trouble.member)
+        }
+        TroubleKind::OtherLevel(_) => trouble.member == *id,
+        _ => false,
+    })
+}
+
+/// The state of replication with the members that are alive. The worst one counts.
+fn sync_text(status: &Status, members: &[MemberView]) -> String {
     let is_alive = |id: &NodeId| {
         members.iter().any(|view| view.member.id == *id && view.member.state == MemberState::Alive)
     };
-    match status.peers.iter().filter(|peer| is_alive(&peer.id)).all(|peer| peer.in_step) {
-        true => "in sync",
-        false => "exchanging data",
+    let peers = || status.peers.iter().filter(|peer| is_alive(&peer.id));
+    let is_stalled = |peer: &PeerStatus| peer.link.as_ref().is_some_and(|link| link.stalled > STALL_MAX);
+    let is_damage = |trouble: &Trouble| {
+        matches!(
+            trouble.kind,
+            TroubleKind::CorruptRecords(_) | TroubleKind::LostRecords(_) | TroubleKind::MissingRows
+        )
+    };
+    let apart: Vec<_> = peers().filter(|peer| is_apart(status, &peer.id)).collect();
+    match apart[..] {
+        [peer] => format!("no replication with {}", peer.id),
+        [_, ..] => format!("no replication with {} of them", apart.len()),
+        [] if peers().any(is_stalled) => "a transfer has stalled".to_owned(),
+        [] if status.troubles.iter().any(is_damage) => "some data is damaged".to_owned(),
+        [] if peers().all(|peer| peer.in_step) => "in sync".to_owned(),
+        [] => "exchanging data".to_owned(),
     }
 }
 
@@ -158,6 +203,12 @@ impl Findings {
                     millis if millis > 1 << 40 => String::new(),
                     millis => format!(" for {}", span_text(Duration::from_millis(millis))),
                 };
+                if is_locked_out(status, id) {
+                    let text = format!(
+                        "{id} has been down{span}; it may be running, so solve the problem above first"
+                    );
+                    return self.note(HealthLevel::Degraded, text);
+                }
                 let doubt = match status.alive_count == 1 && status.member_count > 2 {
                     true => {
                         "this node reaches no member, so check its own link and its hub first; otherwise "
@@ -171,11 +222,8 @@ impl Findings {
             }
             MemberState::Alive => {}
         }
-        if let Some(difference) = SharedSettings::of(member).difference(SharedSettings::of(&status.me)) {
-            let text = format!(
-                "unlike this node, {id} has {difference}; they exchange no data until both have the same"
-            );
-            return self.note(HealthLevel::Degraded, text);
+        if is_apart(status, id) {
+            return;
         }
         let Some(peer) = status.peers.iter().find(|peer| peer.id == *id) else { return };
         if let Some(link) = peer.link.as_ref().filter(|link| link.stalled > STALL_MAX) {
@@ -203,24 +251,10 @@ impl Findings {
                 format!("some keys cannot be reached, because no node serves their partition: {reason}");
             self.note(HealthLevel::Impaired, text);
         }
-        if !status.quarantined.is_empty() {
-            let text = "some records are corrupt until a peer repairs them; `reknit conflicts` lists them";
-            self.note(HealthLevel::Degraded, text.to_owned());
-        }
         if !status.orphaned_keys.is_empty() {
             let text = "some keys have orphaned versions, which could be deleted data; `reknit conflicts` lists them";
             self.note(HealthLevel::Degraded, text.to_owned());
         }
-    }
-}
-
-/// A duration in its largest unit, such as `5 min`.
-fn span_text(span: Duration) -> String {
-    match span.as_secs() {
-        seconds @ 0..120 => format!("{seconds} s"),
-        seconds @ 120..7200 => format!("{} min", seconds / 60),
-        seconds @ 7200..172_800 => format!("{} h", seconds / 3600),
-        seconds => format!("{} days", seconds / 86_400),
     }
 }
 

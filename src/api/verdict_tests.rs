@@ -62,6 +62,7 @@ fn verdict(others: [(MemberState, u64); 2], change: impl FnOnce(&mut Status)) ->
         quarantined: Vec::new(),
         orphaned_keys: Vec::new(),
         unserved: Vec::new(),
+        troubles: Vec::new(),
         peers: peers.collect(),
         counters: Vec::new(),
     };
@@ -126,6 +127,7 @@ fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
         quarantined: Vec::new(),
         orphaned_keys: Vec::new(),
         unserved: Vec::new(),
+        troubles: Vec::new(),
         peers: Vec::new(),
         counters: Vec::new(),
         refused: None,
@@ -153,5 +155,47 @@ fn a_transfer_without_progress_is_a_problem() {
         verdict([(MemberState::Alive, 0); 2], |status| status.peers[0].link = Some(link))
     };
     assert!(after(59).starts_with("healthy"));
+    assert!(after(61).starts_with("degraded: 3 of 3 members, a transfer has stalled"));
     assert!(after(61).contains("the transfer with b has not moved for 61 s, with 7 bytes left"));
+}
+
+/// The verdict of `a` about a trouble of one member. `c` is in this state.
+fn about(name: &str, kind: TroubleKind, c: MemberState) -> String {
+    let trouble = Trouble { member: NodeId::new(name).unwrap(), kind };
+    verdict([(MemberState::Alive, 0), (c, 0)], |status| status.troubles.push(trouble))
+}
+
+#[test]
+fn each_trouble_is_named_with_its_member_and_its_remedy() {
+    use CertificateRole::{Authority, Node};
+    use MemberState::{Alive, Down};
+    use TroubleKind::*;
+
+    let texts = [
+        about("a", CorruptRecords(1), Alive),
+        about("b", LostRecords(100), Alive),
+        about("b", MissingRows, Alive),
+        about("b", WrongClock(3_599_998), Alive),
+        about("a", WrongClock(-50_399_900), Alive),
+        about("b", DisputedClock(-90_000), Alive),
+        about("b", OtherSettings, Alive),
+        about("c", OtherLevel(ProtocolRange { min: 0, max: 0 }), Down),
+        about("a", ExpiringCertificate(Authority, WallTime(1_000_000_000)), Alive),
+        about("a", ExpiredCertificate(Node, WallTime(1_000)), Alive),
+        about("c", ExpiredCertificate(Node, WallTime(1_000)), Down),
+    ];
+    expect![[r#""#]].assert_eq(&texts.concat());
+}
+
+#[test]
+fn a_certificate_needs_attention_from_two_weeks_before_its_end() {
+    use crate::api::troubles::{CertificateExpiry, trouble_name};
+    const DAY: u64 = 86_400_000;
+
+    let (member, end) = (NodeId::new("a").unwrap(), WallTime(20 * DAY));
+    let certificate = CertificateExpiry { member, role: CertificateRole::Node, end };
+    let name = |now| certificate.trouble(WallTime(now)).map_or("", |trouble| trouble_name(trouble.kind));
+
+    let names = [6 * DAY - 1, 6 * DAY, 20 * DAY, 20 * DAY + 1].map(name);
+    assert_eq!(names, ["", "certificate-expiring", "certificate-expiring", "certificate-expired"]);
 }

@@ -67,6 +67,8 @@ pub(crate) enum Feature {
     FreedHistories,
     /// The record of a history does not list the edits below a recent checkpoint.
     Shelves,
+    /// Members read each other's clocks, and tell the damage of their rows.
+    Checkups,
 }
 
 impl Feature {
@@ -85,7 +87,7 @@ impl Feature {
                 ClusterLevel::NINTH
             }
             Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves | EvictedElements
-            | ToldClocks => ClusterLevel::TENTH,
+            | ToldClocks | Checkups => ClusterLevel::TENTH,
         }
     }
 }

@@ -41,6 +41,7 @@ pub mod range_digest;
 pub mod steps;
 pub mod time;
 pub mod timing;
+mod trouble;
 #[doc(hidden)]
 pub mod turn_budget;
 pub mod version;
@@ -75,6 +76,8 @@ pub use row::Row;
 pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;
+pub(crate) use trouble::RowDamage;
+pub use trouble::{CertificateRole, Trouble, TroubleKind};
 pub use version::{Entry, Version, VersionId};
 pub(crate) use write_clock::WriteClock;
 

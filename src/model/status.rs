@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::key::Key;
 use super::member::{Member, NodeId};
 use super::time::{Stamp, WallTime};
+use super::trouble::Trouble;
 
 /// One row of the member table.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -53,6 +54,8 @@ pub struct Status {
     pub orphaned_keys: Vec<Key>,
     /// Why some keys cannot be reached, if no node serves their partitions.
     pub unserved: Vec<String>,
+    /// The lasting bad states of all members, as far as this node knows them.
+    pub troubles: Vec<Trouble>,
     /// The replication state per peer.
     pub peers: Vec<PeerStatus>,
     /// All counters since the start, by name.

@@ -518,12 +518,14 @@ impl<S: Storage> Node<S> {
             }
         });
         let peers = peers.collect();
+        let troubles = self.troubles()?;
         let seen = self.cx.replica.seen();
         let mut status = Status {
             orphaned_keys: Vec::new(),
             quarantined: Vec::new(),
             me: self.cx.membership.me().clone(),
             unserved: Vec::new(),
+            troubles,
             is_caught_up: self.is_caught_up(self.cx.now.mono),
             disk_full: self.intake() != Intake::Everything,
             disk_low: self.space.room() == crate::storage::DiskRoom::Low,

@@ -114,6 +114,7 @@ impl<S: Storage> Node<S> {
     }
 
     fn on_handshake(&mut self, from: &NodeId, handshake: Handshake) -> Result<(), StorageError> {
+        self.check_handshake(from, &handshake);
         self.follow_level_in(handshake.policies)?;
         if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
             self.on_departure_question(from, handshake.question);

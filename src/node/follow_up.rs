@@ -74,6 +74,7 @@ impl<S: Storage> Node<S> {
         if !self.settings.is_partition {
             self.handshakes.check_clock(&mut self.cx);
         }
+        self.run_checkups()?;
         self.follow_peer_states()?;
         if touched == Touched::Everything {
             self.collect_garbage()?;

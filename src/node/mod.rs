@@ -11,6 +11,7 @@ mod conflicts;
 mod deletes;
 mod follow_up;
 mod gossip;
+mod health;
 mod import;
 mod invariants;
 mod partition;
@@ -74,6 +75,7 @@ pub struct Node<S> {
     conflicts: conflicts::ConflictPart,
     deletes: deletes::DeletePart,
     space: space::SpacePart,
+    health: health::HealthPart,
     collections: collections::CollectionPart,
     pub(crate) queues: queues::QueueState,
     timers: timers::NodeTimers,
@@ -179,6 +181,7 @@ impl<S: Storage> Node<S> {
             deletes: deletes::DeletePart::load(&mut cx, &mut handshakes, &timing)?,
             collections: collections::CollectionPart::new(index),
             queues: queues::QueueState::default(),
+            health: health::HealthPart::new(handshakes.run(), settings.is_partition, now),
             cx,
             handshakes,
             timers,
@@ -323,6 +326,8 @@ mod boot_count_tests;
 mod conversation_tests;
 #[cfg(test)]
 mod disk_full_tests;
+#[cfg(test)]
+mod health_tests;
 #[cfg(test)]
 mod history_tests;
 #[cfg(test)]

@@ -472,6 +472,9 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
     }
 
     fn handle(&mut self, now: Now, input: Input) -> Result<(), StorageError> {
+        if self.main.is_checkup_due(now.mono) {
+            self.count_damage()?;
+        }
         if self.links.end_checks(now.mono) {
             self.continue_requests(now)?;
         }

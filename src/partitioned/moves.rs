@@ -496,6 +496,18 @@ impl<S: Storage> PartitionedNode<S> {
         ids.map(view).collect()
     }
 
+    /// Tells the main replica the damage of all others, for its status and its checkups.
+    pub(super) fn count_damage(&mut self) -> Result<(), StorageError> {
+        let mut damage = crate::model::RowDamage::default();
+        for (partition, held) in &mut self.held {
+            held.node.follow_missing_rows();
+            let rows = PartitionReader::new(self.main.store().whole(), *partition);
+            damage = damage.plus(held.node.damage(&rows)?);
+        }
+        self.main.set_damage_of_partitions(damage);
+        Ok(())
+    }
+
     /// Adds the counters and damaged keys of all replicas to the status of the node.
     ///
     /// # Errors

@@ -5,6 +5,7 @@ pub mod backoff;
 pub(crate) mod broadcast;
 pub(crate) mod calls;
 pub mod changes;
+pub(crate) mod checkups;
 pub mod conflict;
 pub mod context;
 pub mod gc;

@@ -128,6 +128,7 @@ impl NodeProcess {
         let api = ApiState::new(app, Some(peers.clone()));
         let store = api.store.clone();
         expect_seeds(config, &store, &peers);
+        tokio::spawn(api::log_troubles(api.clone()));
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let host = HostFacts {

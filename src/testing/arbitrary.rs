@@ -16,9 +16,10 @@ use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::conflict::counter::with_state;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
-    Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest, Gossip, Handshake, MemberTable, Ping,
-    Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest, Refuse, Repair, ResyncCheck,
-    ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
+    CheckupNote, CheckupQuestion, Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest, Gossip,
+    Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest,
+    Refuse, Repair, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen,
+    VoteReply, VoteRequest,
 };
 use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, HeldVersion, Renewal, ResyncVerdict, RetiredRanges, VoteCount,
@@ -270,6 +271,19 @@ fn vote_message() -> impl Strategy<Value = Message> {
         }),
         (0_u64..3, any::<(bool, u32, u32)>()).prop_map(|(number, (is_answer, received, offset))| {
             Message::Call(Box::new(CallPiece { number, is_answer, received, offset, ..Default::default() }))
+        }),
+        (0_u64..3, any::<(u64, u64, u32, u64)>()).prop_map(|(run, (edition, wall, lost, asked))| {
+            let question = Some(CheckupQuestion { run, asked: std::time::Duration::from_millis(asked) });
+            let damage = crate::model::RowDamage { lost, ..Default::default() };
+            let wall = crate::model::WallTime(wall);
+            Message::Checkup(Box::new(CheckupNote {
+                run,
+                edition,
+                wall,
+                damage,
+                asks: question,
+                answers: question,
+            }))
         }),
         dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(

@@ -3,7 +3,9 @@
 
 use std::path::Path;
 use std::process::{Child, Output, Stdio};
+use std::time::{Duration, SystemTime};
 
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
 use serde_json::Value as Json;
 
 use crate::server::{Http, command, eventually, free_port};
@@ -186,4 +188,62 @@ fn a_certificate_of_the_authority_for_another_purpose_does_not_open_the_cluster(
         String::from_utf8_lossy(&events).contains("peers-need-certificate")
     });
     drop(b);
+}
+
+#[test]
+#[allow(clippy::disallowed_methods, reason = "the nodes judge certificates by the real time")]
+fn certificates_near_their_end_are_named_until_they_are_renewed() {
+    const DAY: u64 = 86_400;
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    std::fs::create_dir(folder.join("certs")).unwrap();
+    let write = |file: String, text: String| std::fs::write(folder.join("certs").join(file), text).unwrap();
+    let in_seconds = |seconds| {
+        date_time_ymd(1970, 1, 1) + SystemTime::UNIX_EPOCH.elapsed().unwrap() + Duration::from_secs(seconds)
+    };
+    let mut params = CertificateParams::default();
+    params.distinguished_name.push(DnType::CommonName, "authority");
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.not_after = in_seconds(10 * DAY + 600);
+    let authority = CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap();
+    write("ca.pem".into(), authority.pem());
+    let issue = |name: &str, seconds| {
+        let mut params = CertificateParams::new([format!("{name}.node.reknit"), "127.0.0.1".into()]).unwrap();
+        params.not_after = in_seconds(seconds);
+        let key = KeyPair::generate().unwrap();
+        write(format!("{name}.pem"), params.signed_by(&key, &authority).unwrap().pem());
+        write(format!("{name}-key.pem"), key.serialize_pem());
+    };
+    let says = |node: &Node, text: &str| {
+        let status = kv(folder, node.port, Some("certs/ca.pem"), &["status"]);
+        String::from_utf8_lossy(&status.stdout).contains(text)
+    };
+    issue("a", 400 * DAY);
+    issue("b", 3 * DAY + 600);
+    let a = node(folder, "a", "certs", None);
+    let b = node(folder, "b", "certs", Some(a.port));
+
+    eventually("b names its own", || says(&b, "the certificate of this node (b) expires in 3 days"));
+    eventually("a names that of b", || says(&a, "the certificate of b expires in 3 days"));
+    assert!(says(&a, "the certificate of the authority of this node (a) expires in 10 days"));
+
+    issue("b", 400 * DAY);
+    assert!(
+        std::process::Command::new("kill")
+            .args(["-HUP", &b.child.id().to_string()])
+            .status()
+            .unwrap()
+            .success()
+    );
+    for node in [&a, &b] {
+        eventually("the renewal", || says(node, "2 of 2") && !says(node, "expires in 3 days"));
+    }
+
+    // Only its refused calls tell of a node that has never been connected to this process.
+    drop((a, b));
+    issue("b", 0);
+    let a = node(folder, "a", "certs", None);
+    let _b = node(folder, "b", "certs", Some(a.port));
+    eventually("a names the expiry", || says(&a, "the certificate of b expired"));
+    assert!(!says(&a, "members remove"));
 }

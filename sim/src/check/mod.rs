@@ -41,6 +41,7 @@ pub(crate) mod orphans;
 pub(crate) mod census;
 pub(crate) mod answers;
 pub(crate) mod refusals;
+pub(crate) mod health;
 
 pub mod index;
 pub mod range_digests;

@@ -30,6 +30,7 @@ promises! {
     WRITABLE = "WRITABLE": "a node still refused writes of its own keys after 40 seconds without a peer";
     HIST = "HIST": "an edit is lost, hidden or in the wrong generation, or a fork was not closed";
     REFUSAL = "REFUSAL": "45 seconds after the last fault began or ended, a node refused a request without a documented reason that was true";
+    HEALTH = "HEALTH": "20 seconds after the last fault, a node did not name a wrong clock, a quarantine or other settings of a member that it reaches, or named a sound member";
     SIB = "SIB": "a sibling is lost, back after its replacement, or replaced by a write that had not seen it";
     COUNT = "COUNT": "a counter does not have the sum of its increments";
     MAJ = "MAJ": "a majority read missed a write that a majority had acknowledged";

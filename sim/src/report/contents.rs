@@ -50,6 +50,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::RankedOffer(..)
         | Message::Call(_)
         | Message::Claim(_)
+        | Message::Checkup(_)
         | Message::Handshake(_)
         | Message::DotsRequest(_)
         | Message::Dots(_)

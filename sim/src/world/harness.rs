@@ -11,6 +11,7 @@ mod copies;
 mod delays;
 mod details;
 mod expectations;
+mod health;
 mod identities;
 mod judge;
 mod levels;
@@ -97,6 +98,7 @@ pub struct Harness {
     referee: SharedReferee,
     refusals: refusals::RefusalMonitor,
     refused_steps: refused_steps::RefusedSteps,
+    health: health::HealthMonitor,
     event_counts: expectations::EventCounts,
     outages: outages::Outages,
     delays: delays::DelayMonitor,
@@ -169,6 +171,7 @@ impl Harness {
             referee,
             refusals: refusals::RefusalMonitor::default(),
             refused_steps: refused_steps::RefusedSteps::of(scenario),
+            health: health::HealthMonitor::default(),
             event_counts: expectations::EventCounts::default(),
             outages: outages::Outages::default(),
             delays: delays::DelayMonitor::of(scenario),

@@ -44,7 +44,9 @@ impl Endpoint for PeerContext {
         stream: TcpStream,
     ) -> Result<UpgradedConnection, DialError> {
         let Some(tls) = &self.tls else { return ask_in(self, to, PeerCertificate::none(), stream).await };
-        let stream = tls.connect(to.as_str(), stream).await?;
+        let stream = tls.connect(to.as_str(), stream).await;
+        self.expiries().on_dialled(to, stream.as_ref().err());
+        let stream = stream?;
         let certificate = PeerCertificate::of(stream.get_ref().1);
         ask_in(self, to, certificate, stream).await
     }

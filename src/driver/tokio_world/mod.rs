@@ -8,6 +8,7 @@ pub(crate) mod conversion;
 pub mod authentication;
 mod dialect;
 pub(crate) mod certificate_defects;
+mod expiry;
 mod pulse;
 mod seals;
 pub mod tls;

@@ -14,6 +14,7 @@ use super::SystemClock;
 use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
 use super::cluster_identity::{ClusterIdentity, Comparison};
 use super::dialect::StoreDialect;
+use super::expiry::{PeerExpiries, expiry};
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
 use crate::model::release::Release;
@@ -62,6 +63,7 @@ pub struct PeerContext {
     pub tls: Option<Tls>,
     /// The release that each peer named last. Beyond [`ROUTES_MAX`], only connected peers stay.
     releases: Mutex<BTreeMap<NodeId, Release>>,
+    expiries: Mutex<PeerExpiries>,
     clock: SystemClock,
     notifier: DurableNotifier,
     /// Notified when the key of the cluster has changed.
@@ -102,6 +104,7 @@ impl PeerContext {
             transport,
             tls: settings.tls,
             releases: Mutex::default(),
+            expiries: Mutex::default(),
             clock: SystemClock::start(),
             notifier: settings.notifier,
             new_key: Notify::new(),
@@ -126,6 +129,10 @@ impl PeerContext {
 
     pub(super) fn release(&self, peer: &NodeId) -> Option<Release> {
         self.releases.lock().expect("no holder panics").get(peer).cloned()
+    }
+
+    pub(super) fn expiries(&self) -> MutexGuard<'_, PeerExpiries> {
+        self.expiries.lock().expect("no holder panics")
     }
 
     /// The time since the start of the process, in seconds.
@@ -166,12 +173,15 @@ impl PeerContext {
         self.notifier.report(self.clock.now(), Event { level, name, text });
     }
 
-    /// Checks that a peer has shown a certificate for its node id, if this node uses certificates.
+    /// Checks that a peer has shown a certificate for its node id, if this node uses certificates. Notes its expiry.
     ///
     /// # Errors
     /// The certificate is missing or belongs to somebody else.
     pub fn check_certificate(&self, shown: &PeerCertificate, peer: &NodeId) -> Result<(), RefusedPeer> {
         if self.tls.is_none() || shown.names(peer) {
+            if let Some(end) = shown.der().and_then(expiry) {
+                self.expiries().on_accepted(peer, end);
+            }
             return Ok(());
         }
         let reason = format!("node {peer} has shown no certificate for the name {peer}.{NODE_DOMAIN}");

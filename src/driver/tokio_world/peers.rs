@@ -18,7 +18,7 @@ use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
-use crate::model::{Address, Member, NodeId};
+use crate::model::{Address, CertificateRole, Member, MemberState, NodeId, WallTime};
 use crate::protocol::identity::{Belonging, SETTLE_TIME};
 
 pub use super::authentication::PATH;
@@ -151,6 +151,25 @@ impl Peers {
     /// The release of a peer at its last connection with this process.
     pub(crate) fn release(&self, peer: &NodeId) -> Option<Release> {
         self.shared.release(peer)
+    }
+
+    /// The times at which the certificates of a member expire, as far as this node knows them.
+    pub(crate) fn expiries(&self, member: &Member) -> Vec<(CertificateRole, WallTime)> {
+        let Some(tls) = &self.shared.tls else { return Vec::new() };
+        if member.id == self.shared.me.id {
+            return tls.expiries();
+        }
+        let accepted = self.shared.expiries().accepted.get(&member.id).copied();
+        let end = match member.state {
+            // A member that answers through a relay may have renewed its certificate since.
+            MemberState::Alive => accepted.filter(|_| self.shared.registry().is_connected(&member.id)),
+            MemberState::Suspect | MemberState::Down => {
+                let dialled = self.shared.expiries().refused.get(&member.address).copied();
+                dialled.or(accepted.max(tls.expired_caller(&member.id)))
+            }
+            MemberState::Left | MemberState::Forgotten => None,
+        };
+        Vec::from_iter(end.map(|end| (CertificateRole::Node, end)))
     }
 
     /// Addresses that this node tries to reach without success, each with the reason.

@@ -13,8 +13,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::{client, server};
 
 use super::certificate_defects::{CertificateDefect, defects};
+use super::expiry::chain_expiries;
 use super::seals::Seals;
-use crate::model::{Address, NodeId};
+use crate::model::{Address, CertificateRole, NodeId, WallTime};
 use crate::protocol::link::{Notary, can_be_dialled};
 use crate::text;
 
@@ -65,6 +66,17 @@ impl Tls {
             .iter()
             .map(|defect| format!("{}: {defect}, so peers will refuse it", pair.path))
             .collect()
+    }
+
+    /// The times at which the certificate in use and its authority expire.
+    pub(crate) fn expiries(&self) -> Vec<(CertificateRole, WallTime)> {
+        let keys = self.keys();
+        chain_expiries(&keys.chain, &keys.authorities)
+    }
+
+    /// The time at which the certificate of a peer expired, if its call was refused for that since the last reload.
+    pub(super) fn expired_caller(&self, peer: &NodeId) -> Option<WallTime> {
+        self.keys().expired_caller(peer).map(|end| WallTime(end.as_secs() * 1000))
     }
 
     /// Reads the files again. Open connections keep the old certificates. After an error, nothing has

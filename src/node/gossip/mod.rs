@@ -73,6 +73,9 @@ impl GossipPart {
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_gossip_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
+        if let Message::MemberTable(table) = &message {
+            self.check_levels(from, &table.members);
+        }
         let (now, cx) = (self.cx.now, &mut self.cx);
         match message {
             Message::MemberTable(table) => {
@@ -80,6 +83,7 @@ impl<S: Storage> Node<S> {
             }
             Message::Ping(ping) => self.on_ping(from, ping)?,
             Message::Pong(pong) => self.on_pong(from, pong)?,
+            Message::Checkup(note) => self.on_checkup(from, &note),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::NoticeBatch(batch) => self.gossip.broadcasts.on_batch(cx, from, batch),
             Message::NoticeReceipt(receipt) => self.gossip.broadcasts.on_receipt(from, receipt),

@@ -202,6 +202,7 @@ impl<S: Storage> Node<S> {
             let text =
                 format!("rows are missing from the chunk that starts at `{name}`; repairing from peers");
             self.cx.out.event(Level::Warn, "rows-missing", text);
+            self.health.on_missing_rows(self.cx.now.mono);
             self.sync.sessions.hurry();
         }
         if *bytes_left > 0 {

@@ -1,5 +1,7 @@
 //! The messages that nodes exchange. Any of them may be lost, delayed, duplicated or reordered.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
@@ -8,7 +10,8 @@ use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::ranking::Burden;
 use crate::model::{
-    Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, Stamp, Version,
+    Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, RowDamage,
+    Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
@@ -110,6 +113,29 @@ pub enum Message {
     Claim(Box<ClaimNote>),
     /// Takes the place of [`Message::Offer`] from cluster level 9 on.
     RankedOffer(Box<OfferNote>, Burden),
+    /// The sender's wall clock, and the damage of its rows. From cluster level 10 on.
+    Checkup(Box<CheckupNote>),
+}
+
+/// A question of a checkup, its answer, or both.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct CheckupNote {
+    /// Drawn at the sender's start.
+    pub(crate) run: u64,
+    /// The number of times that the damage has changed, or the clock has made a step, in this run.
+    pub(crate) edition: u64,
+    pub(crate) wall: WallTime,
+    pub(crate) damage: RowDamage,
+    pub(crate) asks: Option<CheckupQuestion>,
+    pub(crate) answers: Option<CheckupQuestion>,
+}
+
+/// The answer repeats it, so that the node that has asked knows the round trip.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct CheckupQuestion {
+    pub run: u64,
+    /// The monotonic clock of that run.
+    pub asked: Duration,
 }
 
 /// A version without its value.

@@ -9,6 +9,8 @@ mod dialect;
 mod counters;
 mod secret;
 #[cfg(feature = "tls")]
+mod expired_callers;
+#[cfg(feature = "tls")]
 pub mod tls;
 mod frames;
 mod queue;

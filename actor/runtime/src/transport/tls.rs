@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use rustls::client::verify_server_name;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
+use super::expired_callers::ExpiredCallers;
 use crate::NodeId;
 
 /// Maximum size of a PEM file, in bytes.
@@ -26,8 +27,11 @@ pub struct TlsKeys {
     pub key: PrivateKeyDer<'static>,
     /// The authority.
     pub roots: Arc<RootCertStore>,
+    /// The certificates of the authority.
+    pub authorities: Vec<CertificateDer<'static>>,
     /// Checks the certificates of callers.
     pub verifier: Arc<dyn ClientCertVerifier>,
+    expired: Arc<ExpiredCallers>,
     server: TlsAcceptor,
     client: TlsConnector,
 }
@@ -64,18 +68,20 @@ impl TlsKeys {
         let chain = certificates(certificate)?;
         let key = PrivateKeyDer::from_pem_slice(pem(key)?.as_bytes()).map_err(|error| failed(key, error))?;
         let mut roots = RootCertStore::empty();
-        for root in certificates(authority)? {
-            roots.add(root).map_err(|error| failed(authority, error))?;
+        let authorities = certificates(authority)?;
+        for root in &authorities {
+            roots.add(root.clone()).map_err(|error| failed(authority, error))?;
         }
         let (roots, provider) = (Arc::new(roots), Arc::new(rustls::crypto::ring::default_provider()));
 
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
         let verifier = verifier.allow_unauthenticated().build().map_err(|error| failed(authority, error))?;
+        let expired = Arc::new(ExpiredCallers::new(verifier.clone()));
         let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .and_then(|builder| {
                 builder
-                    .with_client_cert_verifier(verifier.clone())
+                    .with_client_cert_verifier(expired.clone())
                     .with_single_cert(chain.clone(), key.clone_key())
             });
         let mut server = server.map_err(|error| failed(certificate, error))?;
@@ -90,7 +96,13 @@ impl TlsKeys {
             });
         let client = client.map_err(|error| failed(certificate, error))?;
         let (server, client) = (TlsAcceptor::from(Arc::new(server)), TlsConnector::from(Arc::new(client)));
-        Ok(TlsKeys { chain, key, roots, verifier, server, client })
+        Ok(TlsKeys { chain, key, roots, authorities, verifier, expired, server, client })
+    }
+
+    /// The time at which the certificate of a node expired, if a call of that node was refused for it.
+    pub fn expired_caller(&self, id: &NodeId) -> Option<UnixTime> {
+        let name = format!("{id}.{NODE_DOMAIN}");
+        self.expired.find(|shown| has_name(shown, &name))
     }
 
     /// Accepts a connection, also of a caller without a certificate.
@@ -121,6 +133,11 @@ impl PeerCertificate {
     /// No certificate.
     pub fn none() -> PeerCertificate {
         PeerCertificate(None)
+    }
+
+    /// The certificate itself.
+    pub fn der(&self) -> Option<&CertificateDer<'static>> {
+        self.0.as_ref()
     }
 
     /// Whether the certificate belongs to the node with this id.

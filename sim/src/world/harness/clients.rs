@@ -115,7 +115,7 @@ impl Harness {
 
     /// A node replied to a request.
     pub fn answered(&mut self, at: Duration, id: u64, reply: &Reply) {
-        if self.witness_reply(at, id, reply) {
+        if self.take_health_reply(at, id, reply) || self.witness_reply(at, id, reply) {
             return;
         }
         if let Some(pending) = self.clients.pending.get(&id) {

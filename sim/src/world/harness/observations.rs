@@ -275,6 +275,7 @@ impl Harness {
         self.note_for_calls(node, replica, event.name);
         self.witness_log(at, node, event);
         self.event_counts.add(event.name, node);
+        self.health.note_event(at, event.name);
         self.show_event(node, event);
         let text = match replica {
             PartitionId::UNPLACED => Cow::Borrowed(&event.text),

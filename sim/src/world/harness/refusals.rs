@@ -73,11 +73,16 @@ impl Harness {
     }
 
     /// The last time at which a fault began or ended. All faults end with the timeline.
-    fn last_upset(&self, at: Duration) -> Duration {
+    pub(super) fn last_upset(&self, at: Duration) -> Duration {
         let faults = self.scenario.timeline.iter().filter(|timed| !timed.step.is_of_client());
         let starts = self.nodes.iter().map(|node| node.started_at);
         let all = faults.map(|timed| timed.at).chain(starts).chain([self.scenario.end()]);
         all.filter(|time| *time <= at).max().unwrap_or_default()
+    }
+
+    /// Whether any member may fail to answer this node, or answer late.
+    pub(super) fn is_disturbed(&self, node: usize, at: Duration) -> bool {
+        self.reasons(node, at).is_disturbed
     }
 
     fn reasons(&self, asked: usize, began: Duration) -> Reasons {

@@ -184,6 +184,11 @@ impl Handshakes {
         }
     }
 
+    /// The random number that names this process in its handshakes.
+    pub(crate) fn run(&self) -> u64 {
+        self.run
+    }
+
     /// This node's handshake id.
     pub fn handshake_id(&self) -> u64 {
         self.handshake_id

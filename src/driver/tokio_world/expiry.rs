@@ -1,0 +1,149 @@
+//! The times at which certificates expire. TLS checks them only in a handshake, so open connections hide an expiry.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use reknit_actor::parts::transport::ROUTES_MAX;
+use rustls::CertificateError;
+use rustls::pki_types::CertificateDer;
+use yasna::tags::TAG_UTCTIME;
+use yasna::{ASN1Result, BERReader, BERReaderSeq, Tag};
+
+use crate::model::{Address, CertificateRole, NodeId, WallTime};
+
+/// The fields of a certificate that tell how long a chain is valid. Names are in DER.
+struct CertificateLife {
+    issuer: Vec<u8>,
+    subject: Vec<u8>,
+    end: WallTime,
+}
+
+/// The time at which a certificate expires. `None` if it is malformed.
+pub(super) fn expiry(certificate: &CertificateDer<'_>) -> Option<WallTime> {
+    life(certificate).map(|life| life.end)
+}
+
+/// The expiry of a node's certificate, and the earliest of those above it.
+///
+/// While an authority is replaced, its file has several certificates. Only one that signs the chain counts, and of these the latest.
+pub(super) fn chain_expiries(
+    chain: &[CertificateDer<'_>],
+    authorities: &[CertificateDer<'_>],
+) -> Vec<(CertificateRole, WallTime)> {
+    let chain: Vec<_> = chain.iter().filter_map(life).collect();
+    let Some((own, between)) = chain.split_first() else { return Vec::new() };
+    let signs = |root: &CertificateLife| chain.iter().any(|signed| signed.issuer == root.subject);
+    let root = authorities.iter().filter_map(life).filter(signs).map(|root| root.end).max();
+    // Clients use their own copy of a root, and ignore the one in a chain.
+    let between = between.iter().filter(|it| it.issuer != it.subject).map(|it| it.end);
+    let authority = between.chain(root).min().map(|end| (CertificateRole::Authority, end));
+    [(CertificateRole::Node, own.end)].into_iter().chain(authority).collect()
+}
+
+/// Reads `Certificate` of RFC 5280, section 4.1.
+fn life(certificate: &CertificateDer<'_>) -> Option<CertificateLife> {
+    let signed_part = |fields: &mut BERReaderSeq<'_, '_>| {
+        fields.read_optional(|version| version.read_tagged(Tag::context(0), |number| number.read_u8()))?;
+        let _serial_number = fields.next().read_der()?;
+        let _algorithm = fields.next().read_der()?;
+        let issuer = fields.next().read_der()?;
+        let end = fields.next().read_sequence(|validity| {
+            let _start = validity.next().read_der()?;
+            time(validity.next())
+        })?;
+        let subject = fields.next().read_der()?;
+        skip_rest(fields)?;
+        Ok(CertificateLife { issuer, subject, end })
+    };
+    let parsed = yasna::parse_der(certificate, |whole| {
+        whole.read_sequence(|parts| {
+            let life = parts.next().read_sequence(signed_part)?;
+            skip_rest(parts)?;
+            Ok(life)
+        })
+    });
+    parsed.ok()
+}
+
+fn time(field: BERReader<'_, '_>) -> ASN1Result<WallTime> {
+    let seconds = match field.lookahead_tag()? {
+        TAG_UTCTIME => field.read_utctime()?.datetime().unix_timestamp(),
+        _ => field.read_generalized_time()?.datetime().unix_timestamp(),
+    };
+    Ok(WallTime(u64::try_from(seconds).unwrap_or(0) * 1000))
+}
+
+fn skip_rest(fields: &mut BERReaderSeq<'_, '_>) -> ASN1Result<()> {
+    while fields.read_optional(|field| field.read_der())?.is_some() {}
+    Ok(())
+}
+
+/// The expiries of the certificates that peers have shown. A table with [`ROUTES_MAX`] entries drops one for each new one.
+#[derive(Debug, Default)]
+pub(super) struct PeerExpiries {
+    /// By peer, at its last connection.
+    pub accepted: BTreeMap<NodeId, WallTime>,
+    /// By address, if the last TLS handshake of a dial has failed for it.
+    pub refused: BTreeMap<Address, WallTime>,
+}
+
+impl PeerExpiries {
+    pub fn on_accepted(&mut self, peer: &NodeId, end: WallTime) {
+        insert_bounded(&mut self.accepted, peer.clone(), end);
+    }
+
+    /// The TLS handshake with a dialled address has ended, perhaps with an error.
+    pub fn on_dialled(&mut self, address: &Address, error: Option<&io::Error>) {
+        match error.and_then(|error| error.get_ref()?.downcast_ref()) {
+            Some(rustls::Error::InvalidCertificate(CertificateError::ExpiredContext {
+                not_after, ..
+            })) => {
+                insert_bounded(&mut self.refused, address.clone(), WallTime(not_after.as_secs() * 1000));
+            }
+            _ => _ = self.refused.remove(address),
+        }
+    }
+}
+
+fn insert_bounded<K: Ord>(table: &mut BTreeMap<K, WallTime>, key: K, end: WallTime) {
+    if table.len() >= ROUTES_MAX && !table.contains_key(&key) {
+        table.pop_first();
+    }
+    table.insert(key, end);
+}
+
+#[cfg(test)]
+mod tests {
+    use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
+
+    use super::*;
+
+    fn params(name: &str, year: i32) -> CertificateParams {
+        let mut params = CertificateParams::default();
+        params.distinguished_name.push(DnType::CommonName, name);
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.not_after = date_time_ymd(year, 1, 1);
+        params
+    }
+
+    fn start_of(year: i32) -> WallTime {
+        WallTime(date_time_ymd(year, 1, 1).unix_timestamp() as u64 * 1000)
+    }
+
+    #[test]
+    fn only_the_authorities_that_sign_a_chain_limit_it() {
+        let key = || KeyPair::generate().unwrap();
+        let root = |name, year| CertifiedIssuer::self_signed(params(name, year), key()).unwrap();
+        let (ours, renewed, unused) = (root("ours", 2040), root("ours", 2070), root("unused", 2001));
+        let between = CertifiedIssuer::signed_by(params("between", 2060), key(), &ours).unwrap();
+        // From 2050 on, a certificate has another type of time.
+        let own = params("a", 2080).signed_by(&key(), &between).unwrap();
+        let chain = [own.der().clone(), between.der().clone()];
+        let until =
+            |year| [(CertificateRole::Node, start_of(2080)), (CertificateRole::Authority, start_of(year))];
+
+        assert_eq!(chain_expiries(&chain, &[unused.der().clone(), ours.der().clone()]), until(2040));
+        assert_eq!(chain_expiries(&chain, &[ours.der().clone(), renewed.der().clone()]), until(2060));
+        assert_eq!(expiry(&CertificateDer::from(&own.der()[..40])), None);
+    }
+}

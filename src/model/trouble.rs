@@ -1,0 +1,81 @@
+//! Lasting bad states of members. The verdict, the log and the metrics all take them from one list.
+
+use serde::{Deserialize, Serialize};
+
+use super::member::{NodeId, ProtocolRange};
+use super::time::WallTime;
+
+/// A lasting bad state of one member, which may be this node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Trouble {
+    /// The member that needs attention.
+    pub member: NodeId,
+    /// Its state.
+    pub kind: TroubleKind,
+}
+
+/// The state of a member that needs attention.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum TroubleKind {
+    /// This many records are in quarantine, and the search for their versions goes on.
+    CorruptRecords(u32),
+    /// This many records are in quarantine, and no member has their versions.
+    LostRecords(u32),
+    /// The scrub has missed rows, and no sync session has ended since.
+    MissingRows,
+    /// The clock is this many milliseconds ahead of those of most members; negative if it is behind.
+    WrongClock(i64),
+    /// The clock is this many milliseconds ahead of this node's, and no majority tells which one is wrong.
+    DisputedClock(i64),
+    /// The member has other policies or placement rules than this node.
+    OtherSettings,
+    /// The member can only work at these cluster levels, and this node at none of them.
+    OtherLevel(ProtocolRange),
+    /// A certificate of the member will soon expire, at this time.
+    ExpiringCertificate(CertificateRole, WallTime),
+    /// A certificate of the member has expired, at this time.
+    ExpiredCertificate(CertificateRole, WallTime),
+}
+
+/// The place of a certificate in the chain of a node.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum CertificateRole {
+    /// It names the node.
+    Node,
+    /// It signs the certificate of the node, directly or through others.
+    Authority,
+}
+
+/// The damage that a node knows of in all its replicas. Counts end at [`RowDamage::COUNT_MAX`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct RowDamage {
+    pub corrupt: u32,
+    pub lost: u32,
+    pub has_missing_rows: bool,
+}
+
+impl RowDamage {
+    pub const COUNT_MAX: u32 = 100;
+
+    pub fn is_any(self) -> bool {
+        self != RowDamage::default()
+    }
+
+    pub fn plus(self, other: RowDamage) -> RowDamage {
+        RowDamage {
+            corrupt: (self.corrupt + other.corrupt).min(RowDamage::COUNT_MAX),
+            lost: (self.lost + other.lost).min(RowDamage::COUNT_MAX),
+            has_missing_rows: self.has_missing_rows || other.has_missing_rows,
+        }
+    }
+
+    pub fn troubles(self, member: &NodeId) -> impl Iterator<Item = Trouble> {
+        let kinds = [
+            (self.lost > 0).then_some(TroubleKind::LostRecords(self.lost)),
+            (self.corrupt > 0).then_some(TroubleKind::CorruptRecords(self.corrupt)),
+            self.has_missing_rows.then_some(TroubleKind::MissingRows),
+        ];
+        kinds.into_iter().flatten().map(|kind| Trouble { member: member.clone(), kind })
+    }
+}

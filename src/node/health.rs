@@ -1,0 +1,113 @@
+//! The part *health*: it counts the damage of this node's rows, and runs the [checkups](crate::protocol::checkups).
+
+use std::ops::Bound;
+
+use super::Node;
+use crate::model::{Dot, Instant, Member, NodeId, Now, RowDamage, Trouble};
+use crate::protocol::checkups::Checkups;
+use crate::protocol::wire::message::{CheckupNote, Handshake};
+use crate::storage::{Read, Storage, StorageError, rows};
+
+#[derive(Debug)]
+pub(super) struct HealthPart {
+    /// `None` in the replica of a partition.
+    checkups: Option<Checkups>,
+    /// The damage of the partitions, as their host has last counted it.
+    of_partitions: RowDamage,
+    /// The time at which the scrub last missed rows, until a sync session has ended.
+    rows_missed_at: Option<Instant>,
+}
+
+impl HealthPart {
+    pub fn new(run: u64, is_partition: bool, now: Now) -> HealthPart {
+        let checkups = (!is_partition).then(|| Checkups::new(run, now));
+        HealthPart { checkups, of_partitions: RowDamage::default(), rows_missed_at: None }
+    }
+
+    pub fn on_missing_rows(&mut self, now: Instant) {
+        self.rows_missed_at = Some(now);
+    }
+}
+
+impl<S: Storage> Node<S> {
+    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote) {
+        if let Some(checkups) = &mut self.health.checkups {
+            checkups.on_note(&mut self.cx, from, note);
+        }
+    }
+
+    pub(super) fn check_handshake(&mut self, from: &NodeId, handshake: &Handshake) {
+        if let Some(checkups) = &mut self.health.checkups {
+            checkups.on_handshake(&self.cx, from, handshake.run, handshake.clock);
+        }
+    }
+
+    /// `records` is a member table, which begins with the record of its sender.
+    pub(super) fn check_levels(&mut self, from: &NodeId, records: &[Member]) {
+        let own = records.first().filter(|record| record.id == *from);
+        if let Some((checkups, own)) = self.health.checkups.as_mut().zip(own) {
+            checkups.on_own_record(&self.cx, own);
+        }
+    }
+
+    pub(crate) fn is_checkup_due(&self, now: Instant) -> bool {
+        self.health.checkups.as_ref().is_some_and(|checkups| checkups.is_due(now))
+    }
+
+    pub(super) fn run_checkups(&mut self) -> Result<(), StorageError> {
+        if !self.is_checkup_due(self.cx.now.mono) {
+            return Ok(());
+        }
+        let damage = self.all_damage()?;
+        if let Some(checkups) = &mut self.health.checkups {
+            checkups.look(&mut self.cx, damage);
+        }
+        Ok(())
+    }
+
+    /// The lasting bad states of all members, as far as this node knows them.
+    pub(super) fn troubles(&mut self) -> Result<Vec<Trouble>, StorageError> {
+        let mut troubles: Vec<Trouble> = self.all_damage()?.troubles(&self.settings.id).collect();
+        troubles.extend(self.health.checkups.iter().flat_map(|checkups| checkups.troubles(&self.cx)));
+        Ok(troubles)
+    }
+
+    pub(crate) fn set_damage_of_partitions(&mut self, damage: RowDamage) {
+        self.health.of_partitions = damage;
+    }
+
+    fn all_damage(&mut self) -> Result<RowDamage, StorageError> {
+        self.follow_missing_rows();
+        Ok(self.damage(&self.cx.store)?.plus(self.health.of_partitions))
+    }
+
+    /// A sync session that has run to its end has fetched all rows that its peer has.
+    pub(crate) fn follow_missing_rows(&mut self) {
+        let Some(missed_at) = self.health.rows_missed_at else { return };
+        let has_repaired = |peer: &NodeId| {
+            let (_, last) = self.sync.sessions().status(peer);
+            last.is_some_and(|last| last.at > missed_at && matches!(last.report.ended, "equal" | "repaired"))
+        };
+        if self.cx.membership.counted().iter().any(has_repaired) {
+            self.health.rows_missed_at = None;
+        }
+    }
+
+    /// The damage of this replica, whose rows are in `store`.
+    pub(crate) fn damage(&self, store: &dyn Read) -> Result<RowDamage, StorageError> {
+        let has_missing_rows = self.health.rows_missed_at.is_some();
+        let mut damage = RowDamage { has_missing_rows, ..RowDamage::default() };
+        if !self.cx.replica.has_quarantine() {
+            return Ok(damage);
+        }
+        for key in rows::quarantine(store, Bound::Unbounded, RowDamage::COUNT_MAX as usize)? {
+            // A search that has failed leaves this dot.
+            if rows::quarantined_dots(store, &key)?.contains(&Dot::NEVER) {
+                damage.lost += 1;
+            } else {
+                damage.corrupt += 1;
+            }
+        }
+        Ok(damage)
+    }
+}

@@ -1,0 +1,274 @@
+//! Checkups: two members read each other's wall clocks, and tell the damage of their rows.
+//!
+//! Sound members have nothing to tell. A node asks a peer only for one of these reasons:
+//! - The clock in the peer's handshake is ahead. Of two clocks that differ, the earlier one always notices this.
+//! - Its own clock has made a step, or its own damage has changed. The peer then asks back.
+//! - Some clock differs, and the peer's is needed to tell which one is wrong.
+//! - The last answer is old. This finds clocks that drift apart slowly.
+//!
+//! The results only inform operators. There is no timer, because probes wake a node often enough.
+
+mod clocks;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use self::clocks::{ClockLead, wrong_clocks};
+use crate::model::{
+    Feature, Instant, Member, MemberState, NodeId, Now, ProtocolRange, RowDamage, Stamp, Trouble, TroubleKind,
+};
+use crate::protocol::context::Context;
+use crate::protocol::questions::Asking;
+use crate::protocol::wire::message::{CheckupNote, CheckupQuestion, Message};
+
+/// Clocks agree if they differ by at most `max_clock_drift`, or by this time.
+const TOLERANCE_MIN: Duration = Duration::from_secs(15);
+/// A smaller step of the own clock, or lead in a handshake, is no reason for a checkup.
+const CLOCK_NOISE: Duration = Duration::from_secs(5);
+/// Minimum time between two looks for due questions.
+const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+/// Time after which an open question is repeated.
+const REPEAT_PAUSE: Duration = Duration::from_secs(3);
+/// Time after which a member with a finding is asked again. A clock may be corrected without a step.
+const FINDING_AGE_MAX: Duration = Duration::from_secs(60);
+/// A far member with a finding is asked again after this many pings.
+const FAR_PINGS: u32 = 8;
+/// Time after which all neighbours are asked again.
+const ROUND_INTERVAL: Duration = Duration::from_secs(3600);
+/// Time for which a member that was refused for its level counts as running.
+const REFUSAL_AGE_MAX: Duration = Duration::from_secs(600);
+
+/// The checkups of one node with all members.
+#[derive(Debug)]
+pub(crate) struct Checkups {
+    /// Names this process, as in its handshakes.
+    run: u64,
+    /// The number of changes of `damage`, and of steps of the clock.
+    edition: u64,
+    damage: RowDamage,
+    /// Both clocks at the last step.
+    steady: Now,
+    peers: BTreeMap<NodeId, PeerCheckup>,
+    /// The members whose last member table named no common level, with its time.
+    other_levels: BTreeMap<NodeId, (ProtocolRange, Instant)>,
+    next_look: Instant,
+    next_round: Instant,
+}
+
+#[derive(Debug, Default)]
+struct PeerCheckup {
+    /// The process of the peer. The other fields are about this one.
+    run: Option<u64>,
+    edition: u64,
+    damage: RowDamage,
+    lead: Option<ClockLead>,
+    answered: Instant,
+    /// The open question. Only an answer to a message from this time on closes it.
+    open: Option<(Instant, Asking)>,
+}
+
+impl PeerCheckup {
+    /// Asks for an answer that is not older than `now`.
+    fn ask_anew(&mut self, now: Instant) {
+        self.open = Some((now, Asking::default()));
+    }
+
+    fn ask(&mut self, now: Instant) {
+        self.open.get_or_insert((now, Asking::default()));
+    }
+
+    /// Forgets the answers of another process. The message that names `run` may be late, so this asks again.
+    fn follow_run(&mut self, run: u64, now: Instant) {
+        if self.run.replace(run).is_some_and(|known| known != run) {
+            *self = PeerCheckup { run: Some(run), ..PeerCheckup::default() };
+            self.ask_anew(now);
+        }
+    }
+}
+
+impl Checkups {
+    pub fn new(run: u64, now: Now) -> Checkups {
+        Checkups {
+            run,
+            edition: 0,
+            damage: RowDamage::default(),
+            steady: now,
+            peers: BTreeMap::new(),
+            other_levels: BTreeMap::new(),
+            next_look: now.mono,
+            next_round: now.mono + ROUND_INTERVAL,
+        }
+    }
+
+    /// A handshake has arrived from the process `run` of a member.
+    pub fn on_handshake<S>(&mut self, cx: &Context<S>, from: &NodeId, run: u64, clock: Stamp) {
+        let is_ahead = clock.millis > cx.now.wall.after(CLOCK_NOISE).0;
+        if !is_ahead && !self.damage.is_any() && !self.peers.contains_key(from) {
+            return;
+        }
+        let peer = self.peers.entry(from.clone()).or_default();
+        peer.follow_run(run, cx.now.mono);
+        // The peer may have forgotten this node, and its damage.
+        if is_ahead && peer.lead.is_none() || self.damage.is_any() {
+            peer.ask(cx.now.mono);
+        }
+    }
+
+    /// A member has sent its own record. The member table refuses one without a common level, so it is noted here.
+    pub fn on_own_record<S>(&mut self, cx: &Context<S>, record: &Member) {
+        if record.protocol.meets(cx.membership.me().protocol) {
+            self.other_levels.remove(&record.id);
+        } else if cx.membership.takes_data_from(&record.id) {
+            self.other_levels.insert(record.id.clone(), (record.protocol, cx.now.mono));
+        }
+    }
+
+    /// Keeps the news in a note, and answers its question.
+    pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, note: &CheckupNote) {
+        if !cx.membership.me().has(Feature::Checkups) {
+            return;
+        }
+        self.follow_own_clock(cx);
+        let (now, tolerance) = (cx.now, tolerance(cx));
+        let peer = self.peers.entry(from.clone()).or_default();
+        let awaited = peer.open.map(|(since, _)| since);
+        peer.follow_run(note.run, now.mono);
+        if note.edition > peer.edition {
+            // The clock of the peer may have made a step.
+            peer.ask_anew(now.mono);
+        }
+        let is_latest = note.edition >= peer.edition;
+        if is_latest {
+            (peer.edition, peer.damage) = (note.edition, note.damage);
+        }
+        let asked = note.answers.filter(|it| it.run == self.run).map(|it| Instant(it.asked));
+        let is_awaited = |asked: &Instant| awaited.is_some_and(|since| (since..=now.mono).contains(asked));
+        if let Some(asked) = asked.filter(is_awaited).filter(|_| is_latest) {
+            let lead = ClockLead::measured(note.wall, now.wall, now.mono.since(asked));
+            peer.lead = Some(lead).filter(|lead| !lead.is_vague(tolerance));
+            peer.answered = now.mono;
+            peer.open = peer.lead.is_none().then(|| (now.mono, Asking::sent(now.mono, REPEAT_PAUSE)));
+        }
+        if note.asks.is_some() {
+            if peer.lead.is_none() {
+                peer.ask(now.mono);
+            }
+            let asks = peer.open.as_mut().is_some_and(|(_, it)| is_attempt_due(it, cx, from));
+            self.send(cx, from, asks, note.asks);
+        }
+    }
+
+    /// Whether [`Checkups::look`] is due.
+    pub fn is_due(&self, now: Instant) -> bool {
+        self.next_look <= now
+    }
+
+    /// Sends the questions that are due. `damage` is that of all replicas of this node.
+    pub fn look<S>(&mut self, cx: &mut Context<S>, damage: RowDamage) {
+        self.next_look = cx.now.mono + LOOK_INTERVAL;
+        self.peers.retain(|id, _| cx.membership.takes_data_from(id));
+        self.other_levels.retain(|_, (_, at)| cx.now.mono.since(*at) < REFUSAL_AGE_MAX);
+        self.follow_own_clock(cx);
+        if std::mem::replace(&mut self.damage, damage) != damage {
+            self.announce(cx);
+        }
+        let is_round = self.next_round <= cx.now.mono;
+        if !cx.membership.me().has(Feature::Checkups) || self.peers.is_empty() && !is_round {
+            return;
+        }
+        if is_round {
+            self.next_round = cx.now.mono + ROUND_INTERVAL;
+        }
+        let (now, tolerance) = (cx.now.mono, tolerance(cx));
+        let differs = |peer: &PeerCheckup| peer.lead.is_some_and(|lead| lead.is_beyond(tolerance));
+        let alive = cx.membership.healthy();
+        let leads = Vec::from_iter(alive.iter().filter_map(|id| Some((id, self.peers.get(id)?.lead?))));
+        let needs_witnesses = !wrong_clocks(&cx.membership.me().id, &leads, tolerance).is_empty();
+        for id in &alive {
+            let is_turn = is_round && cx.out.links.via(id).is_none();
+            if is_turn || needs_witnesses {
+                self.peers.entry(id.clone()).or_default();
+            }
+            let Some(peer) = self.peers.get_mut(id) else { continue };
+            let age_max = cx.out.links.ping_interval(id).map_or(FINDING_AGE_MAX, |it| it * FAR_PINGS);
+            let is_old = (differs(peer) || peer.damage.is_any()) && now.since(peer.answered) >= age_max;
+            if is_turn || is_old || needs_witnesses && peer.lead.is_none() {
+                peer.ask(now);
+            }
+            let knows_checkups = cx.membership.member(id).is_some_and(|it| it.has(Feature::Checkups));
+            if knows_checkups && peer.open.as_mut().is_some_and(|(_, it)| is_attempt_due(it, cx, id)) {
+                self.send(cx, id, true, None);
+            }
+        }
+    }
+
+    /// The findings about the other members, and about the clock of this node.
+    pub fn troubles<S>(&self, cx: &Context<S>) -> Vec<Trouble> {
+        let me = cx.membership.me();
+        let (mut troubles, mut leads) = (Vec::new(), Vec::new());
+        for member in cx.membership.others().filter(|member| member.state <= MemberState::Down) {
+            let mut name = |kind| troubles.push(Trouble { member: member.id.clone(), kind });
+            if member.state != MemberState::Alive {
+                if let Some((levels, _)) = self.other_levels.get(&member.id) {
+                    name(TroubleKind::OtherLevel(*levels));
+                }
+                continue;
+            }
+            if !member.protocol.meets(me.protocol) {
+                name(TroubleKind::OtherLevel(member.protocol));
+            } else if member.policies != me.policies {
+                name(TroubleKind::OtherSettings);
+            }
+            if let Some(peer) = self.peers.get(&member.id) {
+                troubles.extend(peer.damage.troubles(&member.id));
+                leads.extend(peer.lead.map(|lead| (&member.id, lead)));
+            }
+        }
+        if !self.has_stepped(cx.now) {
+            troubles.extend(wrong_clocks(&me.id, &leads, tolerance(cx)));
+        }
+        troubles
+    }
+
+    fn has_stepped(&self, now: Now) -> bool {
+        let expected = self.steady.wall.after(now.mono.since(self.steady.mono));
+        Duration::from_millis(now.wall.0.abs_diff(expected.0)) > CLOCK_NOISE
+    }
+
+    /// Drops all readings after a step. They cannot be adjusted, because a machine that has slept sees a step, too.
+    fn follow_own_clock<S>(&mut self, cx: &Context<S>) {
+        if self.has_stepped(cx.now) {
+            self.steady = cx.now;
+            self.peers.values_mut().for_each(|peer| peer.lead = None);
+            self.announce(cx);
+        }
+    }
+
+    /// Asks all members. Their answers confirm that they have the news.
+    fn announce<S>(&mut self, cx: &Context<S>) {
+        self.edition += 1;
+        for id in cx.membership.counted() {
+            self.peers.entry(id).or_default().ask_anew(cx.now.mono);
+        }
+    }
+
+    fn send<S>(&self, cx: &mut Context<S>, to: &NodeId, asks: bool, answers: Option<CheckupQuestion>) {
+        let note = CheckupNote {
+            run: self.run,
+            edition: self.edition,
+            wall: cx.now.wall,
+            damage: self.damage,
+            asks: asks.then_some(CheckupQuestion { run: self.run, asked: cx.now.mono.0 }),
+            answers,
+        };
+        cx.out.send(to, Message::Checkup(Box::new(note)));
+    }
+}
+
+fn tolerance<S>(cx: &Context<S>) -> Duration {
+    cx.replica.clock().drift_max().max(TOLERANCE_MIN)
+}
+
+fn is_attempt_due<S>(asking: &mut Asking, cx: &Context<S>, peer: &NodeId) -> bool {
+    asking.attempt(cx.now.mono, &cx.out.links, peer, REPEAT_PAUSE + cx.out.links.patience(peer))
+}
