@@ -58,6 +58,8 @@ use super::memory::is_empty;
 use super::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
 use crate::model::turn_budget::TurnBudget;
 use compaction::OwnedPlace;
+#[cfg(feature = "server")]
+pub(crate) use directory::{FILE as STORE_FILE, LOG as LOG_FILES};
 use errors::{broken, caught, quietly};
 pub use flush::{Flush, FreeSpace};
 use held_writes::HeldWrites;
@@ -133,6 +135,14 @@ impl Engine {
     pub fn set_free_space(&mut self, free_space: FreeSpace) {
         if let Some(write_ahead) = &mut self.write_ahead {
             write_ahead.set_free_space(free_space);
+        }
+    }
+
+    /// Tells the free space of the log's volume, which may be another than that of the store.
+    #[cfg(any(test, feature = "server"))]
+    pub(crate) fn set_log_space(&mut self, log_space: FreeSpace) {
+        if let Some(write_ahead) = &mut self.write_ahead {
+            write_ahead.log_space = Some(log_space);
         }
     }
 

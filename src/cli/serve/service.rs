@@ -7,6 +7,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::store::Store;
 
+/// Number of reports within the watchdog's limit. One pause between them is lost to a stall, and the rest is left for it.
+const REPORTS_PER_LIMIT: u32 = 10;
+
 /// Reports that the node accepts requests.
 pub fn ready() {
     notify(NotifyState::Ready);
@@ -20,13 +23,21 @@ pub fn stopping() {
 /// Reports to the watchdog, if there is one, as long as the node's loop answers.
 pub async fn run_watchdog(store: Store) {
     let Some(limit) = sd_notify::watchdog_enabled() else { return };
-    let pause = limit / 3;
+    report_while_alive(limit, || async { store.status().await.is_ok() }, || notify(NotifyState::Watchdog))
+        .await;
+}
+
+/// Calls `report` whenever the loop has answered. A stall therefore delays a report by no more than its own length.
+async fn report_while_alive<F: Future<Output = bool>>(
+    limit: Duration,
+    ask: impl Fn() -> F,
+    report: impl Fn(),
+) {
     loop {
-        // A node that is busy or stuck sends no notification. It is asked again after the pause.
-        if let Ok(Ok(_)) = timeout(pause.max(Duration::from_millis(1)), store.status()).await {
-            notify(NotifyState::Watchdog);
+        if timeout(limit, ask()).await == Ok(true) {
+            report();
         }
-        sleep(pause).await;
+        sleep(limit / REPORTS_PER_LIMIT).await;
     }
 }
 
@@ -35,3 +46,7 @@ fn notify(state: NotifyState<'_>) {
         tracing::debug!(event = "not-notified", "cannot notify the service manager: {error}");
     }
 }
+
+#[cfg(test)]
+#[path = "service_tests.rs"]
+mod tests;

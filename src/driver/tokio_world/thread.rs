@@ -1,6 +1,6 @@
 //! Starts the thread of the loop, and a thread for each storage flush. A slow disk therefore never blocks a socket.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,7 +21,7 @@ use crate::node::{Output, Pulse, StateMachine};
 use crate::protocol::link::Notary;
 use crate::protocol::wire::codec::WireError;
 use crate::storage::StorageError;
-use crate::storage::engine::{Engine, FlushRunner, FreeSpace};
+use crate::storage::engine::{Engine, FlushRunner, FreeSpace, LOG_FILES, STORE_FILE};
 
 /// Minimum time between two attempts to reopen a node after a disk failure. A second failure within this time
 /// ends the loop.
@@ -92,8 +92,8 @@ pub fn spawn_loop<N: StateMachine + Send + 'static>(
 
 /// Gives an engine the threads, the clock and the free space of this host. `data_dir` contains its files.
 pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock, metrics: &StorageMetrics) {
-    let (ballast, free_space) = (Ballast::of(&data_dir), free_space(data_dir));
-    let free_bytes = free_space.clone();
+    let ballast = Ballast::of(&data_dir);
+    let free_bytes = free_space(&data_dir, &["."]);
     let renew_ballast = move || ballast.as_ref().is_none_or(|ballast| ballast.renew(free_bytes()));
     if !renew_ballast() {
         engine.await_free_bytes(ballast::FREE_BYTES_MIN);
@@ -103,7 +103,8 @@ pub fn connect_engine(engine: &mut Engine, data_dir: PathBuf, clock: SystemClock
         renew_ballast();
         run_flush(flush);
     }));
-    engine.set_free_space(free_space);
+    engine.set_free_space(free_space(&data_dir, &[STORE_FILE]));
+    engine.set_log_space(free_space(&data_dir, &LOG_FILES));
     engine.keep_room();
     engine.set_flush_clock(Box::new(move || clock.now().mono.0));
     engine.set_times_observer(metrics.observer());
@@ -120,11 +121,14 @@ fn flush_runner() -> FlushRunner {
     })
 }
 
-/// Tells flushes the free space in a directory. It counts as unlimited if the file system reports no size.
-fn free_space(directory: PathBuf) -> FreeSpace {
+/// Tells the least free space on the volumes of these files. A link or a mount may put each on another volume than its directory.
+/// The space counts as unlimited if the file system reports no size.
+fn free_space(directory: &Path, names: &[&str]) -> FreeSpace {
+    let files: Vec<PathBuf> = names.iter().map(|name| directory.join(name)).collect();
     Arc::new(move || {
-        let disk = rustix::fs::statvfs(&directory).ok().filter(|disk| disk.f_blocks > 0);
-        disk.map_or(u64::MAX, |disk| disk.f_bavail.saturating_mul(disk.f_frsize))
+        let volumes = files.iter().filter_map(|file| rustix::fs::statvfs(file).ok());
+        let sized = volumes.filter(|volume| volume.f_blocks > 0);
+        sized.map(|volume| volume.f_bavail.saturating_mul(volume.f_frsize)).min().unwrap_or(u64::MAX)
     })
 }
 

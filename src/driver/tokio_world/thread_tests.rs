@@ -119,3 +119,16 @@ async fn three_nodes_on_this_host_meet_and_share_a_write() {
         assert_eq!(running.ended().await.unwrap(), LoopEnd::NoClients);
     }
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn free_space_is_that_of_the_volume_to_which_a_link_leads() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("here"), "").unwrap();
+    // The file system of /proc has no size.
+    std::os::unix::fs::symlink("/proc/version", folder.path().join("link")).unwrap();
+    let is_limited = |names: &[&str]| free_space(folder.path(), names)() < u64::MAX;
+
+    assert!(is_limited(&["here"]) && is_limited(&["link", "here"]));
+    assert!(!is_limited(&["link"]));
+}

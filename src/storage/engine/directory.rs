@@ -13,13 +13,13 @@ use super::place::Place;
 use crate::storage::StorageError;
 
 /// The file name of the store.
-pub(super) const FILE: &str = "reknit.redb";
+pub(crate) const FILE: &str = "reknit.redb";
 /// The file name of the store during its creation, and of its compacted copy.
 const TEMPORARY: &str = "reknit.redb.new";
 /// The name that a scratch file has for a moment.
 const SCRATCH: &str = "reknit.scratch";
 /// The file names of the write-ahead log.
-pub(super) const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
+pub(crate) const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
 const LOCK: &str = "reknit.lock";
 

@@ -59,8 +59,14 @@ impl RoomGauge {
         self.free_bytes_min() * if self.room >= DiskRoom::Short { 1 } else { 3 }
     }
 
-    /// The disk has `free` bytes, and flushes have yet to write `logged`.
-    pub fn measure(&mut self, store: &DurableState, free: u64, logged: u64) -> Result<(), StorageError> {
+    /// The store's volume has `free` bytes, that of the log has `log_free`, and flushes have yet to write `logged`.
+    pub fn measure(
+        &mut self,
+        store: &DurableState,
+        free: u64,
+        log_free: u64,
+        logged: u64,
+    ) -> Result<(), StorageError> {
         let (database, view) = (store.database(), store.view());
         let size = |table| view.block_count(table).map(|blocks| blocks * BLOCK_BYTES_MAX as u64);
         // A tombstone has an entry in an index, so it is larger than a tiny value. The change log is about as large as that index.
@@ -72,7 +78,8 @@ impl RoomGauge {
         let reserve = base + file / RESERVE_SHARE + tombstones + size(Table::Partitions)? / 4;
         let spare = database.spare_bytes()?.saturating_sub(view.runs.iter().map(|run| run.bytes).sum());
         // The log cannot use free pages.
-        let usable = if free < base / 3 { free } else { free.saturating_add(spare / 8 * 7) };
+        let least = free.min(log_free);
+        let usable = if least < base / 3 { least } else { free.saturating_add(spare / 8 * 7) };
         // Each flush moves the measure a little, and must not change the state each time.
         let margin = if self.room >= DiskRoom::Short { base / 8 } else { 0 };
         let low = volume / LOW_SHARE + if self.room >= DiskRoom::Low { volume / LOW_SHARE / 2 } else { 0 };
@@ -87,8 +94,8 @@ impl RoomGauge {
             database.end_old_readers();
         }
         (self.base, self.file) = (base, file);
-        self.log_bytes_max =
-            (free.saturating_sub(reserve) / LOG_SHARE).clamp(base / 16, u32::MAX.into()) as usize;
+        let for_log = free.saturating_sub(reserve).min(log_free.saturating_sub(base));
+        self.log_bytes_max = (for_log / LOG_SHARE).clamp(base / 16, u32::MAX.into()) as usize;
         self.input_bytes_max = (left.saturating_sub(base / 4) / 2).min(u32::MAX.into()) as usize;
         let needs_count = match file <= QUICK_COUNT_BYTES_MAX {
             true => free < reserve + low,

@@ -2,7 +2,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use super::*;
-use crate::storage::engine::Engine;
+use crate::storage::engine::{Engine, FreeSpace, directory};
 use crate::storage::format::{self, Format};
 use crate::storage::{Batch, Read, RowChange, Storage};
 
@@ -62,6 +62,29 @@ fn a_store_that_has_filled_its_disk_deletes_and_uses_the_space_again() {
                 keys.by_ref().take_while(|key| store.write(*key, Some(&value)) < DiskRoom::Short).count();
             assert!((8..22).contains(&taken), "{taken} values for 15 on {disk} bytes");
         }
+    }
+}
+
+#[test]
+fn the_store_and_the_log_each_keep_the_room_on_their_own_volume() {
+    let value = vec![7; 500_000];
+    // The volume of the log is smaller than the data in one case, and that of the store is in the other.
+    for (for_store, for_log, fitting) in [(200 << 20, 20 << 20, 60..61), (30 << 20, 200 << 20, 15..40)] {
+        let mut store = SmallStore::new(u64::MAX);
+        let free = |volume: u64, names: &'static [&str]| -> FreeSpace {
+            let folder = store._folder.path().to_owned();
+            let size = move |name: &&str| folder.join(name).metadata().unwrap().len();
+            Arc::new(move || volume.checked_sub(names.iter().map(&size).sum()).expect("the files fit"))
+        };
+        let (free_space, log_space) = (free(for_store, &[directory::FILE]), free(for_log, &directory::LOG));
+        store.engine.set_free_space(free_space);
+        store.engine.set_log_space(log_space);
+
+        let taken = (0..60).take_while(|key| store.write(*key, Some(&value)) < DiskRoom::Short).count();
+
+        assert!(fitting.contains(&taken), "{taken} values on {for_store} and {for_log} bytes");
+        (0..15).for_each(|key| _ = store.write(key, None));
+        assert!((0..10).any(|_| store.write(0, None) < DiskRoom::Short));
     }
 }
 

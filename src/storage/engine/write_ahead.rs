@@ -99,6 +99,8 @@ pub struct WriteAhead {
     /// The time and the last turn at the last count of free pages.
     counted: Option<(Duration, u64)>,
     free_space: FreeSpace,
+    /// The free space for the log. `None` if it is that for the store.
+    pub log_space: Option<FreeSpace>,
     /// Whether the waiting flush stopped for lack of space.
     lacks_space: bool,
     /// If set, the disk counts as full until it has this many free bytes.
@@ -168,6 +170,7 @@ impl WriteAhead {
             measured: None,
             counted: None,
             free_space: Arc::new(|| u64::MAX),
+            log_space: None,
             lacks_space: false,
             awaited_free_bytes: None,
             clock: None,
@@ -269,7 +272,9 @@ impl WriteAhead {
         let (now, logged) = (now.unwrap_or(at), self.frozen_bytes + self.log.bytes() + bytes);
         if now >= at + MEASURE_INTERVAL || logged.abs_diff(before) >= UNMEASURED_BYTES_MAX {
             self.measured = Some((now, logged));
-            self.gauge.measure(store, (self.free_space)(), logged as u64)?;
+            let free = (self.free_space)();
+            let log_free = self.log_space.as_ref().map_or(free, |log_space| log_space());
+            self.gauge.measure(store, free, log_free, logged as u64)?;
             self.may_merge |= self.is_tight();
         }
         Ok(())
@@ -456,7 +461,11 @@ impl WriteAhead {
             0
         };
         let for_flush = (for_flush as u64).min(kept / 2).max(unflushed as u64 / 2);
-        self.log.reserve((self.free_space)().saturating_sub(kept + for_flush))
+        self.log.reserve(self.log_free().saturating_sub(kept + for_flush))
+    }
+
+    fn log_free(&self) -> u64 {
+        self.log_space.as_ref().unwrap_or(&self.free_space)()
     }
 
     /// Tries to get space on a full disk again. Returns whether it succeeded.
@@ -464,7 +473,9 @@ impl WriteAhead {
     /// # Errors
     /// Fails if the log is broken, or if a flush that had to wait for space fails again.
     pub fn regain_space(&mut self) -> Result<bool, StorageError> {
-        self.awaited_free_bytes.take_if(|bytes| (self.free_space)() >= *bytes);
+        if self.awaited_free_bytes.is_some_and(|bytes| self.log_free() >= bytes) {
+            self.awaited_free_bytes = None;
+        }
         self.grow_log()?;
         if !self.log.has_space() && self.is_tight() {
             self.start_flush();
