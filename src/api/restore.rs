@@ -42,6 +42,14 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         let exported: ExportedKey = serde_json::from_slice(line).map_err(|error| bad(error.to_string()))?;
         let record = exported.into_record(&state.store, &mut formats).map_err(bad)?;
         let row = KeyRow::of(record, &state.app.info.policies, state.store.now().0);
+        if !row.policy.has_causality_tokens() && row.versions().len() > 1 && row.values_to_restore().len() > 1
+        {
+            let (key, policy) = (&row.key, row.policy.name());
+            return Err(bad(format!(
+                "the key {key} has several values, but `policies` give it the policy {policy}, which would keep one; \
+                 give it the policy siblings on all nodes, and repeat the restore"
+            )));
+        }
         collections.add(&state.store, &row, &mut summary).await?;
         part.push(row);
         bytes += line.len();

@@ -52,3 +52,33 @@ async fn an_invalid_line_is_named() {
     assert_eq!(answer.problem(), problem(400, "bad-body"));
     assert!(answer.json()["detail"].as_str().unwrap().starts_with("line 2: "));
 }
+
+#[tokio::test]
+async fn a_node_without_the_policies_takes_no_key_whose_value_would_change() {
+    let (source, plain) = (bed(), BedSetup::new().start());
+    for (path, value) in [("cart/two", "1"), ("cart/two", "2"), ("cart/one", "1"), ("doc/x", "1234")] {
+        source.put(path, value).await;
+    }
+    assert_eq!(source.send("PUT /kv/doc/x?offset=1", &[], "9").await.status, 200);
+
+    for (route, key, expected) in [
+        ("import", "doc/x", Err("give it the policy history")),
+        ("import", "cart/two", Err("give it the policy siblings")),
+        ("restore", "cart/two", Err("give it the policy siblings")),
+        ("restore", "cart/one", Ok("1")),
+        ("restore", "doc/x", Ok("1934")),
+    ] {
+        let lines = source.ask(&format!("GET /export?prefix={key}")).await.body;
+
+        let answer = plain.send(&format!("POST /{route}"), &[], lines).await;
+
+        let read = plain.ask(&format!("GET /kv/{key}")).await;
+        match expected {
+            Ok(value) => assert_eq!(read.text(), value, "{route} {key}"),
+            Err(remedy) => {
+                assert_eq!(answer.problem(), problem(400, "bad-body"), "{route} {key}");
+                assert!(answer.text().contains(remedy) && read.status == 404, "{}", answer.text());
+            }
+        }
+    }
+}

@@ -299,6 +299,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
             level = Feature::Collections.level();
             state.require_level(&format!("line {}: a collection", summary.lines), level).await?;
         }
+        let mut versions = Vec::new();
         for exported in line.versions {
             let (named, policy) = (exported.format, state.store.policy(&key));
             ImportFormats::check(named).map_err(bad)?;
@@ -325,8 +326,15 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
                 return Err(bad(format!("the value has more than {limit} bytes")).with_limit(limit as u64));
             }
             part.bytes += version.value.len();
-            part.entries.push(Entry { key: key.clone(), version });
+            versions.push(version);
         }
+        if let Some(misfit) = store::misfit_of_import(&state.app.info.policies, &key, &versions) {
+            let needed = misfit.needed();
+            return Err(bad(format!(
+                "{misfit}; give it the policy {needed} on all nodes, and repeat the import"
+            )));
+        }
+        part.entries.extend(versions.into_iter().map(|version| Entry { key: key.clone(), version }));
         if part.entries.len() >= PART_VERSIONS_MAX || part.bytes >= PART_BYTES_MAX {
             state.import(&mut part, &mut summary).await?;
         }

@@ -20,7 +20,7 @@ use tokio::task::JoinHandle;
 use super::input::InputFile;
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
-use crate::server::{Server, ServerError, check_data};
+use crate::server::{NamedBackup, Server, ServerError, check_backup, check_data};
 use crate::storage::engine::Engine;
 use crate::store::Store;
 use logging::{LogHandle, announce, print_line, start_log, targets};
@@ -117,9 +117,8 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         return Ok(());
     }
     if arguments.get_flag("check-config") {
-        let backup = arguments.get_one::<PathBuf>("restore").map(PathBuf::as_path);
         let mut warnings = config.check_start().map_err(NodeFailure::Config)?;
-        let data = check_data(&config, backup).map_err(ConfigError::Contradiction);
+        let data = check_files(&config, arguments.get_one("restore")).map_err(ConfigError::Contradiction);
         warnings.extend(data.map_err(NodeFailure::Config)?);
         warnings.extend(ignored_file(arguments));
         warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
@@ -134,6 +133,8 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     if let Some(backup) = arguments.get_one::<PathBuf>("restore") {
         let what = || format!("restore {} into {}", backup.display(), config.data_dir.display());
         let file = InputFile::open(backup).map_err(|error| NodeFailure::start(&what(), error))?;
+        let checked = check_backup(&config, &mut &file).and_then(|()| Ok(file.rewind()?));
+        checked.map_err(|error| NodeFailure::start(&what(), error))?;
         let report = &mut conversion::log_progress();
         let restored = Engine::restore_with_gap(&config.data_dir, &mut &file, &config.policies, report);
         let (counted, gap) = restored.map_err(|error| NodeFailure::start(&what(), error))?;
@@ -153,6 +154,15 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     // Does not wait for running tasks: they can only be reads whose clients have disconnected.
     runtime.shutdown_background();
     result
+}
+
+/// Checks the stored data, or the backup that is to be restored.
+fn check_files(config: &Config, backup: Option<&PathBuf>) -> Result<Option<String>, String> {
+    let Some(path) = backup else { return check_data(config, None) };
+    let file = InputFile::open(path).map_err(|error| {
+        format!("--restore: {} into {}: {error}", path.display(), config.data_dir.display())
+    })?;
+    check_data(config, Some(NamedBackup { path, bytes: &mut &file }))
 }
 
 /// A warning for those who expect a node to read `./config.yaml` unasked, as KVS does.

@@ -183,9 +183,14 @@ impl Policies {
 
     /// The policy of a key.
     pub fn of(&self, key: &Key) -> Policy {
-        let fits = self.rules.iter().filter(|(prefix, _)| key.as_bytes().starts_with(prefix));
+        let policy = self.of_prefix(key.as_bytes());
         // A rule that was added later must not change how elements merge.
-        let fits = fits.filter(|_| key.row_part().is_none());
+        if policy != Policy::Lww && key.row_part().is_some() { Policy::Lww } else { policy }
+    }
+
+    /// The policy of the keys that begin with these bytes, apart from those that a longer rule covers.
+    pub(crate) fn of_prefix(&self, bytes: &[u8]) -> Policy {
+        let fits = self.rules.iter().filter(|(prefix, _)| bytes.starts_with(prefix));
         fits.max_by_key(|(prefix, _)| prefix.len()).map_or(Policy::Lww, |(_, policy)| *policy)
     }
 

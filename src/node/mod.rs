@@ -16,6 +16,7 @@ mod import;
 mod invariants;
 mod partition;
 mod peers;
+pub(crate) mod policy_check;
 pub(crate) mod procedure;
 mod pulse;
 pub(crate) mod queues;
@@ -140,12 +141,16 @@ impl<S: Storage> Node<S> {
     /// choices. It must differ between starts.
     ///
     /// # Errors
-    /// The storage failed.
+    /// The storage failed, or the policies would change the meaning of stored keys.
     pub fn open(mut store: S, settings: Settings, rng: [u8; 32], now: Now) -> Result<Node<S>, StorageError> {
         let mut rng = ChaCha8Rng::from_seed(rng);
         let mut out = Outbox::default();
         out.links = LinkView::new(settings.linking);
         let format = format::of(&store)?;
+        // A node with placement rules has checked all its replicas before it moved any rows.
+        if !settings.is_partition && settings.placement == 0 {
+            policy_check::check_policies(&store, &settings.policies)?;
+        }
         let identity = start_run(&mut store, &settings, format, now, &mut out)?;
         let key = FingerprintKey::new(&settings.cluster_secret).under(&settings.policies);
         let replica = Replica::load(&store, &identity, key, settings.clock_drift_max, now)?;

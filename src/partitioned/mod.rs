@@ -39,6 +39,7 @@ use crate::model::{
     Candidate, ClusterLevel, Feature, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement,
     QuorumState, ReplicaState, Reply,
 };
+use crate::node::policy_check::check_policies;
 use crate::node::queues::jobs::JobCopies;
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Pulse, Settings, StateMachine};
 use crate::protocol::Message;
@@ -163,6 +164,7 @@ impl<S: Storage> PartitionedNode<S> {
         rng: [u8; 32],
         now: Now,
     ) -> Result<PartitionedNode<S>, StorageError> {
+        check_policies(&store, &settings.policies)?;
         let moved = apply_rules(&mut store, &own.placement)?;
         // The list of an earlier process may be wrong. Opening the main replica makes its removal durable.
         partition::clear_readable(&mut store)?;

@@ -9,22 +9,30 @@ use crate::config::Config;
 use crate::driver::Clock;
 use crate::driver::tokio_world::{ClusterCredentials, ClusterIdentity, SystemClock};
 use crate::model::Placement;
+use crate::node::policy_check::PolicyCheck;
 use crate::node::{Node, Settings};
 use crate::partitioned::PartitionedNode;
-use crate::storage::backup::{self, BackupError};
+use crate::storage::backup::{self, BackupError, BackupReader, Rewind};
 use crate::storage::engine::Engine;
 use crate::storage::format1::converted_state;
+use crate::storage::rows::LooseVersion;
 use crate::storage::{StorageError, split};
 
 /// Maximum number of attempts to read the files of a running node between its writes.
 const ATTEMPTS_MAX: usize = 3;
+
+/// A backup that a node is to restore.
+pub(crate) struct NamedBackup<'a> {
+    pub path: &'a Path,
+    pub bytes: &'a mut dyn Rewind,
+}
 
 /// Checks that a node could open its `data_dir`, or restore `backup` into it. Returns a warning if a running node kept the
 /// check from reading the data.
 ///
 /// # Errors
 /// The start would fail. The text begins with the setting or flag that it concerns.
-pub(crate) fn check_data(config: &Config, backup: Option<&Path>) -> Result<Option<String>, String> {
+pub(crate) fn check_data(config: &Config, backup: Option<NamedBackup<'_>>) -> Result<Option<String>, String> {
     let failed = |error: &dyn std::error::Error| format!("data_dir: {error}");
     let data_dir = &config.data_dir;
     let mut cluster = ClusterCredentials::new(rng(), true);
@@ -32,8 +40,8 @@ pub(crate) fn check_data(config: &Config, backup: Option<&Path>) -> Result<Optio
     if has_identity {
         cluster = ClusterIdentity::open(data_dir, cluster).map_err(|error| failed(&error))?.get();
     }
-    if let Some(path) = backup {
-        let checked = check_backup(config, path).map(|()| None);
+    if let Some(NamedBackup { path, bytes }) = backup {
+        let checked = check_backup(config, bytes).map(|()| None);
         return checked
             .map_err(|error| format!("--restore: {} into {}: {error}", path.display(), data_dir.display()));
     }
@@ -51,12 +59,32 @@ pub(crate) fn check_data(config: &Config, backup: Option<&Path>) -> Result<Optio
     Ok(Some(format!("the data in {} is not checked, because a node keeps writing to it", data_dir.display())))
 }
 
-fn check_backup(config: &Config, path: &Path) -> Result<(), BackupError> {
+/// Checks that `data_dir` is empty, and that a node could start on the backup. A restore calls it first, because a refused start
+/// would leave the directory full.
+pub(crate) fn check_backup(config: &Config, bytes: &mut dyn Rewind) -> Result<(), BackupError> {
     if !Engine::is_vacant(&config.data_dir) {
         return Err(BackupError::NotEmpty);
     }
-    let content = backup::inspect(&mut BufReader::new(crate::text::open(path)?))?;
-    Ok(has_new_rules(config, content.coverage()?.placement()).map(drop)?)
+    let content = backup::inspect(&mut BufReader::new(&mut *bytes))?;
+    let coverage = content.coverage()?;
+    has_new_rules(config, coverage.placement())?;
+    let check = PolicyCheck { policies: &config.policies, stored: content.policies()? };
+    // The conversion checks the policies of format 1.
+    if content.is_format_1 || check.is_needless() {
+        return Ok(());
+    }
+    bytes.start_again()?;
+    let mut reader = BackupReader::open(BufReader::new(bytes))?;
+    while let Some(mut row) = reader.next_row()? {
+        let value = std::mem::take(&mut row.value);
+        let (partition, Some(table), place) = row.place() else { continue };
+        let found =
+            LooseVersion::in_row(table, place, value.into()).filter(|_| coverage.is_current(partition));
+        if let Some(refusal) = found.and_then(|found| check.refusal(&found)) {
+            return Err(refusal.into());
+        }
+    }
+    Ok(())
 }
 
 /// Whether the configuration has other placement rules than the data. Fails if the data cannot move to them.

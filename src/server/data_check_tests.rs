@@ -4,6 +4,8 @@ use super::*;
 use crate::Server;
 use crate::testing::golden;
 
+const GOLDEN_POLICIES: (&str, &str) = ("policies", "=history,plain/=lww,siblings/=siblings,counter/=counter");
+
 fn config(data_dir: &Path, flags: &[(&str, &str)]) -> Config {
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string();
     let own = [("data_dir", data_dir.to_str().unwrap()), ("node_id", "a"), ("port", &port)];
@@ -18,7 +20,7 @@ fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 
 #[tokio::test]
 async fn the_check_changes_nothing_and_fails_exactly_if_the_start_fails() {
-    let cases: [(_, fn(&Path), _); 8] = [
+    let cases: [(_, fn(&Path), _); 9] = [
         ("format-2/alone", |_| {}, None),
         ("format-2/alone", |dir| std::fs::remove_dir_all(dir).unwrap(), None),
         ("format-2/alone", |dir| std::fs::remove_file(dir.join("reknit.redb")).unwrap(), Some("is missing")),
@@ -39,13 +41,15 @@ async fn the_check_changes_nothing_and_fails_exactly_if_the_start_fails() {
         ),
         ("format-2/partitioned", |_| {}, Some("placement rules")),
         ("format-1/alone", |_| {}, Some("`policies`")),
+        ("format-2/alone", |_| {}, Some("`policies`")),
     ];
     for (node, damage, words) in cases {
         let folder = tempfile::tempdir().unwrap();
         let data_dir = folder.path().join("data");
         golden::unpack(node, &data_dir);
         damage(&data_dir);
-        let (config, before) = (config(&data_dir, &[]), files(&data_dir));
+        let flags = if words == Some("`policies`") { &[][..] } else { &[GOLDEN_POLICIES] };
+        let (config, before) = (config(&data_dir, flags), files(&data_dir));
 
         let checked = check_data(&config, None);
 
@@ -80,7 +84,8 @@ fn a_restore_needs_an_intact_backup_and_a_directory_without_data() {
     let (data_dir, file) = (folder.path().join("data"), folder.path().join("backup"));
     let check = |bytes: &[u8]| {
         std::fs::write(&file, bytes).unwrap();
-        check_data(&config(&data_dir, &[]), Some(&file))
+        let bytes = &mut std::fs::File::open(&file).unwrap();
+        check_data(&config(&data_dir, &[GOLDEN_POLICIES]), Some(NamedBackup { path: &file, bytes }))
     };
     let backup = golden::read("format-2/alone/backup");
 
@@ -89,4 +94,24 @@ fn a_restore_needs_an_intact_backup_and_a_directory_without_data() {
     assert!(check(&golden::read("format-2/partitioned/backup")).unwrap_err().contains("placement rules"));
     golden::unpack("format-2/alone", &data_dir);
     assert!(check(&backup).unwrap_err().contains("already contains data"));
+}
+
+#[test]
+fn a_backup_and_a_directory_of_an_earlier_release_need_their_policies() {
+    let folder = tempfile::tempdir().unwrap();
+    let (data_dir, path) = (folder.path().join("data"), &folder.path().join("backup"));
+    let others = "siblings/=siblings,prefer-=history,local-=history,network-=history,counter/=counter";
+    let config = config(&data_dir, &[("policies", others)]);
+    std::fs::write(path, golden::read("format-10/alone/backup")).unwrap();
+    let bytes = &mut std::fs::File::open(path).unwrap();
+
+    let of_backup = check_data(&config, Some(NamedBackup { path, bytes }));
+    golden::unpack("format-10/alone", &data_dir);
+
+    for refusal in [of_backup, check_data(&config, None)].map(Result::unwrap_err) {
+        assert!(
+            refusal.contains("the key fail/") && refusal.contains("give it the policy history"),
+            "{refusal}"
+        );
+    }
 }

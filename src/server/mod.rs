@@ -17,7 +17,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 use crate::assembly::NodeServices;
 use crate::config::Config;
 use crate::store::{ClusterMember, NodeEvents, Store, StoreError};
-pub(crate) use data_check::check_data;
+pub(crate) use data_check::{NamedBackup, check_backup, check_data};
 pub use error::ServerError;
 pub(crate) use node_loop::rng;
 use process::{NodeCredentials, NodeProcess};

@@ -13,6 +13,7 @@ use std::ops::Bound;
 
 use super::format::{self, Format};
 use super::memory::Tables;
+use super::rows::policies::StoredPolicies;
 use super::{Batch, Range, Read, Storage, StorageError, Table, partition, rows, split};
 use crate::model::PartitionId;
 pub(crate) use coverage::Coverage;
@@ -207,7 +208,7 @@ pub fn check(source: &mut dyn io::Read) -> Result<BackupSize, BackupError> {
 /// The size and the kind of an intact backup.
 pub(crate) struct BackupContent {
     pub(super) size: BackupSize,
-    pub(super) is_format_1: bool,
+    pub(crate) is_format_1: bool,
     /// The rows of [`Table::Meta`], also those of the partitions.
     meta: Tables,
 }
@@ -216,6 +217,11 @@ impl BackupContent {
     /// The partitions of which the backup has all keys.
     pub(crate) fn coverage(&self) -> Result<Coverage, StorageError> {
         if self.is_format_1 { Ok(Coverage::whole()) } else { Coverage::of(&self.meta) }
+    }
+
+    /// The policies of the node that has written the backup.
+    pub(crate) fn policies(&self) -> Result<StoredPolicies, StorageError> {
+        if self.is_format_1 { Ok(StoredPolicies::Unknown) } else { rows::policies::load(&self.meta) }
     }
 }
 
@@ -261,6 +267,10 @@ pub(super) fn copy_rows(
         }
         Ok(())
     })?;
+    // Without the identity, nothing would show that they are outdated.
+    if matches!(counted.policies()?, StoredPolicies::Outdated(_)) {
+        rows::policies::remove(&mut batch);
+    }
     store.apply(batch)?;
     store.persist()?;
     Ok(counted)
@@ -286,7 +296,7 @@ pub(crate) struct BackupRow {
 
 impl BackupRow {
     /// The partition of the row, with its table and key in that partition.
-    fn place(&self) -> (PartitionId, Option<Table>, &[u8]) {
+    pub(crate) fn place(&self) -> (PartitionId, Option<Table>, &[u8]) {
         match self.key.split_first_chunk() {
             Some((id, [tag, key @ ..])) if self.table == Table::Partitions => {
                 (PartitionId(u64::from_be_bytes(*id)), table_with(*tag), key)

@@ -14,8 +14,10 @@ pub(crate) mod evidence;
 mod identity;
 pub(crate) mod late;
 mod log;
+mod loose;
 mod member;
 pub(crate) mod outlook;
+pub(crate) mod policies;
 mod quarantine;
 mod recent_places;
 mod sets;
@@ -51,6 +53,7 @@ pub use log::{
     ChangeLog, LogEntry, checkpoint, checkpoints, dots, log_entries, place, positions, put_checkpoint,
     put_position, remove_checkpoint,
 };
+pub(crate) use loose::LooseVersion;
 pub use member::{MemberRow, members, put_member, remove_member};
 pub(super) use quarantine::put_quarantined;
 pub use quarantine::{

@@ -121,5 +121,6 @@ pub(crate) use crate::collections::{Element, ElementOrder, KeyHead, score_rank};
 // The protocols show these to operators.
 pub(crate) use crate::protocol::anti_entropy::scheduler::SESSION_TIME_MAX;
 pub(crate) use crate::protocol::conflict::inspect::{Conflict, VersionRole};
+pub(crate) use crate::protocol::conflict::misfit::misfit_of_import;
 pub(crate) use crate::protocol::conflict::validation::is_well_formed;
 pub(crate) use crate::protocol::wire::codec::PROTOCOL_VERSION;

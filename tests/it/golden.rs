@@ -164,7 +164,11 @@ fn an_export_of_every_format_is_imported() {
 
 #[test]
 fn a_node_that_refuses_data_for_its_settings_leaves_the_files_as_they_were() {
-    for (node, cause) in [("format-1/alone", "`policies`"), ("format-2/partitioned", "placement rules")] {
+    for (node, cause) in [
+        ("format-1/alone", "`policies`"),
+        ("format-10/alone", "`policies`"),
+        ("format-2/partitioned", "placement rules"),
+    ] {
         let folder = tempfile::tempdir().unwrap();
         let data = folder.path().join("data");
         golden::unpack(node, &data);

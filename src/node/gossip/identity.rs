@@ -62,6 +62,7 @@ pub(in crate::node) fn start_run(
     }
     if !settings.is_partition {
         format::put(&mut batch, format);
+        rows::policies::put(&mut batch, &settings.policies, &identity);
     }
     rows::put_identity_in(&mut batch, &identity, format);
     store.apply(batch)?;
@@ -115,6 +116,12 @@ impl<S: Storage> Node<S> {
             && identity == Identity { high_water: identity.high_water, ..self.gossip.saved.clone() };
         if identity != self.gossip.saved && !can_wait {
             rows::put_identity_in(batch, &identity, self.gossip.format);
+            // The stored policies name their run by these two fields, which peers can correct.
+            let saved = &self.gossip.saved;
+            let is_renamed = identity.boot_count != saved.boot_count || identity.joined != saved.joined;
+            if is_renamed && !self.settings.is_partition {
+                rows::policies::put(batch, &self.settings.policies, &identity);
+            }
             self.gossip.saved = identity;
         }
     }

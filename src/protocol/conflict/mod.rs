@@ -20,6 +20,7 @@ pub mod history;
 pub mod inspect;
 pub mod key_state;
 pub mod merge;
+pub(crate) mod misfit;
 pub mod order;
 pub mod siblings;
 pub mod validation;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use uuid::Uuid;
 
-use crate::model::{Policy, Refusal, Reply, Strategy, Token, Version, VersionId, row};
+use crate::model::{Causality, Policy, Refusal, Reply, Strategy, Token, Version, VersionId, row};
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::{cell, counter, history, order, siblings};
 
@@ -55,12 +55,18 @@ pub fn values(policy: Policy, versions: &[Version], millis: u64) -> Vec<Version>
     }
 }
 
-/// The policy under which versions from another cluster are read. Transactions need a history, because the latest one may be
-/// a patch.
+/// The policy under which versions from another cluster are read. It is the one that wrote them: the latest transaction may be
+/// a patch, the latest sibling a tombstone, and the latest increment a part of the sum.
 pub(crate) fn policy_to_read(own: Policy, versions: &[Version]) -> Policy {
-    let is_transaction = |version: &Version| version.causality.edit().is_some();
-    if !own.is_history() && versions.iter().any(is_transaction) {
-        Policy::History(Strategy::default())
+    let has = |is_it: fn(&Causality) -> bool| versions.iter().any(|version| is_it(&version.causality));
+    if has(|causality| causality.edit().is_some()) {
+        Policy::History(own.strategy().unwrap_or_default())
+    } else if has(|causality| matches!(causality, Causality::Replaces(_))) {
+        Policy::Siblings
+    } else if has(|causality| matches!(causality, Causality::Counter(_))) {
+        Policy::Counter
+    } else if has(|causality| matches!(causality, Causality::Cell(_))) && !cell::has_cells(own) {
+        Policy::Lww
     } else {
         own
     }

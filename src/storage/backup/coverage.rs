@@ -54,7 +54,7 @@ impl Coverage {
     }
 
     /// Whether the rows of a partition count. Those that only wait for their deletion do not.
-    pub(super) fn is_current(&self, partition: PartitionId) -> bool {
+    pub(crate) fn is_current(&self, partition: PartitionId) -> bool {
         partition == PartitionId::UNPLACED
             || self.placement.number(partition).is_some() && !self.dropped.contains(&partition)
     }
