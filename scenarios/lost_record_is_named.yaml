@@ -17,5 +17,4 @@ timeline:
   - 130s wait
 
 check:
-  - event b record-lost is found
   - get everywhere color is blue

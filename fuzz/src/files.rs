@@ -1,11 +1,8 @@
-//! The files of a store. The bytes choose damage to its write-ahead log, to the header of its thin file, and to the blocks of
-//! its sorted runs and tables. A record of the log may then get a correct checksum.
+//! The files of a store. The bytes choose damage to its write-ahead log, to any page of its database, and to the blocks of
+//! its sorted runs and tables. A record of the log or the page of a block may then get a correct checksum.
 //!
-//! The engine must refuse the files or work with them: no panic escapes it, and its memory stays bounded. If only the log is
-//! damaged, it must not show other rows than before.
-//!
-//! The structure of redb's pages is left to the target `store`, which writes little. A commit over such damage can panic
-//! within a destructor of redb 4.6, which ends the process.
+//! The engine must refuse the files or work with them: no panic escapes it, and its memory stays bounded. Unless a checksum was
+//! corrected, it must not show other rows than before. A repair must give a store that opens.
 
 use std::ops::Bound;
 use std::sync::LazyLock;
@@ -26,6 +23,7 @@ const LENGTH_AT: u64 = 8;
 const EXTENTS_AT: u64 = 24;
 const HEADER_BYTES: u64 = 4096;
 const EXTENT_BYTES: u64 = 64 << 10;
+const PAGE_BYTES: u64 = 4096;
 const SECTOR_BYTES: u64 = 512;
 /// The positions of a record's checksum, and of the bytes that it covers. These begin with the length.
 const CHECKSUM_AT: u64 = 1;
@@ -43,26 +41,42 @@ pub fn run(bytes: &[u8]) {
     let (image, expected) = &*INTACT;
     let (disk, mut input) = (powered(image), Unstructured::new(bytes));
     let mut is_checked = true;
+    let mut pages = Vec::new();
     let is_plain = input.arbitrary().unwrap_or_default();
     if is_plain {
         make_plain(&disk.file().expect("a store")).expect("an intact disk");
     }
     for _ in 0..DAMAGES_MAX {
         let Ok(damage) = Damage::take(&mut input) else { break };
-        is_checked &= matches!(damage.kind % 8, 0 | 1);
+        is_checked &= !matches!(damage.kind % 8, 4 | 5);
         match damage.kind % 8 {
             0 | 1 | 4 | 5 => damage.log(&disk),
-            _ if is_plain => damage.block(&disk),
+            // redb itself changes the blocks, so its pages must be sound until then.
+            _ if damage.kind & 0x40 != 0 => {
+                pages.push(damage);
+                Ok(())
+            }
+            _ if is_plain => {
+                is_checked = false;
+                damage.block(&disk)
+            }
             _ => damage.bytes(&disk.file().expect("a store"), 0, HEADER_BYTES),
         }
         .expect("the power is on");
     }
+    for damage in pages {
+        damage.page(&disk.file().expect("a store")).expect("the power is on");
+    }
     let Ok(mut engine) = Engine::open_in(&disk) else {
         assert!(bytes.len() > 1, "intact files are refused");
+        if Engine::rebuild_in(&disk).is_ok() && is_checked {
+            all_rows(&Engine::open_in(&disk).expect("a repaired store opens"))
+                .expect("a repaired store is sound");
+        }
         return;
     };
     if let Ok(rows) = all_rows(&engine) {
-        assert!(!is_checked || rows == *expected, "a damaged log changes rows in silence");
+        assert!(!is_checked || rows == *expected, "damage changes rows in silence");
     }
     // Each call may fail.
     let _ = go_on(&mut engine, &expected[Table::Records as usize]);
@@ -115,6 +129,10 @@ impl<'a> Damage<'a> {
         let mut content = read(file, start, length)?;
         self.overwrite(&mut content);
         Ok(file.write(start, &content)?)
+    }
+
+    fn page(&self, file: &impl StorageBackend) -> Result<()> {
+        self.bytes(file, u64::from(self.unit) % (file.len()? / PAGE_BYTES) * PAGE_BYTES, PAGE_BYTES)
     }
 
     /// Damages a sector of the log. For some kinds, a record that begins there gets a correct checksum.

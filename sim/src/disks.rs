@@ -4,6 +4,8 @@
 //! A disk has the files of one store. The power can be made to fail at any write or sync, before or after it
 //! takes effect. All handles from before a power failure return errors.
 
+pub(crate) mod damage;
+mod damaged_image;
 mod engine;
 
 use std::io;
@@ -16,6 +18,7 @@ use reknit_actor_sim::parts::drive::{DiskCallKind, Drive};
 use reknit_actor_sim::parts::file::FileContent;
 
 use crate::scenario::OnCrash;
+use damage::{DamagedPage, StoreFile};
 pub use engine::SimEngine;
 pub use reknit_actor_sim::parts::drive::{DiskFault, SyncCrash};
 
@@ -51,6 +54,8 @@ struct SimDiskState {
     store_writes: u64,
     /// Whether a call on the file of redb has failed since the power came on.
     has_store_failed: bool,
+    /// The pages that a node reads wrongly, until it overwrites them. An [image](SimDisk::image) lacks this damage.
+    damage: Vec<DamagedPage>,
 }
 
 impl SimDisk {
@@ -65,6 +70,7 @@ impl SimDisk {
             log: Default::default(),
             store_writes: 0,
             has_store_failed: false,
+            damage: Vec::new(),
         })))
     }
 
@@ -120,6 +126,11 @@ impl SimDisk {
     /// Starts a fault at the `count`-th write or sync from now on; 1 is the next one.
     pub fn fail_at_call(&self, count: u64, fault: DiskFault) {
         self.state().drive.fail_at_call(count, fault);
+    }
+
+    /// Replaces the damaged pages, and returns those that the disk had.
+    pub(crate) fn set_damage(&self, damage: Vec<DamagedPage>) -> Vec<DamagedPage> {
+        std::mem::replace(&mut self.state().damage, damage)
     }
 
     /// Number of writes and syncs so far.
@@ -282,6 +293,15 @@ enum FileName {
     Log(usize),
 }
 
+impl FileName {
+    fn file(self) -> StoreFile {
+        match self {
+            FileName::Store(_) => StoreFile::Database,
+            FileName::Log(number) => StoreFile::Log(number),
+        }
+    }
+}
+
 /// A file on a disk that has power.
 #[derive(Debug)]
 pub struct SimFile {
@@ -332,7 +352,11 @@ impl StorageBackend for SimFile {
             let bytes = file.bytes().get(start..end).ok_or(io::ErrorKind::UnexpectedEof)?;
             out.copy_from_slice(bytes);
             Ok(())
-        })
+        })?;
+        let state = self.disk.state()?;
+        let damage = state.damage.iter().filter(|page| page.file == self.name.file());
+        damage.for_each(|page| page.show_in(offset as usize, out));
+        Ok(())
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
@@ -363,6 +387,7 @@ impl StorageBackend for SimFile {
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         self.call(DiskCallKind::Write { grows }, |state| {
             self.content(state)?.write(offset, data);
+            state.damage.retain(|page| page.file != self.name.file() || !page.overlaps(offset, data.len()));
             state.store_writes += u64::from(matches!(self.name, FileName::Store(_)));
             Ok(())
         })

@@ -20,6 +20,7 @@ pub mod diff;
 pub mod disks;
 pub mod crash_points;
 mod file_damage;
+mod page_damage;
 pub mod oracle;
 mod referee;
 pub mod links;

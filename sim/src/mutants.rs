@@ -21,7 +21,7 @@ use crate::plan;
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 14] = [
+const FILES: [(&str, &str); 16] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
@@ -36,6 +36,8 @@ const FILES: [(&str, &str); 14] = [
     ("collections.yaml", include_str!("../mutants/collections.yaml")),
     ("queues.yaml", include_str!("../mutants/queues.yaml")),
     ("turns.yaml", include_str!("../mutants/turns.yaml")),
+    ("health.yaml", include_str!("../mutants/health.yaml")),
+    ("damage.yaml", include_str!("../mutants/damage.yaml")),
 ];
 
 /// All mutants, in the order in which their patches are applied.
@@ -116,6 +118,10 @@ pub enum HuntingGround {
     Queues,
     /// Runs of long work, likewise.
     Turns,
+    /// Runs with damaged pages, likewise.
+    Damage,
+    /// Runs in which nodes act on less than their cluster knows, likewise.
+    Unseen,
 }
 
 impl HuntingGround {
@@ -127,6 +133,8 @@ impl HuntingGround {
             HuntingGround::Collections => Some(plan::RANDOM_COLLECTIONS),
             HuntingGround::Mixed => Some(plan::RANDOM_MIXED),
             HuntingGround::Turns => Some(plan::turns::NAME),
+            HuntingGround::Damage => Some(plan::damage::NAME),
+            HuntingGround::Unseen => Some(plan::unseen::NAME),
             HuntingGround::Service => Some(plan::service::NAME),
             HuntingGround::Queues => Some(plan::queues::NAME),
             HuntingGround::Runs

@@ -72,6 +72,8 @@ pub struct Oracle {
     /// The node and key of a corrupted record, from [`Oracle::record_corrupted`] until the call of
     /// [`Oracle::disk_replaced`] that follows.
     corrupted_record: Option<(NodeNo, KeyNo)>,
+    /// The corrupt records of a repaired disk, until [`Oracle::disk_replaced`] follows.
+    lost_records: Vec<KeyNo>,
     quiet_since: Option<Duration>,
     in_sync_since: Option<Duration>,
     violations: Vec<Violation>,

@@ -33,6 +33,7 @@ pub mod scenarios {
         "rolling_partitioner_change",
         "restored_while_moving",
         "orphaned_over_a_delete",
+        "other_rules_are_named",
         "no_node_has_the_label",
         "new_nodes_on_slow_links",
         "nobody_hears_the_farewell",

@@ -11,7 +11,8 @@ use crate::panics::catch_panic;
 /// A name, a test that panics at a fault, and its number of seeds.
 type LongTest = (&'static str, fn(u64), u64);
 
-const STORAGE: [LongTest; 4] = [
+const STORAGE: [LongTest; 5] = [
+    ("page_damage", |seed| eprintln!("{}", crate::page_damage::campaign(seed)), 4),
     ("crash_points_of_turns", storage::no_acknowledged_turn_is_lost_wherever_the_disk_fails, 2),
     ("crash_points_of_sorted_runs", |seed| assert!(crate::crash_points::runs::campaign(seed) > 20), 6),
     (

@@ -45,6 +45,7 @@ pub(crate) mod problem;
 mod read;
 mod restore;
 mod restore_collections;
+mod restore_lost;
 mod restore_summary;
 mod routes;
 #[cfg(test)]

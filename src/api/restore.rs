@@ -14,6 +14,7 @@ use super::media::json;
 use super::params::Params;
 use super::problem::{Code, Problem};
 use super::restore_collections::CollectionRestore;
+use super::restore_lost::over_lost_records;
 pub(crate) use super::restore_summary::RestoreSummary;
 use super::state::ApiState;
 use super::transfer::{BodyLines, ExportedKey};
@@ -96,7 +97,8 @@ async fn write_key(
         store::put(row.key.clone(), version.value.clone(), version.content_type.clone(), ttl, condition)
     };
     let condition = if overwrites { Condition::None } else { Condition::Absent };
-    store.replace(put(&values[0], condition), Duration::ZERO).await?;
+    let first = || store.replace(put(&values[0], condition.clone()), Duration::ZERO);
+    over_lost_records(store, &row.key, first).await?;
     for sibling in &values[1..] {
         store.write(put(sibling, Condition::None), Duration::ZERO).await?;
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 
 use super::problem::{Code, Problem};
+use super::restore_lost::over_lost_records;
 use super::restore_summary::RestoreSummary;
 use crate::model::{Key, Lifetime};
 use crate::store::{CollectionChange, CollectionRows, ExistingKey, KeyRow, Store, StoreError, TTL_MAX};
@@ -95,5 +96,6 @@ impl CollectionRestore {
 async fn write(store: &Store, rows: &CollectionRows, part: CollectionChange) -> Result<(), StoreError> {
     let left = rows.deadline.map(|at| Duration::from_millis(at.0.saturating_sub(store.now().0)).min(TTL_MAX));
     let lifetime = left.map_or(Lifetime::Keep, Lifetime::For);
-    store.change_collection(&rows.owner, CollectionChange { lifetime, ..part }).await.map(drop)
+    let part = CollectionChange { lifetime, ..part };
+    over_lost_records(store, &rows.owner, || store.change_collection(&rows.owner, part.clone())).await
 }

@@ -184,7 +184,32 @@ fn each_trouble_is_named_with_its_member_and_its_remedy() {
         about("a", ExpiredCertificate(Node, WallTime(1_000)), Alive),
         about("c", ExpiredCertificate(Node, WallTime(1_000)), Down),
     ];
-    expect![[r#""#]].assert_eq(&texts.concat());
+    expect![[r#"
+        degraded: 3 of 3 members, some data is damaged
+        - this node (a) has 1 corrupt record in quarantine, waiting for a repair by a peer; start the members that are down, and check its disk; `reknit conflicts` at a lists the keys
+        degraded: 3 of 3 members, some data is damaged
+        - b has 100 or more lost records that no member can repair; `reknit conflicts` at b lists the keys; write or delete them, or restore them from a backup
+        degraded: 3 of 3 members, some data is damaged
+        - rows are missing from the disk of b, and no peer has replaced them yet; start the members that are down, or restore a backup, and check its disk
+        degraded: 3 of 3 members, in sync
+        - the clock of b is 60 min ahead of the others': its writes beat later ones, and values expire early there; correct it, as with NTP
+        degraded: 3 of 3 members, in sync
+        - the clock of this node (a) is 14 h behind the others': the values that it writes expire early, and its writes can lose to earlier ones; correct it, as with NTP
+        degraded: 3 of 3 members, in sync
+        - the clock of b is 90 s behind that of this node (a), and no majority of clocks tells which one is wrong; compare both with the true time, and correct it, as with NTP
+        degraded: 3 of 3 members, no replication with b
+        - unlike this node, b has other `policies` or `placement` rules; they exchange no data until both have the same
+        degraded: 2 of 3 members, in sync
+        - c works at cluster level 0, and this node at 1; they exchange no data until c runs a later release, or has a higher `max_cluster_level`
+        - c has been down for 5 min; it may be running, so solve the problem above first
+        degraded: 3 of 3 members, in sync
+        - the certificate of the authority of this node (a) expires in 11 days; renew the authority at all nodes and clients, and reload the nodes with SIGHUP
+        impaired: 3 of 3 members, in sync
+        - the certificate of this node (a) expired 5 min ago, so new connections fail; renew `tls_certificate` of a, and reload that node with SIGHUP
+        degraded: 2 of 3 members, in sync
+        - the certificate of c expired 5 min ago, so new connections fail; renew `tls_certificate` of c, and reload that node with SIGHUP
+        - c has been down for 5 min; it may be running, so solve the problem above first
+    "#]].assert_eq(&texts.concat());
 }
 
 #[test]

@@ -9,6 +9,7 @@ use encoding_rs::Encoding;
 
 use super::backup::{BackupArguments, RestoreArguments};
 use super::bench::Bench;
+use super::check::CheckArguments;
 use super::keys::{self, KeyPrefix};
 use super::options::{OutputFormat, Resolution, duration};
 use super::serve::ServeArguments;
@@ -78,6 +79,8 @@ pub enum CliCommand {
     /// Create a bearer token: prints its line for tokens_file to standard output, and the token to standard
     /// error
     Token(TokenArguments),
+    /// Verify the data of a stopped node or a backup, and save what is sound
+    Check(CheckArguments),
     /// Create a random secret for cluster_secret or cluster_secret_file
     Secret,
     /// Create certificates

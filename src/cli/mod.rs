@@ -4,6 +4,7 @@ mod arguments;
 mod backup;
 mod bench;
 mod certificates;
+mod check;
 mod elements;
 mod explain;
 mod failure;
@@ -75,6 +76,7 @@ pub fn main() -> ExitCode {
 fn run(arguments: &Arguments) -> Result<(), CliFailure> {
     match &arguments.command {
         CliCommand::Token(token) => make_token(token),
+        CliCommand::Check(check) => check::run(check),
         CliCommand::Secret => {
             println!("{}", api::random_text(crate::server::rng()));
             Ok(())

@@ -95,6 +95,12 @@ impl Config {
         }
         yaml
     }
+
+    /// Whether a seed node is another node.
+    #[cfg(feature = "server")]
+    pub(crate) fn has_seeds(&self) -> bool {
+        self.seed_nodes.iter().any(|seed| *seed != self.advertise_address)
+    }
 }
 
 /// Applies the values of one source, in the order of [`KEYS`]: `gossip_interval` must come before the two keys that

@@ -211,6 +211,19 @@ impl Placement {
         Ok(Placement { rules, tagged, first, ids, numbers })
     }
 
+    /// These rules, and then all that they refine.
+    pub(crate) fn coarser(&self) -> impl Iterator<Item = Placement> {
+        let forms = |rule: &PlacementRule| {
+            let counts = (0..=rule.partitions.ilog2()).rev().map(|power| 1 << power);
+            let has_tags = self.tagged.contains(&rule.prefix);
+            let kept =
+                counts.map(|partitions| Some((PlacementRule { partitions, ..rule.clone() }, has_tags)));
+            Vec::from_iter(kept.chain([None]))
+        };
+        let choices = itertools::Itertools::multi_cartesian_product(self.rules.iter().map(forms));
+        choices.filter_map(|rules| Placement::with_tags(rules.into_iter().flatten().collect()).ok())
+    }
+
     /// Whether every member holds every key.
     pub fn is_empty(&self) -> bool {
         self.rules.is_empty()

@@ -197,6 +197,7 @@ impl<S: Storage> Node<S> {
         if node.settings.is_partition {
             node.set_holders(None);
         }
+        node.take_in_rebuilt_rows()?;
         node.resume_removals()?;
         node.plan_scrub();
         node.follow_state()?;

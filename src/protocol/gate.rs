@@ -78,7 +78,7 @@ pub(crate) fn doubt_about(
         Record::Corrupt => Some(Doubt::Corrupt),
         Record::Row(row) if !policy.keeps_concurrent() => {
             let may_end = row.versions.iter().any(|it| it.tombstone || it.expires_at.is_some());
-            if may_end && rows::may_lack_keys(store)? {
+            if may_end && rows::may_lack_keys(store)? || rows::rebuilt::is_outdated(store)? {
                 Some(Doubt::NotCopied)
             } else {
                 doubt_of_lag(store, record)?

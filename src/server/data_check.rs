@@ -50,13 +50,24 @@ pub(crate) fn check_data(config: &Config, backup: Option<NamedBackup<'_>>) -> Re
     }
     for _ in 0..ATTEMPTS_MAX {
         let before = last_changes(data_dir);
-        match open_unchanged(config, &cluster) {
-            Ok(()) => return Ok(None),
+        match check_store(config, &cluster) {
+            Ok(_) if last_changes(data_dir) != before => return Ok(None),
+            Ok(warning) => return Ok(warning),
             Err(StorageError::Damaged(_) | StorageError::Disk(_)) if last_changes(data_dir) != before => {}
             Err(error) => return Err(failed(&error)),
         }
     }
     Ok(Some(format!("the data in {} is not checked, because a node keeps writing to it", data_dir.display())))
+}
+
+/// Returns a warning if the store is damaged, and the node would repair it.
+fn check_store(config: &Config, cluster: &ClusterCredentials) -> Result<Option<String>, StorageError> {
+    match open_unchanged(config, cluster) {
+        Ok(()) if Engine::is_vacant(&config.data_dir) => Ok(None),
+        Ok(()) => super::repair::foresee(config),
+        Err(StorageError::Damaged(reason)) => super::repair::explain(config, reason),
+        Err(error) => Err(error),
+    }
 }
 
 /// Checks that `data_dir` is empty, and that a node could start on the backup. A restore calls it first, because a refused start

@@ -6,6 +6,7 @@ mod data_check;
 mod error;
 mod node_loop;
 mod process;
+mod repair;
 mod slow_start;
 
 use std::fmt;
@@ -64,7 +65,7 @@ impl Server {
                 address: config.listen(),
                 redis_address: config.redis_listen(),
                 credentials: process.credentials.clone(),
-                has_seeds: process::has_seeds(&config),
+                has_seeds: config.has_seeds(),
                 stopping: stopping.clone(),
                 stop: stop.clone().drop_guard(),
                 task: tokio::spawn(process.run(stop, stopping)),

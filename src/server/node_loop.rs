@@ -1,11 +1,14 @@
 //! Opens the disk and the node on it, and starts the thread of its loop.
 
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
 
 use super::error::ServerError;
+use super::repair;
 use crate::assembly::AssembledNode;
 use crate::config::Config;
 use crate::driver::tokio_world::{
@@ -40,9 +43,11 @@ impl LoopParts {
         let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
+        let has_met_damage = Arc::<AtomicBool>::default();
+        let (damage_flag, settings, closed) = (has_met_damage.clone(), config.clone(), reader.clone());
         let try_open = move |retries| {
-            reader.set(None);
             let mut engine = open_engine(&config.data_dir, config.memory, retries)?;
+            engine.report_damage_to(damage_flag.clone());
             connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
             if let Some(state) = converted_state(&engine)? {
                 cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
@@ -56,9 +61,19 @@ impl LoopParts {
             reader.set(Some(disk));
             Ok(node)
         };
-        let open_node = move |retries| match try_open(retries) {
+        let open_with_room = move |retries| match try_open(retries) {
             Err(StorageError::Full(_)) if ballast.as_ref().is_some_and(Ballast::release) => try_open(retries),
             opened => opened,
+        };
+        let open_node = move |retries| {
+            closed.set(None);
+            // The damaged page may be one that a start does not read.
+            if has_met_damage.load(Ordering::SeqCst) {
+                repair::repair_after_run(&settings)?;
+            }
+            let opened = repair::open_repairing(&settings, || open_with_room(retries));
+            has_met_damage.store(false, Ordering::SeqCst);
+            opened
         };
         let node = open_node(0).map_err(|error: StorageError| ServerError::start(&step, error))?;
         let reopen = move || open_node(LOCKED_RETRIES);

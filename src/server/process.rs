@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
+use super::repair::open_repairing;
 use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
 use crate::assembly::{HostFacts, NodeServices, STEP_TIME_MAX};
@@ -254,10 +255,6 @@ fn expect_seeds(config: &Config, store: &Store, peers: &Peers) {
     }
 }
 
-pub(super) fn has_seeds(config: &Config) -> bool {
-    config.seed_nodes.iter().any(|seed| *seed != config.advertise_address)
-}
-
 /// Limits the number of client connections according to the maximum number of open files. At the limit, the server
 /// closes idle connections to accept new ones. Without any free file, the node could neither accept a peer nor write
 /// a backup.
@@ -311,7 +308,8 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
 /// Reads the identity of the cluster, or creates one. If the node has seed nodes, a new identity is provisional: the
 /// node gives it up when it joins their cluster. Data of format 1 is converted first, and its members count like seed nodes.
 fn open_identity(config: &Config) -> Result<ClusterIdentity, ServerError> {
-    let has_members = conversion::convert(&config.data_dir, &config.policies).map_err(|error| {
+    let has_members = open_repairing(config, || conversion::convert(&config.data_dir, &config.policies));
+    let has_members = has_members.map_err(|error| {
         ServerError::start(&format!("open the data in {}", config.data_dir.display()), error)
     })?;
     let own = OwnPlace::new(&config.node_id, &config.advertise_address, &config.seed_nodes);

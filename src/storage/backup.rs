@@ -15,7 +15,7 @@ use super::format::{self, Format};
 use super::memory::Tables;
 use super::rows::policies::StoredPolicies;
 use super::{Batch, Range, Read, Storage, StorageError, Table, partition, rows, split};
-use crate::model::PartitionId;
+use crate::model::{Key, PartitionId};
 pub(crate) use coverage::Coverage;
 pub(crate) use records::BackupRecords;
 
@@ -207,13 +207,27 @@ pub fn check(source: &mut dyn io::Read) -> Result<BackupSize, BackupError> {
 
 /// The size and the kind of an intact backup.
 pub(crate) struct BackupContent {
-    pub(super) size: BackupSize,
+    pub(crate) size: BackupSize,
     pub(crate) is_format_1: bool,
     /// The rows of [`Table::Meta`], also those of the partitions.
     meta: Tables,
+    /// The number of records in quarantine, and the key of the first.
+    quarantined: Option<(u64, Vec<u8>)>,
 }
 
 impl BackupContent {
+    /// Says which values the backup lacks, because their records were corrupt at its node.
+    pub(crate) fn damage(&self) -> Option<String> {
+        let (count, first) = self.quarantined.as_ref()?;
+        let first = Key::try_from(bytes::Bytes::from(first.clone())).ok()?;
+        let first = first.owner().unwrap_or(first);
+        Some(format!(
+            "the backup lacks the values of {first} and {} more records, which were corrupt at its node; \
+             `reknit conflicts` lists them there, and another member or an earlier backup may have them",
+            count - 1
+        ))
+    }
+
     /// The partitions of which the backup has all keys.
     pub(crate) fn coverage(&self) -> Result<Coverage, StorageError> {
         if self.is_format_1 { Ok(Coverage::whole()) } else { Coverage::of(&self.meta) }
@@ -318,6 +332,7 @@ pub(crate) struct BackupReader<R> {
     signs: FormatSigns,
     rows: u64,
     meta: Tables,
+    quarantined: Option<(u64, Vec<u8>)>,
 }
 
 impl<R: io::Read> BackupReader<R> {
@@ -326,7 +341,7 @@ impl<R: io::Read> BackupReader<R> {
         let mut source = HashedSource { inner: source, hasher: blake3::Hasher::new(), bytes: 0 };
         let title = source.title()?;
         let signs = FormatSigns { is_later: title != 1, ..FormatSigns::default() };
-        Ok(BackupReader { source, title, signs, rows: 0, meta: Tables::default() })
+        Ok(BackupReader { source, title, signs, rows: 0, meta: Tables::default(), quarantined: None })
     }
 
     /// The format that the first line names. Formats 1 and 2 have the same line.
@@ -345,15 +360,21 @@ impl<R: io::Read> BackupReader<R> {
         let row = BackupRow { table, key: self.source.part()?, value: self.source.part()? };
         self.rows += 1;
         self.signs.note(table, &row.key, &row.value);
-        if row.place().1 == Some(Table::Meta) {
-            self.meta.rows_mut(table).insert(row.key.clone(), row.value.clone());
+        match row.place() {
+            (_, Some(Table::Meta), _) => {
+                drop(self.meta.rows_mut(table).insert(row.key.clone(), row.value.clone()))
+            }
+            (_, Some(Table::Quarantine), key) => {
+                self.quarantined.get_or_insert_with(|| (0, key.to_vec())).0 += 1
+            }
+            _ => {}
         }
         Ok(Some(row))
     }
 
     /// Checks the number of rows and the hash, after the last row.
     pub(crate) fn finish(self) -> Result<BackupContent, BackupError> {
-        let BackupReader { mut source, mut signs, rows, meta, .. } = self;
+        let BackupReader { mut source, mut signs, rows, meta, quarantined, .. } = self;
         if u64::from_be_bytes(source.array()?) != rows {
             return Err(BackupError::Damaged("the number of rows is wrong"));
         }
@@ -366,6 +387,7 @@ impl<R: io::Read> BackupReader<R> {
             size: BackupSize { rows, bytes: source.bytes },
             is_format_1: signs.is_format_1(),
             meta,
+            quarantined,
         })
     }
 }

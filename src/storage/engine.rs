@@ -16,6 +16,7 @@ mod data_file;
 mod database;
 mod directory;
 mod errors;
+mod flipped_bit;
 mod flush;
 mod format1_tables;
 mod hash_index;
@@ -30,8 +31,13 @@ mod log;
 mod memory_shares;
 mod merge;
 mod open;
+mod pages;
 mod pieces;
 mod place;
+mod rebuild;
+mod remains;
+#[cfg(feature = "server")]
+mod repair;
 mod room;
 mod row_cache;
 mod run;
@@ -44,11 +50,13 @@ mod sorted_changes;
 mod sorted_runs;
 mod thin_file;
 mod turn;
+mod verified_file;
 mod view;
 mod write_ahead;
 
 use std::cell::Cell;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
@@ -69,6 +77,8 @@ use snapshot::{DurableState, Snapshot};
 use turn::Turn;
 use write_ahead::WriteAhead;
 pub use write_ahead::{FlushClock, FlushRunner, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver};
+#[cfg(feature = "server")]
+pub(crate) use {remains::StoreDamage, repair::ExaminedStore};
 
 /// A turn without changes looks for removed files only once in this many turns.
 const IDLE_TURNS_MAX: u32 = 16;
@@ -87,6 +97,8 @@ pub struct Engine {
     /// The file of redb, until the first turn lets its changes through.
     held: Option<HeldWrites>,
     broken: Cell<bool>,
+    /// It outlives the engine, so that its owner can decide how to open the store again.
+    has_met_damage: Arc<AtomicBool>,
     /// Number of turns since the files were last looked for.
     idle_turns: u32,
     place: Option<Arc<dyn OwnedPlace>>,
@@ -175,6 +187,8 @@ impl Engine {
     }
 
     fn write_turn(&mut self) -> Result<Duration, StorageError> {
+        // A reader or a flush may have met damage.
+        self.store.check_sound()?;
         self.release()?;
         self.idle_turns = if self.turn.is_begun() { 0 } else { (self.idle_turns + 1) % IDLE_TURNS_MAX };
         let has_written = self.turn.is_begun();
@@ -200,17 +214,26 @@ impl Engine {
 
     /// Runs `work`, unless an earlier call failed. Remembers a failure.
     ///
-    /// A read of a damaged file can panic inside redb. The panic becomes an error, which ends the run of the node but
-    /// not its process.
+    /// A panic inside redb becomes an error, which ends the run of the node but not its process.
     fn guard<T>(&self, work: impl FnOnce(&Engine) -> Result<T, StorageError>) -> Result<T, StorageError> {
         if self.broken.get() {
             return Err(StorageError::Disk("the store failed earlier and must be opened again".into()));
         }
-        let result = caught(|| work(self));
-        if result.is_err() {
-            self.broken.set(true);
-        }
-        result
+        caught(|| work(self)).map_err(|error| self.fail(error))
+    }
+
+    /// Remembers a failure, and returns its cause.
+    fn fail(&self, error: StorageError) -> StorageError {
+        let cause = self.store.check_sound().err().unwrap_or(error);
+        self.broken.set(true);
+        self.has_met_damage.fetch_or(matches!(cause, StorageError::Damaged(_)), Ordering::SeqCst);
+        cause
+    }
+
+    /// Lets the engine set this flag if it fails because of damage.
+    #[cfg(feature = "server")]
+    pub(crate) fn report_damage_to(&mut self, flag: Arc<AtomicBool>) {
+        self.has_met_damage = flag;
     }
 }
 
@@ -251,15 +274,14 @@ impl Storage for Engine {
         self.budget.spend(batch.iter().count(), batch.as_bytes().len());
         self.turn.apply(&batch);
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(()) };
-        caught(|| write_ahead.reserve(&self.store, self.turn.bytes())).inspect_err(|_| self.broken.set(true))
+        caught(|| write_ahead.reserve(&self.store, self.turn.bytes())).map_err(|error| self.fail(error))
     }
 
     fn persist(&mut self) -> Result<Duration, StorageError> {
         self.guard(|_| Ok(()))?;
         let result = caught(|| self.write_turn());
         self.budget.renew();
-        self.broken.set(result.is_err());
-        result
+        result.map_err(|error| self.fail(error))
     }
 
     fn take_sync_time(&mut self) -> Duration {
@@ -288,11 +310,9 @@ impl Storage for Engine {
 
     fn regain_space(&mut self) -> Result<bool, StorageError> {
         self.guard(|_| Ok(()))?;
-        self.release().inspect_err(|_| self.broken.set(true))?;
+        self.release().map_err(|error| self.fail(error))?;
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(true) };
-        let result = caught(|| write_ahead.regain_space());
-        self.broken.set(result.is_err());
-        result
+        caught(|| write_ahead.regain_space()).map_err(|error| self.fail(error))
     }
 }
 
@@ -321,6 +341,7 @@ impl Reader {
         let store = self.store.load();
         let store = store.as_ref().ok_or_else(gone)?;
         caught(|| work(&Snapshot::new(store).with_row_cache()))
+            .map_err(|error| store.check_sound().err().unwrap_or(error))
     }
 }
 

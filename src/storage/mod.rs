@@ -13,7 +13,11 @@ pub(crate) mod format;
     allow(dead_code, unused_imports, reason = "the API reads exports and tokens")
 )]
 pub(crate) mod format1;
+#[doc(hidden)]
+pub mod gaps;
 pub mod memory;
+#[doc(hidden)]
+pub mod mending;
 pub mod partition;
 pub mod rows;
 pub mod split;
@@ -93,6 +97,12 @@ pub trait Read {
         limit: usize,
         reverse: bool,
     ) -> Result<Vec<RawRow>, StorageError>;
+
+    /// `false` if certainly no replica here is outdated after damage. It spares each read of a key a second row.
+    #[doc(hidden)]
+    fn may_be_outdated(&self) -> bool {
+        true
+    }
 }
 
 /// A local ordered map with durable transactions. Reads include changes that are not persisted yet.

@@ -68,6 +68,10 @@ impl<R: Read + ?Sized> Read for PartitionReader<'_, R> {
         rows.iter_mut().for_each(|(key, _)| drop(key.drain(..HEAD_BYTES)));
         Ok(rows)
     }
+
+    fn may_be_outdated(&self) -> bool {
+        self.store.may_be_outdated()
+    }
 }
 
 /// The rows of one partition as a [`Storage`]. All partitions of a node take turns with its only store.

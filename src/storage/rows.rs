@@ -1,7 +1,7 @@
 //! The format of the rows. Keys and headers are encoded by hand, so the format does not depend on a library.
 //!
 //! Integers are big-endian, so rows sort in numerical order. Each record has an xxh3-64 checksum over its key and its
-//! bytes, because the engine does not detect corrupt rows in ordinary reads.
+//! bytes. It also finds damage that has happened in memory, or that an earlier release has copied into a sound page.
 
 pub(crate) mod age;
 mod apart;
@@ -19,6 +19,8 @@ mod member;
 pub(crate) mod outlook;
 pub(crate) mod policies;
 mod quarantine;
+#[doc(hidden)]
+pub mod rebuilt;
 mod recent_places;
 mod sets;
 mod shelf;
@@ -70,7 +72,9 @@ pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,
     put_gc_watermark, put_retired, put_runs, retired, retired_ranges, runs,
 };
-pub(crate) use shelf::{has_shelf, is_stored_apart, recent};
+#[doc(hidden)]
+pub use shelf::recent;
+pub(crate) use shelf::{has_shelf, is_stored_apart};
 pub(crate) use unshared::{put_unshared_origins, unshared_origins};
 
 /// The versions stored for a key.

@@ -20,6 +20,10 @@ use crate::model::{PartitionId, Placement, QuorumState};
 const STEP_ROWS: usize = 2000;
 /// The partitions that the rows on this disk have.
 pub(super) const PLACEMENT: &[u8] = b"placement";
+/// Maximum number of sets of rules that are tried for lost ones.
+const COARSER_RULES_MAX: usize = 4096;
+/// Stands in the place of [`PLACEMENT`] after damage.
+pub(super) const RULES_LOST: &[u8] = b"placement-lost";
 /// Names of partitions whose rows were copied, in [`Table::Meta`], begin with this.
 const COPIED: &[u8] = b"copied-";
 /// The row of [`Table::Meta`] with the numbers of collections. A replica without it counts them at its start.
@@ -48,6 +52,9 @@ pub struct Moved {
 /// # Errors
 /// The disk failed, or a new partition contains keys of several old ones.
 pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Moved, StorageError> {
+    if store.get(Table::Meta, RULES_LOST)?.is_some() {
+        recover_rules(store, placement)?;
+    }
     let old = stored_rules(store)?;
     let mut moved = Moved::default();
     if old.digest() == placement.digest() {
@@ -76,6 +83,22 @@ pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Mo
     batch.put(Table::Meta, PLACEMENT, placement.encode());
     commit(store, batch)?;
     Ok(moved)
+}
+
+/// Stores the rules that damage has taken. The names of partitions follow from their rules, and the configured rules refine those.
+fn recover_rules(store: &mut impl Storage, placement: &Placement) -> Result<(), StorageError> {
+    let stored = stored_partitions(store)?;
+    let has_all = |rules: &Placement| stored.iter().all(|id| rules.number(*id).is_some());
+    // A rule without a stored partition may be new. The coarsest rules let the split look for its keys.
+    let candidates = placement.coarser().take(COARSER_RULES_MAX).filter(has_all);
+    let Some(former) = candidates.min_by_key(|rules| rules.partitions().len()) else {
+        let text = "damage has taken the placement rules from the disk; start with the `placement` that the node had";
+        return Err(StorageError::Format(text.into()));
+    };
+    let mut batch = Batch::default();
+    batch.put(Table::Meta, PLACEMENT, former.encode());
+    batch.remove(Table::Meta, RULES_LOST);
+    commit(store, batch)
 }
 
 /// The rules whose partitions the rows of a store have. They name no numbers of replicas and no labels.
@@ -145,6 +168,7 @@ fn copy(
         }
         rows::put_unshared_origins(&mut batch, &rows::unshared_origins(&from)?);
         rows::late::inherit(&from, &mut batch)?;
+        rows::rebuilt::inherit(&from, &mut batch)?;
         rows::ChangeLog::load(&from)?.put_end(&mut batch);
         store.apply(placed(*target, batch))?;
         store.persist()?;
@@ -260,7 +284,7 @@ fn delete_moved(
 }
 
 /// The key to which a row belongs.
-fn key_of<'a>(table: Table, place: &'a [u8], value: &'a [u8]) -> Result<&'a [u8], StorageError> {
+pub(super) fn key_of<'a>(table: Table, place: &'a [u8], value: &'a [u8]) -> Result<&'a [u8], StorageError> {
     let damaged = || StorageError::Damaged(format!("a row of {table:?} has no key"));
     match table {
         // The index of collections. In a timetable, a number and a time come before the owner.

@@ -119,6 +119,10 @@ impl StoreError {
         self.is(NamedRefusal::WrongType)
     }
 
+    pub(crate) fn is_corrupt(&self) -> bool {
+        matches!(self.cause(), Cause::Refused(Refusal::Corrupt))
+    }
+
     pub(crate) fn is(&self, named: NamedRefusal) -> bool {
         matches!(self.cause(), Cause::Refused(refusal) if refusal.is(named))
     }

@@ -264,17 +264,18 @@ impl Store {
                 );
                 continue;
             }
-            let values = self
-                .read_now(&key, None)
-                .await
-                .map_err(|error| if error.is_wrong_type() { StoreError::lacking(&key) } else { error })?
-                .versions;
+            let (values, is_corrupt) = match self.read_now(&key, None).await {
+                Ok(found) => (found.versions, false),
+                Err(error) if error.is_corrupt() => (Vec::new(), true),
+                Err(error) if error.is_wrong_type() => return Err(StoreError::lacking(&key)),
+                Err(error) => return Err(error),
+            };
             bytes += values.iter().map(Version::size).sum::<usize>();
             if bytes > FETCHED_BYTES_MAX {
                 let text = "these keys have more than 64 MiB on other nodes; name fewer keys";
                 return Err(StoreError::new(Cause::TooLarge(FETCHED_BYTES_MAX), text));
             }
-            fetched.insert(key, FetchedKey { values, needs_delete: None });
+            fetched.insert(key, FetchedKey { values, needs_delete: None, is_corrupt });
         }
         Ok(())
     }

@@ -66,6 +66,8 @@ pub(super) struct FetchedKey {
     pub values: Vec<Version>,
     /// See [`KeyRow::needs_delete`]. It takes another request, so only a run that misses it gets it.
     pub needs_delete: Option<bool>,
+    /// Whether its record is corrupt. Only a delete can do without its values.
+    pub is_corrupt: bool,
 }
 
 /// The place from which a transaction reads.
@@ -336,7 +338,10 @@ impl<'a> KeyTransaction<'a> {
 
     /// Deletes a key. Returns whether it had a value.
     pub fn delete(&mut self, key: &Key) -> Result<bool, StoreError> {
-        let (exists, had_collection) = (self.has_string(key)?, self.delete_collection(key)?);
+        let is_corrupt =
+            !self.edits.contains_key(key) && self.fetched.get(key).is_some_and(|it| it.is_corrupt);
+        let exists = is_corrupt || self.has_string(key)?;
+        let had_collection = self.delete_collection(key)?;
         if exists || !self.edits.contains_key(key) && self.needs_delete(key)? {
             self.edit(key, KeyEdit::delete())?;
         }
@@ -474,6 +479,7 @@ impl<'a> KeyTransaction<'a> {
         }
         let values = match (self.local_row(key, part)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
+            (None, Some(fetched)) if fetched.is_corrupt => return Err(self.fail(StoreError::corrupt(key))),
             (None, Some(fetched)) => fetched.values.clone(),
             (None, None) => {
                 self.leave_part_to_turn(key)?;

@@ -11,6 +11,7 @@ mod client;
 mod cluster;
 mod collections;
 mod conflict;
+mod damage;
 mod embedding;
 mod examples;
 mod golden;

@@ -172,7 +172,8 @@ mod tests {
     #[test]
     fn a_wrong_clock_must_be_named_and_a_sound_one_must_not() {
         assert_eq!(crate::check::promises::HEALTH, "HEALTH");
-        let table: [(&[i64], &[(&str, TroubleKind)], &str); 10] = [
+        type Named<'a> = &'a [(&'a str, TroubleKind)];
+        let table: [(&[i64], Named<'_>, &str); 10] = [
             (&[0, 0, 0], &[], ""),
             (&[0, 70_000, 0], &[], ""),
             (&[0, HOUR, 0], &[("b", WrongClock(HOUR))], ""),

@@ -11,7 +11,7 @@ use super::Finding;
 use super::promises::{ARRIVES, THRIFT};
 use crate::scenario::calls::{ApplyPart, CallKind, PartAction, StoreCall};
 use crate::scenario::sites::SiteLink;
-use crate::scenario::{ProcessStep, Scenario, Step};
+use crate::scenario::{Boundary, ProcessStep, Scenario, Step};
 
 /// The name and the timestamp of a version. Simulated links compress nothing.
 const VERSION_BYTES: u64 = 90;
@@ -76,6 +76,8 @@ impl LinkWork {
                             | Step::Wipe(_)
                             | Step::Restore(_)
                     ));
+                    // A repaired node may copy all data again.
+                    crossings += u64::from(matches!(step, Step::Crash { boundary: Boundary::Damage, .. }));
                     work.arrivals += u64::from(!matches!(step, Step::Expect(_)));
                     continue;
                 }

@@ -400,6 +400,12 @@ impl Groups {
         self.groups[group].oracle.record_corrupted(node, key);
     }
 
+    /// See [`Oracle::record_lost`].
+    pub(crate) fn record_lost(&mut self, key: &Key) {
+        let group = self.group_of(key);
+        self.groups[group].oracle.record_lost(key);
+    }
+
     /// See [`Oracle::disk_replaced`].
     pub fn disk_replaced(&mut self, at: Duration, node: &str, disk: &Dump, others: &[(&str, Dump)]) {
         for number in self.corrupted.take().map_or(0..self.groups.len(), |group| group..group + 1) {

@@ -68,6 +68,7 @@ impl Oracle {
             self.facts.node_mut(node).corrupt = corrupt;
             self.facts.node_mut(node).is_resyncing = is_resyncing;
         }
+        self.facts.node_mut(node).corrupt.extend(self.lost_records.drain(..));
         self.durability_epoch += 1;
         self.tally.add(CountedEvent::DiskReplaced);
         self.judge_records(Sighting { at, node, site: Site::Dump }, records);
@@ -96,6 +97,15 @@ impl Oracle {
         self.corrupted_record = Some((node, key));
         self.facts.ever_corrupt.insert(key);
         self.tally.add(CountedEvent::Corruption);
+    }
+
+    /// The record of a key is corrupt on the next disk of [`Oracle::disk_replaced`].
+    pub(crate) fn record_lost(&mut self, key: &Key) {
+        self.siblings.record_corrupted(key);
+        let key = self.facts.key_number(key);
+        self.lost_records.push(key);
+        self.facts.ever_corrupt.insert(key);
+        self.facts.lost_with_record.insert(key);
     }
 
     /// Whether a value may outlive the collection of its delete: if a record of its key was corrupted, or if the key has

@@ -237,10 +237,7 @@ pub const CATALOGUE: &[Fault] = &[
         )
     },
     Fault {
-        worlds: Worlds::Only(
-            "fast",
-            "redb does not open a file with a damaged page, which equals a lost disk",
-        ),
+        worlds: Worlds::Only("fast", "a real disk fails the checksum of the page first"),
         ..fault(
             DISK,
             "corrupt record",
@@ -249,11 +246,7 @@ pub const CATALOGUE: &[Fault] = &[
             "of runs, one per 5 s to 30 s: one bit of a random record of a random node",
         )
     },
-    never(
-        DISK,
-        "misdirected and stale pages",
-        "redb does not open a file with such a page, which equals a lost disk",
-    ),
+    never(DISK, "damaged, misdirected and stale pages", "the runs `random-damage` draw them in both worlds"),
     fault(
         DISK,
         "full disk",

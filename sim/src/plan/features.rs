@@ -39,7 +39,7 @@ const FEATURES: [Feature; 23] = [
     ("replaced disk", |run| {
         has(run, |step| matches!(step, Step::Wipe(_) | Step::Restore(_) | Step::Clone { .. }))
     }),
-    ("corruption", |run| has(run, |step| matches!(step, Step::Corrupt(..)))),
+    ("corruption", |run| has(run, Step::may_corrupt)),
     ("join", |run| has(run, |step| matches!(step, Step::Join(_)))),
     ("departure", |run| has(run, |step| matches!(step, Step::Remove(_) | Step::Leave(_)))),
     ("read-only", |run| has(run, |step| matches!(step, Step::Mode { .. }))),

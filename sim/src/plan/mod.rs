@@ -12,6 +12,7 @@ mod clients;
 mod collections;
 mod commands;
 mod costs;
+pub(crate) mod damage;
 mod dense;
 mod faults;
 pub(crate) mod features;
@@ -30,7 +31,7 @@ mod storm;
 mod surroundings;
 mod tiny;
 pub(crate) mod turns;
-mod unseen;
+pub(crate) mod unseen;
 
 use std::time::Duration;
 
@@ -84,6 +85,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         RANDOM_COLLECTIONS => Some(|seed| drawn(collections::collections_run, seed)),
         RANDOM_PAIRS => Some(|seed| drawn(stories::pairs::pair_run, seed)),
         costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
+        damage::NAME => Some(|seed| drawn(damage::damage_run, seed)),
         queues::NAME => Some(|seed| drawn(queues::queues_run, seed)),
         turns::NAME => Some(|seed| drawn(turns::turns_run, seed)),
         unseen::NAME => Some(|seed| drawn(unseen::unseen_run, seed)),

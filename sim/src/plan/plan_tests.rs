@@ -87,6 +87,7 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::Crash { boundary: Boundary::On(_), .. } => "crash on point",
         Step::Crash { boundary: Boundary::IoError, .. } => "io error",
         Step::Crash { boundary: Boundary::DiskFull, .. } => "disk full",
+        Step::Crash { boundary: Boundary::Damage, .. } => "damage",
         Step::IsolateOn(..) => "isolate on point",
         Step::Clog(_) => "clog",
         Step::Unclog(_) => "unclog",

@@ -7,7 +7,7 @@ use super::stories::pairs;
 use super::stories::variations::{self, Sources, VARIATION_OF, variation};
 use super::{
     RANDOM, RANDOM_COLLECTIONS, RANDOM_DENSE, RANDOM_MIXED, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY,
-    costs, materialise, queues, random_runs_named, service, storm, turns, unseen,
+    costs, damage, materialise, queues, random_runs_named, service, storm, turns, unseen,
 };
 use crate::scenario::Scenario;
 use crate::scenario::parse::load;
@@ -26,12 +26,13 @@ struct SweepShare {
     millis: u64,
 }
 
-const SHARES: [SweepShare; 15] = [
+const SHARES: [SweepShare; 16] = [
     SweepShare { name: variations::NAME, percent: 50, millis: 75 },
     SweepShare { name: pairs::NAME, percent: 2, millis: 20 },
-    SweepShare { name: RANDOM_TINY, percent: 9, millis: 110 },
-    SweepShare { name: RANDOM, percent: 6, millis: 400 },
-    SweepShare { name: RANDOM_PLACEMENT, percent: 6, millis: 700 },
+    SweepShare { name: RANDOM_TINY, percent: 7, millis: 110 },
+    SweepShare { name: damage::NAME, percent: 4, millis: 250 },
+    SweepShare { name: RANDOM, percent: 5, millis: 400 },
+    SweepShare { name: RANDOM_PLACEMENT, percent: 5, millis: 700 },
     SweepShare { name: RANDOM_DENSE, percent: 5, millis: 450 },
     SweepShare { name: RANDOM_COLLECTIONS, percent: 5, millis: 270 },
     SweepShare { name: RANDOM_MIXED, percent: 5, millis: 500 },

@@ -4,7 +4,7 @@ use super::draws::Draws;
 use crate::scenario::Scenario;
 use crate::scenario::parse::parse;
 
-pub(super) const NAME: &str = "random-unseen";
+pub(crate) const NAME: &str = "random-unseen";
 
 const NODES: [&str; 5] = ["a", "b", "c", "d", "e"];
 /// For each type of collection, the commands that write an element. `{}` stands for a word of the draw.

@@ -367,6 +367,17 @@ pub enum Step {
 }
 
 impl Step {
+    /// Whether a record may be corrupt after it.
+    pub(crate) fn may_corrupt(&self) -> bool {
+        matches!(self, Step::Corrupt(..) | Step::Crash { boundary: Boundary::Damage, .. })
+    }
+
+    /// Whether the cluster may lack a copy of some data after it.
+    pub(crate) fn may_lose_data(&self) -> bool {
+        self.may_corrupt()
+            || matches!(self, Step::Wipe(_) | Step::Restore(_) | Step::Clone { .. } | Step::Remove(_))
+    }
+
     /// Whether this is the request or the check of a client, and no fault.
     pub(crate) fn is_of_client(&self) -> bool {
         matches!(
@@ -458,6 +469,8 @@ pub enum Boundary {
     IoError,
     /// The next write finds the disk full, and the process ends.
     DiskFull,
+    /// Pages of the disk are damaged. The process ends when it meets them, and the store is repaired before the next start.
+    Damage,
 }
 
 /// A timer of a node, by its configuration key, with its new value.

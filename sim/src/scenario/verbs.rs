@@ -12,7 +12,7 @@ use super::lexer::{LineReader, SyntaxError};
 use super::operands::{read_delete, read_get_step, read_put};
 use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
 use super::process::{read_configure, read_stop};
-use super::{Expectation, ProcessStep, Step};
+use super::{Boundary, Expectation, ProcessStep, Step};
 use crate::old_names::words as old_words;
 
 pub use super::operands::OPTIONS;
@@ -200,13 +200,21 @@ const OWN_VERBS: &[Verb] = &[
         word: "corrupt",
         forms: &["corrupt N [KEY]"],
         meaning: "flips a bit in the record of KEY on the disk of N; without a key, in a random record. \
-                  Fast world only, because redb does not open a file with a damaged page",
+                  Fast world only; the full world has 'damage'",
         examples: &["corrupt b color", "corrupt b"],
         read: |_, line| {
             let node = line.node()?;
             let key = line.peek().is_some().then(|| line.row_key()).transpose()?;
             Ok(vec![Step::Corrupt(node, key)])
         },
+    },
+    Verb {
+        word: "damage",
+        forms: &["damage N"],
+        meaning: "damages a few pages on the disk of N, which ends like a crash when N meets them. 'restart N' finds the store \
+                  repaired. The fast world has no pages, and loses ranges of rows at once",
+        examples: &["damage b"],
+        read: |_, line| one_node(line, |node| Step::Crash { node, boundary: Boundary::Damage }),
     },
     Verb {
         word: "mode",

@@ -242,6 +242,7 @@ impl fmt::Display for Step {
             Step::Expect(expectation) => write!(f, "expect {expectation}"),
             Step::Crash { node, boundary: Boundary::BetweenTurns } => write!(f, "crash {node}"),
             Step::Crash { node, boundary: Boundary::On(point) } => write!(f, "crash {node} on {point}"),
+            Step::Crash { node, boundary: Boundary::Damage } => write!(f, "damage {node}"),
             Step::Crash { node, boundary } => write!(f, "crash {node} {}", boundary_word(*boundary)),
             Step::Shared(step) => step.fmt(f),
             Step::Restart(node) => write!(f, "restart {node}"),

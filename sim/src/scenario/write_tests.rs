@@ -77,7 +77,7 @@ fn step() -> impl Strategy<Value = Step> {
         [Boundary::BetweenTurns, Boundary::BeforePersist, Boundary::AfterPersist, Boundary::MidSend];
     let boundaries: Vec<Boundary> = boundaries
         .into_iter()
-        .chain([Boundary::IoError, Boundary::DiskFull])
+        .chain([Boundary::IoError, Boundary::DiskFull, Boundary::Damage])
         .chain(Point::all().map(Boundary::On))
         .collect();
     let points: Vec<Point> = Point::all().collect();

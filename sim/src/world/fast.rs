@@ -9,12 +9,14 @@ mod machine;
 
 use std::time::Duration;
 
+use super::harness::RepairedDisk;
 use bytes::Bytes;
 use reknit::model::{Key, NodeId, Request, RequestId};
 use reknit::node::{Input, Output, StateMachine};
 use reknit::protocol::link::{LinkFrame, Switch};
 use reknit::protocol::wire::codec;
 use reknit::storage::memory::{Memory, Tables};
+use reknit::storage::mending;
 use reknit::storage::{Storage, Table};
 use reknit_actor::parts::{TURN_FRAMES_MAX, TURN_REQUESTS_MAX};
 
@@ -73,6 +75,7 @@ impl FastWorld {
             }
             Order::Start(node) => self.start(harness, node),
             Order::Crash(node, Boundary::BetweenTurns) => self.crash(harness, node, Boundary::BetweenTurns),
+            Order::Crash(node, Boundary::Damage) => self.damage(harness, node),
             Order::Crash(node, boundary) => self.machines[node].armed = boundary,
             Order::Corrupt(node, key) => {
                 self.machines[node].corruptions.push(key);
@@ -368,6 +371,21 @@ impl FastWorld {
         if harness.wants_disks() {
             harness.judge_turn(self.at, node, &self.dumps_for_turn(harness, node));
         }
+    }
+
+    /// Ends a process, and leaves what a repair would make of its disk.
+    fn damage(&mut self, harness: &mut Harness, node: usize) {
+        self.crash(harness, node, Boundary::Damage);
+        let machine = &mut self.machines[node];
+        let before = machine.dump();
+        let mut rng = harness.damage_rng(self.at, node);
+        let gaps = corruption::lose_rows(&mut machine.disk, machine.backup.as_ref(), &mut rng);
+        let mut store = Memory::new(std::mem::take(&mut machine.disk));
+        let harm = mending::mend(&mut store, &gaps).expect("a disk in memory does not fail").harm;
+        machine.disk = store.power_loss();
+        let repaired =
+            RepairedDisk { disk: &self.machines[node].disk, harm, before, may_lack_last_turns: false };
+        harness.disk_repaired(self.at, node, &repaired, self.dumps_without(node));
     }
 
     /// Carries out the corruptions that were ordered for a node.

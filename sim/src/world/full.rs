@@ -29,6 +29,15 @@ pub fn run(harness: Harness) -> FinishedWorld {
     FinishedWorld { harness: world.into_harness(), at, nodes }
 }
 
+/// Runs the scenario, and returns the disk of its first node and the last snapshot of that disk.
+pub(crate) fn disk_and_snapshot(harness: Harness) -> (DiskImage, DiskImage) {
+    let (seed, world) = (harness.seed(), SharedWorld::new(harness));
+    let shared = world.clone();
+    hosts::simulate(seed, move || Conductor::run(shared));
+    let machine = &world.state().machines[0];
+    (machine.disk.image(), machine.backup.clone().unwrap_or_default())
+}
+
 /// Executes the harness's orders.
 struct Conductor {
     world: SharedWorld,
@@ -63,8 +72,8 @@ impl Conductor {
             Order::Disarm(node) if !world.state().machines[node].disk.is_on() => {
                 self.crash(node, Boundary::BetweenTurns)
             }
-            // The same for an error of the disk.
-            Order::Disarm(node) if world.state().machines[node].disk.has_failed() => {
+            // The same for an error of the disk, and for damage.
+            Order::Disarm(node) if world.state().machines[node].is_doomed() => {
                 let armed = world.state().machines[node].armed;
                 self.hosts.kill(node);
                 world.power_failed(node, armed);
@@ -74,7 +83,7 @@ impl Conductor {
                 machine.armed = Boundary::BetweenTurns;
                 machine.disk.disarm();
             }
-            // redb does not open a file with a damaged page, so only the fast world has corruptions.
+            // A page with a corrupt record fails its checksum, which is the step `damage`.
             Order::Corrupt(..) => {}
             Order::Pause(node) => self.hosts.pause(node),
             Order::Resume(node) => self.hosts.resume(node),
@@ -142,6 +151,7 @@ impl Conductor {
             self.world.power_failed(node, boundary);
             return;
         }
+        let mut rng = self.world.state().harness.damage_rng(self.world.at(), node);
         let machine = &mut self.world.state().machines[node];
         machine.armed = boundary;
         match boundary {
@@ -151,6 +161,10 @@ impl Conductor {
             Boundary::MidSend | Boundary::On(_) | Boundary::BetweenTurns => {}
             Boundary::IoError => machine.disk.fail(DiskFault::SyncsFail),
             Boundary::DiskFull => machine.disk.fail(DiskFault::WritesFail),
+            Boundary::Damage => {
+                let older = machine.backup.clone().unwrap_or_default();
+                machine.disk.set_damage(machine.disk.image().draw_damage(&older, &mut rng));
+            }
         }
     }
 

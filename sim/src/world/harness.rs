@@ -28,11 +28,13 @@ mod progress;
 mod refereeing;
 mod refusals;
 mod refused_steps;
+mod repairs;
 mod script;
 mod sites;
 mod steps;
 mod witness;
 
+pub(crate) use repairs::RepairedDisk;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -78,7 +78,8 @@ pub fn outputs_before_crash(armed: Boundary, outputs: &[Output]) -> Option<usize
         | Boundary::BeforePersist
         | Boundary::AfterPersist
         | Boundary::IoError
-        | Boundary::DiskFull => None,
+        | Boundary::DiskFull
+        | Boundary::Damage => None,
     }
 }
 

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use crate::cli::failure::CliFailure;
 use crate::cli::progress::ProgressLine;
+use crate::cli::show::warn;
 use crate::cli::transfer::{copy, cut_off};
 use crate::client::{ClientError, HttpClient};
 use crate::storage::StorageError;
@@ -25,12 +26,18 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
     Ok(gap)
 }
 
-/// Checks a new backup, and says what it lacks.
+/// Checks a new backup, warns of its corrupt records, and says which keys it does not cover.
 pub(super) fn gap_in(bytes: &mut dyn Read) -> Result<Option<String>, BackupError> {
     match backup::inspect(&mut BufReader::with_capacity(64 << 10, bytes)) {
         // The node runs a later release than this program.
         Err(BackupError::Storage(StorageError::Format(_))) => Ok(None),
-        content => Ok(content?.coverage()?.gap(b"")),
+        content => {
+            let content = content?;
+            if let Some(damage) = content.damage() {
+                warn(&format!("warning: {damage}"));
+            }
+            Ok(content.coverage()?.gap(b""))
+        }
     }
 }
 

@@ -49,6 +49,9 @@ impl RestoreArguments {
         if let Some(gap) = records.coverage.gap(prefix) {
             warn(&format!("warning: {gap}; restore the backups of the other nodes, too"));
         }
+        if let Some(damage) = &records.damage {
+            warn(&format!("warning: {damage}"));
+        }
         let mut summary = RestoreSummary::default();
         self.write(client, &file, &mut records, &mut summary).map_err(|why| {
             let outcome = format!(

@@ -1,3 +1,5 @@
+#![allow(clippy::disallowed_methods, reason = "the clock of the runtime is paused")]
+
 use std::cell::RefCell;
 use std::ops::Range;
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, OnceLock, RwLock};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::protocol::identity::Belonging;
+use crate::protocol::identity::{Belonging, Founding};
 pub use crate::protocol::identity::{ClusterCredentials, Comparison};
 use crate::storage::format1::ConvertedState;
 
@@ -51,6 +51,19 @@ impl ClusterIdentity {
     /// Whether a data directory has an identity.
     pub(crate) fn is_stored_in(directory: &Path) -> bool {
         directory.join(FILE).exists()
+    }
+
+    /// Fails if a file of the identity in a data directory cannot be read.
+    pub(crate) fn check_files(directory: &Path) -> io::Result<()> {
+        read::<ClusterCredentials>(&directory.join(FILE))?;
+        read::<Option<Founding>>(&directory.join(FOUNDING_FILE)).map(drop)
+    }
+
+    /// Gives another data directory the same identity, if there is one.
+    pub(crate) fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+        let Some(cluster) = read::<ClusterCredentials>(&from.join(FILE))? else { return Ok(()) };
+        let founding = read::<Option<Founding>>(&from.join(FOUNDING_FILE)).unwrap_or_default().flatten();
+        store(to, &Belonging::stored(cluster, founding))
     }
 
     /// Records that the node's data was converted from format 1. Only the first call counts.

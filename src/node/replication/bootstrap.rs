@@ -54,7 +54,10 @@ impl<S: Storage> Node<S> {
             let mut work = self.replication.catch_up.take().unwrap_or_else(|| self.begin_catch_up());
             self.follow_copy(&mut work);
             match self.has_caught_up(&mut work) {
-                true => self.end_catch_up(),
+                true => {
+                    self.trust_rows()?;
+                    self.end_catch_up();
+                }
                 false => self.replication.catch_up = Some(work),
             }
             if is_new || self.cx.replica.state() != before {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::model::steps::AtomicStep;
-use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId};
+use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId, Version};
 use crate::node::Node;
 use crate::node::steps::StepReplicas;
 use crate::node::timers::NodeTimer;
@@ -177,9 +177,13 @@ impl<S: Storage> Node<S> {
                     .iter()
                     .all(|it| replica.is_over(self.cx.now, it) && Some(it.dot.origin) != replica.origin())
         };
-        Ok(self
-            .doubt(key, usage, &record)?
-            .map(|doubt| (doubt, !record.versions().is_empty() && !may_be_collection(doubt))))
+        let Some(doubt) = self.doubt(key, usage, &record)? else { return Ok(None) };
+        // After damage, a version may be older than one that this node had, unless it has been written since.
+        let is_own = |version: &Version| Some(version.dot.origin) == replica.origin();
+        let is_renewed = !replica.policy(key).keeps_concurrent() && record.versions().iter().all(is_own);
+        let is_outdated =
+            doubt == Doubt::NotCopied && !is_renewed && rows::rebuilt::is_outdated(&self.cx.store)?;
+        Ok(Some((doubt, !record.versions().is_empty() && !may_be_collection(doubt) && !is_outdated)))
     }
 
     /// The reason to refuse a request once the peers have had their turn.

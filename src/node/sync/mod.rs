@@ -5,6 +5,7 @@ mod gate;
 mod last_comparison;
 mod majority_writes;
 mod reads;
+mod rebuilt;
 
 use bytes::Bytes;
 

@@ -18,6 +18,8 @@ pub(crate) struct BackupRecords {
     prefix: Vec<u8>,
     kept: Tables,
     pub(crate) coverage: Coverage,
+    /// See [`BackupContent::damage`](super::BackupContent::damage).
+    pub(crate) damage: Option<String>,
 }
 
 impl BackupRecords {
@@ -46,7 +48,12 @@ impl BackupRecords {
             let text = "the backup has format 1; convert it with `reknit serve --restore FILE`, and back up that node";
             return Err(StorageError::Format(text.into()).into());
         }
-        Ok(BackupRecords { prefix: prefix.to_vec(), kept, coverage: content.coverage()? })
+        Ok(BackupRecords {
+            prefix: prefix.to_vec(),
+            kept,
+            coverage: content.coverage()?,
+            damage: content.damage(),
+        })
     }
 
     /// The record in a row of the second pass, if it is one of the keys.

@@ -21,6 +21,7 @@ use super::memory_shares::MemoryShares;
 use super::run::{self, SortedRun};
 use super::sorted_changes::SortedChanges;
 use super::thin_file::{ThinFile, is_thin};
+use super::verified_file::{MetDamage, VerifiedFile, read_header};
 use crate::storage::{Batch, StorageError, Table};
 
 type Bytes = &'static [u8];
@@ -60,6 +61,7 @@ pub struct OpenDatabase {
     /// The size of the real file, if it is a thin one.
     stored_bytes: Option<Arc<AtomicU64>>,
     is_new: bool,
+    damage: MetDamage,
     pub memory: MemoryShares,
     /// The runs of the last committed state; `None` until they are read.
     runs: ArcSwapOption<Vec<SortedRun>>,
@@ -101,14 +103,22 @@ impl OpenDatabase {
         let file = HeldWrites::new(file);
         file.release().map_err(broken)?;
         let is_new = file.len().map_err(broken)? == 0;
-        // redb may panic on a damaged file.
+        let mut builder = Database::builder();
+        builder.set_cache_size(memory.pages());
+        // redb may panic on a damaged header.
         caught(|| {
-            let opened = Database::builder().set_cache_size(memory.pages()).create_with_backend(file.clone());
+            if read_header(&file).map_err(broken)?.is_some_and(|header| !header.has_two_phases()) {
+                // A crash of an earlier release has left this file. redb verifies all of it, and commits in two phases.
+                drop(builder.create_with_backend(file.clone()).map_err(open_error)?);
+            }
+            let damage = MetDamage::default();
+            let verified = VerifiedFile::open(file.clone(), damage.clone()).map_err(broken)?;
             Ok(OpenDatabase {
-                database: Some(opened.map_err(open_error)?),
+                database: Some(builder.create_with_backend(verified).map_err(open_error)?),
                 file,
                 stored_bytes: None,
                 is_new,
+                damage,
                 memory,
                 runs: None.into(),
                 commits: 0.into(),
@@ -120,6 +130,11 @@ impl OpenDatabase {
     /// Whether the file was empty when it was opened.
     pub fn is_new(&self) -> bool {
         self.is_new
+    }
+
+    /// Fails if any read has met a damaged page.
+    pub fn check_sound(&self) -> Result<(), StorageError> {
+        self.damage.get().map_or(Ok(()), |fault| Err(StorageError::Damaged(fault.clone())))
     }
 
     /// The size of the file on the disk.
@@ -224,6 +239,13 @@ impl OpenDatabase {
         let write = self.begin_transaction()?;
         write.open_table(FLUSHED).map_err(broken)?.insert((), flushed).map_err(broken)?;
         update_note(&write, LOGGED, |_| logged)?;
+        write.commit().map_err(broken)
+    }
+
+    /// Prepares this database to replace one whose log has no later turn. That log may be damaged, so nothing is noted about it.
+    pub fn follow_log(&self, last_turn: u64) -> Result<(), StorageError> {
+        let write = self.begin_transaction()?;
+        write.open_table(FLUSHED).map_err(broken)?.insert((), last_turn).map_err(broken)?;
         write.commit().map_err(broken)
     }
 

@@ -6,7 +6,7 @@ use crate::storage::{Read, Storage};
 const MARKER: &[u8] = b"the bytes that will be damaged";
 
 /// Opens a store after a crash, with a flipped bit in the value of this row.
-fn crashed_with_flipped_bit(table: Table, key: &[u8]) -> Engine {
+fn crashed_with_flipped_bit(table: Table, key: &[u8]) -> Result<Engine, StorageError> {
     let (file, copy) = (SharedFile::default(), SharedFile::default());
     let mut engine = Engine::open_with(file.clone()).unwrap();
     let mut batch = Batch::default();
@@ -21,34 +21,29 @@ fn crashed_with_flipped_bit(table: Table, key: &[u8]) -> Engine {
     let at = bytes.windows(MARKER.len()).position(|found| found == MARKER).unwrap();
     bytes[at] ^= 1;
     copy.write(0, &bytes).unwrap();
-    Engine::open_with(copy).unwrap()
+    Engine::open_with(copy)
 }
 
 #[test]
-fn a_flipped_bit_in_a_record_does_not_prevent_the_start_after_a_crash() {
-    let engine = crashed_with_flipped_bit(Table::Records, b"key");
-
-    assert_eq!(engine.get(Table::Bodies, b"intact").unwrap().unwrap(), b"third");
-}
-
-#[test]
-fn damaged_state_is_neither_read_nor_given_a_new_checksum() {
+fn a_damaged_row_is_neither_read_nor_given_a_new_checksum() {
     let in_partition = [&[1; 8][..], &[Table::Meta as u8], b"key"].concat();
-    for (table, key) in
-        [(Table::Seen, &b"key"[..]), (Table::Members, b"key"), (Table::Partitions, &in_partition)]
-    {
+    for (table, key) in [
+        (Table::Records, &b"key"[..]),
+        (Table::Seen, b"key"),
+        (Table::Members, b"key"),
+        (Table::Partitions, &in_partition),
+    ] {
         let engine = || crashed_with_flipped_bit(table, key);
-        let (mut writer, mut batch) = (engine(), Batch::default());
+        let mut batch = Batch::default();
         batch.put(table, [0], "a neighbour");
+        let all = (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded);
 
         let errors = [
-            engine().get(table, key).unwrap_err(),
-            engine()
-                .scan(table, (std::ops::Bound::Unbounded, std::ops::Bound::Unbounded), 1, false)
-                .unwrap_err(),
-            writer.apply(batch).and_then(|()| writer.persist()).unwrap_err(),
+            engine().and_then(|engine| engine.get(table, key)).unwrap_err(),
+            engine().and_then(|engine| engine.scan(table, all, 1, false)).unwrap_err(),
+            engine().and_then(|mut engine| engine.apply(batch).and_then(|()| engine.persist())).unwrap_err(),
         ];
 
-        assert!(errors.iter().all(|error| error.to_string().contains("fail their checksum")), "{errors:?}");
+        assert!(errors.iter().all(|error| error.to_string().contains("fails its checksum")), "{errors:?}");
     }
 }

@@ -21,7 +21,7 @@ const SCRATCH: &str = "reknit.scratch";
 /// The file names of the write-ahead log.
 pub(crate) const LOG: [&str; 2] = ["reknit.log.0", "reknit.log.1"];
 /// The lock file. redb also locks its own file, but two processes could create that file at the same time.
-const LOCK: &str = "reknit.lock";
+pub(super) const LOCK: &str = "reknit.lock";
 
 /// A locked data directory. Dropping it releases the lock.
 #[derive(Debug)]

@@ -60,7 +60,7 @@ fn has_current_store(place: &impl Place, policies: &Policies) -> Result<bool, St
 }
 
 /// A directory whose files are only read. Their changes are held back for ever.
-struct UnchangedDirectory<'a>(&'a Path);
+pub(super) struct UnchangedDirectory<'a>(pub &'a Path);
 
 impl Place for UnchangedDirectory<'_> {
     type File = HeldWrites;

@@ -17,6 +17,8 @@
 //! redb stores the number of the last turn that it contains, and opening a store reads all later turns from
 //! the log. Before a turn is acknowledged, the node checks that its files still have their names.
 
+pub(super) mod remains;
+
 use redb::StorageBackend;
 
 use super::errors::{broken, incomplete};

@@ -154,7 +154,7 @@ impl Engine {
 fn open_or_create(place: &impl Place, memory: MemoryShares) -> Result<Engine, StorageError> {
     if !place.holds_store().map_err(broken)? {
         check_vacant(place)?;
-        create(place, |_| Ok::<_, StorageError>(()))?;
+        create(place, memory, |_| Ok::<_, StorageError>(()))?;
     }
     let (mut database, mut held) = open_held(place, memory)?;
     if caught(|| Format1Tables::of(&database))?.is_some() {
@@ -214,7 +214,7 @@ fn restore(
     if directory.holds_store()? || check_vacant(&directory).is_err() {
         return Err(BackupError::NotEmpty);
     }
-    create(&directory, |new| {
+    create(&directory, MemoryShares::DEFAULT, |new| {
         if !is_format_1 {
             return backup::restore(source, new);
         }
@@ -228,16 +228,12 @@ fn restore(
 }
 
 /// Creates a store, lets `fill` write to it, and puts it in the place of an earlier one.
-fn create<T, E: From<StorageError>>(
+pub(super) fn create<T, E: From<StorageError>>(
     place: &impl Place,
+    memory: MemoryShares,
     fill: impl FnOnce(&mut Engine) -> Result<T, E>,
 ) -> Result<T, E> {
-    let write = || {
-        fill(&mut engine_of(
-            OpenDatabase::open(place.begin().map_err(broken)?, MemoryShares::DEFAULT)?,
-            None,
-        )?)
-    };
+    let write = || fill(&mut engine_of(OpenDatabase::open(place.begin().map_err(broken)?, memory)?, None)?);
     let result = write().inspect_err(|_| place.abandon())?;
     place.finish().map_err(broken)?;
     Ok(result)
@@ -273,7 +269,7 @@ fn convert(
     caught(|| {
         let Some(old) = Format1Tables::of(&database)? else { return Ok(None) };
         check_no_turns(place)?;
-        create(place, |new| format1::convert(&old, new, policies, report)).map(Some)
+        create(place, MemoryShares::DEFAULT, |new| format1::convert(&old, new, policies, report)).map(Some)
     })
 }
 
@@ -298,6 +294,7 @@ fn engine_of(database: OpenDatabase, held: Option<HeldWrites>) -> Result<Engine,
         store,
         held,
         broken: Cell::new(false),
+        has_met_damage: Arc::default(),
         idle_turns: 0,
         place: None,
     })

@@ -14,7 +14,7 @@ use super::sorted_changes::SortedChanges;
 use crate::storage::{Batch, Range, RawRow, RowChange, StorageError, Table};
 
 /// The table, the key and the number of the piece.
-type PieceName = (u8, &'static [u8], u32);
+pub(super) type PieceName = (u8, &'static [u8], u32);
 pub type StoredPieces = ReadOnlyTable<PieceName, &'static [u8]>;
 
 const PIECES: TableDefinition<'static, PieceName, &[u8]> = TableDefinition::new("pieces");

@@ -130,17 +130,9 @@ pub fn load(read: &ReadTransaction) -> Result<Vec<SortedRun>, StorageError> {
         (None, None) => return Ok(Vec::new()),
         (list, filters) => list.zip(filters).ok_or_else(damaged)?,
     };
-    let (rows, mut runs) =
-        (list.iter().map_err(broken)?.collect::<Result<Vec<_>, _>>().map_err(broken)?, Vec::new());
-    for (at, (_, row)) in (0..).zip(&rows) {
-        let (head, from) = unsealed(row.value(), at << 32 | rows.len() as u64)
-            .and_then(|row| row.split_at_checked(40))
-            .ok_or_else(damaged)?;
-        let [id, table, bytes, weight, target] = numbers(head)[..] else { return Err(damaged()) };
-        let (table, target) =
-            (*Table::ALL.get(table as usize).ok_or_else(damaged)?, Some(target).filter(|id| *id != u64::MAX));
-        runs.push(SortedRun { id, table, bytes, weight, target, from: from.to_vec(), filters: Vec::new() });
-    }
+    let rows = list.iter().map_err(broken)?.collect::<Result<Vec<_>, _>>().map_err(broken)?;
+    let mut runs =
+        decode_list(&Vec::from_iter(rows.iter().map(|(_, row)| row.value()))).ok_or_else(damaged)?;
     for row in filters.iter().map_err(broken)? {
         let (name, words) = row.map_err(broken)?;
         let (id, last) = name.value();
@@ -149,6 +141,17 @@ pub fn load(read: &ReadTransaction) -> Result<Vec<SortedRun>, StorageError> {
         run.filters.push(Arc::new(RunFilter { last: last.to_vec(), words }));
     }
     Ok(runs)
+}
+
+/// The runs that the rows of the list name, without their filters. `None` if a row fails its checksum.
+pub fn decode_list(rows: &[&[u8]]) -> Option<Vec<SortedRun>> {
+    let decode = |(at, row): (u64, &&[u8])| {
+        let (head, from) = unsealed(row, at << 32 | rows.len() as u64)?.split_at_checked(40)?;
+        let [id, table, bytes, weight, target] = numbers(head)[..] else { return None };
+        let (table, target) = (*Table::ALL.get(table as usize)?, Some(target).filter(|id| *id != u64::MAX));
+        Some(SortedRun { id, table, bytes, weight, target, from: from.to_vec(), filters: Vec::new() })
+    };
+    (0..).zip(rows).map(decode).collect()
 }
 
 fn sealed(numbers: &[u64], rest: &[u8], seed: u64) -> Vec<u8> {

@@ -3,13 +3,15 @@
 //! A snapshot combines one committed state of redb with the layers above it, up to one turn. Readers hold no
 //! lock and copy nothing. They wait only while another thread indexes a turn.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use arc_swap::{ArcSwap, Guard};
 
 use super::block::is_state;
 use super::database::OpenDatabase;
+use super::directory::FILE;
+use super::errors::name_it;
 use super::key_filter::KeyFilter;
 use super::lane;
 use super::layer::{Layer, Rows, overlay};
@@ -19,6 +21,7 @@ use super::row_cache::RowCache;
 use super::view::DurableView;
 use crate::model::Feature;
 use crate::storage::memory::is_empty;
+use crate::storage::rows::rebuilt;
 use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table, format};
 
 /// The rows of redb and the recent turns above them.
@@ -42,6 +45,8 @@ struct Contents {
     /// `filter` and `cache` describe only the rows that no layer overrides. So they stay valid until a flush is complete.
     filter: KeyFilter,
     cache: Arc<RowCache>,
+    /// See [`Read::may_be_outdated`]. No running node marks a replica that way, so the first answer holds.
+    is_outdated: OnceLock<bool>,
     /// It is dropped last: the view must end before the database is closed.
     database: Arc<OpenDatabase>,
 }
@@ -56,6 +61,7 @@ impl Contents {
             flushed: None,
             filter: KeyFilter::default(),
             cache: Arc::new(RowCache::new(database.memory.rows())),
+            is_outdated: OnceLock::new(),
             database: database.clone(),
         })
     }
@@ -79,6 +85,12 @@ impl DurableState {
     /// The database that holds the rows at present.
     pub fn database(&self) -> Arc<OpenDatabase> {
         self.contents.load().database.clone()
+    }
+
+    /// Fails if any read has met a damaged page.
+    pub fn check_sound(&self) -> Result<(), StorageError> {
+        let checked = self.contents.load().database.check_sound();
+        checked.map_err(|error| name_it(FILE, error))
     }
 
     /// The last committed state of redb.
@@ -307,5 +319,9 @@ impl Read for Snapshot {
         }
         self.contents.database.check_reader(self.contents.durable.commits)?;
         self.range(table, range, reverse)?.take(limit).collect()
+    }
+
+    fn may_be_outdated(&self) -> bool {
+        *self.contents.is_outdated.get_or_init(|| rebuilt::is_any_outdated(self).unwrap_or(true))
     }
 }

@@ -11,6 +11,8 @@ use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use redb::{BackendError, StorageBackend};
 
+use super::flipped_bit;
+
 /// The last two bytes are the number of the layout of the files. A release that changes the layout raises it.
 const MAGIC: &[u8; 8] = b"reknit\x00\x01";
 /// Position of the length that redb has set.
@@ -27,7 +29,7 @@ const UNIT_BYTES: u64 = 64 << 10;
 /// Extents double their size after this many, so each is at most 3 % of the length before it.
 const EXTENTS_PER_SIZE: u64 = 32;
 /// This many extents hold 128 TiB.
-const EXTENTS_MAX: u64 = 27 * EXTENTS_PER_SIZE;
+pub(super) const EXTENTS_MAX: u64 = 27 * EXTENTS_PER_SIZE;
 /// redb at most doubles its length, or adds two regions of 4 GiB. A length beyond twice the content and this margin is damaged.
 const LENGTH_MARGIN_MAX: u64 = 64 << 30;
 /// An extent that ends beyond twice the content and this margin is not kept. A write to it would inflate the real file.
@@ -47,6 +49,14 @@ pub struct ThinFile<F> {
     extents: Vec<AtomicU32>,
     /// The number of units that extents occupy.
     units: AtomicU32,
+}
+
+/// The findings about the header of a file that may be damaged.
+#[derive(Clone, Copy, Debug)]
+pub struct HeaderState {
+    pub is_sound: bool,
+    /// Whether the file is shorter than it was.
+    pub is_cut: bool,
 }
 
 /// Whether a file is empty or has the header. Earlier versions wrote plain files of redb.
@@ -85,20 +95,59 @@ impl<F: StorageBackend> ThinFile<F> {
         let mut header = [0; HEADER_BYTES as usize];
         file.read(0, &mut header)?;
         forget_distant_extents(&mut header[EXTENTS_AT as usize..], stored)?;
+        if unused_units(&header[EXTENTS_AT as usize..]).is_none() {
+            // A write to one extent would destroy the pages of another.
+            return Err(invalid_header());
+        }
         file.write(0, &header)?;
         file.sync_data()?;
-        let mut table = [[0; 4]; EXTENTS_MAX as usize];
-        file.read(EXTENTS_AT, table.as_flattened_mut())?;
-        let ends = table.map(u32::from_be_bytes);
-        let (extents, units) = (ends.map(AtomicU32::new).into(), ends.into_iter().max().unwrap_or(0).into());
-        Ok(ThinFile {
+        Ok(ThinFile::with_extents(file, &header[EXTENTS_AT as usize..], [length, stored, synced]))
+    }
+
+    /// Opens a file for reading, whatever its header is. A wrong guess about an extent does no harm, because its pages then
+    /// fail their checksums.
+    pub fn open_damaged(file: F) -> io::Result<(ThinFile<F>, HeaderState)> {
+        let mut header = [0; HEADER_BYTES as usize];
+        if file.read(0, &mut header).is_err() {
+            header.fill(0);
+        }
+        let stored = file.len()?.saturating_sub(HEADER_BYTES);
+        let number = |at: u64| u64::from_be_bytes(*header[at as usize..].first_chunk().expect("eight bytes"));
+        let is_cut = file.len()? < HEADER_BYTES || header.starts_with(MAGIC) && stored < number(SYNCED_AT);
+        let has_length = (1..=2 * stored + LENGTH_MARGIN_MAX).contains(&number(LENGTH_AT));
+        let mut is_sound = header.starts_with(MAGIC) && has_length && !is_cut;
+        let table = &mut header[EXTENTS_AT as usize..][..4 * EXTENTS_MAX as usize];
+        is_sound &=
+            forget_distant_extents(&mut table.to_vec(), stored).is_ok() && unused_units(table).is_some();
+        let covers_file = |table: &[u8]| {
+            let end = table.as_chunks().0.iter().map(|end| u32::from_be_bytes(*end)).max().unwrap_or(0);
+            unused_units(table) == Some(0) && u64::from(end) * UNIT_BYTES >= stored
+        };
+        if !covers_file(table) && flipped_bit::mend(table, covers_file) {
+            is_sound = false;
+        } else if !header.starts_with(&MAGIC[..2]) || header[EXTENTS_AT as usize..].starts_with(&[0; 8]) {
+            // redb mostly fills its file from the start.
+            let mut end = 0;
+            for (extent, entry) in (0..EXTENTS_MAX).zip(header[EXTENTS_AT as usize..].as_chunks_mut().0) {
+                end += units_of(extent);
+                *entry = u32::try_from(end).unwrap_or(0).to_be_bytes();
+            }
+        }
+        let opened = ThinFile::with_extents(file, &header[EXTENTS_AT as usize..], [u64::MAX, stored, stored]);
+        Ok((opened, HeaderState { is_sound, is_cut }))
+    }
+
+    fn with_extents(file: F, table: &[u8], [length, stored, synced]: [u64; 3]) -> ThinFile<F> {
+        let ends =
+            || table.as_chunks().0.iter().take(EXTENTS_MAX as usize).map(|end| u32::from_be_bytes(*end));
+        ThinFile {
             file,
             length: length.into(),
             stored: Arc::new(stored.into()),
             synced: synced.into(),
-            extents,
-            units,
-        })
+            extents: ends().map(AtomicU32::new).collect(),
+            units: ends().max().unwrap_or(0).into(),
+        }
     }
 
     /// The number of bytes that the real file has after its header, now and later.
@@ -154,8 +203,7 @@ fn forget_distant_extents(table: &mut [u8], stored: u64) -> io::Result<()> {
     for (extent, entry) in (0..EXTENTS_MAX).zip(table.as_chunks_mut().0) {
         let end = u64::from(u32::from_be_bytes(*entry)) * UNIT_BYTES;
         if end > 2 * stored + EXTENT_MARGIN_MAX {
-            let size = UNIT_BYTES << (extent / EXTENTS_PER_SIZE).saturating_sub(1);
-            if end < stored + size {
+            if end < stored + units_of(extent) * UNIT_BYTES {
                 return Err(invalid_header());
             }
             *entry = [0; 4];
@@ -164,21 +212,44 @@ fn forget_distant_extents(table: &mut [u8], stored: u64) -> io::Result<()> {
     Ok(())
 }
 
+/// The number of units between the extents of a table; a power failure can leave some. `None` if two extents overlap.
+fn unused_units(table: &[u8]) -> Option<u64> {
+    let entries = (0..EXTENTS_MAX).zip(table.as_chunks().0).filter(|(_, end)| **end != [0; 4]);
+    let mut extents: Vec<(u64, u64)> =
+        entries.map(|(extent, end)| (u32::from_be_bytes(*end).into(), units_of(extent))).collect();
+    extents.sort_unstable();
+    let (mut unused, mut last_end) = (0, 0);
+    for (end, units) in extents {
+        unused += end.checked_sub(units)?.checked_sub(last_end)?;
+        last_end = end;
+    }
+    Some(unused)
+}
+
+fn units_of(extent: u64) -> u64 {
+    1 << (extent / EXTENTS_PER_SIZE).saturating_sub(1)
+}
+
 fn invalid_header() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "the header of the file is invalid")
 }
 
 /// The rest of an extent, from some position.
-struct ExtentPiece {
-    extent: usize,
+pub(super) struct ExtentPiece {
+    pub extent: usize,
     extent_units: u32,
     /// The position within the extent.
-    offset: u64,
+    pub offset: u64,
     bytes: usize,
 }
 
 impl ExtentPiece {
-    fn at(position: u64) -> ExtentPiece {
+    /// The size of the whole extent.
+    pub fn extent_bytes(&self) -> u64 {
+        u64::from(self.extent_units) * UNIT_BYTES
+    }
+
+    pub fn at(position: u64) -> ExtentPiece {
         let doublings = (position / UNIT_BYTES / EXTENTS_PER_SIZE).checked_ilog2().unwrap_or(0);
         let size = UNIT_BYTES << doublings;
         ExtentPiece {

@@ -64,6 +64,13 @@ impl ChangeLog {
         Ok(log)
     }
 
+    /// Like [`ChangeLog::load`], for a disk that may have lost the row with the end, or have an old one.
+    pub(in crate::storage) fn load_after_damage(store: &impl Read) -> Result<ChangeLog, StorageError> {
+        let last = store.scan(Table::Log, (Bound::Unbounded, Bound::Unbounded), 1, true)?;
+        let log = ChangeLog::load(store)?;
+        Ok(ChangeLog { end: last.first().and_then(|(at, _)| number(at)).unwrap_or(0).max(log.end), ..log })
+    }
+
     /// Adds this process start to `batch`. `boot` is a random id.
     pub fn begin_boot(&mut self, boot: u64, batch: &mut Batch) {
         self.boots.push((boot, self.end));

@@ -34,7 +34,11 @@ impl Shelf {
 }
 
 /// Like [`record`], but without the versions on the shelf. It equals the row of a node that has truncated these.
-pub(crate) fn recent(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
+///
+/// # Errors
+/// The disk is broken.
+#[doc(hidden)]
+pub fn recent(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
     let Some(bytes) = store.get(Table::Records, key.as_bytes())? else { return missing_record(store, key) };
     if bytes.first() != Some(&FORMAT_SHELVED) {
         return decode_stored(store, key, bytes.into());

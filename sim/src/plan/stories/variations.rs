@@ -137,14 +137,8 @@ pub fn variation(name: &str, source: &Scenario, seed: u64) -> Scenario {
 
 /// The steps that decide whether each item of a queue names a key that exists: requests, and faults that lose or move data.
 fn steps_about_jobs(story: &Scenario) -> Vec<Step> {
-    let loses_data = |step: &Step| {
-        matches!(
-            step,
-            Step::Wipe(_) | Step::Restore(_) | Step::Clone { .. } | Step::Corrupt(..) | Step::Remove(_)
-        )
-    };
     let steps = story.timeline.iter().map(|timed| &timed.step);
-    steps.filter(|step| step.is_of_client() || loses_data(step)).cloned().collect()
+    steps.filter(|step| step.is_of_client() || step.may_lose_data()).cloned().collect()
 }
 
 /// A worker expects the key that its item names. That holds only among the requests for which it was written.

@@ -7,18 +7,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use reknit::model::Labels;
 
 use crate::referee::losses::CLOCK_ERROR_MAX;
-use crate::scenario::{PlacementStep, Scenario, Step, Timed};
+use crate::scenario::{Boundary, PlacementStep, Scenario, Step, Timed};
 
-/// Whether the cluster has a member at all times, and ends with an owner for each placement rule.
+/// Whether the cluster has a member at all times, and ends connected, with an owner for each placement rule.
 ///
 /// With rules, the last member must also keep its disk. An empty node cannot know that its seeds have left, and waits for their data.
 pub(super) fn has_way_out(story: &Scenario) -> bool {
     let mut members: BTreeSet<&String> = story.nodes.iter().collect();
     let mut labels: BTreeMap<&String, &Labels> = BTreeMap::new();
     let mut wiped = BTreeSet::new();
+    let mut copies = BTreeSet::new();
     for timed in &story.timeline {
         match &timed.step {
-            Step::Wipe(node) => _ = wiped.insert(node),
+            Step::Wipe(node) | Step::Crash { node, boundary: Boundary::Damage } => _ = wiped.insert(node),
+            Step::Copy { to, .. } => copies.extend(to),
+            // A clone takes the identity of a cluster along, so the two clusters would rightly merge.
+            Step::Clone { from, to } if copies.contains(from) != copies.contains(to) => return false,
             Step::Join(node) | Step::Restart(node) => _ = members.insert(node),
             Step::Leave(node) | Step::Remove(node) => _ = members.remove(node),
             Step::Placement(PlacementStep::Labels(node, own)) => _ = labels.insert(node, own),
@@ -33,7 +37,23 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     };
     let rules = story.placements().last().map_or(&[][..], |placement| placement.rules());
     let waits_for_good = !rules.is_empty() && members.len() == 1 && members.is_subset(&wiped);
-    !waits_for_good && rules.iter().filter_map(|rule| rule.on.as_ref()).all(has_owner)
+    let has_owners = rules.iter().filter_map(|rule| rule.on.as_ref()).all(has_owner);
+    !waits_for_good && has_owners && are_connected(story, &members)
+}
+
+/// Whether the links between sites join these members. The last hub may have left.
+fn are_connected(story: &Scenario, members: &BTreeSet<&String>) -> bool {
+    let mut reached = BTreeSet::from_iter(members.first().copied());
+    for _ in members {
+        for link in &story.sites.links {
+            if link.ends.iter().all(|end| members.contains(end))
+                && link.ends.iter().any(|end| reached.contains(end))
+            {
+                reached.extend(&link.ends);
+            }
+        }
+    }
+    story.sites.links.is_empty() || reached == *members
 }
 
 /// Appends the steps of an operator who makes all nodes writable, and corrects the clocks that are far off. Such nodes

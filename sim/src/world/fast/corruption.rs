@@ -1,8 +1,9 @@
-//! Flips bits in the records on a disk in memory.
+//! Flips bits in the records on a disk in memory, and takes rows from it.
 
 use std::ops::Bound;
 
 use reknit::model::PartitionId;
+use reknit::storage::gaps::{GapLayer, RowGap, StoreGaps};
 use reknit::storage::memory::Tables;
 use reknit::storage::partition::{self, PartitionReader};
 use reknit::storage::{Read, Table, rows, split};
@@ -36,6 +37,30 @@ pub(super) fn flip_bit(tables: &mut Tables, key: Option<Vec<u8>>, rng: &mut Mome
     let at = rng.below(value.len() as u64) as usize;
     value[at] ^= 1 << rng.below(8);
     Some(key)
+}
+
+/// Removes what a few damaged pages would hold. Sometimes, the disk loses all turns since an `older` state instead.
+pub(super) fn lose_rows(tables: &mut Tables, older: Option<&Tables>, rng: &mut MomentRng) -> StoreGaps {
+    let mut gaps = StoreGaps { lacks_turns: rng.below(8) == 0, ..StoreGaps::default() };
+    if let Some(older) = older.filter(|_| gaps.lacks_turns) {
+        tables.clone_from(older);
+    }
+    let mut used = Vec::from_iter(Table::ALL.into_iter().filter(|table| !tables.rows(*table).is_empty()));
+    // These have most pages.
+    let large = [Table::Records, Table::Partitions].into_iter().filter(|table| used.contains(table));
+    used.extend(Vec::from_iter(large).repeat(5));
+    for _ in 0..=rng.below(2) {
+        let Some(&table) = used.get(rng.below(used.len().max(1) as u64) as usize) else { break };
+        used.retain(|other| *other != table);
+        let keys = Vec::from_iter(tables.rows(table).keys().cloned());
+        let first = rng.below(keys.len() as u64) as usize;
+        let count = 1 << rng.below(6);
+        let end = keys.len().min(first + count);
+        keys[first..end].iter().for_each(|key| drop(tables.rows_mut(table).remove(key)));
+        let (after, before) = (keys[..first].last().cloned(), keys.get(end).cloned());
+        gaps.rows.push(RowGap { table, layer: GapLayer::Blocks, after, before });
+    }
+    gaps
 }
 
 /// The keys of all rows in one table of a replica.

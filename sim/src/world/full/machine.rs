@@ -44,7 +44,7 @@ impl Process {
             // The disk lost its power during a call.
             Ok(Err(_)) if !world.state().machines[node].disk.is_on() => world.power_failed(node, armed),
             // The harness ordered this disk fault. The error ends the process, which counts as a crash.
-            Ok(Err(_)) if matches!(armed, Boundary::IoError | Boundary::DiskFull) => {
+            Ok(Err(_)) if matches!(armed, Boundary::IoError | Boundary::DiskFull | Boundary::Damage) => {
                 world.power_failed(node, armed);
             }
             Ok(Err(error)) => world.node_failed(node, error.to_string()),

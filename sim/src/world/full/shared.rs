@@ -10,7 +10,7 @@ use bytes::Bytes;
 use reknit::driver::RequestEnvelope;
 use reknit::model::{Address, Instant, Now, Reply, Request};
 use reknit::protocol::wire::codec;
-use reknit::storage::engine::Reader;
+use reknit::storage::engine::{Engine, Reader};
 use reknit::storage::memory::Tables;
 use reknit::storage::{Read, StorageError};
 use reknit::store::SharedReader;
@@ -19,9 +19,11 @@ use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 
 use crate::calls::WorldDisks;
 use crate::check::{self, Dump, dump};
+use crate::disks::damage::StoreFile;
 use crate::disks::{DiskImage, SimDisk};
 use crate::links::FrameCopy;
 use crate::scenario::Boundary;
+use crate::world::harness::RepairedDisk;
 use crate::world::{Harness, NodeSummary};
 
 /// Links between sites keep the order, as TCP does. madsim shuffles frames that are due sooner than this, or closer together.
@@ -120,6 +122,7 @@ impl SharedWorld {
         let remaining = machine.dump();
         state.harness.crashed(at, node, boundary, &remaining);
         state.judge_turn(at, node);
+        state.repair(at, node, remaining);
     }
 
     /// A process has opened its disk. After a failed sync, the harness must see it before the node changes it: a start
@@ -140,6 +143,7 @@ impl SharedWorld {
         let machine = &mut state.machines[node];
         machine.disk.power_off();
         machine.stop();
+        machine.disk.set_damage(Vec::new());
         state.harness.left(at, node);
     }
 
@@ -218,6 +222,27 @@ impl FullState {
         }
     }
 
+    /// Repairs the disk of a node that is off, if it has damaged pages.
+    fn repair(&mut self, at: Duration, node: usize, before: Dump) {
+        let disk = &self.machines[node].disk;
+        let damage = disk.set_damage(Vec::new());
+        if damage.is_empty() {
+            return;
+        }
+        disk.replace(disk.image().with_damage(&damage));
+        let rebuilt = Engine::rebuild_in(&disk.power_on());
+        disk.power_off();
+        let opened = rebuilt.and_then(|mended| Ok((mended.harm, disk.image().open()?)));
+        let Ok((harm, Some(engine))) = opened else {
+            disk.replace(DiskImage::default());
+            return self.harness.node_failed(at, node, format!("the repair failed: {opened:?}"));
+        };
+        let may_lack_last_turns = damage.iter().any(|page| page.file != StoreFile::Database);
+        let others = self.dumps().into_iter().enumerate().filter(|(other, _)| *other != node).collect();
+        let repaired = RepairedDisk { disk: &engine, harm, before, may_lack_last_turns };
+        self.harness.disk_repaired(at, node, &repaired, others);
+    }
+
     /// Whether these nodes hold the same records.
     pub(super) fn are_in_sync(&self, nodes: &[usize]) -> bool {
         let dumps = self.harness.names().zip(&self.machines).enumerate();
@@ -242,6 +267,11 @@ impl FullState {
 }
 
 impl FullMachine {
+    /// Whether its process will end because of a fault that has already happened.
+    pub(super) fn is_doomed(&self) -> bool {
+        self.disk.has_failed() || self.armed == Boundary::Damage
+    }
+
     /// All durable records.
     pub(super) fn dump(&self) -> Dump {
         self.read_durable(|store| dump::dump(store))

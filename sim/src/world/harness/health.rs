@@ -142,7 +142,7 @@ impl Harness {
             clock_error,
             had_wrong_clock: bounds.behind_max + bounds.ahead_max + clock_error > bounds.drift_max,
             has_frozen_clock: self.membership.calm_since.is_none() && has(|it| matches!(it, Step::Freeze(_))),
-            had_corruption: has(|it| matches!(it, Step::Corrupt(..))),
+            had_corruption: has(Step::may_corrupt),
         }
     }
 

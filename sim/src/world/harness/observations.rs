@@ -518,5 +518,6 @@ fn boundary_name(boundary: Boundary) -> &'static str {
         Boundary::On(point) => point.name(),
         Boundary::IoError => "io-error",
         Boundary::DiskFull => "disk-full",
+        Boundary::Damage => "damage",
     }
 }

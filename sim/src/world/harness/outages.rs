@@ -34,11 +34,7 @@ pub(super) struct Outages {
 impl Harness {
     /// A step is about to be played. It may end an outage.
     pub(super) fn note_outage(&mut self, at: Duration, step: &Step) {
-        let loses_data = matches!(
-            step,
-            Step::Wipe(_) | Step::Restore(_) | Step::Clone { .. } | Step::Corrupt(..) | Step::Remove(_)
-        );
-        if loses_data || !step.is_of_client() && self.has_outage() {
+        if step.may_lose_data() || !step.is_of_client() && self.has_outage() {
             self.extend_outage(at + self.detection_time(RECOVERY_TIME_MAX));
         }
         match step {

@@ -113,7 +113,7 @@ impl Harness {
                 || self.scenario.sites.are_used()
                 || past().any(is_slowed),
             is_placed,
-            has_corruption: past().any(|step| matches!(step, Step::Corrupt(..))),
+            has_corruption: past().any(Step::may_corrupt),
         }
     }
 }

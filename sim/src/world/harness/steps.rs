@@ -144,7 +144,8 @@ impl Harness {
             return;
         }
         // A paused node has no turns, so it crashes at once.
-        let boundary = if node.is_paused { Boundary::BetweenTurns } else { boundary };
+        let boundary =
+            if node.is_paused && boundary != Boundary::Damage { Boundary::BetweenTurns } else { boundary };
         node.is_crash_armed = boundary != Boundary::BetweenTurns;
         self.orders.push_back(Order::Crash(number, boundary));
     }
