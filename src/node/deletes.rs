@@ -169,8 +169,16 @@ impl<S: Storage> Node<S> {
         // A collection ends all handshakes, so the data in the pipes would have to cross again.
         let has_bulk = !is_urgent && self.links().has_any_bulk();
         let awaits_evidence = !is_urgent && self.awaits_evidence();
-        let must_wait = is_reference || has_bulk || awaits_evidence;
+        let must_wait = is_reference || has_bulk || awaits_evidence || !is_urgent && self.awaits_branch();
         self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
+    }
+
+    /// Whether a peer has a fork of which this node lacks a branch. If it collected the other one, it would refuse both.
+    fn awaits_branch(&mut self) -> bool {
+        if self.cx.replica.branch_missed_at.is_some_and(|at| self.has_compared_since(at)) {
+            self.cx.replica.branch_missed_at = None;
+        }
+        self.cx.replica.branch_missed_at.is_some()
     }
 
     /// Whether the cluster level is about to allow evidence of deletes. The seed node for which it waits may have older values of

@@ -81,14 +81,17 @@ impl<S: Storage> Node<S> {
         Ok(self.damage(&self.cx.store)?.plus(self.health.of_partitions))
     }
 
-    /// A sync session that has run to its end has fetched all rows that its peer has.
-    pub(crate) fn follow_missing_rows(&mut self) {
-        let Some(missed_at) = self.health.rows_missed_at else { return };
-        let has_repaired = |peer: &NodeId| {
+    /// Whether a sync session has run to its end since then. It has fetched all rows that its peer has.
+    pub(in crate::node) fn has_compared_since(&self, at: Instant) -> bool {
+        let has_ended = |peer: &NodeId| {
             let (_, last) = self.sync.sessions().status(peer);
-            last.is_some_and(|last| last.at > missed_at && matches!(last.report.ended, "equal" | "repaired"))
+            last.is_some_and(|last| last.at > at && matches!(last.report.ended, "equal" | "repaired"))
         };
-        if self.cx.membership.counted().iter().any(has_repaired) {
+        self.cx.membership.counted().iter().any(has_ended)
+    }
+
+    pub(crate) fn follow_missing_rows(&mut self) {
+        if self.health.rows_missed_at.is_some_and(|at| self.has_compared_since(at)) {
             self.health.rows_missed_at = None;
         }
     }

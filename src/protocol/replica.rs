@@ -184,6 +184,8 @@ pub struct Replica {
     pub(crate) owed_notes: Vec<(Key, Causality)>,
     /// The histories that this input has changed, and that have a delete.
     pub(crate) histories_with_deletes: BTreeSet<Key>,
+    /// The time at which a side note last named a branch of a retired origin that is not here. Only a sync session brings it.
+    pub(crate) branch_missed_at: Option<crate::model::Instant>,
     /// Whether the format allows records with a shelf.
     has_shelves: bool,
     /// Events about concurrent values and forks in histories: name and text.
@@ -257,6 +259,7 @@ impl Replica {
             member: sides::name_of(&identity.id),
             owed_notes: Vec::new(),
             histories_with_deletes: BTreeSet::new(),
+            branch_missed_at: None,
             has_shelves: false,
             notices: Vec::new(),
             decisions: Decisions::default(),

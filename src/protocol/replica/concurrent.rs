@@ -67,6 +67,17 @@ impl Replica {
         if policy.is_history() && !versions.is_empty() && !self.damaged.contains_key(key) {
             self.owe_notes(now, store, key, held, &versions)?;
         }
+        let is_missed = |branch: Dot| {
+            let is_retired = branch.origin.generation() < self.seen.retired().below;
+            is_retired && !history::knows(held, branch) && !history::knows(&versions, branch)
+        };
+        if versions
+            .iter()
+            .filter_map(Version::side_note)
+            .any(|note| is_missed(note.had) || is_missed(note.lacked))
+        {
+            self.branch_missed_at = Some(now.mono);
+        }
         let merged = self.add_concurrent(store, policy, key, held, &versions)?;
         for (entry, result) in entries.iter().zip(&mut results).filter(|(_, result)| **result == Merged::Won)
         {
@@ -199,6 +210,7 @@ impl Replica {
         let (mut deleted, mut others) = (Vec::new(), Vec::new());
         for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
             let Version { dot, stamp, .. } = entry.version;
+            // Both sets contain all dots of a retired origin, also those that never arrived.
             let was_collected = self.collected.contains(dot) && self.seen.contains(dot);
             match was_collected && evidence::is_deleted(store, &entry.key, stamp)? {
                 true => deleted.push((&entry.version, result)),

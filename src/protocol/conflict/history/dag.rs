@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
 use super::transaction::Transaction;
-use crate::model::{Dot, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
+use crate::model::{Dot, DotSet, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
 
 /// The reason why a transaction is not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -117,22 +117,26 @@ impl Dag {
             && self.hidden.keys().all(is_below_a_head)
     }
 
-    /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones.
+    /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones. All members have seen the
+    /// dots in `stable`.
     pub(super) fn notes_before(
         &self,
         checkpoint: usize,
         past: &BTreeSet<usize>,
+        stable: &DotSet,
     ) -> impl Iterator<Item = Dot> {
         let vector = self.transactions[checkpoint].vector.as_ref();
         let is_past = move |had: Dot| match self.place(had) {
             Some(at) => past.contains(&at),
             None => vector.is_some_and(|vector| vector.covers(had)),
         };
-        self.notes
-            .iter()
-            .chain(&self.joins)
-            .filter(move |(_, note)| is_past(note.subject()))
-            .map(|(dot, _)| *dot)
+        // A branch of a retired origin counts as seen, but may never have reached this node or the writer of the checkpoint.
+        let never_arrives = move |had: Dot| self.place(had).is_none() && stable.contains(had);
+        let is_over = move |note: &SideNote| {
+            let has_past_rival = note.is_abstention() || is_past(note.lacked);
+            is_past(note.subject()) || never_arrives(note.subject()) && has_past_rival
+        };
+        self.notes.iter().chain(&self.joins).filter(move |(_, note)| is_over(note)).map(|(dot, _)| *dot)
     }
 
     /// The nearest shown ancestors of a transaction.

@@ -154,6 +154,20 @@ pub(crate) fn needs(versions: &[Version], old: &[Version]) -> bool {
         || old.iter().any(names_held)
         || begins_with(&dag, versions, old)
         || forks_with_delete(&dag, versions, old)
+        || has_rival_of_delete(versions, old)
+}
+
+/// Whether an old write is a head beside a later one of the old deletes. The peer that holds both has a fork, and can remove neither.
+fn has_rival_of_delete(versions: &[Version], old: &[Version]) -> bool {
+    let Some(deleted) = old.iter().filter(|it| it.deletes_history()).map(|it| it.stamp).max() else {
+        return false;
+    };
+    let after = dag(&merge(versions, old), &DotSet::default());
+    let heads = after.heads();
+    old.iter().any(|write| {
+        let is_head = after.place(write.dot).is_some_and(|at| heads.contains(&at));
+        is_head && !write.deletes_history() && write.stamp <= deleted
+    })
 }
 
 /// Whether an old delete is concurrent with the edits of a row. A node that still held it when they arrived has a fork, and can no longer
@@ -194,7 +208,10 @@ pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     let dag = dag(versions, &DotSet::default());
     let Some(checkpoint) = dag.checkpoints().next() else { return BTreeSet::new() };
     let past = dag.past(checkpoint);
-    past.iter().map(|at| dag.transaction(*at).dot).chain(dag.notes_before(checkpoint, &past)).collect()
+    past.iter()
+        .map(|at| dag.transaction(*at).dot)
+        .chain(dag.notes_before(checkpoint, &past, &DotSet::default()))
+        .collect()
 }
 
 /// Whether a transaction is shown without any other.
@@ -210,7 +227,7 @@ pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {
     let Some((checkpoint, past)) = pasts.into_iter().find(|(_, past)| past.iter().all(is_stable)) else {
         return BTreeSet::new();
     };
-    let notes = dag.notes_before(checkpoint, &past).filter(|dot| stable.contains(*dot));
+    let notes = dag.notes_before(checkpoint, &past, stable).filter(|dot| stable.contains(*dot));
     past.iter().map(|at| dag.transaction(*at).dot).chain(notes).collect()
 }
 
