@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Dot, DotSet, Entry, Feature, Instant, Key, NodeId, Refusal, Reply, RequestId, Version};
 use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
@@ -22,6 +22,8 @@ pub const PENDING_MAX: usize = 4096;
 pub const PENDING_BYTES_MAX: usize = 64 << 20;
 /// The head start of a push before the question about it.
 const ASK_DELAY: Duration = Duration::from_millis(20);
+/// Maximum size of a write that is pushed again.
+const REPEATED_BYTES_MAX: usize = 64 << 10;
 /// Interval at which a write is pushed again to peers that have not confirmed it.
 pub const PUSH_AGAIN: Duration = Duration::from_millis(300);
 
@@ -190,14 +192,25 @@ impl Acks {
             self.acknowledge(self.pending.keys().copied().collect(), &quorum, &mut cx.out);
             let mut lacked = BTreeMap::new();
             for peer in cx.membership.data_peers() {
-                let mut entries = self.unconfirmed_by(&peer, &held, quorum.digest);
+                let mut entries = self.unconfirmed_by(&peer, quorum.digest);
                 entries.retain(|entry| !self.pending[&entry.version.dot].is_on_its_way(cx, &peer));
-                if !entries.is_empty() {
-                    lacked.insert(peer, entries);
+                // A peer never pulls its own version, so it has to be asked for a write that it has replaced itself.
+                let origin = cx.membership.member(&peer).and_then(|member| member.origin);
+                let mut due = Vec::new();
+                for entry in entries {
+                    let is_of_peer = |version: &Version| Some(version.dot.origin) == origin;
+                    if held.contains(&entry.version.dot)
+                        || rows::record(&cx.store, &entry.key)?.versions().iter().any(is_of_peer)
+                    {
+                        due.push(entry);
+                    }
+                }
+                if !due.is_empty() {
+                    lacked.insert(peer, due);
                 }
             }
             for peer in question.round(now, &cx.out.links, lacked.keys().cloned().collect(), PUSH_AGAIN) {
-                self.push_again(cx, &peer, lacked.remove(&peer).expect("just listed"));
+                self.push_again(cx, &peer, lacked.remove(&peer).expect("just listed"), &held);
             }
             self.question = Some(question);
         }
@@ -239,15 +252,14 @@ impl Acks {
 
     /// Returns the oldest writes that this peer has not confirmed, up to the size of the push window. A confirmation
     /// under another quorum does not count for a majority.
-    fn unconfirmed_by(&self, peer: &NodeId, held: &BTreeSet<Dot>, quorum: u64) -> Vec<Entry> {
+    fn unconfirmed_by(&self, peer: &NodeId, quorum: u64) -> Vec<Entry> {
         let mut bytes = 0;
         let is_confirmed = |pending: &Pending| {
             let confirmed = pending.by.get(peer);
             confirmed.is_some_and(|known| !pending.needed.is_majority || *known == quorum)
         };
-        let waiting =
-            self.pending.iter().filter(|(dot, pending)| held.contains(dot) && !is_confirmed(pending));
-        let entries = waiting.map(|(_, pending)| &pending.entry).take_while(|entry| {
+        let waiting = self.pending.values().filter(|pending| !is_confirmed(pending));
+        let entries = waiting.map(|pending| &pending.entry).take_while(|entry| {
             let has_space = bytes < WINDOW_BYTES_MAX;
             bytes += size(entry);
             has_space
@@ -261,23 +273,33 @@ impl Acks {
         pending
     }
 
-    /// A far peer gets the bytes from a push, a hub or a stream, and is only asked.
-    fn push_again<S>(&self, cx: &mut Context<S>, peer: &NodeId, entries: Vec<Entry>) {
-        let is_spared = is_spared(cx, peer);
+    /// A far peer gets the bytes from a push, a hub or a stream, and is only asked. So is any peer for a large value: one that
+    /// has missed the push is already pulling it.
+    fn push_again<S>(
+        &self,
+        cx: &mut Context<S>,
+        peer: &NodeId,
+        mut entries: Vec<Entry>,
+        held: &BTreeSet<Dot>,
+    ) {
+        let is_far = is_spared(cx, peer);
+        let can_ask = cx.membership.me().has(Feature::Pipes);
+        let is_replaced = |entry: &Entry| !held.contains(&entry.version.dot);
+        let is_only_asked =
+            |entry: &Entry| is_far || is_replaced(entry) || can_ask && size(entry) > REPEATED_BYTES_MAX;
+        entries.retain(|entry| can_ask || !is_replaced(entry));
         let mut asked = DotSet::default();
         for entry in &entries {
             match &self.pending[&entry.version.dot].required {
                 Some(required) => asked.union(&required.all),
-                None if is_spared => _ = asked.insert(entry.version.dot),
+                None if is_only_asked(entry) => _ = asked.insert(entry.version.dot),
                 None => {}
             }
         }
         if !asked.is_empty() {
             cx.out.send(peer, Message::DurableRequest(asked));
         }
-        if is_spared {
-            return;
-        }
+        entries.retain(|entry| !is_only_asked(entry));
         for entries in batches(entries) {
             cx.out.send(peer, Message::Push(Push { entries }));
         }
