@@ -112,6 +112,14 @@ pub fn judge(
     let mut has_seen = rows::has_seen(store, seen, held.dot)?;
     let mut outlives_deletes = held.tombstone;
     let is_held = match rows::record(store, &held.key)? {
+        // The corrupt record is a later one, if the version is older than a collected delete.
+        Record::Corrupt
+            if !policy.keeps_concurrent()
+                && !held.tombstone
+                && evidence::is_deleted(store, &held.key, held.stamp)? =>
+        {
+            return Ok(if has_seen { ResyncVerdict::Remove } else { ResyncVerdict::Orphan });
+        }
         // The corrupt record may contain the version, so this node does not treat it as missing.
         Record::Corrupt => true,
         record => {
@@ -186,10 +194,13 @@ fn is_doubtful(
     policy: Policy,
     held: &HeldVersion,
 ) -> Result<bool, StorageError> {
+    // A cut covers all dots of a retired origin, also those that no member has seen. This node may have removed any other
+    // dot from `seen` in a resync of its own.
+    let is_retired = held.dot.origin.generation() < known.collected.retired().below;
     Ok(!parts::is_question(held)
         && known.collected.contains(held.dot)
         && evidence::may_be_deleted(store, gaps, &held.key, held.stamp)?
-        && rows::has_seen(store, known.seen, held.dot)?
+        && (!is_retired || rows::has_seen(store, known.seen, held.dot)?)
         && has_successor(policy, rows::record(store, &held.key)?.versions(), held))
 }
 
