@@ -147,16 +147,23 @@ impl<'a> Case<'a> {
 
     /// Whether the disk of a node certainly has a write at a time, or one that has replaced it.
     pub fn holds(&self, write: &Write, node: usize, at: Duration) -> bool {
+        self.has_on_disk(write, node, at, true)
+    }
+
+    /// Like [`Case::holds`]. The answers of the node count as proof only if they `show_its_disk`.
+    fn has_on_disk(&self, write: &Write, node: usize, at: Duration, show_its_disk: bool) -> bool {
         let life = &self.cluster.nodes[node];
         let loss = life.losses_of(self.subject.key).rfind(|loss| loss.at <= at);
         if let Some(backup) = loss.and_then(|loss| loss.backup.filter(|backup| *backup < loss.at))
-            && self.holds(write, node, backup)
+            && self.has_on_disk(write, node, backup, show_its_disk)
         {
             return true;
         }
         let is_on_this_disk = |since: Duration| loss.is_none_or(|loss| loss.at < since);
         let was_sighted = |read: &Moment| read.node == node && read.ended < at && is_on_this_disk(read.began);
-        if write.sightings.borrow().iter().any(|read| was_sighted(read) && !self.is_placed(*read)) {
+        if show_its_disk
+            && write.sightings.borrow().iter().any(|read| was_sighted(read) && !self.is_placed(*read))
+        {
             return true;
         }
         let Moment { node: author, began, ended, .. } = write.at;
@@ -214,7 +221,10 @@ impl<'a> Case<'a> {
     fn survives(&self, write: &Write, trusted: impl Fn(usize) -> bool) -> bool {
         let nodes = || self.cluster.nodes.iter().enumerate();
         let stays_local = !self.is_placed(self.read.at) && !Case::may_be_forwarded(write);
-        let holds = |node: usize| trusted(node) && self.holds(write, node, self.read.at.began);
+        // A node that copies or repairs a collection lets a peer answer, and keeps no copy of that answer.
+        let is_string = self.subject.facts.elements.is_empty();
+        let holds =
+            |node: usize| trusted(node) && self.has_on_disk(write, node, self.read.at.began, is_string);
         if stays_local && nodes().any(|(node, life)| life.is_final_member && holds(node)) {
             return true;
         }

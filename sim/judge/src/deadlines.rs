@@ -21,7 +21,16 @@ impl<'a> Case<'a> {
         };
         // A node also drops a value that it has held for its whole lifetime, by a monotonic clock that may run fast.
         let has_lived = by.ended.saturating_sub(write.at.began) >= ttl.mul_f64(0.9);
-        has_lived || latest >= write.stamps.0.0.saturating_add(ttl.as_millis() as u64)
+        let has_passed = |start: u64| latest >= start.saturating_add(ttl.as_millis() as u64);
+        // A timestamp follows the earlier writes, but a deadline follows the clock of the node that has carried out the write.
+        let Moment { node, began, ended, .. } = write.at;
+        let writer_clock = || match self.is_placed(write.at) || write.is_routed {
+            true => clocks.slowest(began, ended),
+            false => clocks.range(node, began, ended).0,
+        };
+        has_lived
+            || has_passed(write.stamps.0.0)
+            || self.excuses(Limit::ClockBehind, || has_passed(writer_clock()))
     }
 
     /// The latest time that the deadline of a write can be.

@@ -102,8 +102,18 @@ impl<'a> Case<'a> {
     fn may_be_replaced(&self, slot: Slot<'a>, add: &'a Write) -> bool {
         let is_old_level =
             |reset: &Write| self.is_below(EVIDENCE_LEVEL, reset.at) || self.is_below(EVIDENCE_LEVEL, add.at);
+        let is_of_removed = |reset: &Write| {
+            self.cluster.nodes[reset.at.node].removals.first().is_some_and(|at| *at <= self.read.at.ended)
+        };
+        // Only the increments of a process that has ended are folded.
+        let is_folded = |reset: &Write| {
+            let has_ended = self.cluster.nodes[add.at.node].next_stop(add.at.began) <= self.read.at.ended;
+            (has_ended || self.is_placed(add.at)) && add.stamps.0 <= reset.stamps.1
+        };
         let replaces = |reset: &Write| {
-            self.may_see(add, reset.at) || self.excuses(Limit::IncrementsBelow3, || is_old_level(reset))
+            self.may_see(add, reset.at)
+                || self.excuses(Limit::IncrementsBelow3, || is_old_level(reset))
+                || self.excuses(Limit::RemovedReset, || is_of_removed(reset) && is_folded(reset))
         };
         self.possible(&slot.register.puts).chain(self.removals(slot)).any(replaces)
             || self.may_have_ended_with_key(add, slot.kind.is_some())

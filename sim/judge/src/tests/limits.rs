@@ -140,12 +140,34 @@ fn only_the_increments_in_an_old_backup_count_twice() {
 }
 
 #[test]
+fn only_a_removed_member_replaces_the_unseen_increments_of_ended_processes() {
+    let story = |events: &[Event]| {
+        let apart = Story::new(Policy::Counter).isolate(B).add(A, 1);
+        events.iter().cloned().fold(apart, Story::event).put(B, "10").settle().get(A, "10")
+    };
+    story(&[Event::Removed(B), Event::Stopped(A), Event::Started(A)]).needs(Limit::RemovedReset);
+    story(&[Event::Removed(B)]).breaks(Rule::Sum);
+    story(&[Event::Stopped(A), Event::Started(A)]).breaks(Rule::Sum);
+}
+
+#[test]
 fn a_write_replaces_unseen_increments_only_below_level_3() {
     let story = |level| {
         Story::at_level(Policy::Counter, level).isolate(B).add(B, 1).put(A, "10").settle().get(A, "10")
     };
     story(2).needs(Limit::IncrementsBelow3);
     story(3).breaks(Rule::Sum);
+}
+
+#[test]
+fn only_a_slow_clock_of_its_writer_shortens_the_life_of_a_value() {
+    let stamped = Outcome::Stored { copies: 3, is_majority: false, stamp: Some(Stamp(u64::MAX / 2, 0)) };
+    let story = |slow| {
+        let put = Change::Put(bytes("v"), seconds(300));
+        Story::lww().skew(slow, -600).write_with(A, put, Context::None, stamped).get(B, "")
+    };
+    story(A).needs(Limit::ClockBehind);
+    story(C).breaks(Rule::Durable);
 }
 
 #[test]
