@@ -5,7 +5,7 @@
 use std::cell::Cell;
 use std::ops::Bound;
 
-use reknit::model::Request;
+use reknit::model::{Key, Request, Version};
 use reknit::node::Input;
 use reknit::storage::{Batch, DiskRoom, Read, StorageError, Table};
 
@@ -81,17 +81,21 @@ impl CostMeter {
     }
 
     /// Begins to count for an input, and returns what it may cost. Bytes are only judged on a disk with a size.
-    pub fn begin(&self, input: &Input) -> DiskWork {
+    pub fn begin(&self, input: &Input, keeps_versions: impl Fn(&Key) -> bool) -> DiskWork {
         self.work.take();
+        // The only version of a key moves to a row of its own when a second one joins it.
+        let moved = |key| if keeps_versions(key) { Version::VALUE_BYTES_MAX } else { 0 };
         let (bytes_read, bytes_written) = match input {
             _ if self.fill.is_none() => (usize::MAX, usize::MAX),
-            Input::Request { request: Request::Put { value, .. }, .. } => {
-                (BYTES_READ_MAX, value.len() + BYTES_WRITTEN_MAX)
+            Input::Request { request: Request::Put { key, value, .. }, .. } => {
+                (BYTES_READ_MAX, value.len() + moved(key) + BYTES_WRITTEN_MAX)
             }
-            Input::Request {
-                request: Request::Expire { .. } | Request::Delete { .. } | Request::Get { .. },
-                ..
-            } => (BYTES_READ_MAX, BYTES_WRITTEN_MAX),
+            Input::Request { request: Request::Delete { key, .. }, .. } => {
+                (BYTES_READ_MAX, moved(key) + BYTES_WRITTEN_MAX)
+            }
+            Input::Request { request: Request::Expire { .. } | Request::Get { .. }, .. } => {
+                (BYTES_READ_MAX, BYTES_WRITTEN_MAX)
+            }
             Input::Tick => (BYTES_READ_MAX, usize::MAX),
             _ => (usize::MAX, usize::MAX),
         };
@@ -121,7 +125,7 @@ mod tests {
     fn a_timer_that_reads_much_and_rows_beyond_the_disk_are_found() {
         let (disk, mut batch) = (Memory::default(), Batch::default());
         let mut meter = CostMeter::new(&disk, Some(100)).unwrap();
-        let allowed = meter.begin(&Input::Tick);
+        let allowed = meter.begin(&Input::Tick, |_| false);
         meter.read(BYTES_READ_MAX);
         assert!(meter.judge(allowed).is_none());
         meter.read(1);
@@ -130,7 +134,7 @@ mod tests {
         batch.put(Table::Records, "k", [0; 70]);
         for expected in [(DiskRoom::Short, false), (DiskRoom::Scarce, true)] {
             meter.write(&disk, &batch).unwrap();
-            assert_eq!((meter.room(), meter.judge(meter.begin(&Input::Tick)).is_some()), expected);
+            assert_eq!((meter.room(), meter.judge(meter.begin(&Input::Tick, |_| false)).is_some()), expected);
         }
     }
 }

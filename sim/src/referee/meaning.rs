@@ -30,13 +30,17 @@ impl KeyLedger {
     fn sum(&self, dots: &[Dot]) -> Option<i64> {
         let pasts: Vec<BTreeSet<Dot>> = dots.iter().map(|dot| self.past(*dot)).collect();
         let mut sum = number(&self.version(dots[0]).value)?;
+        // A deadline or a delete may have ended an increment, and may have left the disks since.
+        let ended = self.past_of_all(
+            self.versions.keys().copied().filter(|dot| !is_lasting(self.version(*dot))).collect(),
+        );
         for dot in pasts.iter().flatten().collect::<BTreeSet<_>>() {
             if pasts.iter().all(|past| past.contains(dot)) {
                 continue;
             }
             let known = &self.versions[dot];
             let is_timeless = known.base.dots.iter().chain([dot]).all(|dot| is_lasting(self.version(*dot)));
-            let added = known.added.filter(|_| is_timeless)?;
+            let added = known.added.filter(|_| is_timeless && !ended.contains(dot))?;
             sum = sum.checked_add(if pasts[0].contains(dot) { 0 } else { added })?;
         }
         Some(sum)
@@ -44,7 +48,11 @@ impl KeyLedger {
 
     /// A version with all on which it was built.
     pub fn past(&self, dot: Dot) -> BTreeSet<Dot> {
-        let (mut past, mut open) = (BTreeSet::new(), vec![dot]);
+        self.past_of_all(vec![dot])
+    }
+
+    fn past_of_all(&self, mut open: Vec<Dot>) -> BTreeSet<Dot> {
+        let mut past = BTreeSet::new();
         while let Some(dot) = open.pop() {
             if past.insert(dot) {
                 open.extend(&self.versions[&dot].base.dots);

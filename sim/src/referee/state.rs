@@ -34,6 +34,8 @@ pub(crate) struct Referee {
     pub numbers: BTreeMap<NodeId, usize>,
     /// The lowest cluster level at which a node has stored a row.
     pub(super) lowest_level: Option<ClusterLevel>,
+    /// The highest cluster level at which a node has written a vote result.
+    pub(super) highest_level: Option<ClusterLevel>,
     /// By node, the last moment at which it started at a level that stores no ballots.
     pub(super) forgot_ballots_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which it got a handshake.

@@ -145,8 +145,12 @@ impl TurnTap {
             self.notes().push(TurnNote::Hidden(removed_rows(store)?));
         }
         for key in keys {
-            let record =
-                rows::record(&PartitionReader::new(store, self.rules.partition_of(key.as_bytes())), &key)?;
+            let replica = PartitionReader::new(store, self.rules.partition_of(key.as_bytes()));
+            let record = match rows::record(&replica, &key)? {
+                // The node writes on without noticing damage among the old edits of a history.
+                rows::Record::Corrupt => rows::recent(&replica, &key)?,
+                record => record,
+            };
             let row = record.row().unwrap_or_default().versions;
             if matches!(&row[..], [only] if only.votes > 0) {
                 self.notes().extend(self.members(&*store, &key).map(TurnNote::Polled));
@@ -154,6 +158,11 @@ impl TurnTap {
             self.notes().push(TurnNote::Stored(key, row));
         }
         Ok(())
+    }
+
+    /// Whether the policy of a key keeps concurrent versions.
+    pub fn keeps_versions(&self, key: &Key) -> bool {
+        self.referee.lock().policies.of(key).keeps_concurrent()
     }
 
     /// The members that hold a key.
@@ -208,6 +217,8 @@ impl TurnTap {
                     referee.asked(self.node, now, name, request);
                 }
                 TurnNote::Polled(before) => {
+                    // A node may raise the level in the turn in which it marks.
+                    referee.highest_level = referee.highest_level.max(level_of(disk));
                     if let Some(TurnNote::Stored(key, row)) = notes.as_slice().first()
                         && let Some(result) = referee.unknown(key, row).pop()
                         && let Some(after) = self.members(disk, key)

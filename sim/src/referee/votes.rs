@@ -67,8 +67,7 @@ impl Referee {
         result: &Version,
         [before, after]: [&KnownMembers; 2],
     ) {
-        // A node may learn of the level in the turn in which it marks.
-        let has_marks = self.processes.values().any(|it| it.level >= Some(ClusterLevel::TENTH));
+        let has_marks = self.highest_level >= Some(ClusterLevel::TENTH);
         // A mark precedes its poll, so it may be wrong. If it is right, it counts as judged.
         let is_mark = result.votes == 1 && has_marks;
         let Some(ledger) = self.keys.get(key) else { return };

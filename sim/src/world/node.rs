@@ -217,7 +217,7 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             Some(tap) => tap.input(input),
             None => input,
         };
-        let allowed = self.meter().begin(&input);
+        let allowed = self.meter().begin(&input, |key| self.tap().is_some_and(|tap| tap.keeps_versions(key)));
         let began = matches!(input, Input::Request { .. }).then(|| self.0.store().3.budget.spent());
         self.0.handle(now, input)?;
         if let Some(began) = began {

@@ -36,6 +36,8 @@ pub(crate) struct DiskView {
     pub millis: u64,
     /// The partitions of which it has all keys.
     pub complete: BTreeSet<PartitionId>,
+    /// Whether a repair has left rows that wait for a peer.
+    pub is_outdated: bool,
     pub rows_read: usize,
     /// Whether the input was no procedure.
     pub is_for_request: bool,
@@ -72,7 +74,10 @@ impl DiskView {
         let millis = rows::identity(disk)?.map_or(0, |it| it.high_water.millis).max(wall.0);
         let mut view = DiskView { millis, ..DiskView::default() };
         for partition in stored_partitions(disk)?.into_iter().chain([PartitionId::UNPLACED]) {
-            if !rows::may_lack_keys(&PartitionReader::new(disk, partition))? {
+            let replica = PartitionReader::new(disk, partition);
+            if rows::may_lack_keys(&replica)? {
+                view.is_outdated |= rows::rebuilt::is_outdated(&replica)?;
+            } else {
                 view.complete.insert(partition);
             }
         }
@@ -121,7 +126,7 @@ impl Referee {
                 || self.may_use_expired(node, commands, keys, &before);
             let mut rows =
                 keys.values().flat_map(|key| self.upset_ledgers_of(key)).filter_map(|it| it.disks.get(&node));
-            let may_wait = rows.any(|row| !row.corrupt.is_empty());
+            let may_wait = disk.is_outdated || rows.any(|row| !row.corrupt.is_empty());
             moments.push(CallMoment {
                 node,
                 may_wait,
@@ -346,7 +351,12 @@ fn takes_part(commands: &[Vec<String>], name: &String, content: &KeyContent) -> 
     const NAMING: [&str; 10] =
         ["HGET", "HINCRBY", "HDEL", "SREM", "ZINCRBY", "ZREM", "EXISTS", "DEL", "EXPIRE", "PEXPIRE"];
     let mut exists = content.type_name() != "none";
-    commands.iter().filter(|words| keys_of(words).contains(name)).all(|words| {
+    // The commands after such a write see its value alone.
+    let replaces = |words: &Vec<String>| {
+        words[0] == "SET" && matches!(words.get(3).map(String::as_str), Some("EX" | "PX")) && words.len() == 5
+    };
+    let own = commands.iter().filter(|words| keys_of(words).contains(name));
+    own.take_while(|words| !replaces(words)).all(|words| {
         exists |= only_adds(words);
         only_adds(words) || exists && NAMING.contains(&words[0].as_str())
     })

@@ -224,6 +224,10 @@ impl Referee {
         if time >= floor {
             return Some(format!("swept an element of {time}, but only those before {floor} have expired"));
         }
+        // With a new disk, a seed node is a cluster of its own until it meets the others, whose renewals are those of strangers.
+        if self.replaced_at.contains_key(&node) && self.processes[&node].told.is_empty() {
+            return None;
+        }
         let born =
             self.row_at(node, key).iter().map(|version| self.keys[key].versions[&version.dot].born).min()?;
         self.removals

@@ -97,7 +97,9 @@ impl Harness {
         self.expect_service(at, id, Needs::of_call(&call.kind));
         let open = OpenCall { node, call: call.clone(), is_final, start: None };
         if self.is_on(node) && !self.is_stopping(node) && !is_in_use {
-            if let (CallKind::Redis(commands), true) = (&call.kind, self.has_collections) {
+            // A copy belongs to another cluster, whose disks the referee does not follow.
+            let is_followed = self.has_collections && self.nodes[node].copy.is_none();
+            if let (CallKind::Redis(commands), true) = (&call.kind, is_followed) {
                 self.referee.lock().call_began(id, commands);
                 self.histories.call_began(id, at, &self.nodes[node].settings.id, commands);
             }
