@@ -499,7 +499,7 @@
 
 - id: racers-are-two-sides
   class: hard
-  hunt: tiny
+  scenario: race_on_the_larger_side
   effect: Two writers that race on the larger side split its members, and a stale write beats both.
   edits:
     - file: src/protocol/conflict/history/sides.rs
@@ -510,7 +510,7 @@
 
 - id: collected-delete-stays-away
   class: hard
-  hunt: tiny
+  scenario: removed_node_forks_beside_a_collected_delete
   effect: A node refuses the delete that it has collected, although a peer holds it beside the edit of a removed member.
   edits:
     - file: src/protocol/conflict/history/mod.rs
@@ -567,7 +567,7 @@
 
 - id: equal-siblings-conflict
   class: hard
-  hunt: tiny
+  hunt: unseen
   effect: Siblings with equal content read as a conflict.
   edits:
     - file: src/protocol/conflict/siblings.rs
