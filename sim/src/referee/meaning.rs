@@ -34,13 +34,16 @@ impl KeyLedger {
         let ended = self.past_of_all(
             self.versions.keys().copied().filter(|dot| !is_lasting(self.version(*dot))).collect(),
         );
+        let has_deadlines = self.versions.values().any(|known| known.version.expires_at.is_some());
         for dot in pasts.iter().flatten().collect::<BTreeSet<_>>() {
             if pasts.iter().all(|past| past.contains(dot)) {
                 continue;
             }
             let known = &self.versions[dot];
             let is_timeless = known.base.dots.iter().chain([dot]).all(|dot| is_lasting(self.version(*dot)));
-            let added = known.added.filter(|_| is_timeless && !ended.contains(dot))?;
+            // Joining a version that has passed a deadline can end the increments of another one.
+            let has_joined_an_end = known.base.dots.len() > 1 && has_deadlines;
+            let added = known.added.filter(|_| is_timeless && !ended.contains(dot) && !has_joined_an_end)?;
             sum = sum.checked_add(if pasts[0].contains(dot) { 0 } else { added })?;
         }
         Some(sum)
