@@ -29,7 +29,7 @@ pub(super) struct TreeShape {
     pub lists_tables: bool,
 }
 
-/// What a parent says about a page.
+/// The place and the checksum of a page, as its parent has them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PageLink {
     pub position: u64,
