@@ -499,7 +499,7 @@
 
 - id: racers-are-two-sides
   class: hard
-  scenario: race_on_the_larger_side
+  hunt: tiny
   effect: Two writers that race on the larger side split its members, and a stale write beats both.
   edits:
     - file: src/protocol/conflict/history/sides.rs
@@ -510,7 +510,7 @@
 
 - id: collected-delete-stays-away
   class: hard
-  scenario: removed_node_forks_beside_a_collected_delete
+  hunt: tiny
   effect: A node refuses the delete that it has collected, although a peer holds it beside the edit of a removed member.
   edits:
     - file: src/protocol/conflict/history/mod.rs

@@ -125,7 +125,7 @@ impl<'a> Case<'a> {
         self.subject.facts.string.lists().into_iter().flat_map(|edits| self.earlier(edits)).any(is_rival)
     }
 
-    /// Judges a fork of two single edits.
+    /// Judges a fork of single edits: of two, or of one beside two that have raced.
     fn decides_fork(&self, strategy: Strategy, edit: &'a Write, head: &'a Write) -> Option<Rule> {
         let string = &self.subject.facts.string;
         let are_concurrent = !self.may_see(edit, head.at) && !self.may_see(head, edit.at);
@@ -136,9 +136,21 @@ impl<'a> Case<'a> {
         if !self.is_final() || !are_concurrent || !self.is_owed(head) {
             return None;
         }
-        let has_patch = [edit, head].iter().any(|it| matches!(it.change, Change::Patch(..)));
-        if has_patch || !string.lists().into_iter().flat_map(|edits| self.earlier(edits)).all(is_common) {
+        let is_patch = |write: &Write| matches!(write.change, Change::Patch(..));
+        if is_patch(edit) || is_patch(head) {
             return None;
+        }
+        let edits = string.lists().into_iter().flat_map(|edits| self.earlier(edits));
+        let mut further = edits.filter(|other| !is_common(other));
+        if let Some(racer) = further.next() {
+            let is_beside_head = !self.may_see(racer, head.at) && !self.may_see(head, racer.at);
+            let ends_with_network = matches!(strategy, Strategy::PreferNetwork | Strategy::NetworkOverLocal);
+            let is_outnumbered = further.next().is_none()
+                && !is_patch(racer)
+                && is_beside_head
+                && !self.may_be_confirmed(head)
+                && self.are_of_network([edit, racer], head);
+            return (ends_with_network && is_outnumbered).then_some(Rule::LargerSide);
         }
         match strategy {
             Strategy::Fail => are_lasting_puts.then_some(Rule::ForkFails),

@@ -8,6 +8,10 @@ use crate::keys::Write;
 /// The level from which members note their sides, and those without a value abstain.
 const SIDES_LEVEL: u16 = 9;
 
+/// The level from which the branches of writers that race count as one side, and the time in which each must receive the other's.
+const RACES_LEVEL: u16 = 10;
+const RACE_TIME_MAX: Duration = Duration::from_secs(3);
+
 /// The certain facts about the sides of two concurrent writes.
 #[derive(Clone, Copy)]
 struct Sides {
@@ -50,28 +54,51 @@ impl<'a> Case<'a> {
             return sides.is_older;
         }
         // Below the level of sides, age may have decided.
-        sides.is_larger() && (sides.is_older || self.has_sides_from(edit.at.began.min(rival.at.began)))
+        sides.is_larger() && (sides.is_older || self.has_level(SIDES_LEVEL, edit.at.began.min(rival.at.began)))
     }
 
-    fn has_sides_from(&self, at: Duration) -> bool {
-        self.cluster
-            .nodes
-            .iter()
-            .filter(|life| !life.starts.is_empty())
-            .all(|life| life.level_at(at) >= SIDES_LEVEL)
+    /// Whether two edits have raced on one side, and most members had both before their only rival could arrive.
+    pub fn are_of_network(&self, racers: [&'a Write; 2], rival: &'a Write) -> bool {
+        let [one, other] = racers;
+        let began = one.at.began.min(other.at.began);
+        let end_of_race = began + RACE_TIME_MAX;
+        let have_raced = self.cluster.network.were_steady([one.at.node, other.at.node], began, end_of_race)
+            && self.holds(one, other.at.node, end_of_race)
+            && self.holds(other, one.at.node, end_of_race);
+        let had_both = |node: &usize| {
+            let arrival = self.cluster.network.earliest(rival.at.node, rival.at.began, *node);
+            racers.iter().all(|racer| self.holds(racer, *node, arrival))
+        };
+        have_raced
+            && !self.cluster.settings.decides_by_age
+            && self.has_level(RACES_LEVEL, began.min(rival.at.began))
+            && self.has_lasting_sides(&[one, other, rival])
+            && 2 * self.members().filter(had_both).count() > self.members().count()
     }
 
-    /// `None` unless the read is final, and all members have stayed and kept their disks.
-    fn sides(&self, favourite: &'a Write, rival: &'a Write) -> Option<Sides> {
-        let cluster = self.cluster;
-        let members = || cluster.nodes.iter().enumerate().filter(|(_, life)| !life.starts.is_empty());
-        let has_stayed = members().all(|(_, life)| {
+    fn members(&self) -> impl Iterator<Item = usize> {
+        (0..self.cluster.nodes.len()).filter(|node| !self.cluster.nodes[*node].starts.is_empty())
+    }
+
+    fn has_level(&self, level: u16, at: Duration) -> bool {
+        self.members().all(|node| self.cluster.nodes[node].level_at(at) >= level)
+    }
+
+    /// Whether the read is final, and all members have held the key, stayed and kept their disks.
+    fn has_lasting_sides(&self, writes: &[&Write]) -> bool {
+        let has_stayed = self.members().map(|node| &self.cluster.nodes[node]).all(|life| {
             life.is_final_member
                 && !life.was_outsider_by(self.read.at.ended)
                 && life.losses_of(self.subject.key).next().is_none()
         });
-        let were_local = !self.is_placed(favourite.at) && !self.is_placed(rival.at);
-        if !self.is_final() || !has_stayed || !were_local || !cluster.is_everywhere(self.subject.key) {
+        let were_local = writes.iter().all(|write| !self.is_placed(write.at));
+        self.is_final() && has_stayed && were_local && self.cluster.is_everywhere(self.subject.key)
+    }
+
+    /// `None` unless the sides have [lasted](Case::has_lasting_sides).
+    fn sides(&self, favourite: &'a Write, rival: &'a Write) -> Option<Sides> {
+        let cluster = self.cluster;
+        if !self.has_lasting_sides(&[favourite, rival]) {
             return None;
         }
         let arrival =
@@ -79,11 +106,11 @@ impl<'a> Case<'a> {
         let have_met = |at: Duration| {
             self.holds(favourite, rival.at.node, at) && self.holds(rival, favourite.at.node, at)
         };
-        let abstains = self.has_sides_from(favourite.at.began.min(rival.at.began));
+        let abstains = self.has_level(SIDES_LEVEL, favourite.at.began.min(rival.at.began));
         let mut own_min = 0;
         let mut rival_max = 0;
         let mut reached_in_time = 0;
-        for (node, _) in members() {
+        for node in self.members() {
             let rival_arrival = arrival(rival, node);
             let is_own = node == favourite.at.node
                 || node != rival.at.node && self.holds(favourite, node, rival_arrival);
@@ -99,7 +126,7 @@ impl<'a> Case<'a> {
         let is_unreached = !could_acknowledge(rival.at.node) && reached_in_time == 1;
         if is_unreached && favourite.copies() > own_min {
             own_min = favourite.copies();
-            rival_max = rival_max.min(members().count().saturating_sub(own_min));
+            rival_max = rival_max.min(self.members().count().saturating_sub(own_min));
         }
         Some(Sides { own_min, rival_max, is_older: cluster.is_older(favourite.at.node, rival.at.node) })
     }

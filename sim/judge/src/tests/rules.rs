@@ -106,6 +106,18 @@ fn the_larger_side_wins_a_vote_unless_age_decides() {
 }
 
 #[test]
+fn two_writers_that_race_on_the_larger_side_beat_a_stale_edit() {
+    let cut = Story::new(NETWORK).with(|settings| settings.delivery_time = std::time::Duration::from_millis(1500));
+    let cut = cut.isolate(A).put(A, "stale");
+    let race = cut.clone().put(B, "left").put(C, "right").wait(5).settle();
+    race.clone().get(A, "left").passes();
+    race.get(A, "stale").breaks(Rule::LargerSide);
+
+    let all_apart = Event::Cuts(vec![(A, B), (B, A), (A, C), (C, A), (B, C), (C, B)]);
+    cut.event(all_apart).put(B, "left").put(C, "right").wait(5).settle().get(A, "stale").passes();
+}
+
+#[test]
 fn a_write_replaces_exactly_the_siblings_of_its_context() {
     let stored = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
     let story = Story::new(Policy::Siblings).put(A, "x").get(A, "x").put(A, "y");

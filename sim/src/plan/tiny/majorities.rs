@@ -33,6 +33,8 @@ impl TinyStory {
         let last = |steps: Move| MajorityEpisode { is_last: true, ..first(steps) };
         let episode = rng.weighted(&[
             (5, first(TinyStory::stale_minority)),
+            (2, first(TinyStory::race_beside_a_stale_edit)),
+            (2, first(TinyStory::edit_of_a_removed_node)),
             (2, last(TinyStory::far_writer)),
             (1, last(TinyStory::returning_writer)),
             (2, MajorityEpisode { strategy: None, ..last(TinyStory::joint_return) }),
@@ -111,6 +113,44 @@ impl TinyStory {
         self.say("heal");
         self.read_history();
         self.mend(node);
+    }
+
+    /// Two clients race on the larger side, and ask for no majority. Only the sides can outrank the oldest node.
+    fn race_beside_a_stale_edit(&mut self, _: &'static str) {
+        let stale = self.nodes[0];
+        let larger = self.others(stale);
+        self.say(&format!("put {stale} {HISTORY} first ack={}", self.nodes.len()));
+        self.now += 3000;
+        self.say(&format!("isolate {stale}"));
+        self.now += 200;
+        self.say(&format!("put {stale} {HISTORY} stale"));
+        for racer in &larger[..2] {
+            let is_delete = self.rng.chance(30);
+            let (verb, value) = if is_delete { ("delete", "") } else { ("put", *racer) };
+            self.say(&format!("{verb} {racer} {HISTORY} {value}"));
+        }
+        self.now += 4000;
+        self.say("heal");
+    }
+
+    /// A removed node returns with an edit while the others collect the delete of its history. One of them is late.
+    fn edit_of_a_removed_node(&mut self, removed: &'static str) {
+        let others = self.others(removed);
+        self.begin_history(others[0]);
+        self.say(&format!("isolate {removed}"));
+        self.now += 3000;
+        self.say(&format!("remove {removed}"));
+        self.now += 1000;
+        self.say(&format!("delete {} {HISTORY}", others[0]));
+        self.now += self.rng.number(50, 250);
+        self.say(&format!("pause {}", others[1]));
+        self.now += self.rng.number(500, 1200);
+        self.say(&format!("put {removed} {HISTORY} stale"));
+        self.now += 100;
+        self.say("heal");
+        self.now += self.rng.number(300, 900);
+        self.say(&format!("resume {}", others[1]));
+        self.now += 3000;
     }
 
     /// A client edits at a node that has just started, and still lacks the last confirmed edit.
