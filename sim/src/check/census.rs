@@ -43,10 +43,11 @@ impl CallScope {
                 corrupt.chain(rows::records(disk, range, usize::MAX, false)?).collect()
             }
         };
-        // The referee judges collections.
+        // The referee judges collections, unless a lasting string hides them.
         let owners: BTreeSet<Key> = records.iter().filter_map(|(key, _)| key.owner()).collect();
         records.retain(|(key, record)| {
-            *record != Record::Absent && key.owner().is_none() && !owners.contains(key)
+            let is_lasting = matches!(record.versions(), [only] if !only.tombstone && only.expires_at.is_none());
+            *record != Record::Absent && key.owner().is_none() && (is_lasting || !owners.contains(key))
         });
         Ok(records.into_iter().collect())
     }

@@ -405,6 +405,8 @@ impl Harness {
 
     /// The power of a node failed. `remaining` is the content of its disk.
     pub fn crashed(&mut self, at: Duration, node: usize, boundary: Boundary, remaining: &Dump) {
+        // The last turn is judged by what this process could reach, not the next one.
+        self.report_rulings(at);
         self.note_end_of_process(node);
         self.witness(at, node, reknit_judge::Event::Stopped(node));
         let sim_node = &mut self.nodes[node];
