@@ -55,6 +55,8 @@ impl FingerprintKey {
     pub fn name(&self) -> u64 {
         let mut text = b"name of this key".to_vec();
         if self.policies.rules().any(|(_, policy)| policy.is_history()) {
+            // Releases up to 0.1.10 also hash the edits below concurrent deletes.
+            text.extend_from_slice(b", without deleted edits");
             for (prefix, policy) in self.policies.rules() {
                 text.extend_from_slice(&(prefix.len() as u64).to_be_bytes());
                 text.extend_from_slice(prefix);
@@ -89,8 +91,7 @@ impl FingerprintKey {
         blake3::keyed_hash(&self.blake3, key.as_bytes()).as_bytes()[0] & BOUNDARY_MASK == 0
     }
 
-    /// The digest of one row. It leaves out the ancestors of a history's latest checkpoint, because nodes remove them
-    /// at different times.
+    /// The digest of one row. It leaves out the [past](history::past) of a history, because nodes remove it at different times.
     pub fn digest(&self, key: &Key, versions: &[Version]) -> RangeDigest {
         let mut digest = RangeDigest::default();
         let past = history::past(versions);

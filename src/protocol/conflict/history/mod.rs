@@ -199,13 +199,16 @@ pub(crate) fn missing_parents(patch: &Version, versions: &[Version]) -> impl Ite
         .filter(|dot| versions.binary_search_by_key(dot, |held| held.dot).is_err())
 }
 
-/// The ancestors of the latest checkpoint, and their side notes. They make no difference to any view. Nodes truncate them at
-/// different times, so no fingerprint includes them.
+/// The ancestors of the latest checkpoint or of concurrent deletes, and their side notes. They make no difference to any view. Nodes
+/// truncate them at different times, so no fingerprint includes them.
 pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     if versions.len() < 2 || !versions.iter().any(Version::may_be_checkpoint) {
         return BTreeSet::new();
     }
     let dag = dag(versions, &DotSet::default());
+    if let Some(deletes) = dag.concurrent_deletes() {
+        return versions.iter().map(|version| version.dot).filter(|dot| !deletes.contains(dot)).collect();
+    }
     let Some(checkpoint) = dag.checkpoints().next() else { return BTreeSet::new() };
     let past = dag.past(checkpoint);
     past.iter()
