@@ -173,8 +173,8 @@ impl<S: Storage> Node<S> {
         self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
     }
 
-    /// Whether a peer has a fork of which this node lacks a branch. If it collected the other one, it would refuse both.
-    fn awaits_branch(&mut self) -> bool {
+    /// Whether a peer has a fork of which this node lacks a part. If it collected the rest, it would refuse both.
+    pub(super) fn awaits_branch(&mut self) -> bool {
         if self.cx.replica.branch_missed_at.is_some_and(|at| self.has_compared_since(at)) {
             self.cx.replica.branch_missed_at = None;
         }

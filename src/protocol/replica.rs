@@ -184,7 +184,7 @@ pub struct Replica {
     pub(crate) owed_notes: Vec<(Key, Causality)>,
     /// The histories that this input has changed, and that have a delete.
     pub(crate) histories_with_deletes: BTreeSet<Key>,
-    /// The time at which a side note last named a branch of a retired origin that is not here. Only a sync session brings it.
+    /// The time at which a merge last showed that a part of a fork is not here. Only a sync session brings it.
     pub(crate) branch_missed_at: Option<crate::model::Instant>,
     /// Whether the format allows records with a shelf.
     has_shelves: bool,

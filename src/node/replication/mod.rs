@@ -187,6 +187,10 @@ impl<S: Storage> Node<S> {
             self.sync.on_handshake(&mut self.cx, &peer, is_open);
             if is_open {
                 self.cx.replica.note_handshake();
+                if self.awaits_branch() {
+                    // The session that was to bring it may have ended with the last handshake.
+                    self.sync.hurry();
+                }
                 self.note_lag(&peer);
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {

@@ -82,6 +82,11 @@ impl SyncPart {
         self.sessions.on_gone(cx.now, member, &mut cx.out);
     }
 
+    /// Begins a sync session as soon as possible.
+    pub fn hurry(&mut self) {
+        self.sessions.hurry();
+    }
+
     pub fn await_differences(&mut self) {
         self.sessions.await_differences();
     }
@@ -130,6 +135,9 @@ impl<S: Storage> Node<S> {
     pub(super) fn run_repairs(&mut self) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         let now = cx.now;
+        if cx.replica.branch_missed_at == Some(now.mono) {
+            self.sync.sessions.hurry();
+        }
         if self.sync.sessions.next_wakeup() <= now.mono || self.sync.sessions.has_work() {
             let pulls = self.replication.pulls();
             let compares_always = self.settings.buggify.strike(RareBehavior::CompareAlways, now, &mut cx.rng);

@@ -110,9 +110,19 @@ struct Twice {
     cut: DotSet,
     /// This node has every write from before this time.
     time: WallTime,
+    /// The other members for which all this holds.
+    members: Vec<NodeId>,
 }
 
 impl Twice {
+    /// Begins again if a member has joined or returned. It may bring writes that are concurrent with any of these dots.
+    fn follow_members(&mut self, members: Vec<NodeId>) {
+        if members.iter().any(|member| self.members.binary_search(member).is_err()) {
+            *self = Twice::default();
+        }
+        self.members = members;
+    }
+
     /// Records that `cut` is stable now, and that all clocks have reached `time`.
     fn note(&mut self, cut: &DotSet, time: WallTime, moments: impl FnOnce() -> Option<(DotSet, DotSet)>) {
         if self.next.as_ref().is_some_and(|(_, any)| cut.includes(any)) {
@@ -365,6 +375,7 @@ impl Collector {
         if !handshakes.knows_holders(cx) {
             return Ok(());
         }
+        self.twice.follow_members(cx.membership.counted());
         let (cut, unknown) = handshakes.stable_cut(cx);
         let mut lagging = cx.membership.reachable();
         lagging.retain(|peer| !handshakes.is_whole(cx, peer));

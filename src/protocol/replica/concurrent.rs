@@ -64,19 +64,14 @@ impl Replica {
             was_lost |= self.forget_lost(store, held, version.dot)?;
             self.clock.observe(version.stamp, now);
         }
-        if policy.is_history() && !versions.is_empty() && !self.damaged.contains_key(key) {
-            self.owe_notes(now, store, key, held, &versions)?;
-        }
-        let is_missed = |branch: Dot| {
-            let is_retired = branch.origin.generation() < self.seen.retired().below;
-            is_retired && !history::knows(held, branch) && !history::knows(&versions, branch)
-        };
-        if versions
-            .iter()
-            .filter_map(Version::side_note)
-            .any(|note| is_missed(note.had) || is_missed(note.lacked))
-        {
-            self.branch_missed_at = Some(now.mono);
+        if policy.is_history() && !versions.is_empty() {
+            let merged = history::merge(held, &versions);
+            if !self.damaged.contains_key(key) {
+                self.owe_notes(now, store, key, held, &merged)?;
+            }
+            if self.misses_part_of_fork(held, &versions, &merged) {
+                self.branch_missed_at = Some(now.mono);
+            }
         }
         let merged = self.add_concurrent(store, policy, key, held, &versions)?;
         for (entry, result) in entries.iter().zip(&mut results).filter(|(_, result)| **result == Merged::Won)
@@ -156,19 +151,30 @@ impl Replica {
         rows::record(store, key)
     }
 
-    /// Finds the side notes that `new` versions of a history call for.
+    /// Whether `new` versions show a fork that needs edits which no stream will bring, because this node counts them as seen.
+    fn misses_part_of_fork(&self, held: &[Version], new: &[Version], merged: &[Version]) -> bool {
+        let is_missed = |branch: Dot| {
+            let is_retired = branch.origin.generation() < self.seen.retired().below;
+            is_retired && !history::knows(merged, branch)
+        };
+        let mut notes = new.iter().filter_map(Version::side_note);
+        notes.any(|note| is_missed(note.had) || is_missed(note.lacked))
+            || history::lacks_base_of_fork(merged, &self.seen) && !history::lacks_base_of_fork(held, &self.seen)
+    }
+
+    /// Finds the side notes that a merge of a history calls for.
     fn owe_notes(
         &mut self,
         now: Now,
         store: &impl Storage,
         key: &Key,
         held: &[Version],
-        new: &[Version],
+        merged: &[Version],
     ) -> Result<(), StorageError> {
         let witness = ForkWitness { member: self.member, origin: self.origin, now: now.wall };
         let mut failure = None;
         let arrival = |dot| rows::place(store, dot).map_err(|error| failure = Some(error)).ok().flatten();
-        let notes = sides::owed_notes(witness, held, &history::merge(held, new), arrival);
+        let notes = sides::owed_notes(witness, held, merged, arrival);
         self.owed_notes.extend(notes.into_iter().map(|note| (key.clone(), note)));
         failure.map_or(Ok(()), Err)
     }

@@ -139,6 +139,17 @@ pub(crate) fn has_orphans(versions: &[Version], seen: &DotSet) -> bool {
         && dag(versions, seen).hidden.values().any(|hidden| *hidden == Hidden::Orphaned)
 }
 
+/// Whether a row has branches whose common ancestors this node has removed. Without these, it may show or rank them differently from its peers.
+pub(crate) fn lacks_base_of_fork(versions: &[Version], seen: &DotSet) -> bool {
+    if ends(versions) < 2 {
+        return false;
+    }
+    let dag = dag(versions, seen);
+    let had_parent = |root: &usize| dag.transaction(*root).parents.iter().any(|it| seen.contains(it.dot));
+    let has_loose_roots = dag.roots().len() > 1 && dag.roots().iter().any(had_parent);
+    (has_loose_roots || dag.hidden.values().any(|hidden| *hidden == Hidden::Orphaned)) && !dag.is_deleted()
+}
+
 /// Whether a row needs some old versions back: it has a fork or a gap, or one of them belongs to a transaction that it holds.
 pub(crate) fn needs(versions: &[Version], old: &[Version]) -> bool {
     let dag = dag(versions, &DotSet::default());
