@@ -26,7 +26,7 @@ pub fn table(missed: &[usize]) -> Result<ResultTable> {
     Ok(table)
 }
 
-/// A node without data bootstraps, and pauses for `throttle_delay_ms` after each step of its stream.
+/// A node without data bootstraps.
 fn one(missed: usize, has_data: bool) -> Result<Vec<Cell>> {
     let folder = tempfile::tempdir_in(".")?;
     let ports = [free_port()?, free_port()?];
@@ -55,7 +55,7 @@ fn one(missed: usize, has_data: bool) -> Result<Vec<Cell>> {
     let took = began.elapsed();
     let bytes = away.get("/status")?["counters"]["peer_bytes_in"].as_f64();
     Ok(vec![
-        Cell::text(if has_data { "has data" } else { "empty, throttled" }),
+        Cell::text(if has_data { "has data" } else { "empty" }),
         Cell::Figure(missed as f64, 0),
         Cell::Figure(took.as_secs_f64(), 2),
         Cell::Figure((took - ready).as_secs_f64(), 2),

@@ -1,6 +1,7 @@
 about: >
   A shop has truncated a history when a new member forks it from before the checkpoint. The hub restarts during the sync session that
   would bring the old edit back. The shop must ask again at once, and not wait for the next periodic session.
+seed: 5
 
 cluster: { nodes: a b c d, config: { tombstone_grace: 4s, policies: log/=history:fail } }
 sites: { links: [b c d -> a rate=128kbit rtt=400ms] }

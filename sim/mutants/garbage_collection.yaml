@@ -71,9 +71,9 @@
   edits:
     - file: src/protocol/gc/collector.rs
       find: |
-        let twice = Some(self.twice.cut.intersection(&cut))
+        twice.union(&self.twice.cut);
       replace: |
-        let twice = Some(if IS_ON { cut.clone() } else { self.twice.cut.intersection(&cut) })
+        twice.union(if IS_ON { &cut } else { &self.twice.cut });
 
 - id: cut-reachable
   class: hard
@@ -552,3 +552,25 @@
         if retired > 0 &&
       replace: |
         if !IS_ON && retired > 0 &&
+
+- id: restored-hub-is-alone
+  class: hard
+  effect: A restored node without seed nodes takes itself for the whole cluster, and removes what has expired in its backup.
+  hunt: fleet
+  edits:
+    - file: src/protocol/membership/former.rs
+      find: |
+        self.former.of_host || !self.former.names.is_empty()
+      replace: |
+        !IS_ON && (self.former.of_host || !self.former.names.is_empty())
+
+- id: ships-keep-old-edits
+  class: hard
+  effect: A ship truncates no history until it has heard from all other ships.
+  hunt: fleet
+  edits:
+    - file: src/protocol/gc/collector.rs
+      find: |
+        let mut twice = handshakes.collected_by_hubs(cx);
+      replace: |
+        let mut twice = if IS_ON { DotSet::default() } else { handshakes.collected_by_hubs(cx) };

@@ -20,3 +20,14 @@
         self.gossip.format = Format::of(level);
       replace: |
         self.gossip.format = if IS_ON { self.gossip.format } else { Format::of(level) };
+
+- id: follows-a-lost-hub
+  class: hard
+  effect: A node follows any member to a higher level, also one that has lost its disk and locks out a ship of the last release.
+  hunt: fleet
+  edits:
+    - file: src/protocol/membership/level.rs
+      find: |
+        let risen = ranges.iter().filter(|range| range.min >= level).count();
+      replace: |
+        let risen = ranges.iter().filter(|range| IS_ON || range.min >= level).count();

@@ -347,3 +347,14 @@
         id.is_some()
       replace: |
         id.is_some() && (needed.is_majority || !IS_ON)
+
+- id: pushes-without-room
+  class: hard
+  effect: A node queues each write for a slow line, also when later ones have replaced it.
+  hunt: fleet
+  edits:
+    - file: src/protocol/replication/push.rs
+      find: |
+        || !links.has_room(peer, *turn_bytes)
+      replace: |
+        || !IS_ON && !links.has_room(peer, *turn_bytes)

@@ -120,6 +120,8 @@ pub enum HuntingGround {
     Turns,
     /// Runs with damaged pages, likewise.
     Damage,
+    /// Runs of ships that call in turn, likewise.
+    Fleet,
     /// Runs in which nodes act on less than their cluster knows, likewise.
     Unseen,
 }
@@ -134,6 +136,7 @@ impl HuntingGround {
             HuntingGround::Mixed => Some(plan::RANDOM_MIXED),
             HuntingGround::Turns => Some(plan::turns::NAME),
             HuntingGround::Damage => Some(plan::damage::NAME),
+            HuntingGround::Fleet => Some(plan::fleet::NAME),
             HuntingGround::Unseen => Some(plan::unseen::NAME),
             HuntingGround::Service => Some(plan::service::NAME),
             HuntingGround::Queues => Some(plan::queues::NAME),

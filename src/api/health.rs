@@ -208,6 +208,8 @@ pub struct NodeStatus {
     quarantined: Vec<String>,
     /// The first keys with an orphaned version; `/export?orphaned` returns all of them.
     orphaned: Vec<String>,
+    /// Number of writes that no other member is known to have; `/unsent` lists them.
+    unsent: u64,
     peers: Vec<PeerDocument>,
     counters: BTreeMap<&'static str, u64>,
 }
@@ -236,9 +238,11 @@ pub struct PeerDocument {
     seen_hash: Option<String>,
     /// Number of versions that this node has seen and the peer has not, as far as known.
     lag: u64,
+    /// Time for which this node has had the oldest of these versions, in milliseconds.
+    lag_age_ms: u64,
     /// Number of versions that the peer has seen and this node has not, as far as known.
     behind: u64,
-    /// Time since both nodes were last known to be in sync, in milliseconds.
+    /// Time for which one of the two nodes has lacked a version of the other, in milliseconds.
     divergent_ms: u64,
     /// Whether a sync session with this peer is running.
     in_session: bool,
@@ -259,6 +263,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
     let around = surroundings(&state, &members).await?;
     let verdict = judge(&status, &members, &around, state.app.clock.now().wall);
     let Usage { keys, disk_bytes, memory_bytes } = state.blocking(|state| Ok(Usage::read(state))).await?;
+    let unsent = status.unsent_count();
     let peers = status.peers.into_iter();
     let peers = peers.map(|peer| PeerDocument {
         id: peer.id,
@@ -266,6 +271,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         in_sync: peer.in_step,
         seen_hash: peer.seen_hash.map(|hash| format!("{hash:016x}")),
         lag: peer.lag,
+        lag_age_ms: peer.lag_age.as_millis() as u64,
         behind: peer.behind,
         divergent_ms: peer.divergent_ms,
         in_session: peer.in_session,
@@ -292,6 +298,7 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         high_water: status.high_water,
         quarantined: status.quarantined.iter().map(ToString::to_string).collect(),
         orphaned: status.orphaned_keys.iter().map(ToString::to_string).collect(),
+        unsent,
         peers: peers.collect(),
         counters: status.counters.into_iter().collect(),
     };

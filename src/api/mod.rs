@@ -66,6 +66,7 @@ mod transfer;
 mod trouble_log;
 mod troubles;
 mod ui;
+mod unsent;
 mod usage;
 mod verdict;
 mod write;
@@ -95,6 +96,7 @@ pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
 pub(crate) use transfer::{exported_key, write_line as write_export_line};
 pub(crate) use trouble_log::log_troubles;
+pub(crate) use troubles::span_text;
 
 /// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a snapshot while
 /// its client is connected.

@@ -34,6 +34,7 @@ pub(super) static ROUTES: &[Route] = &[
     route("/batch", EachOperation, Batches, described::BATCH, || post(batch::batch)),
     route("/changes", Prefix, Watches, described::CHANGES, || get(changes::changes)),
     route("/conflicts", Prefix, Values, described::CONFLICTS, || get(conflicts::conflicts)),
+    route("/unsent", AllKeys, Values, described::UNSENT, || get(super::unsent::unsent)),
     route("/export", AdminOfPrefix, Transfers, described::EXPORT, || get(transfer::export)),
     route("/import", Admin, Transfers, described::IMPORT, || post(transfer::import)),
     route("/backup", Admin, Transfers, described::BACKUP, || get(backup::backup)),

@@ -173,6 +173,7 @@ fn node_registry(node: Option<(Examination, HealthLevel, Vec<PartitionView>)>) -
         ("origins", "Node runs whose versions this node has seen", status.origins as u64),
         ("cluster_level", "The cluster level that this node has stored", status.me.protocol.min.into()),
         ("dots_seen", "Versions that this node has seen", status.dots_seen),
+        ("unsent_writes", "Writes that no other member is known to have", status.unsent_count()),
         ("peers_out_of_sync", "Peers that have seen other versions than this node", out_of_sync as u64),
         (
             "disk_full",
@@ -237,11 +238,12 @@ fn register_troubles(registry: &mut Registry, found: &Examination) {
 fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberView]) {
     super::links::register_links(registry, &status.peers);
     let [lag, behind]: [Family<PeerLabel, Gauge>; 2] = Default::default();
-    let age: Family<PeerLabel, Gauge<f64, std::sync::atomic::AtomicU64>> = Family::default();
+    let [age, lag_age]: [Family<PeerLabel, Gauge<f64, std::sync::atomic::AtomicU64>>; 2] = Default::default();
     for peer in &status.peers {
         let label = PeerLabel { peer: peer.id.to_string() };
         lag.get_or_create(&label).set(i64::try_from(peer.lag).unwrap_or(i64::MAX));
         behind.get_or_create(&label).set(i64::try_from(peer.behind).unwrap_or(i64::MAX));
+        lag_age.get_or_create(&label).set(peer.lag_age.as_secs_f64());
         // Leaves out peers that are down, because they cannot be in sync. The metric `members` shows them, and has
         // its own alert.
         let is_up = |member: &Member| matches!(member.state, MemberState::Alive | MemberState::Suspect);
@@ -253,7 +255,10 @@ fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberVie
     registry.register("convergence_lag_versions", help, lag);
     let help = "Versions that the peer has seen and this node has not, as far as known";
     registry.register("convergence_behind_versions", help, behind);
-    let help = "Time since a reachable peer was last known to be in sync with this node; 0 while it is";
+    let help =
+        "Time for which this node has had the oldest version that the peer lacks, also if the peer is down";
+    registry.register_with_unit("convergence_lag_age", help, Unit::Seconds, lag_age);
+    let help = "Time for which this node or a reachable peer has lacked a version of the other; 0 while they are in sync";
     registry.register_with_unit("divergence_age", help, Unit::Seconds, age);
 }
 

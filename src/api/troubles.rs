@@ -32,6 +32,7 @@ names! {
     OtherLevel "level-differs",
     ExpiringCertificate "certificate-expiring",
     ExpiredCertificate "certificate-expired",
+    FormerMember "backup-member-unmet",
 }
 
 /// The time at which a certificate of a member expires.
@@ -100,6 +101,15 @@ pub(super) fn trouble_text(trouble: &Trouble, me: &Member, members: &[MemberView
                 difference.unwrap_or("other `policies` or `placement` rules")
             )
         }
+        TroubleKind::FormerMember => format!(
+            "this node was restored from a backup, and has not met its member {id} or that cluster since; until then it frees no \
+             deleted or expired data, and keeps its cluster level; if it is a separate cluster, run `reknit members remove {id}`"
+        ),
+        TroubleKind::OtherLevel(levels) if levels.meets(me.protocol) => format!(
+            "{id} has risen to cluster level {} alone, and this node stays at {} for the members of an earlier release; upgrade \
+             or remove these, or export the writes of {id} and start it with an empty `data_dir`",
+            levels.min, me.protocol.min
+        ),
         TroubleKind::OtherLevel(levels) => format!(
             "{id} works at cluster level {levels}, and this node at {}; they exchange no data until {} runs a later \
              release, or has a higher `max_cluster_level`",
@@ -146,7 +156,7 @@ fn certificate_words(role: CertificateRole, id: &NodeId) -> (&'static str, Strin
 }
 
 /// A duration in its largest unit, such as `5 min`.
-pub(super) fn span_text(span: Duration) -> String {
+pub(crate) fn span_text(span: Duration) -> String {
     let (name, seconds) = unit_of(span);
     format!("{} {name}", span.as_secs() / seconds)
 }

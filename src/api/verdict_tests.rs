@@ -30,6 +30,7 @@ fn peer(name: &str, divergent_ms: u64) -> PeerStatus {
         in_step: divergent_ms == 0,
         seen_hash: None,
         lag: 0,
+        lag_age: std::time::Duration::ZERO,
         behind: divergent_ms / 1000,
         divergent_ms,
         link: None,
@@ -46,6 +47,7 @@ fn verdict(others: [(MemberState, u64); 2], change: impl FnOnce(&mut Status)) ->
     let peers = ["b", "c"].iter().zip(others).map(|(name, (_, divergent))| peer(name, divergent));
     let mut status = Status {
         is_caught_up: true,
+        unsent: Vec::new(),
         me: members[0].clone(),
         disk_full: false,
         disk_low: false,
@@ -113,6 +115,7 @@ fn a_verdict_names_what_needs_attention_and_what_to_do() {
 fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
     let status = Status {
         is_caught_up: true,
+        unsent: Vec::new(),
         me: member("a", MemberState::Alive),
         disk_full: false,
         disk_low: false,

@@ -254,6 +254,8 @@ pub enum ClientCommand {
         #[arg(default_value = "", value_parser = keys::parse_prefix())]
         prefix: KeyPrefix,
     },
+    /// List the writes that have not left this node yet
+    Unsent,
     /// Show the versions of a key on every member, the winner first
     Explain {
         /// The key, such as users/john

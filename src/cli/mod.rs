@@ -28,6 +28,7 @@ mod show;
 mod sizes;
 mod status;
 mod transfer;
+mod unsent;
 mod value;
 mod watch;
 

@@ -89,6 +89,7 @@ impl ClientSession {
                 let answer = client.read("/conflicts", &[("prefix", prefix.0.clone())])?;
                 show(output, &answer, conflicts_table)
             }
+            ClientCommand::Unsent => super::unsent::unsent(client, output),
             ClientCommand::Explain { key } => explain::explain(client, output, key),
             ClientCommand::Sync { peer, prefix, dry_run } => {
                 let mut parameters = vec![("peer", peer.clone().into_bytes()), ("prefix", prefix.0.clone())];

@@ -29,6 +29,20 @@ struct Summary {
     node: StatusNode,
     /// Missing at a node before 0.1.7.
     keeper: Option<StatusKeeper>,
+    /// Missing at a node before 0.1.11.
+    #[serde(default)]
+    unsent: u64,
+    #[serde(default)]
+    peers: Vec<StatusPeer>,
+}
+
+#[derive(Deserialize)]
+struct StatusPeer {
+    id: String,
+    #[serde(default)]
+    lag: u64,
+    /// Missing at a node before 0.1.11.
+    lag_age_ms: Option<u64>,
 }
 
 #[derive(Deserialize)]
@@ -89,7 +103,25 @@ impl Summary {
         ]);
         lines.extend(self.keeper.as_ref().map(|keeper| format!("keeper   {}: {}", keeper.id, keeper.reason)));
         lines.extend(self.level.as_ref().map(StatusLevel::text));
+        if self.unsent > 0 {
+            lines.push(format!(
+                "unsent   {} writes are only on this node; `reknit unsent` lists them",
+                self.unsent
+            ));
+        }
+        lines.extend(self.lag_lines());
         lines.join("\n") + "\n"
+    }
+
+    /// A line for each peer that lacks a write, the longest delay first.
+    fn lag_lines(&self) -> Vec<String> {
+        let mut lagging = Vec::from_iter(self.peers.iter().filter(|peer| peer.lag > 0));
+        lagging.sort_by_key(|peer| std::cmp::Reverse(peer.lag_age_ms));
+        let line = |peer: &StatusPeer| {
+            let age = crate::api::span_text(Duration::from_millis(peer.lag_age_ms?));
+            Some(format!("lag      {} lacks {} writes, the oldest for {age}", peer.id, peer.lag))
+        };
+        lagging.into_iter().filter_map(line).collect()
     }
 }
 

@@ -149,6 +149,9 @@ impl Config {
                 sync_interval: self.sync_interval,
                 catchup_interval: self.catchup_interval,
                 throttle_delay: Duration::from_millis(self.throttle_delay_ms),
+                // An operator who asks for a longer pause wants a slow copy.
+                throttles_every_copy: Duration::from_millis(self.throttle_delay_ms)
+                    > settings.timing.throttle_delay,
                 fetch_delay: Duration::from_millis(self.fetch_delay_ms),
                 ..settings.timing
             },

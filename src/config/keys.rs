@@ -494,7 +494,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "throttle_delay_ms",
-        about: "Pause after a message with entries, in sync sessions and in the bootstrap of a new node [milliseconds, default: 100]",
+        about: "Pause after a message with entries, in sync sessions and in a first copy. Up to the default, a copy pauses only for a busy or far source [milliseconds, default: 100]",
         list: false,
         sets: &[],
         set: |draft, given| given.one(values::delay_ms).map(|delay| draft.config.throttle_delay_ms = delay),

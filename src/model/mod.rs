@@ -73,6 +73,7 @@ pub use request::{
 };
 pub(crate) use request_form::{KeyAccess, RequestTarget};
 pub use row::Row;
+pub(crate) use status::PeerDistance;
 pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
 pub use timing::Timing;

@@ -6,6 +6,7 @@ use super::key::Key;
 use super::member::{Member, NodeId};
 use super::time::{Stamp, WallTime};
 use super::trouble::Trouble;
+use super::{DotSet, PartitionId};
 
 /// One row of the member table.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -58,8 +59,23 @@ pub struct Status {
     pub troubles: Vec<Trouble>,
     /// The replication state per peer.
     pub peers: Vec<PeerStatus>,
+    /// The versions that no other member is known to have, for each replica with any.
+    pub unsent: Vec<(PartitionId, DotSet)>,
     /// All counters since the start, by name.
     pub counters: Vec<(&'static str, u64)>,
+}
+
+impl Status {
+    /// The number of writes that have not left this node.
+    pub fn unsent_count(&self) -> u64 {
+        self.unsent.iter().map(|(_, dots)| dots.count()).sum()
+    }
+
+    pub(crate) fn add_unsent(&mut self, partition: PartitionId, dots: DotSet) {
+        if dots.run_count() > 0 {
+            self.unsent.push((partition, dots));
+        }
+    }
 }
 
 /// The node that hands out queues.
@@ -103,9 +119,11 @@ pub struct PeerStatus {
     pub seen_hash: Option<u64>,
     /// The number of versions that this node has seen and the peer is not known to have.
     pub lag: u64,
+    /// The time for which this node has had the oldest of these versions.
+    pub lag_age: Duration,
     /// The number of versions that the peer has seen and this node has not.
     pub behind: u64,
-    /// The time in milliseconds since both nodes last had the same data.
+    /// The time in milliseconds for which one of the two nodes has lacked a version of the other.
     pub divergent_ms: u64,
     /// Whether a sync session with the peer is running.
     pub in_session: bool,
@@ -113,6 +131,27 @@ pub struct PeerStatus {
     pub last_session: Option<(u64, SyncReport)>,
     /// The path to the peer, if there is one.
     pub link: Option<LinkStatus>,
+}
+
+/// How far one replica is from that of a peer. The fields are those of [`PeerStatus`].
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PeerDistance {
+    pub lag: u64,
+    pub lag_age: Duration,
+    pub behind: u64,
+    pub in_step: bool,
+    pub divergent: Duration,
+}
+
+impl PeerStatus {
+    /// Adds the replica of a partition.
+    pub(crate) fn add(&mut self, distance: PeerDistance) {
+        self.lag += distance.lag;
+        self.lag_age = self.lag_age.max(distance.lag_age);
+        self.behind += distance.behind;
+        self.in_step &= distance.in_step;
+        self.divergent_ms = self.divergent_ms.max(distance.divergent.as_millis() as u64);
+    }
 }
 
 /// The path to a peer, and the transfer on it.

@@ -31,6 +31,8 @@ pub struct Timing {
     pub tombstone_grace: Duration,
     /// Pause of a sync session after a message with entries.
     pub throttle_delay: Duration,
+    /// Whether a first copy makes this pause after each step, and not only if its source is busy or far.
+    pub throttles_every_copy: bool,
     /// Pause before a sync session answers a request for rows.
     pub fetch_delay: Duration,
     /// Time between two chunks that the scrub checks. `None` disables the scrub.
@@ -60,6 +62,7 @@ impl Default for Timing {
             forget_after: Duration::from_secs(30 * 24 * 3600),
             tombstone_grace: Duration::from_secs(3600),
             throttle_delay: Duration::from_millis(100),
+            throttles_every_copy: false,
             fetch_delay: Duration::from_millis(50),
             scrub_interval: Some(Duration::from_secs(1)),
         }

@@ -36,6 +36,8 @@ pub enum TroubleKind {
     ExpiringCertificate(CertificateRole, WallTime),
     /// A certificate of the member has expired, at this time.
     ExpiredCertificate(CertificateRole, WallTime),
+    /// It was a member when the backup of this node was taken, and this node has not met that cluster since its restore.
+    FormerMember,
 }
 
 /// The place of a certificate in the chain of a node.

@@ -496,28 +496,24 @@ impl<S: Storage> Node<S> {
         let peers = others.filter(|member| member.state <= MemberState::Down).map(|member| {
             // The hub knows how far the members behind it are.
             let source = hub_of(&self.cx, &member.id).unwrap_or(&member.id);
-            let (lag, behind) = self.handshakes.apart(source, self.cx.replica.seen());
-            let (stream, in_step) = self.replication.pulls().status(source);
+            let distance = self.distance_to(&self.cx.store, self.cx.now, &member.id)?;
             let (in_session, last) = self.sync.sessions().status(&member.id);
-            PeerStatus {
+            Ok(PeerStatus {
                 id: member.id.clone(),
-                stream,
-                in_step: in_step && lag + behind == 0,
+                stream: self.replication.pulls().status(source).0,
+                in_step: distance.in_step,
                 seen_hash: self.replication.pulls().digest(&member.id),
-                lag,
-                behind,
-                divergent_ms: millis(self.replication.pulls().divergent_for(
-                    self.cx.now,
-                    source,
-                    lag + behind > 0,
-                )),
+                lag: distance.lag,
+                lag_age: distance.lag_age,
+                behind: distance.behind,
+                divergent_ms: millis(distance.divergent),
                 in_session,
                 link: self.links().status(&member.id).cloned(),
                 last_session: last
                     .map(|ended| (millis(self.cx.now.mono.since(ended.at)), ended.report.clone())),
-            }
+            })
         });
-        let peers = peers.collect();
+        let peers = peers.collect::<Result<_, StorageError>>()?;
         let troubles = self.troubles()?;
         let seen = self.cx.replica.seen();
         let mut status = Status {
@@ -539,9 +535,11 @@ impl<S: Storage> Node<S> {
             dots_seen: seen.count(),
             high_water: self.cx.replica.clock().high_water(),
             peers,
+            unsent: Vec::new(),
             counters: self.cx.out.counters(),
             seen_hash: self.cx.replica.seen_digest(),
         };
+        status.add_unsent(crate::model::PartitionId::UNPLACED, self.unsent());
         scan::add_damaged_keys(&mut status, &self.cx.store)?;
         Ok(status)
     }

@@ -123,6 +123,15 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
+    /// Looks for garbage soon if a far peer has collected more. A ship may be gone again before its next regular look.
+    pub(super) fn follow_far_collection(&mut self, peer: &NodeId) {
+        let own = self.cx.replica.collected();
+        let is_ahead = self.handshakes.collected_by(peer).is_some_and(|theirs| !own.includes(theirs));
+        if is_ahead && self.links().is_known_as_far(peer) {
+            self.deletes.hurry(self.cx.now);
+        }
+    }
+
     pub(super) fn tick_handshakes(&mut self) {
         if is_due(self.handshakes.next_wakeup(), self.cx.now) {
             self.handshakes.on_tick(&mut self.cx);
@@ -174,7 +183,7 @@ impl<S: Storage> Node<S> {
     }
 
     /// Whether a peer has a fork of which this node lacks a part. If it collected the rest, it would refuse both.
-    pub(super) fn awaits_branch(&mut self) -> bool {
+    fn awaits_branch(&mut self) -> bool {
         if self.cx.replica.branch_missed_at.is_some_and(|at| self.has_compared_since(at)) {
             self.cx.replica.branch_missed_at = None;
         }
@@ -187,7 +196,7 @@ impl<S: Storage> Node<S> {
         self.deletes.host_awaits_evidence || self.cx.membership.is_rising_to(Feature::Evidence.level())
     }
 
-    pub(crate) fn set_host_awaits_evidence(&mut self, awaits: bool) {
+    pub(super) fn set_host_awaits_evidence(&mut self, awaits: bool) {
         self.deletes.host_awaits_evidence = awaits;
     }
 

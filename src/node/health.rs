@@ -69,6 +69,11 @@ impl<S: Storage> Node<S> {
     pub(super) fn troubles(&mut self) -> Result<Vec<Trouble>, StorageError> {
         let mut troubles: Vec<Trouble> = self.all_damage()?.troubles(&self.settings.id).collect();
         troubles.extend(self.health.checkups.iter().flat_map(|checkups| checkups.troubles(&self.cx)));
+        let unmet = |member: &NodeId| Trouble {
+            member: member.clone(),
+            kind: crate::model::TroubleKind::FormerMember,
+        };
+        troubles.extend(self.cx.membership.former_members().map(unmet));
         Ok(troubles)
     }
 

@@ -54,6 +54,7 @@ use crate::storage::rows::{self};
 use crate::storage::{Batch, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use gossip::LEAVE_PATIENCE;
+pub(crate) use partition::HostState;
 #[doc(hidden)]
 pub use pulse::Pulse;
 #[doc(hidden)]
@@ -173,14 +174,16 @@ impl<S: Storage> Node<S> {
         let timing = settings.timing.clone();
         let membership = Membership::load(me, known, settings.seeds.clone(), timing.clone(), now, &mut rng)
             .with_members_max(settings.bounds.members)
-            .with_old_names(rows::old_names(&store)?);
+            .with_old_names(rows::old_names(&store)?)
+            .with_former_members(rows::former_members::load(&store)?);
         let mut handshakes =
             Handshakes::new(timing.clone(), settings.data_digest(), &mut rng).at_level(format.level());
+        handshakes.load_progress(&store)?;
         let mut cx = Context { now, store, replica, membership, rng, out };
         let mut node = Node {
             space: space::SpacePart::new(identity.high_water, now),
             gossip: gossip::GossipPart::new(identity, rows::age::load(&cx.store)?, format, &timing, now),
-            replication: replication::ReplicationPart::new(&settings, lag, now),
+            replication: replication::ReplicationPart::new(&settings, lag, &cx.replica, now),
             sync: sync::SyncPart::new(&settings, now),
             conflicts: conflicts::ConflictPart::load(&mut cx, &settings)?,
             deletes: deletes::DeletePart::load(&mut cx, &mut handshakes, &timing)?,
@@ -302,6 +305,7 @@ impl<S: Storage> Node<S> {
         self.cx.replica.save_unshared(&mut batch, is_standalone);
         self.cx.membership.save(&mut batch);
         self.conflicts.save(&mut batch);
+        self.follow_progress(&mut batch);
         self.save_identity(&mut batch);
         if batch.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
     }
@@ -332,6 +336,8 @@ mod boot_count_tests;
 mod conversation_tests;
 #[cfg(test)]
 mod disk_full_tests;
+#[cfg(test)]
+mod fleet_tests;
 #[cfg(test)]
 mod health_tests;
 #[cfg(test)]

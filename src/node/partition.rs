@@ -8,7 +8,15 @@ use super::{Level, Node};
 use crate::model::{Address, Dot, Member, MemberPlacement, NodeId, Now, QuorumState, Stamp};
 use crate::protocol::completeness::Completeness;
 use crate::protocol::membership::Membership;
-use crate::storage::Storage;
+use crate::storage::{Storage, StorageError};
+
+/// The state of a node that all its replicas of partitions follow.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct HostState {
+    level: crate::model::ClusterLevel,
+    awaits_evidence: bool,
+    awaits_former_members: bool,
+}
 
 impl<S: Storage> Node<S> {
     /// The member table.
@@ -102,6 +110,21 @@ impl<S: Storage> Node<S> {
 
     pub(crate) fn state(&self) -> Completeness {
         self.cx.replica.state()
+    }
+
+    /// The state of this node that its replicas follow.
+    pub(crate) fn as_host(&self) -> HostState {
+        HostState {
+            level: self.cluster_level(),
+            awaits_evidence: self.awaits_evidence(),
+            awaits_former_members: self.cx.membership.awaits_former_members(),
+        }
+    }
+
+    pub(crate) fn follow_host_state(&mut self, now: Now, host: HostState) -> Result<(), StorageError> {
+        self.set_host_awaits_evidence(host.awaits_evidence);
+        self.cx.membership.set_host_awaits_former_members(host.awaits_former_members);
+        self.follow_level(now, host.level)
     }
 
     /// The other members that are not removed. For each, the number of versions that it lacks, the number that this node

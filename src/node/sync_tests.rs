@@ -330,6 +330,7 @@ fn joined_by_an_empty_node() -> Cluster {
         settings.stream_credit = 2048;
         settings.bootstrap_window = Duration::from_secs(50);
         settings.timing.throttle_delay = Duration::from_millis(100);
+        settings.timing.throttles_every_copy = true;
     });
     for node in ['a', 'b'] {
         cluster.crash(node);

@@ -24,6 +24,10 @@ pub(super) enum NodeTimer {
     /// Set while writes wait for further ones, to share a push.
     Push,
     CopyWait,
+    /// The end of a period of writes, by which delays are measured.
+    Period,
+    /// Set while confirmations of peers are not stored.
+    SaveProgress,
     /// The only periodic one. It stands last.
     Scrub,
 }

@@ -193,6 +193,11 @@ fn another_voter_asks_only_if_no_result_arrives() {
             c: push k=green @1000.1.c2 joined 3000 votes 2 for c1
               send c: durable c2
             after 20s
+              7000 send b: meet seen b1 c1..2
+              7000 send c: meet seen b1 c1..2
+              at the latest level:
+                7000 send b: meet seen a1 b1 c1..2
+                7000 send c: meet seen a1 b1 c1..2
         "#]],
     );
 }

@@ -83,7 +83,8 @@ fn timers(cluster: &PartitionedCluster) -> usize {
 fn idle_partitions_have_no_timer_and_no_sync_session() {
     let mut cluster = PartitionedCluster::with_rules("a b c", 4, vec![rule("", 16, 3, None)]);
     cluster.put('a', "k", "1");
-    cluster.run(secs(5));
+    // The last timer stores what the peers have confirmed.
+    cluster.run(secs(25));
     assert_eq!(timers(&cluster), 0);
     let before = cluster.partition_messages();
     cluster.run(Timing::default().sync_interval);

@@ -127,10 +127,8 @@ pub struct PartitionedNode<S> {
     has_unsaved_readable: bool,
     /// Whether the events of replicas with level `info` are reported, too.
     reports_all: bool,
-    /// The cluster level that all replicas have reached.
-    replicas_level: ClusterLevel,
-    /// Whether they were told that it is about to allow evidence of deletes.
-    replicas_await_evidence: bool,
+    /// The state of this node that all replicas were told last.
+    replicas_know: Option<crate::node::HostState>,
     outputs: Vec<Output>,
 }
 
@@ -176,8 +174,7 @@ impl<S: Storage> PartitionedNode<S> {
         let (stored, dropped) = (partition::stored_partitions(disk)?, partition::dropped(disk)?);
         let cursors = KeptCursors::load(disk)?;
         let mut node = PartitionedNode {
-            replicas_level: main.cluster_level(),
-            replicas_await_evidence: false,
+            replicas_know: None,
             upkeep: Upkeep::new(&settings.timing, now),
             main,
             settings,
@@ -222,6 +219,7 @@ impl<S: Storage> PartitionedNode<S> {
                 node.open_replica(now, partition, Vec::new())?;
             }
         }
+        node.spread_level(now)?;
         // The owners depend on the record of this node, too.
         node.announce(now);
         node.arrivals = MemberArrivals::after(node.candidates_without(None));
@@ -267,18 +265,15 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Brings all replicas to the cluster level of this node.
     fn spread_level(&mut self, now: Now) -> Result<(), StorageError> {
-        let level = self.cluster_level();
-        let awaits_evidence = self.main.awaits_evidence();
-        if (self.replicas_level, self.replicas_await_evidence) == (level, awaits_evidence) {
+        if self.main.is_blank() && self.held.values().any(|held| held.node.has_data()) {
+            self.main.note_data_of_partitions();
+        }
+        let host = self.main.as_host();
+        if self.replicas_know.replace(host) == Some(host) {
             return Ok(());
         }
-        self.replicas_level = level;
-        self.replicas_await_evidence = awaits_evidence;
         for partition in self.held.keys().copied().collect::<Vec<_>>() {
-            self.run(partition, |node| {
-                node.set_host_awaits_evidence(awaits_evidence);
-                node.follow_level(now, level)
-            })?;
+            self.run(partition, |node| node.follow_host_state(now, host))?;
         }
         Ok(())
     }
@@ -520,7 +515,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
         for output in outputs {
             match output {
                 Output::Reply { id, reply } => {
-                    let reply = self.with_partitions(reply)?;
+                    let reply = self.with_partitions(now, reply)?;
                     self.on_reply(now, id, reply)?;
                 }
                 Output::Stop => {

@@ -241,8 +241,7 @@ impl<S: Storage> PartitionedNode<S> {
             store.apply(batch)?;
         }
         let mut node = Node::open(store, settings, rng, now)?;
-        node.follow_level(now, self.cluster_level())?;
-        node.set_host_awaits_evidence(self.replicas_await_evidence);
+        node.follow_host_state(now, self.main.as_host())?;
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);
@@ -512,7 +511,7 @@ impl<S: Storage> PartitionedNode<S> {
     ///
     /// # Errors
     /// The disk failed.
-    pub(super) fn with_partitions(&self, reply: Reply) -> Result<Reply, StorageError> {
+    pub(super) fn with_partitions(&self, now: Now, reply: Reply) -> Result<Reply, StorageError> {
         let Reply::Status(mut status) = reply else { return Ok(reply) };
         for partition in self.held.keys() {
             scan::add_damaged_keys(&mut status, &PartitionReader::new(self.store(), *partition))?;
@@ -534,12 +533,13 @@ impl<S: Storage> PartitionedNode<S> {
             .map(|held| &held.node)
             .filter(is_due)
             .all(|node| node.is_caught_up(self.last_look));
-        for (id, lag, behind, in_step) in self.held.values().flat_map(|held| held.node.distances()) {
-            if let Some(peer) = status.peers.iter_mut().find(|peer| peer.id == id) {
-                peer.lag += lag;
-                peer.behind += behind;
-                peer.in_step &= in_step;
+        for (partition, held) in &self.held {
+            let rows = PartitionReader::new(self.store(), *partition);
+            let members = held.node.membership().counted();
+            for peer in status.peers.iter_mut().filter(|peer| members.contains(&peer.id)) {
+                peer.add(held.node.distance_to(&rows, now, &peer.id)?);
             }
+            status.add_unsent(*partition, held.node.unsent());
         }
         let ids = self.own.placement.partitions().iter();
         let unserved = ids.filter(|id| !self.serves(**id) && self.serving_members(**id).is_empty());

@@ -7,12 +7,13 @@ use super::PartitionedNode;
 use super::spreading::Recipient;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
+use crate::model::procedure::RecordPart;
 use crate::model::{
     Causality, Dot, Feature, Key, Member, MemberState, NamedRefusal, NodeId, Now, PartitionId, Refusal,
     ReplicaState, Reply, Request, Version,
 };
 use crate::node::Node;
-use crate::node::procedure::NeededWrites;
+use crate::node::procedure::{NeededWrites, ProcedureRows};
 use crate::storage::partition::PartitionStore;
 use crate::storage::{DiskRoom, Storage, StorageError};
 
@@ -23,6 +24,9 @@ impl<S: Storage> PartitionedNode<S> {
         recipient: Recipient,
         request: KeeperRequest,
     ) -> Result<(), StorageError> {
+        if let KeeperRequest::Holders(keys, _) = &request {
+            keys.iter().try_for_each(|key| self.name_own_value(now, key))?;
+        }
         let of = |key: &Key| self.own.placement.partition_of(key.as_bytes());
         let has_left_out = || self.main.has_left_out() || self.held.values().any(|it| it.node.has_left_out());
         let reply = match &request {
@@ -67,6 +71,21 @@ impl<S: Storage> PartitionedNode<S> {
             _ => return self.deliver_here(now, PartitionId::UNPLACED, Request::Keeper(request), recipient),
         };
         self.answer(now, recipient, reply)
+    }
+
+    /// Lets the next call name the value that this node has for one of its keys. Its clients may have read that value, so the
+    /// node that runs the call must not take the key for absent.
+    fn name_own_value(&mut self, now: Now, key: &Key) -> Result<(), StorageError> {
+        let partition = self.own.placement.partition_of(key.as_bytes());
+        let replica = self.replica_serving(partition).filter(|_| partition != PartitionId::UNPLACED);
+        let Some(replica) = replica else { return Ok(()) };
+        let Some(record) = self.record(key, RecordPart::Head)? else { return Ok(()) };
+        // The receiver also waits for all earlier writes of that origin, so this node must be able to send them.
+        let dots = record.versions().iter().map(|version| version.dot).filter(|dot| replica.has_up_to(*dot));
+        for dot in Vec::from_iter(dots) {
+            self.main.queues.note_needed(now.mono, partition, dot);
+        }
+        Ok(())
     }
 
     fn common_holders(&self, partitions: &BTreeSet<PartitionId>) -> Result<Vec<Option<NodeId>>, Refusal> {

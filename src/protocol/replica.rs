@@ -186,6 +186,8 @@ pub struct Replica {
     pub(crate) histories_with_deletes: BTreeSet<Key>,
     /// The time at which a merge last showed that a part of a fork is not here. Only a sync session brings it.
     pub(crate) branch_missed_at: Option<crate::model::Instant>,
+    /// Whether a merge has shown that the base of a fork is not here, or has brought one back.
+    pub(crate) has_fork_base_changed: bool,
     /// Whether the format allows records with a shelf.
     has_shelves: bool,
     /// Events about concurrent values and forks in histories: name and text.
@@ -260,6 +262,7 @@ impl Replica {
             owed_notes: Vec::new(),
             histories_with_deletes: BTreeSet::new(),
             branch_missed_at: None,
+            has_fork_base_changed: false,
             has_shelves: false,
             notices: Vec::new(),
             decisions: Decisions::default(),

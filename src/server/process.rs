@@ -240,9 +240,9 @@ fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerE
 
 /// Lets new connections read the stored member table.
 fn show_members(peers: &Peers, reader: SharedReader) {
-    peers.find_members_with(move |id| {
+    peers.find_members_with(move || {
         let table = reader.read(|disk| rows::members(disk)).ok()?;
-        table.into_iter().map(|row| row.member).find(|member| member.id == *id)
+        Some(table.into_iter().map(|row| row.member).collect())
     });
 }
 

@@ -261,15 +261,16 @@ pub fn restore(source: &mut dyn io::Read, store: &mut impl Storage) -> Result<Ba
     Ok(size)
 }
 
-/// Stores the rows of a backup as they are, apart from the identity and the members.
+/// Stores the rows of a backup as they are, apart from the identity and the members. Only the names of these stay.
 pub(super) fn copy_rows(
     source: &mut dyn io::Read,
     store: &mut impl Storage,
 ) -> Result<BackupContent, BackupError> {
     let mut batch = Batch::default();
     let mut bytes = 0;
+    let mut members = rows::former_members::BackupMembers::default();
     let counted = read(source, |table, key, value| {
-        if table == Table::Members || rows::is_identity(table, &key) {
+        if members.take(table, &key, &value) {
             return Ok(());
         }
         bytes += key.len() + value.len();
@@ -284,6 +285,9 @@ pub(super) fn copy_rows(
     // Without the identity, nothing would show that they are outdated.
     if matches!(counted.policies()?, StoredPolicies::Outdated(_)) {
         rows::policies::remove(&mut batch);
+    }
+    if !counted.is_format_1 {
+        members.put(&mut batch);
     }
     store.apply(batch)?;
     store.persist()?;

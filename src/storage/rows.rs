@@ -11,6 +11,7 @@ mod causality;
 mod cell;
 pub(super) mod cursor;
 pub(crate) mod evidence;
+pub(crate) mod former_members;
 mod identity;
 pub(crate) mod late;
 mod log;
@@ -18,6 +19,7 @@ mod loose;
 mod member;
 pub(crate) mod outlook;
 pub(crate) mod policies;
+pub(crate) mod progress;
 mod quarantine;
 #[doc(hidden)]
 pub mod rebuilt;

@@ -38,11 +38,12 @@ impl Store {
     }
 
     fn level_up_to(&self, wanted: ClusterLevel) -> Result<ClusterLevel, StoreError> {
-        if self.0.level.known.load(Ordering::Relaxed) >= wanted.number() {
+        let events = self.0.notifier.node_events();
+        if self.0.level.known_after(events) >= wanted.number() {
             return Ok(wanted);
         }
         let level = self.snapshot(|disk| Ok(format::of(disk)?.level()))?;
-        self.0.level.known.fetch_max(level.number(), Ordering::Relaxed);
+        self.0.level.note(events, level.number());
         Ok(level.min(wanted))
     }
 

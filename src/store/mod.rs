@@ -60,6 +60,8 @@ mod transact;
 mod transaction;
 mod transfer;
 mod unchanged;
+#[cfg(feature = "server")]
+mod unsent;
 mod value;
 mod waiter;
 mod waiter_table;
@@ -111,6 +113,8 @@ pub(crate) use transaction::{Collection, ElementNeed, ElementRange, KeyTransacti
 pub(crate) use transfer::{
     BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
 };
+#[cfg(feature = "server")]
+pub(crate) use unsent::{UnsentPosition, UnsentWrite};
 pub use value::{KeyValue, Tag};
 pub(crate) use waiter_table::KeySelection;
 pub use watch::{Changes, Watch};

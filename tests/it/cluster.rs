@@ -50,6 +50,30 @@ fn a_write_is_readable_on_another_node_within_a_second() {
 }
 
 #[test]
+fn a_node_lists_the_writes_that_have_not_left_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let [node1, mut node2, mut node3] = three_nodes(&folder);
+    assert_eq!(node1.http.put("/kv/sent?ack=3", "application/json", b"1").status, 200);
+    node2.kill();
+    node3.kill();
+    for key in ["a", "b", "a", "c"] {
+        node1.http.put_json(&format!("/kv/{key}"), &json!(1));
+    }
+    node1.http.delete("/kv/c");
+
+    let first = node1.http.get("/unsent?limit=2").json();
+    let rest = node1.http.get(&format!("/unsent?start={}", first["next"].as_str().unwrap())).json();
+
+    let items = [&first, &rest].into_iter().flat_map(|page| page["items"].as_array().unwrap());
+    let items = Vec::from_iter(items.map(|item| json!([item["key"], item["deleted"]])));
+    assert_eq!(json!(items), json!([["b", false], ["a", false], ["c", true]]));
+    assert_eq!((&first["count"], &rest["next"]), (&json!(5), &json!(null)));
+    assert_eq!(node1.http.get("/status").json()["unsent"], 5);
+    assert!(node1.http.get("/metrics").text().contains("reknit_unsent_writes 5"));
+    assert_eq!(node1.http.get("/unsent?start=nonsense").status, 400);
+}
+
+#[test]
 fn a_write_waits_for_the_requested_number_of_nodes() {
     let folder = tempfile::tempdir().unwrap();
     let [node1, node2, node3] = three_nodes(&folder);

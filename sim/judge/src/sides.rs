@@ -54,7 +54,8 @@ impl<'a> Case<'a> {
             return sides.is_older;
         }
         // Below the level of sides, age may have decided.
-        sides.is_larger() && (sides.is_older || self.has_level(SIDES_LEVEL, edit.at.began.min(rival.at.began)))
+        sides.is_larger()
+            && (sides.is_older || self.has_level(SIDES_LEVEL, edit.at.began.min(rival.at.began)))
     }
 
     /// Whether two edits have raced on one side, and most members had both before their only rival could arrive.

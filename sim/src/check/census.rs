@@ -46,7 +46,8 @@ impl CallScope {
         // The referee judges collections, unless a lasting string hides them.
         let owners: BTreeSet<Key> = records.iter().filter_map(|(key, _)| key.owner()).collect();
         records.retain(|(key, record)| {
-            let is_lasting = matches!(record.versions(), [only] if !only.tombstone && only.expires_at.is_none());
+            let is_lasting =
+                matches!(record.versions(), [only] if !only.tombstone && only.expires_at.is_none());
             *record != Record::Absent && key.owner().is_none() && (is_lasting || !owners.contains(key))
         });
         Ok(records.into_iter().collect())

@@ -1,6 +1,6 @@
-//! ARRIVES and THRIFT: between sites, data takes about the time and the bytes that its links need for it.
+//! ARRIVES and THRIFT: between sites, data takes about the time and the bytes that its links need for it. QUEUED: it waits on the disk.
 //!
-//! Both bounds follow from the scenario alone, and not from anything that the nodes do.
+//! All bounds follow from the scenario alone, and not from anything that the nodes do.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use reknit::model::Ack;
 
 use super::Finding;
-use super::promises::{ARRIVES, THRIFT};
+use super::promises::{ARRIVES, QUEUED, THRIFT};
 use crate::scenario::calls::{ApplyPart, CallKind, PartAction, StoreCall};
 use crate::scenario::sites::SiteLink;
 use crate::scenario::{Boundary, ProcessStep, Scenario, Step};
@@ -30,11 +30,21 @@ const START: Duration = Duration::from_secs(30);
 /// A plain transfer also needs these round trips: TCP, TLS, the request and the slow start.
 const PLAIN_ROUND_TRIPS: u32 = 6;
 
+/// A step of a transfer has at most the bytes of this many round trips, each with the time that a line may queue.
+const STEP_ROUND_TRIPS: u64 = 40;
+const LINE_QUEUE: Duration = Duration::from_millis(250);
+/// It has these bytes on any line, until that is measured.
+const STEP_BYTES_MIN: u64 = 300_000;
+
 /// The work that a scenario gives its links.
 #[derive(Debug, Default)]
 pub(crate) struct LinkWork {
     /// The bytes of all versions, as often as they have to cross one link.
     data: u64,
+    /// The bytes of the largest write.
+    largest: u64,
+    /// The replicas of one node.
+    own_replicas: u64,
     exchanges: u64,
     /// Starts and returns of nodes.
     arrivals: u64,
@@ -48,6 +58,7 @@ impl LinkWork {
         let partitions =
             scenario.placements().map(|rules| rules.partitions().len() as u64).max().unwrap_or(0);
         let mut work = LinkWork { arrivals: 2, replicas: nodes * (1 + partitions), ..LinkWork::default() };
+        work.own_replicas = 1 + partitions;
         // With rules, a write goes to an owner and from there to the others.
         let (mut crossings, mut moments) = (if partitions > 0 { nodes } else { 1 }, BTreeSet::new());
         for timed in &scenario.timeline {
@@ -83,6 +94,7 @@ impl LinkWork {
                 }
             };
             work.data += bytes as u64 + VERSION_BYTES;
+            work.largest = work.largest.max(bytes as u64);
             work.exchanges += if ack == Ack::Local && partitions == 0 {
                 u64::from(moments.insert(timed.at))
             } else {
@@ -110,6 +122,15 @@ impl LinkWork {
             ARRIVES,
             format!("the replicas still differ after {} s, which their links allow", allowed.as_secs()),
         )
+    }
+
+    /// Judges the bytes that wait for a link. Each replica may have a step and a push under way in each direction.
+    pub fn judge_queue(&self, link: &SiteLink, bytes: u64) -> Option<Finding> {
+        let round_trip = link.kbit * (link.round_trip + LINE_QUEUE).as_millis() as u64 / 8;
+        let step = (round_trip * STEP_ROUND_TRIPS).max(STEP_BYTES_MIN);
+        let allowed = self.own_replicas * 2 * (step + 2 * self.largest);
+        (bytes > allowed)
+            .then(|| Finding::new(QUEUED, format!("{bytes} bytes wait for {link}, more than {allowed}")))
     }
 
     /// Judges the bytes that have crossed a link until `at`.
@@ -159,5 +180,7 @@ mod tests {
         assert_eq!(LinkWork::judge_time(START).code, "ARRIVES");
         let code = |bytes| work.judge_bytes(&scenario, &links[0], START, bytes).map(|finding| finding.code);
         assert_eq!([code(1_300_000), code(1_400_000)], [None, Some("THRIFT")]);
+        let code = |bytes| work.judge_queue(&links[0], bytes).map(|finding| finding.code);
+        assert_eq!([code(4_900_000), code(5_100_000)], [None, Some("QUEUED")]);
     }
 }

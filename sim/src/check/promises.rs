@@ -70,6 +70,7 @@ promises! {
     ALIVE = "ALIVE": "a node did not reply to a read after all faults had ended";
     QUIET = "QUIET": "nodes in sync sent data, or more frames than probing needs";
     ARRIVES = "ARRIVES": "between sites, data took more than 1.5 times the time of its links, plus 30 s";
+    QUEUED = "QUEUED": "a node queued more for a link between sites than one step of a transfer and its largest value";
     THRIFT = "THRIFT": "a link between sites carried more than 1.3 times the data, plus a fixed share for probes and meetings";
     COST = "COST": "one input read more than 65,536 rows, or a pop more than 80; or, with `disk_size`: a timer or a request for one key read more than 10 MiB, such a request wrote 256 KiB beside its value, an idle node wrote, or the rows outgrew the disk";
     DELAY = "DELAY": "the requests of one turn exceeded its budget of rows; or, with `turn_rows` and before any fault: a node that worked was suspected, or a write waited for more than a few commands of each other client";

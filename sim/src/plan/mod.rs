@@ -16,6 +16,7 @@ pub(crate) mod damage;
 mod dense;
 mod faults;
 pub(crate) mod features;
+pub(crate) mod fleet;
 pub mod kinds;
 mod materialise;
 mod mixed;
@@ -86,6 +87,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         RANDOM_PAIRS => Some(|seed| drawn(stories::pairs::pair_run, seed)),
         costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
         damage::NAME => Some(|seed| drawn(damage::damage_run, seed)),
+        fleet::NAME => Some(|seed| drawn(fleet::fleet_run, seed)),
         queues::NAME => Some(|seed| drawn(queues::queues_run, seed)),
         turns::NAME => Some(|seed| drawn(turns::turns_run, seed)),
         unseen::NAME => Some(|seed| drawn(unseen::unseen_run, seed)),

@@ -7,7 +7,7 @@ use super::stories::pairs;
 use super::stories::variations::{self, Sources, VARIATION_OF, variation};
 use super::{
     RANDOM, RANDOM_COLLECTIONS, RANDOM_DENSE, RANDOM_MIXED, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY,
-    costs, damage, materialise, queues, random_runs_named, service, storm, turns, unseen,
+    costs, damage, fleet, materialise, queues, random_runs_named, service, storm, turns, unseen,
 };
 use crate::scenario::Scenario;
 use crate::scenario::parse::load;
@@ -26,20 +26,23 @@ struct SweepShare {
     millis: u64,
 }
 
-const SHARES: [SweepShare; 16] = [
+/// Variations get half. The rest follows the finds of `sim measure`, with a floor for each kind: the sample is small, and some kinds
+/// are alone in playing their subject.
+const SHARES: [SweepShare; 17] = [
     SweepShare { name: variations::NAME, percent: 50, millis: 75 },
-    SweepShare { name: pairs::NAME, percent: 2, millis: 20 },
-    SweepShare { name: RANDOM_TINY, percent: 7, millis: 110 },
-    SweepShare { name: damage::NAME, percent: 4, millis: 250 },
-    SweepShare { name: RANDOM, percent: 5, millis: 400 },
-    SweepShare { name: RANDOM_PLACEMENT, percent: 5, millis: 700 },
-    SweepShare { name: RANDOM_DENSE, percent: 5, millis: 450 },
-    SweepShare { name: RANDOM_COLLECTIONS, percent: 5, millis: 270 },
+    SweepShare { name: RANDOM_DENSE, percent: 14, millis: 450 },
+    SweepShare { name: RANDOM_COLLECTIONS, percent: 7, millis: 270 },
     SweepShare { name: RANDOM_MIXED, percent: 5, millis: 500 },
-    SweepShare { name: queues::NAME, percent: 3, millis: 1300 },
-    SweepShare { name: RANDOM_SITES, percent: 2, millis: 500 },
-    SweepShare { name: storm::NAME, percent: 2, millis: 450 },
-    SweepShare { name: service::NAME, percent: 2, millis: 400 },
+    SweepShare { name: service::NAME, percent: 4, millis: 400 },
+    SweepShare { name: RANDOM_TINY, percent: 4, millis: 110 },
+    SweepShare { name: RANDOM, percent: 2, millis: 400 },
+    SweepShare { name: RANDOM_PLACEMENT, percent: 2, millis: 700 },
+    SweepShare { name: damage::NAME, percent: 2, millis: 250 },
+    SweepShare { name: queues::NAME, percent: 2, millis: 1300 },
+    SweepShare { name: fleet::NAME, percent: 2, millis: 3000 },
+    SweepShare { name: RANDOM_SITES, percent: 1, millis: 500 },
+    SweepShare { name: storm::NAME, percent: 1, millis: 450 },
+    SweepShare { name: pairs::NAME, percent: 1, millis: 20 },
     SweepShare { name: costs::NAME, percent: 1, millis: 400 },
     SweepShare { name: turns::NAME, percent: 1, millis: 800 },
     SweepShare { name: unseen::NAME, percent: 1, millis: 150 },

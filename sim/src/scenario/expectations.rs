@@ -17,11 +17,11 @@ pub(super) const MEMBER_STATES: [(&str, Option<MemberState>); 5] = [
 
 /// The events that `event` can expect. With a misspelled name, `is absent` would always hold.
 pub(super) const EVENTS: &str = "\
-    address-reused bootstrap-finished bootstrap-serving bootstrap-stalled bootstrap-started \
+    address-reused backup-members-met bootstrap-finished bootstrap-serving bootstrap-stalled bootstrap-started \
     branch-discarded caught-up clock-set-back collision collision-vote corrupt-record-dropped \
     data-of-another-node delete-repeated disk-full disk-has-space disk-low draining forgotten-returned \
     garbage-collected history-forked history-truncated index-rebuilt invented-writes \
-    kept-without-evidence leave-cancelled leave-unconfirmed left-unconfirmed level-not-held level-raised \
+    kept-without-evidence leave-cancelled leave-unconfirmed left-unconfirmed level-lowered level-not-held level-raised \
     member-back member-down member-forgotten member-joined member-left member-moved member-refuted \
     member-rejoined member-suspect mode-changed name-conflict partition-gained partition-gaining \
     partition-losing partition-lost partitions-changed partitions-given-up policies-differ \

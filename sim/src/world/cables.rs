@@ -68,6 +68,10 @@ pub(super) fn cables(scenario: &Scenario) -> Cables {
 }
 
 impl Cable {
+    pub fn is_open(&self) -> bool {
+        self.connection.is_some()
+    }
+
     pub fn close(&mut self) {
         (self.connection, self.hangs_up) = (None, [false; 2]);
     }

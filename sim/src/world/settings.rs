@@ -84,7 +84,10 @@ pub(super) fn adopt(settings: &mut Settings, config: &Config, key: &str) {
         "read_only" => settings.mode = given.mode,
         "max_cluster_level" => settings.level_max = given.level_max,
         "max_ready_wait" => settings.ready_wait_max = given.ready_wait_max,
-        "throttle_delay_ms" => settings.timing.throttle_delay = given.timing.throttle_delay,
+        "throttle_delay_ms" => {
+            settings.timing.throttle_delay = given.timing.throttle_delay;
+            settings.timing.throttles_every_copy = true;
+        }
         "fetch_delay_ms" => settings.timing.fetch_delay = given.timing.fetch_delay,
         _ => {}
     }
@@ -129,6 +132,8 @@ fn short_timing(scrub_interval: Duration) -> Timing {
         vote_max: Duration::from_secs(1),
         forget_after: Duration::from_secs(30 * 24 * 3600),
         throttle_delay: Duration::from_millis(5),
+        // Faults and clients must meet copies that are under way.
+        throttles_every_copy: true,
         fetch_delay: Duration::from_millis(2),
         scrub_interval: Some(scrub_interval),
         tombstone_grace: Duration::from_secs(4),

@@ -306,6 +306,20 @@ pub const CONFLICTS: &[ApiOperation] = &[ApiOperation {
     problems: &[PARAMETERS, DISK, &[Code::KeyTooLong]],
 }];
 
+pub const UNSENT: &[ApiOperation] = &[ApiOperation {
+    method: "get",
+    id: "unsent",
+    about: "Lists the writes that no other member is known to have",
+    parameters: &[&START, &LIMIT_CONFLICTS],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "A page",
+        &[(media::JSON, BodyShape::Json(of::<crate::api::unsent::Unsent>))],
+    )],
+    problems: &[PARAMETERS, DISK],
+}];
+
 pub const BATCH: &[ApiOperation] = &[ApiOperation {
     method: "post",
     id: "batch",

@@ -21,6 +21,7 @@ use crate::model::release::Release;
 use crate::model::{Address, Member, NodeId};
 use crate::node::{Event, Level};
 use crate::protocol::identity::Belonging;
+use crate::protocol::identity::twins::KnownProcesses;
 
 /// Minimum time between two reports of the same kind of refusal.
 const REPORT_INTERVAL: Duration = Duration::from_secs(600);
@@ -50,8 +51,8 @@ pub struct PeersSettings {
     pub rng: [u8; 32],
 }
 
-/// Finds the record of a member.
-type MemberLookup = dyn Fn(&NodeId) -> Option<Member> + Send + Sync;
+/// Reads the records of the other members; `None` if the disk fails.
+type MemberLookup = dyn Fn() -> Option<Vec<Member>> + Send + Sync;
 
 /// The shared state of all connection tasks.
 pub struct PeerContext {
@@ -64,6 +65,7 @@ pub struct PeerContext {
     /// The release that each peer named last. Beyond [`ROUTES_MAX`], only connected peers stay.
     releases: Mutex<BTreeMap<NodeId, Release>>,
     expiries: Mutex<PeerExpiries>,
+    processes: Mutex<KnownProcesses>,
     clock: SystemClock,
     notifier: DurableNotifier,
     /// Notified when the key of the cluster has changed.
@@ -105,6 +107,7 @@ impl PeerContext {
             tls: settings.tls,
             releases: Mutex::default(),
             expiries: Mutex::default(),
+            processes: Mutex::default(),
             clock: SystemClock::start(),
             notifier: settings.notifier,
             new_key: Notify::new(),
@@ -188,6 +191,20 @@ impl PeerContext {
         Err(RefusalReason::NeedsCertificate.refuse(reason))
     }
 
+    /// Refuses a process while another one with its id and its address runs, and was here first. The member table tells
+    /// nodes with different addresses apart.
+    pub(super) fn check_twin(&self, peer: &Hello) -> Result<(), RefusedPeer> {
+        let connected = self.registry().process_at(&peer.id, &peer.address);
+        if self.processes.lock().expect("no holder panics").admits(&peer.id, peer.instance, connected) {
+            return Ok(());
+        }
+        let reason = format!(
+            "node id {} is already in use by another running node, perhaps a machine from the same image; give each its own `node_id`",
+            peer.id
+        );
+        Err(RefusalReason::IdTaken.refuse(reason))
+    }
+
     /// Takes over the cluster identity of a peer if this node joins its cluster.
     pub fn compared(&self, comparison: Comparison, peer: &Hello, dialled: Option<&Address>) {
         let addresses = [&peer.address, dialled.unwrap_or(&peer.address)];
@@ -201,11 +218,12 @@ impl PeerContext {
     /// The self-description for the node at `to`, and the member for which this node takes it. `named` is the name that it has given.
     pub fn hello_to(&self, to: &Address, named: Option<&NodeId>) -> (Hello, Option<Address>) {
         let belonging = self.me.cluster.belonging();
-        let known = named.and_then(|id| self.members.get()?(id));
-        (
-            Hello { cluster: belonging.shown_to(to), ..self.me.hello() },
-            belonging.expected_at(to, known.as_ref()),
-        )
+        let members = self.members.get().and_then(|read| read());
+        let known = members.iter().flatten().find(|member| Some(&member.id) == named);
+        let is_stranger =
+            members.as_ref().is_some_and(Vec::is_empty) && self.registry().connected().is_empty();
+        let cluster = if is_stranger { belonging.shown_by_stranger_to(to) } else { belonging.shown_to(to) };
+        (Hello { cluster, ..self.me.hello() }, belonging.expected_at(to, known))
     }
 
     /// Changes the identity of the cluster. Returns whether it has a new key; all connections are closed then.

@@ -80,6 +80,7 @@ impl Peers {
         let peer = accepted.peer.clone();
         let certificate = request.extensions().get::<PeerCertificate>().cloned();
         shared.check_certificate(&certificate.unwrap_or(PeerCertificate::none()), &peer.id)?;
+        shared.check_twin(&peer)?;
         // Earlier releases know a node by its address.
         let is_taken =
             peer.address == shared.me.address || shared.registry().is_taken(&peer.address, &peer.id);
@@ -109,10 +110,7 @@ impl Peers {
     }
 
     /// Gives the handshake the member table, so that it recognizes a seed node that has lost its disk.
-    pub(crate) fn find_members_with(
-        &self,
-        lookup: impl Fn(&NodeId) -> Option<Member> + Send + Sync + 'static,
-    ) {
+    pub(crate) fn find_members_with(&self, lookup: impl Fn() -> Option<Vec<Member>> + Send + Sync + 'static) {
         assert!(self.shared.members.set(Box::new(lookup)).is_ok(), "a node has one member table");
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::collections::{Element, EntryPlace, Lives, OwnerSummary, SectionId, Timetable};
 use crate::model::collection::PROBE;
-use crate::model::{DotSet, Instant, Key, MemberState, Mode};
+use crate::model::{DotSet, Instant, Key, Member, MemberState, Mode};
 use crate::node::{Node, is_due};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Storage, StorageError};
@@ -132,12 +132,13 @@ impl<S: Storage> Node<S> {
         Ok(true)
     }
 
-    /// Several sweepers would do no harm, but each would write its own tombstones.
+    /// Several sweepers would do no harm, but each would write its own tombstones. While a member is away, all try: only one
+    /// that meets every member in turn, as a hub does, gets beyond its probe.
     fn is_sweeper(&self) -> bool {
-        let mut others = self.cx.membership.others();
-        self.may_drop()
-            && !others
-                .any(|it| it.state == MemberState::Alive && it.mode == Mode::Normal && it.id < *self.id())
+        let others = || self.cx.membership.others();
+        let goes_first =
+            |it: &Member| it.state == MemberState::Alive && it.mode == Mode::Normal && it.id < *self.id();
+        self.may_drop() && (others().any(|it| it.state == MemberState::Down) || !others().any(goes_first))
     }
 
     fn write_probe(&mut self, owner: &Key) -> Result<(), StorageError> {

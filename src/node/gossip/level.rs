@@ -1,7 +1,8 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
-use crate::model::{ClusterLevel, Feature, Key, Now, Refusal, Request};
+use crate::model::{ClusterLevel, Feature, Key, Member, NodeId, Now, Refusal, Request};
 use crate::node::{Level, Node};
+use crate::protocol::Message;
 use crate::storage::format::{self, Format};
 use crate::storage::{Batch, Storage, StorageError, rows};
 
@@ -26,12 +27,12 @@ impl<S: Storage> Node<S> {
         })
     }
 
-    /// Raises the level of a partition's replica to that of the node which holds it.
+    /// Brings a partition's replica to the level of the node which holds it.
     pub(crate) fn follow_level(&mut self, now: Now, level: ClusterLevel) -> Result<(), StorageError> {
         if level.has(Feature::SharedUpkeep) {
             self.sync.await_differences();
         }
-        if level <= self.cluster_level() {
+        if level == self.cluster_level() {
             return Ok(());
         }
         self.cx.now = now;
@@ -42,17 +43,53 @@ impl<S: Storage> Node<S> {
 
     /// Raises the level if all members support a higher one, or if one of them has raised it.
     pub(in crate::node) fn raise_level_if_due(&mut self) -> Result<(), StorageError> {
+        self.lower_level_if_due(None)?;
         self.cx.membership.next_level(self.cx.now).map_or(Ok(()), |level| self.raise_level(level))
     }
 
     /// Follows a member whose handshake shows a higher level, so that data need not wait for gossip.
     pub(in crate::node) fn follow_level_in(&mut self, digest: u64) -> Result<(), StorageError> {
-        let own = self.cx.membership.me().protocol;
-        let is_next = |level: &ClusterLevel| own.min < level.number() && level.number() <= own.max;
+        let is_next = |level: &ClusterLevel| self.cx.membership.may_follow_to(level.number());
         self.handshakes.level_in(digest).filter(is_next).map_or(Ok(()), |level| self.raise_level(level))
     }
 
-    fn raise_level(&mut self, level: ClusterLevel) -> Result<(), StorageError> {
+    /// A replica of a partition has data, so the level of this node must not fall any more.
+    pub(crate) fn note_data_of_partitions(&mut self) {
+        self.gossip.have_partitions_data = true;
+    }
+
+    /// Whether this node and its replicas have no version, and so nothing that needs their level.
+    pub(crate) fn is_blank(&self) -> bool {
+        !self.has_data() && !self.gossip.have_partitions_data
+    }
+
+    /// Comes down to the sender of a message if that takes this node for a member. It would be refused otherwise.
+    pub(super) fn lower_level_for(&mut self, from: &NodeId, message: &Message) -> Result<(), StorageError> {
+        let records = match message {
+            // Only members are pinged.
+            Message::Ping(ping) => &ping.rumours,
+            Message::MemberTable(table) if table.members.iter().any(|it| it.id == *self.id()) => {
+                &table.members
+            }
+            _ => return Ok(()),
+        };
+        let sender = records.first().filter(|record| record.id == *from && from != self.id());
+        sender.map_or(Ok(()), |sender| self.lower_level_if_due(Some(sender)))
+    }
+
+    fn lower_level_if_due(&mut self, sender: Option<&Member>) -> Result<(), StorageError> {
+        if self.settings.is_partition || !self.is_blank() {
+            return Ok(());
+        }
+        let Some(level) = self.cx.membership.level_of_laggards(sender) else { return Ok(()) };
+        self.store_level(level)?;
+        let text =
+            format!("this node has no data yet, and returns to level {level}, at which all members can work");
+        self.cx.out.event(Level::Info, "level-lowered", text);
+        Ok(())
+    }
+
+    fn store_level(&mut self, level: ClusterLevel) -> Result<(), StorageError> {
         self.gossip.format = Format::of(level);
         let mut batch = Batch::default();
         format::put(&mut batch, self.gossip.format);
@@ -60,6 +97,12 @@ impl<S: Storage> Node<S> {
         self.cx.store.apply(batch)?;
         self.cx.membership.announce_level(self.cx.now, level);
         self.handshakes.raise_level(&mut self.cx, level);
+        Ok(())
+    }
+
+    fn raise_level(&mut self, level: ClusterLevel) -> Result<(), StorageError> {
+        debug_assert!(level > self.cluster_level(), "only a blank node lowers its level");
+        self.store_level(level)?;
         let text = format!(
             "the cluster is at level {level}, and the data of this node has format {}",
             self.gossip.format

@@ -27,6 +27,7 @@ pub(super) struct GossipPart {
     saved: Identity,
     /// The format of the rows. The replica of a partition leaves it to the node that holds it.
     format: Format,
+    have_partitions_data: bool,
     age: Option<AuthorAge>,
     broadcasts: Broadcasts,
     quorum_join: QuorumJoin,
@@ -47,6 +48,7 @@ impl GossipPart {
             saved,
             age,
             format,
+            have_partitions_data: false,
             broadcasts,
             quorum_join: QuorumJoin::new(now, timing),
             leaving,
@@ -73,6 +75,7 @@ impl GossipPart {
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_gossip_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
+        self.lower_level_for(from, &message)?;
         if let Message::MemberTable(table) = &message {
             self.check_levels(from, &table.members);
         }

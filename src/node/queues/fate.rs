@@ -12,6 +12,11 @@ pub(super) enum WriteFate {
 }
 
 impl<S: Storage> Node<S> {
+    /// Whether this replica has seen a write, and all earlier ones of its origin.
+    pub(crate) fn has_up_to(&self, write: Dot) -> bool {
+        self.cx.replica.seen().has_up_to(write)
+    }
+
     /// The fate of a write, and of all earlier ones of its origin, at this replica. With `has_source`, the caller knows of a node
     /// that may have them. Otherwise only the replica's own streams count.
     pub(super) fn fate(&self, write: Dot, has_source: bool) -> WriteFate {

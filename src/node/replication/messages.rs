@@ -32,6 +32,7 @@ impl<S: Storage> Node<S> {
             Message::RetiredRanges(part) => self.replication.pulls.on_retired_ranges(cx, from, part)?,
             Message::StepEnd(end) => {
                 self.replication.pulls.on_testimony(from, &end, told);
+                end.seen.iter().for_each(|seen| self.handshakes.covers(from, seen));
                 self.take_streamed(|pulls, cx| pulls.on_step_end(cx, from, end));
             }
             _ => unreachable!("the table of kinds gives other messages to other parts"),

@@ -4,6 +4,7 @@ mod bootstrap;
 mod copy_waits;
 pub(super) mod lag;
 mod messages;
+mod progress;
 
 use std::time::Duration;
 
@@ -13,6 +14,7 @@ use crate::node::timers::NodeTimer;
 use crate::node::{Node, Settings, is_due};
 use crate::protocol::context::Context;
 use crate::protocol::membership::Copies;
+use crate::protocol::replica::Replica;
 use crate::protocol::replication::acks::Acks;
 use crate::protocol::replication::pull::Pulls;
 use crate::protocol::replication::push::Pushes;
@@ -28,10 +30,11 @@ pub(super) struct ReplicationPart {
     catch_up: Option<bootstrap::CatchUp>,
     stand_in: bootstrap::StandIn,
     lag: lag::Lag,
+    progress: progress::ProgressWatch,
 }
 
 impl ReplicationPart {
-    pub fn new(settings: &Settings, lag: lag::Lag, now: Now) -> ReplicationPart {
+    pub fn new(settings: &Settings, lag: lag::Lag, replica: &Replica, now: Now) -> ReplicationPart {
         let pulls = Pulls::new(settings.timing.clone(), settings.stream_credit, now);
         let (pushes, acks, copy_waits, catch_up) = Default::default();
         ReplicationPart {
@@ -42,6 +45,7 @@ impl ReplicationPart {
             catch_up,
             stand_in: bootstrap::StandIn::Unneeded,
             lag,
+            progress: progress::ProgressWatch::new(now.mono, replica),
         }
     }
 
@@ -157,6 +161,7 @@ impl<S: Storage> Node<S> {
         }
         self.replication.pushes.follow_awaited(self.cx.replica.seen());
         self.replication.pushes.on_persisted(&mut self.cx.out);
+        self.replication.pushes.announce_skipped(self.cx.now.mono, &mut self.cx.out);
     }
 
     pub(super) fn tick_acks(&mut self) -> Result<(), StorageError> {
@@ -187,10 +192,7 @@ impl<S: Storage> Node<S> {
             self.sync.on_handshake(&mut self.cx, &peer, is_open);
             if is_open {
                 self.cx.replica.note_handshake();
-                if self.awaits_branch() {
-                    // The session that was to bring it may have ended with the last handshake.
-                    self.sync.hurry();
-                }
+                self.follow_far_collection(&peer);
                 self.note_lag(&peer);
                 let (_, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
                 if behind > 0 {

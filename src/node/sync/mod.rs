@@ -1,6 +1,7 @@
 //! The part *sync*: keeps the rows of a node correct, with sync sessions, read repair and the scrub.
 
 mod damage;
+mod fork_bases;
 mod gate;
 mod last_comparison;
 mod majority_writes;
@@ -38,6 +39,7 @@ pub(super) struct SyncPart {
     majority_writes: majority_writes::MajorityWrites,
     gate: gate::Gate,
     searches: damage::Searches,
+    bases: fork_bases::BaseSearch,
     last_comparison: last_comparison::LastComparison,
     /// Start of the chunk that the scrub checks next.
     scrub_at: Vec<u8>,
@@ -56,6 +58,7 @@ impl SyncPart {
             majority_writes,
             gate,
             searches,
+            bases: fork_bases::BaseSearch::default(),
             last_comparison,
             scrub_at,
             quarantine_at,
@@ -80,11 +83,6 @@ impl SyncPart {
 
     pub fn on_gone<S>(&mut self, cx: &mut Context<S>, member: &NodeId) {
         self.sessions.on_gone(cx.now, member, &mut cx.out);
-    }
-
-    /// Begins a sync session as soon as possible.
-    pub fn hurry(&mut self) {
-        self.sessions.hurry();
     }
 
     pub fn await_differences(&mut self) {
@@ -133,11 +131,9 @@ impl<S: Storage> Node<S> {
 
     /// Runs sync sessions, reads and the scrub when they are due.
     pub(super) fn run_repairs(&mut self) -> Result<(), StorageError> {
+        self.search_fork_bases()?;
         let cx = &mut self.cx;
         let now = cx.now;
-        if cx.replica.branch_missed_at == Some(now.mono) {
-            self.sync.sessions.hurry();
-        }
         if self.sync.sessions.next_wakeup() <= now.mono || self.sync.sessions.has_work() {
             let pulls = self.replication.pulls();
             let compares_always = self.settings.buggify.strike(RareBehavior::CompareAlways, now, &mut cx.rng);

@@ -65,7 +65,7 @@ pub struct Reconciler {
     pub differing: u64,
     /// The dots that the other end may have garbage-collected.
     watched: DotSet,
-    /// Those of them whose cells or deleted histories this end had to send.
+    /// Those of them whose cells, probes or deleted histories this end had to send.
     pub(super) offered: DotSet,
 }
 
@@ -476,8 +476,9 @@ impl Reconciler {
             return;
         }
         let is_cell = matches!(&versions[..], [only] if cell::of(only).is_some());
+        let is_probe = key.row_part() == Some(&[crate::model::collection::PROBE][..]);
         if versions.iter().all(|it| self.watched.contains(it.dot))
-            && (is_cell || history::is_deleted(&versions))
+            && (is_cell || is_probe || history::is_deleted(&versions))
         {
             for version in &versions {
                 self.offered.insert_within(version.dot, OFFERED_RANGES_MAX);

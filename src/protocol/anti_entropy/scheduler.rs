@@ -438,6 +438,8 @@ impl Sessions {
             free.retain(|peer| differing.contains(peer));
         }
         if free.is_empty() || self.by_peer.len() >= SESSIONS_MAX {
+            // An urgent check must not wait for the next interval once a peer is back.
+            self.postponed = 0;
             return Ok(());
         }
         let peer = free[cx.rng.random_range(0..free.len())].clone();

@@ -214,7 +214,9 @@ impl Checkups {
                 }
                 continue;
             }
-            if !member.protocol.meets(me.protocol) {
+            let is_ahead =
+                member.protocol.min > me.protocol.min && !cx.membership.may_follow_to(member.protocol.min);
+            if is_ahead || !member.protocol.meets(me.protocol) {
                 name(TroubleKind::OtherLevel(member.protocol));
             } else if member.policies != me.policies {
                 name(TroubleKind::OtherSettings);

@@ -155,6 +155,9 @@ struct Round {
     twice: Option<DotSet>,
     /// The dots that are stable twice, if the cluster level allows cells.
     without_concurrent: Option<DotSet>,
+    /// Whether the cut is added even if nothing is removed. A ship learns from sync sessions which cells its hub has removed, and
+    /// these compare tombstones only between equal cuts.
+    follows_hub: bool,
     /// Whether `cut` is in `collected`.
     has_added_cut: bool,
     after: Option<Dot>,
@@ -388,7 +391,7 @@ impl Collector {
         // A peer has already waited for the grace period before it collected these dots. Removing these versions here
         // soon also makes the data of both nodes equal again.
         let elsewhere = handshakes.collected_elsewhere();
-        let mut ripe = elsewhere.clone();
+        let mut ripe = DotSet::default();
         // Earlier stable cuts remain valid while the state of a member is unknown, but no new cut can be
         // computed.
         if self.waits_for.is_empty() {
@@ -397,13 +400,19 @@ impl Collector {
             self.twice.note(&cut, time, || handshakes.moments(cx));
         }
         // A member may have joined, or returned with older data, since the cut was recorded.
-        let cut = ripe.intersection(&cut);
+        let mut cut = ripe.intersection(&cut);
+        // The peer knows more about the members that are away. Their last word here may be months old.
+        cut.union(&elsewhere.intersection(&handshakes.cut_of(cx, cx.membership.reachable()).0));
         if !cut.is_empty() {
-            let twice = Some(self.twice.cut.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
+            let mut twice = handshakes.collected_by_hubs(cx);
+            let follows_hub = !cx.replica.collected().includes(&twice.intersection(&cut));
+            twice.union(&self.twice.cut);
+            let twice = Some(twice.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
             let mut settled = std::mem::take(&mut self.removed_by_peer);
             settled.union(&self.twice.cut);
             let without_concurrent = handshakes.level().has(Feature::Evidence).then_some(settled);
-            self.round = Some(Round { cut, elsewhere, twice, without_concurrent, ..Round::default() });
+            self.round =
+                Some(Round { cut, elsewhere, twice, without_concurrent, follows_hub, ..Round::default() });
         }
         Ok(())
     }
@@ -505,7 +514,7 @@ impl Round {
                 dropped += histories::drop_deleted(cx, level, &key, is_final)?;
             }
         }
-        if dropped + truncated > 0 && !self.has_added_cut {
+        if (dropped + truncated > 0 || self.follows_hub) && !self.has_added_cut {
             self.add_cut(cx, handshakes);
         }
         self.dropped += dropped;

@@ -19,6 +19,7 @@
 
 mod clocks;
 mod level;
+mod progress;
 mod queries;
 mod reference;
 
@@ -36,6 +37,7 @@ use crate::protocol::replica::Replica;
 use crate::protocol::timing::Timing;
 use crate::protocol::wire::message::{Dots, DotsRequest, Handshake, Message};
 use crate::storage::Storage;
+use crate::storage::rows::progress::PeerProgress;
 
 /// Minimum interval between replies to a peer that keeps using an expired handshake.
 pub const STALE_PATIENCE: Duration = Duration::from_millis(100);
@@ -64,6 +66,9 @@ pub struct Handshakes {
     unsure_since: Option<Instant>,
     /// The time before which this node does not ask for the clocks again.
     next_clock_check: Instant,
+    /// The states of the peers as they are on the disk, and whether a peer has told anything since the last look.
+    saved: BTreeMap<NodeId, PeerProgress>,
+    has_news: bool,
 }
 
 /// The handshake with one peer.
@@ -142,6 +147,8 @@ impl Handshakes {
             changed: Vec::new(),
             unsure_since: None,
             next_clock_check: Instant::default(),
+            saved: BTreeMap::new(),
+            has_news: false,
         }
     }
 
@@ -240,6 +247,7 @@ impl Handshakes {
             collected,
         });
         handshake.failures = 0;
+        self.has_news = true;
         if is_new {
             handshake.asking = None;
             if self.level_in(policies).is_none() {
@@ -281,6 +289,7 @@ impl Handshakes {
         if let Some(set) = assembly.take(part) {
             match which {
                 DotSetKind::Seen => {
+                    self.has_news = true;
                     theirs.covered.union(&set);
                     theirs.is_covered_whole = true;
                 }
@@ -449,6 +458,7 @@ impl Handshakes {
     pub fn covers(&mut self, peer: &NodeId, dots: &DotSet) {
         if let Some(theirs) = self.by_peer.get_mut(peer).and_then(|handshake| handshake.theirs.as_mut()) {
             theirs.covered.union(dots);
+            self.has_news = true;
         }
     }
 
@@ -460,6 +470,7 @@ impl Handshakes {
         let whole = digest.resolve(cx.replica.seen()).or_else(|| digest.resolve(&theirs.covered));
         theirs.covered.union(whole.as_ref().unwrap_or(digest.told()));
         theirs.at_once = whole.clone().or(theirs.at_once.take());
+        self.has_news = true;
         whole.unwrap_or_else(|| digest.told().clone())
     }
 
@@ -474,6 +485,7 @@ impl Handshakes {
         }
         if theirs.at_once.as_ref() != Some(cx.replica.seen()) {
             theirs.at_once = Some(cx.replica.seen().clone());
+            self.has_news = true;
         }
     }
 

@@ -8,8 +8,12 @@
 //!
 //! - It meets one of its seed nodes for the first time, whichever side dials.
 //! - A peer has it as a seed node, and as a member with the same name and address. It has lost its disk then.
+//!
+//! A node that has never heard of another member belongs to nobody yet. It joins whatever cluster its seed nodes have now.
 
 mod credentials;
+#[cfg(feature = "server")]
+pub(crate) mod twins;
 
 use std::time::Duration;
 
@@ -110,6 +114,13 @@ impl Belonging {
             is_provisional: self.cluster.is_provisional || self.seeks(address),
             ..self.cluster.clone()
         }
+    }
+
+    /// Like [`Belonging::shown_to`], for a node without any member or connection. The seed node from which it has its identity may
+    /// have lost its disk before they had exchanged their tables.
+    pub fn shown_by_stranger_to(&self, address: &Address) -> ClusterCredentials {
+        let shown = self.shown_to(address);
+        ClusterCredentials { is_provisional: shown.is_provisional || self.seeds.contains(address), ..shown }
     }
 
     fn seeks(&self, address: &Address) -> bool {

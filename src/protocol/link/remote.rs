@@ -223,6 +223,7 @@ impl Remote {
             oldest,
             usual: pipe.pace.usual,
             window: pipe.pace.window,
+            unsent: pipe.lanes[super::pipe::DATA].unsent(),
             routes: Arc::clone(&self.talk.routes),
         }
     }

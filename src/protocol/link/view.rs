@@ -15,6 +15,8 @@ const FAR_PINGS: Duration = Duration::from_secs(15);
 const METERED_PINGS: Duration = Duration::from_secs(300);
 /// A backlog is *bulk* if it takes longer than this.
 const BULK_SECONDS: u64 = 4;
+/// The bytes that may wait for a near peer, however small its window is. A link that has never been full has not measured that.
+const NEAR_QUEUE_BYTES: u64 = 256_000;
 
 /// How a node sends its messages.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -48,7 +50,15 @@ pub(super) struct PeerLink {
     pub oldest: Option<Instant>,
     pub usual: Duration,
     pub window: u64,
+    /// The bytes of data that wait for room in the window.
+    pub unsent: u64,
     pub routes: Arc<RouteTable>,
+}
+
+impl PeerLink {
+    fn queue_bytes(&self, windows: u64) -> u64 {
+        (self.window * windows).max(if self.is_far { 0 } else { NEAR_QUEUE_BYTES })
+    }
 }
 
 impl LinkView {
@@ -121,6 +131,16 @@ impl LinkView {
         self.is_far(peer) && !self.reaches(peer)
     }
 
+    pub(crate) fn is_metered(&self, peer: &NodeId) -> bool {
+        self.link(peer).is_some_and(|link| link.is_metered)
+    }
+
+    /// Whether a push would soon be on its way, after `added` bytes of this turn. Two windows keep the line busy.
+    pub(crate) fn has_room(&self, peer: &NodeId, added: u64) -> bool {
+        let link = self.link(peer).filter(|link| link.status.is_some());
+        link.is_none_or(|link| link.unsent + added < link.queue_bytes(2))
+    }
+
     /// Whether bulk data waits on a slow link.
     pub(crate) fn has_backlog(&self, peer: &NodeId) -> bool {
         self.is_slow(peer) && self.status(peer).is_some_and(|link| link.backlog > super::pace::SEGMENT_MIN)
@@ -163,9 +183,9 @@ impl LinkView {
         self.links.iter().map(|link| self.patience(&link.id)).max().unwrap_or_default()
     }
 
-    /// The size of a step over a far link. It lasts many round trips, but does not hold up later writes for long.
+    /// The size of a step. It lasts many round trips, but does not hold up later writes for long.
     pub(crate) fn step_bytes(&self, peer: &NodeId) -> Option<u32> {
-        self.link(peer).filter(|link| link.is_far).map(|link| (link.window * 16) as u32)
+        self.link(peer).map(|link| link.queue_bytes(16) as u32)
     }
 
     /// The time between two pings, unless the failure detector sets it. All members that were never neighbours share one rate.

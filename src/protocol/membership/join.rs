@@ -211,6 +211,7 @@ impl Membership {
             self.joining.has_withdrawn = false;
             self.joining.refused = None;
             self.joining.failures = 0;
+            self.follow_former_members(out);
         }
         if answer {
             out.send_to(&out.links.address(&sender), self.table(false));

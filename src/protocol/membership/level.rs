@@ -2,10 +2,13 @@
 //!
 //! A node raises its own level once every member supports a higher one. Its record then carries the new level, and each
 //! node that merges this record follows. Nodes whose ranges of levels do not meet refuse each other.
+//!
+//! A node that has lost its disk and has no seed nodes takes itself for a new cluster, and rises at once. Nobody follows it to a
+//! level that would lock a member out. While it has no data, it comes back down.
 
 use super::merge::rank;
 use super::*;
-use crate::model::ClusterLevel;
+use crate::model::{ClusterLevel, Feature};
 
 /// Time for which a seed node that is no known member delays a higher level. It may belong to a cluster of an earlier
 /// release, but it may also be another name of a member, or never start.
@@ -21,9 +24,12 @@ impl Membership {
             return None;
         }
         let members = || self.peers.values().filter(|peer| peer.member.state <= MemberState::Down);
-        let reached = members().map(|peer| peer.member.protocol.min).filter(|level| *level <= own.max).max();
-        if let Some(reached) = reached.filter(|reached| *reached > own.min) {
+        let levels = members().map(|peer| peer.member.protocol.min);
+        if let Some(reached) = levels.filter(|level| self.may_follow_to(*level)).max() {
             return ClusterLevel::new(reached);
+        }
+        if self.awaits_former_members() {
+            return None;
         }
         let is_possible = |level: &ClusterLevel| (own.min + 1..=own.max).contains(&level.number());
         let is_supported = |level: &ClusterLevel| !members().any(|peer| level.waits_for(&peer.member));
@@ -47,6 +53,28 @@ impl Membership {
         (is_confirmed && !awaits_seed).then_some(level)
     }
 
+    /// Whether this node rises to a level at which it finds a member.
+    pub(crate) fn may_follow_to(&self, level: u16) -> bool {
+        let own = self.me.protocol;
+        own.min < level && level <= own.max && !is_premature(level, self.others())
+    }
+
+    /// The level at which all members can work, if this node has risen above it without them. `sender` is a node that takes this
+    /// one for a member, and may be missing in its table.
+    pub(crate) fn level_of_laggards(&self, sender: Option<&Member>) -> Option<ClusterLevel> {
+        let is_other = |member: &&Member| sender.is_none_or(|sender| sender.id != member.id);
+        let others = || self.others().filter(is_other).chain(sender);
+        let members = others().filter(|member| member.state <= MemberState::Down);
+        let laggards =
+            Vec::from_iter(members.map(|it| it.protocol).filter(|it| it.max < self.me.protocol.min));
+        // The highest level that a laggard has stored, if all of them can work at it.
+        let level = laggards.iter().map(|range| range.min).max()?;
+        let level = laggards.iter().map(|range| range.max).fold(level, u16::min);
+        // Even an empty store of this level has rows that earlier ones lack.
+        let is_possible = |level: &ClusterLevel| level.has(Feature::SortedRuns);
+        ClusterLevel::new(level).filter(is_possible).filter(|_| is_premature(self.me.protocol.min, others()))
+    }
+
     /// Whether the cluster is below this level although no member holds it there. It only waits for seed nodes or confirmations.
     pub(crate) fn is_rising_to(&self, level: ClusterLevel) -> bool {
         let own = self.me.protocol;
@@ -54,9 +82,8 @@ impl Membership {
         is_possible && !self.others().any(|member| level.waits_for(member))
     }
 
-    /// Announces a higher level of this node. The caller must store it in the same turn.
+    /// Announces a new level of this node. The caller must store it in the same turn.
     pub(crate) fn announce_level(&mut self, now: Now, level: ClusterLevel) {
-        debug_assert!(level.number() > self.me.protocol.min, "a level only rises");
         self.supported_since = None;
         self.update_me(now, |me| me.protocol.min = level.number());
     }
@@ -90,4 +117,13 @@ impl Membership {
         };
         self.others().find(lags).map(|member| conflict(member, sender))
     }
+}
+
+/// Whether a level would lock out one of the `others`, and is not that of the cluster: fewer than half of the members have it.
+/// Otherwise the laggard has joined or returned during the rise, and has to be upgraded.
+fn is_premature<'a>(level: u16, others: impl Iterator<Item = &'a Member>) -> bool {
+    let ranges = others.filter(|member| member.state <= MemberState::Down).map(|member| member.protocol);
+    let ranges = Vec::from_iter(ranges);
+    let risen = ranges.iter().filter(|range| range.min >= level).count();
+    ranges.iter().any(|range| range.max < level) && risen * 2 <= ranges.len()
 }

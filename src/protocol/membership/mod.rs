@@ -7,10 +7,12 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
+//! `former` knows the members of a restored backup.
 //! `far` follows the link layer, `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
 mod downtime;
 mod far;
+mod former;
 mod gossip;
 mod hosted;
 mod join;
@@ -66,6 +68,7 @@ pub struct Membership {
     old_names: Vec<NodeId>,
     /// Whether the stored list of old names is outdated.
     has_unsaved_names: bool,
+    former: former::FormerMembers,
     /// Members that joined or returned since the last call of [`Membership::take_met`].
     met: Vec<NodeId>,
     /// Whether the process of a member has ended since the last call of [`Membership::take_has_ended`].
@@ -119,6 +122,7 @@ impl Membership {
             downtime: downtime::Downtime::new(&timing, now),
             old_names: Vec::new(),
             has_unsaved_names: false,
+            former: former::FormerMembers::default(),
             members_max: MEMBERS_MAX,
             peers: BTreeMap::new(),
             met: Vec::new(),
@@ -316,6 +320,7 @@ impl Membership {
         if std::mem::take(&mut self.has_unsaved_names) {
             rows::put_old_names(batch, &self.old_names);
         }
+        self.former.save(batch);
         let mut own = false;
         for id in std::mem::take(&mut self.unsaved) {
             if id == self.me.id {

@@ -30,7 +30,9 @@ impl Membership {
         if *id == self.me.id {
             return Err("a node cannot remove itself; let it leave instead".into());
         }
-        let Some(peer) = self.peers.get(id) else { return Err(format!("{id} is not a member")) };
+        let Some(peer) = self.peers.get(id) else {
+            return if self.former.remove(id) { Ok(()) } else { Err(format!("{id} is not a member")) };
+        };
         if peer.member.state <= MemberState::Suspect && !force {
             return Err(format!("{id} is alive; let it leave, or use force"));
         }

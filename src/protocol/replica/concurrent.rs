@@ -69,7 +69,10 @@ impl Replica {
             if !self.damaged.contains_key(key) {
                 self.owe_notes(now, store, key, held, &merged)?;
             }
-            if self.misses_part_of_fork(held, &versions, &merged) {
+            let [lacked_base, lacks_base] =
+                [held, &merged].map(|row| history::lacks_base_of_fork(row, &self.seen));
+            self.has_fork_base_changed |= lacked_base != lacks_base;
+            if lacks_base && !lacked_base || self.misses_branch(&versions, &merged) {
                 self.branch_missed_at = Some(now.mono);
             }
         }
@@ -151,15 +154,14 @@ impl Replica {
         rows::record(store, key)
     }
 
-    /// Whether `new` versions show a fork that needs edits which no stream will bring, because this node counts them as seen.
-    fn misses_part_of_fork(&self, held: &[Version], new: &[Version], merged: &[Version]) -> bool {
+    /// Whether a side note among the `new` versions names a branch that no stream will bring, because its origin is retired.
+    fn misses_branch(&self, new: &[Version], merged: &[Version]) -> bool {
         let is_missed = |branch: Dot| {
             let is_retired = branch.origin.generation() < self.seen.retired().below;
             is_retired && !history::knows(merged, branch)
         };
         let mut notes = new.iter().filter_map(Version::side_note);
         notes.any(|note| is_missed(note.had) || is_missed(note.lacked))
-            || history::lacks_base_of_fork(merged, &self.seen) && !history::lacks_base_of_fork(held, &self.seen)
     }
 
     /// Finds the side notes that a merge of a history calls for.

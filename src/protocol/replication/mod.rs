@@ -2,6 +2,7 @@
 
 pub mod acks;
 pub mod checkpoints;
+pub(crate) mod delays;
 pub mod handoff;
 pub(crate) mod hubs;
 pub(crate) mod items;

@@ -101,7 +101,7 @@ pub struct Filling {
     /// Versions with timestamps from this time on are requested first. Unix time in milliseconds; 0 for no
     /// preference.
     pub since: u64,
-    /// Pause between two steps.
+    /// Pause between two steps, if the source has writes of its own to do or the link is slow.
     pub throttle: Duration,
 }
 
@@ -236,10 +236,11 @@ impl Pulls {
         }
     }
 
-    /// A peer has versions that its last digest did not show.
+    /// A peer has versions that its last digest did not show. The last step of a running stream may be older than they are.
     pub(crate) fn on_news(&mut self, now: Now, peer: &NodeId) {
-        self.by_peer.get_mut(peer).into_iter().for_each(|pull| pull.digest = None);
-        self.read_log(now, peer);
+        if let Some(pull) = self.by_peer.get_mut(peer) {
+            (pull.digest, pull.hole, pull.look_at) = (None, None, Some(now.mono));
+        }
     }
 
     /// The word of a peer at the end of its log, unless it was damaged then.
@@ -361,10 +362,14 @@ impl Pulls {
         let now = cx.now;
         let throttle = self.filling.map_or(Duration::ZERO, |filling| filling.throttle);
         let silence_max = self.silence_max();
-        for pull in self.by_peer.values_mut().filter(|pull| pull.state == StreamState::FsyncPending) {
+        for (peer, pull) in
+            self.by_peer.iter_mut().filter(|(_, pull)| pull.state == StreamState::FsyncPending)
+        {
             pull.become_state(StreamState::Acknowledging);
             self.recent += u64::from(pull.ends_recent);
-            let is_put_off = throttle > Duration::ZERO && pull.has_entries && !pull.closes;
+            let disturbs =
+                self.timing.throttles_every_copy || pull.is_source_busy || cx.out.links.is_known_as_far(peer);
+            let is_put_off = disturbs && pull.has_entries && !pull.closes;
             let ack_at = if is_put_off { now.mono + throttle } else { now.mono };
             pull.ack_at = Some(ack_at);
             pull.silent_at = ack_at + silence_max;

@@ -1,8 +1,10 @@
 //! Live replication: a node pushes each of its writes to all reachable peers. Writes that follow each other closely, and
 //! that nobody awaits, share a push, and so a sync of each peer.
 //!
-//! A push may be lost. A node also skips pushes to a peer while too many earlier ones are unconfirmed. The peer
-//! detects this by a gap in the sequence numbers or by the digest of `seen`, and pulls the missing versions.
+//! A push may be lost. The peer detects this by a gap in the sequence numbers or by the digest of `seen`, and pulls the missing versions.
+//!
+//! A node skips pushes while the link has no room, or too many are unconfirmed. It names their dots to the peer instead, which pulls
+//! what is current by then. So no queue grows with the backlog of a slow peer, and a replaced value never crosses its line.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -32,6 +34,8 @@ const PUSH_PAUSE: Duration = Duration::from_millis(5);
 const AWAITED_MEMORY: Duration = Duration::from_secs(1);
 /// Maximum number of writes that wait.
 const PAUSED_MAX: usize = 256;
+/// Maximum number of ranges in a set of skipped or awaited dots. Any of them makes the peer pull all.
+const NAMED_RUNS_MAX: usize = 256;
 
 /// Unconfirmed pushes to peers, and confirmations that this node must send.
 #[derive(Debug, Default)]
@@ -41,9 +45,13 @@ pub struct Pushes {
     last_push: Option<Instant>,
     eager_until: Instant,
     windows: BTreeMap<NodeId, Window>,
+    /// The bytes that were pushed to each peer in this turn. The view of its link does not count them yet.
+    turn_bytes: BTreeMap<NodeId, u64>,
+    /// The dots that were not pushed to each peer, until it is told of them or a stream to it ends.
+    skipped: BTreeMap<NodeId, DotSet>,
     /// Dots that this node must confirm once the current turn is durable, by the peer that pushed them.
     owed: BTreeMap<NodeId, DotSet>,
-    /// The dots in the last request of each peer that this node has not seen yet.
+    /// The dots in the requests of each peer that this node has not seen yet.
     awaited: BTreeMap<NodeId, DotSet>,
     /// The place in the log up to which each peer was offered renewals.
     pub(crate) offered: BTreeMap<NodeId, u64>,
@@ -101,16 +109,26 @@ impl Pushes {
     pub(crate) fn send(&mut self, cx: &mut Context<impl Storage>, peers: &[NodeId], entries: Vec<Entry>) {
         for batch in batches(entries) {
             let has_large_renewal = batch.iter().any(renewals::is_large);
+            let bytes = batch.iter().map(size).sum::<usize>() as u64;
             for peer in peers {
                 let (window, links) = (self.windows.entry(peer.clone()).or_default(), &cx.out.links);
+                let turn_bytes = self.turn_bytes.entry(peer.clone()).or_default();
                 if links.holds(peer, window.pushed) {
                     window.heard = cx.now.mono;
                 }
                 if window.streamed.is_some_and(|at| links.is_under_way(peer, at))
+                    || !links.has_room(peer, *turn_bytes)
                     || !window.admit(cx.now.mono, &batch)
                 {
+                    let skipped = self.skipped.entry(peer.clone()).or_default();
+                    if skipped.run_count() < NAMED_RUNS_MAX {
+                        skipped.union(&batch.iter().map(|entry| entry.version.dot).collect());
+                    }
                     cx.out.count("pushes_left_to_pull", 1);
-                } else if is_spared(cx, peer) || has_large_renewal && knows_renewals(cx) {
+                    continue;
+                }
+                *turn_bytes += bytes;
+                if is_spared(cx, peer) || has_large_renewal && knows_renewals(cx) {
                     send_shortened(&mut cx.out, peer, &batch);
                 } else {
                     cx.out.send(peer, Message::Push(Push { entries: batch.clone() }));
@@ -128,6 +146,23 @@ impl Pushes {
     /// A peer was sent a step at this time; `None` for the last one.
     pub(crate) fn on_step(&mut self, peer: &NodeId, at: Option<Instant>) {
         self.windows.entry(peer.clone()).or_default().streamed = at;
+        if at.is_none() {
+            self.skipped.remove(peer);
+        }
+    }
+
+    /// Ends a turn: names the skipped dots to each peer that is not about to pull anyway.
+    pub(crate) fn announce_skipped(&mut self, now: Instant, out: &mut Outbox) {
+        self.turn_bytes.clear();
+        for (peer, dots) in std::mem::take(&mut self.skipped) {
+            let window = self.windows.entry(peer.clone()).or_default();
+            if window.streamed.is_some_and(|at| out.links.is_under_way(&peer, at)) {
+                self.skipped.insert(peer, dots);
+            } else if out.links.reaches(&peer) {
+                window.streamed = Some(now);
+                out.send(&peer, Message::DurableRequest(dots));
+            }
+        }
     }
 
     /// Asks a far peer to confirm dots, unless it is being asked. Behind a hub, or after a stream, it would not do so by itself.
@@ -140,7 +175,11 @@ impl Pushes {
 
     /// A peer wants a confirmation of these dots as soon as this node has them.
     pub(crate) fn on_durable_request(&mut self, peer: &NodeId, dots: DotSet) {
-        self.awaited.insert(peer.clone(), dots);
+        let awaited = self.awaited.entry(peer.clone()).or_default();
+        if awaited.run_count() >= NAMED_RUNS_MAX {
+            *awaited = DotSet::default();
+        }
+        awaited.union(&dots);
     }
 
     /// Owes the awaited dots that have arrived.
@@ -171,6 +210,7 @@ impl Pushes {
     /// A member was removed.
     pub fn on_gone(&mut self, peer: &NodeId) {
         self.windows.remove(peer);
+        self.skipped.remove(peer);
         self.awaited.remove(peer);
         self.offered.remove(peer);
         self.bookmarks.remove(peer);

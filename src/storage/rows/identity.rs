@@ -66,7 +66,7 @@ pub fn identity(store: &(impl Read + ?Sized)) -> Result<Option<Identity>, Storag
     Ok(Some(identity))
 }
 
-fn decode_identity(value: &[u8]) -> Option<Identity> {
+pub(super) fn decode_identity(value: &[u8]) -> Option<Identity> {
     let mut at = Cursor { bytes: value, at: 0 };
     Format::new(at.u8()?.into()).ok()?;
     let boot_count = at.u64()?;

@@ -131,7 +131,7 @@ pub fn members(store: &(impl Read + ?Sized)) -> Result<Vec<MemberRow>, StorageEr
         .collect()
 }
 
-fn decode_member(id: &[u8], value: &[u8]) -> Option<MemberRow> {
+pub(super) fn decode_member(id: &[u8], value: &[u8]) -> Option<MemberRow> {
     let mut at = Cursor { bytes: value, at: 0 };
     if at.u8()? != FORMAT_MEMBER {
         return None;

@@ -463,6 +463,12 @@ impl<D: Dialect> Registry<D> {
         self.connections.contains_key(id)
     }
 
+    /// The random number of the process that is connected under this id and this advertised address.
+    pub fn process_at(&self, id: &NodeId, address: &Address) -> Option<u128> {
+        let is_there = |it: &&PeerConnection| it.address == *address || it.address == with_name(id, address);
+        self.connections.get(id).filter(is_there).map(|connection| connection.instance)
+    }
+
     /// The connected peers.
     pub fn connected(&self) -> Vec<NodeId> {
         self.connections.keys().cloned().collect()

@@ -107,7 +107,8 @@ fn the_larger_side_wins_a_vote_unless_age_decides() {
 
 #[test]
 fn two_writers_that_race_on_the_larger_side_beat_a_stale_edit() {
-    let cut = Story::new(NETWORK).with(|settings| settings.delivery_time = std::time::Duration::from_millis(1500));
+    let cut =
+        Story::new(NETWORK).with(|settings| settings.delivery_time = std::time::Duration::from_millis(1500));
     let cut = cut.isolate(A).put(A, "stale");
     let race = cut.clone().put(B, "left").put(C, "right").wait(5).settle();
     race.clone().get(A, "left").passes();

@@ -91,6 +91,7 @@ impl Harness {
         if let Reply::Status(status) = reply
             && let Some(node) = self.health.open.remove(&id)
         {
+            self.judge_queues(at, node, status);
             self.health.answers.insert(node, status.clone());
             if self.health.open.is_empty() && self.last_upset(at) == self.health.upset_at {
                 self.judge_health(at);

@@ -59,11 +59,20 @@ impl Identities {
     }
 
     /// Whether two running nodes accept a connection that `from` opens.
-    pub fn shake_hands(&mut self, at: Duration, nodes: &[SimNode], from: usize, to: usize) -> bool {
+    pub fn shake_hands(
+        &mut self,
+        at: Duration,
+        nodes: &[SimNode],
+        from: usize,
+        to: usize,
+        has_connection: bool,
+    ) -> bool {
         let [address, dialled] = [from, to].map(|node| &nodes[node].config.advertise_address);
         let known = self.members.get(&from).and_then(|table| table.others.get(&nodes[to].settings.id));
-        let (shown, expects) =
-            (self.on_disk[&from].shown_to(dialled), self.on_disk[&from].expected_at(dialled, known));
+        let own = &self.on_disk[&from];
+        let is_stranger = self.knows_nobody(from) && !has_connection;
+        let shown = if is_stranger { own.shown_by_stranger_to(dialled) } else { own.shown_to(dialled) };
+        let expects = own.expected_at(dialled, known);
         let caller = Caller { cluster: &shown, address, expects: expects.as_ref() };
         let answer = self.on_disk[&to].answer(&caller, at - nodes[to].started_at);
         if matches!(answer, Comparison::Different | Comparison::NotJoined) {
@@ -82,6 +91,11 @@ impl Identities {
                 .map(|(node, _)| node),
         );
         true
+    }
+
+    /// Whether the stored table of a node had no other member at the last look.
+    fn knows_nobody(&self, node: usize) -> bool {
+        self.members.get(&node).is_some_and(|table| table.others.is_empty())
     }
 
     /// A connection of a node carries a frame.

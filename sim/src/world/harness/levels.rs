@@ -60,6 +60,7 @@ impl Harness {
                     self.report(at, Site::Log, Some(node), Finding::new(LEVEL, text));
                 }
             }
+            ("level-lowered", _) => drop(self.levels.raised.insert(node, level_in(event))),
             _ => {}
         }
     }

@@ -34,6 +34,10 @@ impl Harness {
         if !self.is_on(to) {
             self.close_connections(to);
         }
+        let is_connected = |(it, cable): (&[usize; 2], &super::super::cables::Cable)| {
+            it.contains(&from) && *it != ends(from, to) && cable.is_open()
+        };
+        let has_connection = self.cables.iter().any(is_connected);
         let cable = self.cables.get_mut(&ends(from, to))?;
         self.links.counts.sent += 1;
         if LinkFrame::of(&frame) == Some(LinkFrame::Close) {
@@ -44,7 +48,7 @@ impl Harness {
             return Some(FrameCopy { at, frame: close_frame(), is_damaged: false });
         }
         let arrival = cable.carry(at, from, frame.len(), is_cut, || {
-            self.identities.shake_hands(at, &self.nodes, from, answers)
+            self.identities.shake_hands(at, &self.nodes, from, answers, has_connection)
         });
         for node in std::mem::take(&mut self.identities.joined) {
             let others =
@@ -159,6 +163,17 @@ impl Harness {
         let [one, other] = nodes;
         last + self.unrest() <= at
             && (works(one, other) || (0..self.nodes.len()).any(|hub| works(one, hub) && works(hub, other)))
+    }
+
+    /// Judges the queues of a node, as its status shows them.
+    pub(super) fn judge_queues(&mut self, at: Duration, node: usize, status: &reknit::model::Status) {
+        let work = std::cell::LazyCell::new(|| LinkWork::of(&self.scenario));
+        let found = status.peers.iter().find_map(|peer| {
+            let queued = peer.link.as_ref().filter(|link| link.via.is_none() && link.backlog > 0)?.backlog;
+            let other = self.nodes.iter().position(|it| it.settings.id == peer.id)?;
+            work.judge_queue(&self.cables.get(&ends(node, other))?.link, queued)
+        });
+        found.into_iter().for_each(|finding| self.report(at, Site::Reply, Some(node), finding));
     }
 
     pub(super) fn judge_thrift(&mut self, at: Duration) {

@@ -168,7 +168,7 @@ impl Harness {
             // The clone of a disk removes its old name.
             ("member-left", Some(member)) if !has_left(member) => Event::Removed(member),
             ("kept-without-evidence", _) => Event::KeptWithoutEvidence(node),
-            ("level-raised", _) => Event::Level(node, super::levels::level_in(logged)),
+            ("level-raised" | "level-lowered", _) => Event::Level(node, super::levels::level_in(logged)),
             _ => return,
         };
         self.witness(at, node, event);

@@ -121,7 +121,8 @@ impl Dag {
     pub(super) fn concurrent_deletes(&self) -> Option<BTreeSet<Dot>> {
         let heads = Vec::from_iter(self.heads().into_iter().map(|at| &self.transactions[at]));
         let stand_alone = heads.iter().all(|head| head.vector.is_some() || head.parents.is_empty());
-        (heads.len() > 1 && stand_alone && self.is_deleted()).then(|| heads.iter().map(|head| head.dot).collect())
+        (heads.len() > 1 && stand_alone && self.is_deleted())
+            .then(|| heads.iter().map(|head| head.dot).collect())
     }
 
     /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones. All members have seen the

@@ -1,5 +1,6 @@
 //! Answers questions about peers from the states that they have sent.
 
+use super::reference::holds_cut_back;
 use super::*;
 use crate::model::WallTime;
 
@@ -26,17 +27,23 @@ impl Handshakes {
     /// whose state is unknown or refers to another list of members. The cut is valid only if there are no
     /// such members. With siblings, it does not exceed the cuts of the peers while a member copies an earlier cut.
     pub fn stable_cut(&self, cx: &Context<impl Storage>) -> (DotSet, Vec<NodeId>) {
+        self.cut_of(cx, cx.membership.counted())
+    }
+
+    /// Like [`Handshakes::stable_cut`], but only for these members.
+    pub(crate) fn cut_of(&self, cx: &Context<impl Storage>, members: Vec<NodeId>) -> (DotSet, Vec<NodeId>) {
         let membership_digest = cx.membership.membership_digest();
         let mut cut = cx.replica.seen().clone();
         let mut unknown = self.outside_holders(cx);
-        for peer in cx.membership.counted() {
-            let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref());
-            let is_present = |theirs: &&PeerState| Some(theirs.boot_count) == cx.membership.boot_count(&peer);
+        for peer in members {
+            let theirs = self.progress_of(&peer);
+            let is_present =
+                |theirs: &PeerProgress<_>| Some(theirs.boot_count) == cx.membership.boot_count(&peer);
             match theirs.filter(is_present).filter(|theirs| theirs.membership_digest == membership_digest) {
-                Some(theirs) if theirs.holds_cut_back(&cx.replica) => {
-                    cut = cut.intersection(&theirs.covered).intersection(&self.collected_elsewhere());
+                Some(theirs) if holds_cut_back(theirs.covered, &cx.replica) => {
+                    cut = cut.intersection(theirs.covered).intersection(&self.collected_elsewhere());
                 }
-                Some(theirs) => cut = cut.intersection(&theirs.covered),
+                Some(theirs) => cut = cut.intersection(theirs.covered),
                 None => unknown.push(peer),
             }
         }
@@ -49,8 +56,7 @@ impl Handshakes {
     pub fn moments(&self, cx: &Context<impl Storage>) -> Option<(DotSet, DotSet)> {
         let (mut all, mut any) = (cx.replica.seen().clone(), cx.replica.seen().clone());
         for peer in cx.membership.counted() {
-            let theirs = self.by_peer.get(&peer).and_then(|handshake| handshake.theirs.as_ref())?;
-            let theirs = theirs.at_once.as_ref()?;
+            let theirs = self.progress_of(&peer)?.at_once?;
             all = all.intersection(theirs);
             any.union(theirs);
         }
@@ -59,7 +65,7 @@ impl Handshakes {
 
     /// The time that the clocks of these peers have reached, as far as they have told. Without peers, this node's clock counts, less its leaps.
     pub(crate) fn confirmed_time(&self, cx: &Context<impl Storage>, peers: &[NodeId]) -> WallTime {
-        let told = peers.iter().filter_map(|peer| Some(self.by_peer.get(peer)?.theirs.as_ref()?.clock));
+        let told = peers.iter().filter_map(|peer| Some(self.progress_of(peer)?.clock));
         match peers {
             [] => cx.replica.clock().steady_time(cx.now),
             _ => WallTime(told.min().unwrap_or(0)),
@@ -90,7 +96,7 @@ impl Handshakes {
                 Some(theirs.boot_count) == cx.membership.boot_count(peer)
                     && theirs.membership_digest == cx.membership.membership_digest()
                     && theirs.allows(retired)
-                    && !theirs.holds_cut_back(&cx.replica)
+                    && !holds_cut_back(&theirs.covered, &cx.replica)
             })
         };
         let members = cx.membership.counted().into_iter().filter(|peer| !agrees(peer));
@@ -111,7 +117,8 @@ impl Handshakes {
     pub(crate) fn knows_holders(&self, cx: &Context<impl Storage>) -> bool {
         // Nobody sends a member table to the last replica of a partition.
         let is_last = || cx.membership.is_resting() && self.sources(cx).is_some_and(|all| all.is_empty());
-        cx.membership.knows_members() && self.holders.is_some() || is_last()
+        let knows_table = cx.membership.knows_members() && self.holders.is_some() || is_last();
+        knows_table && !cx.membership.awaits_former_members()
     }
 
     /// All other nodes that may hold keys of this replica, reachable or not. `None` while the host of a partition does not know them.
@@ -182,6 +189,19 @@ impl Handshakes {
         } else {
             DotSet::default()
         }
+    }
+
+    /// The dots that a hub has collected, if the members that this node cannot ask are only reached through it. A ship never learns
+    /// by itself that a checkpoint is stable twice. It has all that the hub has, so it has every fork that came with a confirmation.
+    pub(crate) fn collected_by_hubs(&self, cx: &Context<impl Storage>) -> DotSet {
+        let reachable = cx.membership.reachable();
+        let is_lost = |member: &NodeId| !reachable.contains(member) && cx.out.links.has_lost(member);
+        let mut all = DotSet::default();
+        if !cx.membership.counted().iter().any(is_lost) {
+            let hubs = reachable.iter().filter(|peer| self.is_open(peer) && cx.out.links.is_neighbour(peer));
+            hubs.for_each(|hub| all.union(&self.removable_by(cx, hub)));
+        }
+        all
     }
 
     /// The random number that names this process in its handshakes.

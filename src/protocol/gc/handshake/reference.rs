@@ -104,13 +104,6 @@ impl PeerState {
         (is_copying && !self.covered.includes(&shared)).then(|| shared.minus(&self.covered))
     }
 
-    /// Whether this node or the peer has yet to copy a part of the GC cut, and siblings depend on it. The cut must not grow
-    /// then: a node would seem sure although it has seen only the write that replaced a sibling.
-    pub(super) fn holds_cut_back(&self, replica: &Replica) -> bool {
-        let lacks = |one: &DotSet, other: &DotSet| !one.includes(&other.intersection(replica.collected()));
-        replica.may_forget() && (lacks(&self.covered, replica.seen()) || lacks(replica.seen(), &self.covered))
-    }
-
     /// Whether `other` may copy some of these dots from this peer. Not if one of them has to resync first, because two
     /// stale members would then wait for each other.
     fn may_supply(&self, other: &PeerState, dots: &DotSet) -> bool {
@@ -131,4 +124,11 @@ impl PeerState {
             && !accounts_for_cut(replica.seen(), replica.collected(), &cut);
         is_unsure.then_some(retired)
     }
+}
+
+/// Whether this node or a peer that has seen `covered` has yet to copy a part of the GC cut, and siblings depend on it. The cut must
+/// not grow then: a node would seem sure although it has seen only the write that replaced a sibling.
+pub(super) fn holds_cut_back(covered: &DotSet, replica: &Replica) -> bool {
+    let lacks = |one: &DotSet, other: &DotSet| !one.includes(&other.intersection(replica.collected()));
+    replica.may_forget() && (lacks(covered, replica.seen()) || lacks(replica.seen(), covered))
 }

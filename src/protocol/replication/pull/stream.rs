@@ -46,6 +46,9 @@ pub struct PullStream {
     pub ends_recent: bool,
     /// Whether the step contained entries.
     pub has_entries: bool,
+    /// The end of the peer's log at the last step, and whether it has grown since the step before.
+    log_end: Option<u64>,
+    pub is_source_busy: bool,
     /// Time at which the next step is requested.
     pub ack_at: Option<Instant>,
     /// Whether this is the last step of the stream.
@@ -99,6 +102,8 @@ impl PullStream {
             rest: None,
             ends_recent: false,
             has_entries: false,
+            log_end: None,
+            is_source_busy: false,
             ack_at: None,
             closes: false,
             heard_at: Instant::default(),
@@ -209,6 +214,7 @@ impl PullStream {
         let is_whole = |end: &mut StepEnd| self.parts.range(..end.parts).count() == usize::from(end.parts);
         let Some(StepEnd { position, seen, .. }) = self.end.take_if(is_whole) else { return };
         self.become_state(StreamState::Applying);
+        self.is_source_busy = self.log_end.replace(position.end).is_some_and(|end| end != position.end);
         match self.selection {
             _ if self.skims => (self.skimmed, self.closes) = (Some(position), position.at == position.end),
             // This node lost a version after it sent the request, so the position must not advance. The next pull
