@@ -43,6 +43,22 @@ fn a_node_that_restarts_offline_counts_only_its_own_new_writes_and_knows_their_a
 }
 
 #[test]
+fn a_restart_does_not_hide_the_age_of_a_lag_whose_keys_were_rewritten() {
+    let mut cluster = Cluster::new("a b", 1);
+    cluster.run(secs(30));
+    cluster.partition("a | b");
+    for _ in 0..10 {
+        cluster.put('a', "reading", "v");
+        cluster.run(secs(10));
+    }
+    cluster.crash('a');
+    cluster.start('a');
+
+    let age = status(&mut cluster, 'a').peers[0].lag_age;
+    assert!((secs(100)..secs(103)).contains(&age), "{age:?}");
+}
+
+#[test]
 fn nodes_that_write_all_the_time_are_apart_only_by_their_latest_writes() {
     let mut cluster = Cluster::new("a b", 1);
     for number in 0..3000 {
@@ -64,7 +80,7 @@ const WITHOUT_SEEDS: fn(&mut Settings) = |settings| {
 fn restored_alone() -> Cluster {
     let mut cluster = Cluster::new("a b c", 1);
     cluster.put('a', "k", "v");
-    cluster.settle();
+    cluster.run(secs(30));
     cluster.partition("a | b c");
     cluster.crash('a');
     let (mut file, mut restored) = (Vec::new(), Memory::default());
@@ -88,6 +104,7 @@ fn unmet(cluster: &mut Cluster) -> String {
 fn a_separate_cluster_frees_its_space_once_the_members_of_its_backup_are_removed() {
     let mut cluster = restored_alone();
     assert_eq!((unmet(&mut cluster), cluster.row_count('a', Table::Records)), ("bc".into(), 1));
+    assert_eq!(status(&mut cluster, 'a').unsent_count(), 1, "its delete, but not what the backup had");
 
     assert_eq!(cluster.ask('a', Request::Remove { id: id('b'), force: false }), Reply::Done);
     cluster.crash('a');

@@ -333,7 +333,8 @@ impl<S: Storage> PartitionedNode<S> {
         }
         // Below this level, a node may send a write again under the same number after a refusal.
         let is_numbered = self.cluster_level().has(Feature::TrackedWrites)
-            || request.key().is_some_and(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
+            || request.keys().next().is_some()
+                && request.keys().all(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
         if request.is_write() && is_numbered && !self.forwarded_writes.insert(from, number) {
             return Ok(());
         }

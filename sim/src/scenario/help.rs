@@ -121,7 +121,7 @@ a seed that is no node, a timer of 0s, or a delay of more than ten minutes.
 - `repeat 20 every 400ms:` with a list of steps runs the list 20 times. The times in the list are those of the first
   repetition. `{n}` in a step is the number of the repetition, from 0.
 - A line that contains `: ` or ` #` needs single quotes, because YAML would read it as a mapping or a comment.
-- Nodes start in the listed order, 100 ms apart. The first one is the oldest member.
+- Nodes start in the listed order, 100 ms apart. The first one is the oldest member, unless their clocks tell another order.
 - A step that is refused or gets no answer, such as the `remove` of a live node, fails no run. The verdict names it in a
   `note`, unless the step ends with the answer that it expects.
 - An impossible step is an error, for example a restart of a running node. A node counts as down from its `crash` step

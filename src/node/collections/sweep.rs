@@ -111,10 +111,11 @@ impl<S: Storage> Node<S> {
     fn sweep_due(&mut self) -> Result<bool, StorageError> {
         let first =
             self.collections.index.due(&mut self.cx.store, Timetable::Sweeps, u64::MAX)?.into_iter().next();
-        let (plan, Some(first)) = (self.collections.sweeper.plan.take(), first.filter(|_| self.is_sweeper()))
-        else {
+        if first.is_some() && !self.is_sweeper() {
+            // Its round goes on later. A hub sees all ships for a moment if one calls right after another.
             return Ok(false);
-        };
+        }
+        let (plan, Some(first)) = (self.collections.sweeper.plan.take(), first) else { return Ok(false) };
         let Some(mut plan) = plan else { return self.write_probe(&first).map(|()| false) };
         if plan.awaited.is_some() {
             // The collector finds out what is stable twice only while it has a tombstone to remove.

@@ -1,17 +1,23 @@
 //! Handles pushes, their confirmations, and streams.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use crate::model::{DotSet, Entry, NodeId, Origin};
+use crate::model::{DotSet, Entry, MemberState, NodeId, Origin, WallTime};
 use crate::node::Node;
 use crate::node::buggify::RareBehavior;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replica::Merged;
-use crate::protocol::replication::{hubs, renewals, serve};
+use crate::protocol::replication::{hubs, push, renewals, serve};
 use crate::protocol::wire::message::{Pull, Refuse, Renewal};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::{Storage, StorageError};
+
+/// The push of a returning peer is outdated if its write is older than this.
+const PUSH_AGE_MAX: Duration = Duration::from_secs(2);
+/// A larger entry that has crossed a far link is stored in any case.
+const REPEATED_BYTES_MAX: usize = 4000;
 
 impl<S: Storage> Node<S> {
     pub(in crate::node) fn on_replication_message(
@@ -23,7 +29,10 @@ impl<S: Storage> Node<S> {
     ) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         match message {
-            Message::Push(push) => self.on_push(from, &push.entries)?,
+            Message::Push(push) => {
+                let entries = self.without_outdated(from, push.entries);
+                self.on_push(from, &entries)?;
+            }
             Message::Renewal(renewal) => self.on_renewal(from, *renewal)?,
             Message::DurableRequest(dots) => self.on_durable_request(from, dots),
             Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
@@ -58,6 +67,25 @@ impl<S: Storage> Node<S> {
         }
         self.replication.pulls.on_digest(self.cx.now, from, digest, own);
         Ok(())
+    }
+
+    /// Leaves pushes that a pipe has kept over an outage to the stream, which brings their rows as they are now. This node would
+    /// otherwise count for a value in a vote or a fork whose sides have met meanwhile.
+    fn without_outdated(&mut self, from: &NodeId, mut entries: Vec<Entry>) -> Vec<Entry> {
+        let is_down = self.cx.membership.member(from).is_some_and(|it| it.state == MemberState::Down);
+        let is_returning = is_down || self.replication.pulls.is_catching_up_with(from);
+        if !is_returning || !self.links().reaches(from) {
+            return entries;
+        }
+        let (count, is_far) = (entries.len(), self.links().is_far(from));
+        let is_recent =
+            |entry: &Entry| WallTime(entry.version.stamp.millis).after(PUSH_AGE_MAX) >= self.cx.now.wall;
+        entries.retain(|entry| is_recent(entry) || is_far && push::size(entry) > REPEATED_BYTES_MAX);
+        if entries.len() < count {
+            self.cx.out.count("pushes_left_to_pull", 1);
+            self.replication.pulls.on_news(self.cx.now, from);
+        }
+        entries
     }
 
     fn on_push(&mut self, from: &NodeId, entries: &[Entry]) -> Result<(), StorageError> {

@@ -53,7 +53,7 @@ impl<S: Storage> Node<S> {
         let is_stopping = self.cx.membership.me().mode == Mode::Draining;
         let is_save_due = watch.save_at.take_if(|at| *at <= now || is_stopping).is_some();
         if is_save_due && self.space.is_enough() && self.space.room() == DiskRoom::Ample {
-            self.handshakes.save_progress(&self.cx.membership.counted(), batch);
+            self.handshakes.save_progress(&self.other_holders(), batch);
         }
         if self.is_due(NodeTimer::Period) {
             self.timers[NodeTimer::Period] = None;
@@ -98,9 +98,17 @@ impl<S: Storage> Node<S> {
             .unwrap_or_default()
     }
 
+    /// The other members, with those of a restored backup, in the order of their ids.
+    fn other_holders(&self) -> Vec<NodeId> {
+        let members = &self.cx.membership;
+        let mut all = [members.counted(), members.former_members().cloned().collect()].concat();
+        all.sort();
+        all
+    }
+
     /// The dots that no other member is known to have. A replica without other members has none.
     pub(crate) fn unsent(&self) -> DotSet {
-        let members = self.cx.membership.counted();
+        let members = self.other_holders();
         if members.is_empty() {
             return DotSet::default();
         }
@@ -129,7 +137,8 @@ impl<S: Storage> Node<S> {
             None => Duration::ZERO,
             Some(HeldSince::At(since)) => now.mono.since(since),
             Some(HeldSince::BeforeStart) => {
-                let written = oldest_write(store, &lacked)?.unwrap_or(now.wall);
+                let last_seen = self.cx.membership.last_seen(source).unwrap_or(now.wall);
+                let written = oldest_write(store, &lacked, last_seen)?.unwrap_or(now.wall);
                 Duration::from_millis(now.wall.0.saturating_sub(written.0)).max(now.mono.since(self.started))
             }
         };
@@ -148,11 +157,19 @@ impl<S: Storage> Node<S> {
     }
 }
 
-/// The earliest timestamp among the first stored versions of some ranges of these dots.
-fn oldest_write(store: &dyn Read, dots: &DotSet) -> Result<Option<WallTime>, StorageError> {
+/// The earliest timestamp among the first versions of some ranges of these dots. One that was replaced counts from `replaced_at`.
+fn oldest_write(
+    store: &dyn Read,
+    dots: &DotSet,
+    replaced_at: WallTime,
+) -> Result<Option<WallTime>, StorageError> {
     let mut stamps = Vec::new();
     for (origin, first, last) in dots.iter().take(OLDEST_CANDIDATES_MAX) {
-        for (dot, key) in rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, 1)? {
+        let stored = rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, 1)?;
+        if stored.first().is_none_or(|(dot, _)| dot.seq != first) {
+            stamps.push(replaced_at);
+        }
+        for (dot, key) in stored {
             let record = rows::version(store, &key, dot)?;
             // A side note has no timestamp.
             let version = record.versions().iter().find(|it| it.dot == dot && it.side_note().is_none());

@@ -506,7 +506,9 @@ impl Handshakes {
             run: self.run,
             draws: self.draws,
             handshake_id: self.handshake_id,
-            membership_digest: cx.membership.membership_digest(),
+            // A peer collects nothing while this node knows of members that neither of them has met.
+            membership_digest: cx.membership.membership_digest()
+                ^ u64::from(cx.membership.awaits_former_members()),
             quorum: cx.membership.quorum().digest,
             policies: self.policies,
             clock: self.told_clock(cx),

@@ -1,7 +1,10 @@
 //! A restored node knows the names of the members in its backup, but nothing of what they have done since.
 //!
 //! Without seed nodes, it would take itself for the whole cluster. It would then remove values whose deadlines the others have
-//! lifted, and rise to a level that they cannot follow. So it waits for their member table, or for an operator who removes them.
+//! lifted, and rise to a level that they cannot follow. So it waits until its table has each of them, or an operator has removed them.
+//!
+//! A new or emptied node that joins meanwhile knows even less. It is held back by what it always waits for: its peer has other
+//! members, and supports no higher level.
 
 use super::*;
 use crate::protocol::outbox::Level;
@@ -12,6 +15,10 @@ pub(super) struct FormerMembers {
     is_unsaved: bool,
     /// In the replica of a partition: whether its node has any.
     of_host: bool,
+    /// The highest level of this process, while it may announce a lower one.
+    level_max: Option<u16>,
+    /// The highest level at which a former member was found.
+    level_found: u16,
 }
 
 impl FormerMembers {
@@ -34,7 +41,9 @@ impl Membership {
     #[must_use]
     pub(crate) fn with_former_members(mut self, mut names: BTreeSet<NodeId>) -> Membership {
         names.remove(&self.me.id);
-        self.former = FormerMembers { names, ..FormerMembers::default() };
+        let level_max = (!names.is_empty()).then_some(self.me.protocol.max);
+        self.former = FormerMembers { names, level_max, ..FormerMembers::default() };
+        self.me.protocol.max = self.level_to_offer();
         self
     }
 
@@ -52,13 +61,45 @@ impl Membership {
         self.former.of_host = awaits;
     }
 
-    /// A member table has arrived. If it has one of the former members, it is that of their cluster, and replaces the list.
-    pub(super) fn follow_former_members(&mut self, out: &mut Outbox) {
-        if let Some(member) = self.former.names.iter().find(|name| self.peers.contains_key(name)) {
-            let text =
-                format!("{member} is a member again, so this node has found the cluster of its backup");
-            out.event(Level::Info, "backup-members-met", text);
-            self.former = FormerMembers { is_unsaved: true, ..FormerMembers::default() };
+    /// Notes the levels of former members in a message, before its sender is judged. Their cluster may have risen since the backup.
+    pub(super) fn note_former_levels(&mut self, now: Now, records: &[Member]) {
+        let former = records.iter().filter(|record| self.former.names.contains(&record.id));
+        if let Some(level) = former.map(|record| record.protocol.min).max() {
+            self.former.level_found = self.former.level_found.max(level);
+            self.offer_level(now);
         }
+    }
+
+    /// Stops waiting for the former members that have a record by now. The table then tells whether they still count.
+    pub(super) fn follow_former_members(&mut self, now: Now, out: &mut Outbox) {
+        if self.former.level_max.is_none() {
+            return;
+        }
+        let met = self.former.names.extract_if(.., |name| self.peers.contains_key(name)).count();
+        self.former.is_unsaved |= met > 0;
+        if met > 0 && self.former.names.is_empty() {
+            out.event(
+                Level::Info,
+                "backup-members-met",
+                "this node has found the cluster of its backup".into(),
+            );
+        }
+        self.offer_level(now);
+    }
+
+    fn offer_level(&mut self, now: Now) {
+        let level = self.level_to_offer();
+        if level != self.me.protocol.max {
+            self.update_me(now, |me| me.protocol.max = level);
+        }
+    }
+
+    /// The highest level in this node's record. One that is alone holds nobody back, and must be able to join its cluster at any level.
+    fn level_to_offer(&self) -> u16 {
+        let highest = self.former.level_max.unwrap_or(self.me.protocol.max);
+        if self.former.names.is_empty() || self.count() == 1 {
+            return highest;
+        }
+        self.former.level_found.min(highest).max(self.me.protocol.min)
     }
 }

@@ -211,8 +211,8 @@ impl Membership {
             self.joining.has_withdrawn = false;
             self.joining.refused = None;
             self.joining.failures = 0;
-            self.follow_former_members(out);
         }
+        self.follow_former_members(now, out);
         if answer {
             out.send_to(&out.links.address(&sender), self.table(false));
         }
@@ -233,6 +233,7 @@ impl Membership {
             self.refuse(sender, "name-conflict", reason, out);
             return false;
         }
+        self.note_former_levels(now, records);
         if let Some(reason) = self.level_conflict(sender, records) {
             self.refuse(sender, "protocol-conflict", reason, out);
             return false;

@@ -267,6 +267,11 @@ impl Membership {
         hasher.digest()
     }
 
+    /// The time of the last message from a member, by this node's wall clock. It is stored with each change of its record.
+    pub(crate) fn last_seen(&self, id: &NodeId) -> Option<WallTime> {
+        self.peers.get(id).map(|peer| peer.last_seen).filter(|at| at.0 > 0)
+    }
+
     /// The boot count of a member.
     pub fn boot_count(&self, id: &NodeId) -> Option<u64> {
         self.peers.get(id).map(|peer| peer.member.boot_count)
@@ -361,6 +366,7 @@ impl Membership {
             return;
         }
         self.detect_stall(now, out);
+        self.follow_former_members(now, out);
         self.join_if_due(now, rng, out);
         self.check_claims(now, own_seen, out);
         if self.joining.has_withdrawn() {

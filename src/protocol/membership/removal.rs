@@ -31,7 +31,11 @@ impl Membership {
             return Err("a node cannot remove itself; let it leave instead".into());
         }
         let Some(peer) = self.peers.get(id) else {
-            return if self.former.remove(id) { Ok(()) } else { Err(format!("{id} is not a member")) };
+            if !self.former.remove(id) {
+                return Err(format!("{id} is not a member"));
+            }
+            self.follow_former_members(now, out);
+            return Ok(());
         };
         if peer.member.state <= MemberState::Suspect && !force {
             return Err(format!("{id} is alive; let it leave, or use force"));

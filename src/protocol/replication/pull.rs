@@ -187,6 +187,7 @@ impl Pulls {
     /// The handshake with a peer has opened: checks at once whether the peer has something new.
     pub fn on_met(&mut self, now: Now, peer: &NodeId) {
         let pull = self.by_peer.entry(peer.clone()).or_insert_with(PullStream::new);
+        pull.is_first = true;
         pull.digest = None;
         pull.in_step = false;
         pull.hole = None;
@@ -511,6 +512,11 @@ impl Pulls {
         self.by_peer
             .get(peer)
             .is_some_and(|pull| pull.is_running() || pull.due().is_some() && self.may_fill())
+    }
+
+    /// Whether the first stream since the handshake with this peer runs, or is about to.
+    pub(crate) fn is_catching_up_with(&self, peer: &NodeId) -> bool {
+        self.is_busy_with(peer) && self.by_peer[peer].is_first
     }
 
     /// Whether a stream waits for the bytes of a step.

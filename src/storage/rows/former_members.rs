@@ -29,7 +29,7 @@ impl BackupMembers {
         } else if table == Table::Meta && key == ROW {
             self.others.extend(decode(value).unwrap_or_default());
         } else {
-            return super::progress::is_row(table, key);
+            return false;
         }
         true
     }

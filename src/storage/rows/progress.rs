@@ -59,10 +59,6 @@ fn place(peer: &NodeId) -> Vec<u8> {
     [PREFIX, peer.as_str().as_bytes()].concat()
 }
 
-pub(in crate::storage) fn is_row(table: Table, key: &[u8]) -> bool {
-    table == Table::Meta && key.starts_with(PREFIX)
-}
-
 pub(crate) fn put(batch: &mut Batch, peer: &NodeId, progress: &PeerProgress) {
     let numbers = [progress.boot_count, progress.membership_digest, progress.clock];
     let mut row = Vec::from_iter(numbers.into_iter().flat_map(u64::to_be_bytes));

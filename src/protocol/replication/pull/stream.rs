@@ -76,6 +76,8 @@ pub struct PullStream {
     pub read: Option<Testimony>,
     /// Whether this process has ever reached the end of the peer's log.
     pub was_level: bool,
+    /// Whether no stream has ended since the handshake opened.
+    pub is_first: bool,
     /// Whether entries of the current step may be left out.
     pub skims: bool,
     /// The position up to which the log was skimmed.
@@ -119,6 +121,7 @@ impl PullStream {
             is_fresh: false,
             read: None,
             was_level: false,
+            is_first: false,
             skims: false,
             skimmed: None,
         }
@@ -238,7 +241,7 @@ impl PullStream {
                         self.testimony.state
                     };
                     self.read = self.is_fresh.then_some(Testimony { state, ..self.testimony });
-                    self.was_level = true;
+                    (self.was_level, self.is_first) = (true, false);
                     (self.rest, self.skimmed) = (None, None);
                 }
             }
