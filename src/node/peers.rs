@@ -78,8 +78,9 @@ impl<S: Storage> Node<S> {
                 cx.out.count("messages_refused_disk_full", 1);
                 return None;
             }
-            if self.gossip.handoff().is_asking() {
-                // The others could not confirm that they have everything while this node gets more.
+            if self.gossip.handoff().is_asking() && !cx.replica.state().may_lack_keys() {
+                // The others could not confirm that they have everything while this node gets more. One that still
+                // copies goes on, because the members behind it wait for its copy.
                 cx.out.count("messages_refused_handoff", 1);
                 return None;
             }

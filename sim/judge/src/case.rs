@@ -208,6 +208,9 @@ impl<'a> Case<'a> {
     /// Whether a member that may have had a write was lost, was removed or has left before the end of the read.
     fn may_miss_majority(&self, write: &Write) -> bool {
         let until = self.read.at.ended;
+        if self.cluster.were_separate(write.at.node, self.read.at.node, write.at.began) {
+            return true;
+        }
         self.cluster.nodes.iter().enumerate().any(|(node, life)| {
             let arrival = self.cluster.network.earliest(write.at.node, write.at.began, node);
             let is_lost = life.losses_of(self.subject.key).any(|loss| (arrival..=until).contains(&loss.at));

@@ -37,7 +37,11 @@ impl Clocks {
             match *event {
                 Event::Clock(node, shown) => {
                     let own = &mut readings[node];
-                    let peak = own.last().map_or(shown, |last| last.peak.max(shown));
+                    // A node notices a step back only with its next input, and assumes that the old time went on until then.
+                    let reached =
+                        |last: &Reading| last.shown.saturating_add(CORRECTION_TIME.as_millis() as u64);
+                    let unnoticed = own.last().filter(|last| shown < last.shown).map_or(0, reached);
+                    let peak = own.last().map_or(shown, |last| last.peak.max(shown)).max(unnoticed);
                     let set_back = match own.last() {
                         Some(last) if last.shown <= shown => last.set_back,
                         _ => own.len(),

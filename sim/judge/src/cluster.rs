@@ -17,6 +17,8 @@ pub(crate) struct Cluster<'a> {
     /// The time from which reads are final.
     pub settled: Duration,
     placed: Vec<PlacedPrefix>,
+    /// The times at which a cluster was founded.
+    foundings: Vec<Duration>,
 }
 
 /// All times are in ascending order.
@@ -32,6 +34,10 @@ pub(crate) struct NodeLife {
     pub imports: Vec<Duration>,
     pub kept_without_evidence: Vec<Duration>,
     pub is_final_member: bool,
+    /// The members that it has met, with the times.
+    meetings: Vec<(Duration, usize)>,
+    /// Whether it has had to resync at its first meeting: it has run beside a cluster that did not know it.
+    was_stranger: bool,
     levels: Vec<(Duration, u16)>,
     last_backup: Option<Duration>,
 }
@@ -61,6 +67,7 @@ impl<'a> Cluster<'a> {
             nodes: vec![NodeLife::default(); history.settings.nodes.len()],
             settled: NEVER,
             placed: Vec::new(),
+            foundings: Vec::new(),
         };
         for (at, event) in &history.events {
             cluster.follow(*at, event);
@@ -76,6 +83,13 @@ impl<'a> Cluster<'a> {
                 let life = &mut self.nodes[*node];
                 life.stops.push(at);
                 if *has_handed_over { life.handovers.push(at) } else { life.removals.push(at) }
+            }
+            Event::Founded(_) => self.foundings.push(at),
+            Event::Met(node, other) => self.nodes[*node].meetings.push((at, *other)),
+            Event::Resyncs(node) => {
+                let life = &mut self.nodes[*node];
+                let is_first = |(met, _): &(Duration, usize)| at < *met + self.settings.recovery_time;
+                life.was_stranger |= life.meetings.first().is_none_or(is_first);
             }
             Event::Removed(node) => self.nodes[*node].removals.push(at),
             Event::BackedUp(node) => self.nodes[*node].last_backup = Some(at),
@@ -142,6 +156,12 @@ impl<'a> Cluster<'a> {
         self.placed.iter().filter(move |rule| key.starts_with(&rule.prefix))
     }
 
+    /// Whether two nodes may still have belonged to clusters that were founded separately.
+    pub fn were_separate(&self, one: usize, other: usize, at: Duration) -> bool {
+        let has_met = self.nodes[one].meetings.iter().any(|(since, member)| *member == other && *since <= at);
+        one != other && !has_met && self.foundings.len() > 1
+    }
+
     /// The number of nodes that have ever started until `at`. No member knows more.
     pub fn size_at(&self, at: Duration) -> usize {
         self.nodes.iter().filter(|life| life.has_started_by(at)).count()
@@ -183,6 +203,6 @@ impl NodeLife {
     pub fn was_outsider_by(&self, at: Duration) -> bool {
         let replacements = self.losses.iter().filter(|loss| loss.key.is_none()).map(|loss| &loss.at);
         let departures = self.removals.first().into_iter().chain(self.handovers.first());
-        replacements.chain(departures).any(|since| *since <= at)
+        self.was_stranger || replacements.chain(departures).any(|since| *since <= at)
     }
 }

@@ -236,6 +236,12 @@ pub enum Event {
         /// Whether it has waited until others had its data.
         has_handed_over: bool,
     },
+    /// A node is a cluster of its own: it has an empty disk and no seed nodes, or all its members have left.
+    Founded(usize),
+    /// The first node has logged the second one as a new member.
+    Met(usize, usize),
+    /// A node has logged that it compares its versions with a peer, which has collected without it.
+    Resyncs(usize),
     /// A member has removed this node.
     Removed(usize),
     /// The disk of a node was saved.

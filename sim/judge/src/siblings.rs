@@ -29,9 +29,12 @@ impl<'a> Case<'a> {
     fn judge_sibling(&self, owed: &[&'a Write], value: &Bytes) -> Ruling {
         let puts: Vec<&Write> =
             self.possible(&self.subject.facts.string.puts).filter(|put| put.value() == Some(value)).collect();
+        // The read of a context may have found an equal value that cannot have reached this read.
+        let is_only_write =
+            self.subject.facts.string.puts.iter().filter(|put| put.value() == Some(value)).count() == 1;
         let mut breach = unwritten();
         for put in &puts {
-            let replaces = |write: &&&'a Write| self.has_replaced_sibling(write, put, puts.len() == 1);
+            let replaces = |write: &&&'a Write| self.has_replaced_sibling(write, put, is_only_write);
             breach = match owed.iter().find(replaces) {
                 Some(write) => self.overlooked(write, Rule::ContextReplaces),
                 None if self.has_expired(put) => Breach {

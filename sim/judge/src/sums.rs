@@ -105,10 +105,11 @@ impl<'a> Case<'a> {
         let is_of_removed = |reset: &Write| {
             self.cluster.nodes[reset.at.node].removals.first().is_some_and(|at| *at <= self.read.at.ended)
         };
-        // Only the increments of a process that has ended are folded.
+        // Only the increments of a process that has ended are folded, or of one whose origin was retired.
         let is_folded = |reset: &Write| {
             let has_ended = self.cluster.nodes[add.at.node].next_stop(add.at.began) <= self.read.at.ended;
-            (has_ended || self.is_placed(add.at)) && add.stamps.0 <= reset.stamps.1
+            (has_ended || self.is_placed(add.at) || self.cluster.settings.may_lack_evidence)
+                && add.stamps.0 <= reset.stamps.1
         };
         let replaces = |reset: &Write| {
             self.may_see(add, reset.at)

@@ -115,6 +115,8 @@ pub struct Facts {
     pub(crate) is_return_unsettled: bool,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
     pub orphaned: DotSet,
+    /// The nodes whose disks were not read since their last resync, which may have orphaned further versions.
+    pub unread_orphans: BTreeSet<NodeNo>,
     /// The latest time that any clock may have shown so far, if that is known.
     pub(crate) fastest_clock: Option<WallTime>,
     /// The GC cuts of disks that were replaced. A resync may have copied the evidence of their deletes, and not the cut.
@@ -277,6 +279,7 @@ impl Facts {
 
     /// Turns the floors of `node` into floors of the cluster, because a resync may remove versions from the node.
     pub fn begin_resync(&mut self, node: NodeNo) {
+        self.unread_orphans.insert(node);
         self.claim_pulled(node);
         for key in 0..self.keys.len() {
             let Some(floor) = self.keys[key].floors.get_mut(node.0).map(std::mem::take) else { continue };

@@ -61,6 +61,8 @@ pub fn regression(
 /// Whether a resync has orphaned a later write of the key. Its node had replaced `version` by it, so nothing is left of either.
 fn loses_to_orphan(facts: &Facts, key: KeyNo, version: VersionNo) -> bool {
     facts.key(key).versions.iter().any(|&later| {
-        facts.orphaned.contains(facts.version(later).dot) && facts.rank(version).loses_to(facts.rank(later))
+        let may_be_orphaned =
+            facts.orphaned.contains(facts.version(later).dot) || !facts.unread_orphans.is_empty();
+        may_be_orphaned && facts.rank(version).loses_to(facts.rank(later))
     })
 }

@@ -255,6 +255,9 @@ impl Oracle {
         self.reach(sighting.at);
         self.facts.node_mut(sighting.node).collected.clone_from(&records.collected);
         self.facts.orphaned.union(&records.orphaned);
+        if !self.facts.node_mut(sighting.node).is_resyncing {
+            self.facts.unread_orphans.remove(&sighting.node);
+        }
         self.judge_multi_version_records(sighting, records);
         self.facts.claim_pulled(sighting.node);
         let before: Vec<Floor> =

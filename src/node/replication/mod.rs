@@ -83,6 +83,10 @@ impl ReplicationPart {
         self.pushes.ask_for(cx, peer, dots);
     }
 
+    pub fn on_damage(&mut self, cx: &mut Context<impl Storage>, key: &Key) -> Result<(), StorageError> {
+        self.acks.on_damage(cx, key)
+    }
+
     pub fn follow_removals(&mut self, is_removing: impl Fn(&Key) -> bool) {
         self.acks.follow_removals(is_removing);
     }

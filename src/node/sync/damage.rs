@@ -50,6 +50,10 @@ impl<S: Storage> Node<S> {
             if let Some(search) = self.sync.searches.0.remove(key) {
                 self.sync.reads.close(search.poll);
             }
+            if cx.membership.count() > 1 {
+                cx.replica.doubt_collected_edits(&mut cx.store, key)?;
+            }
+            self.replication.on_damage(cx, key)?;
             cx.out.count("records_corrupt", 1);
             let text = format!(
                 "the record of {key} fails its checksum; it is in quarantine and will be repaired from a peer"

@@ -484,7 +484,9 @@ impl Reconciler {
                 self.offered.insert_within(version.dot, OFFERED_RANGES_MAX);
             }
         }
-        for version in versions {
+        // A peer that has collected the deletes could take a part of the old edits for a fork, and bring the value back.
+        let past = if history::is_deleted(&versions) { history::past(&versions) } else { BTreeSet::new() };
+        for version in versions.into_iter().filter(|version| !past.contains(&version.dot)) {
             let entry = Entry { key: key.clone(), version };
             draft.bytes += size(&entry);
             draft.content.entries.push(entry);

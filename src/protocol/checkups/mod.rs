@@ -125,7 +125,7 @@ impl Checkups {
 
     /// Keeps the news in a note, and answers its question.
     pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, note: &CheckupNote) {
-        if !cx.membership.me().has(Feature::Checkups) {
+        if !cx.membership.me().has(Feature::Checkups) || !is_member(cx, from) {
             return;
         }
         self.follow_own_clock(cx);
@@ -166,7 +166,7 @@ impl Checkups {
     /// Sends the questions that are due. `damage` is that of all replicas of this node.
     pub fn look<S>(&mut self, cx: &mut Context<S>, damage: RowDamage) {
         self.next_look = cx.now.mono + LOOK_INTERVAL;
-        self.peers.retain(|id, _| cx.membership.takes_data_from(id));
+        self.peers.retain(|id, _| is_member(cx, id));
         self.other_levels.retain(|_, (_, at)| cx.now.mono.since(*at) < REFUSAL_AGE_MAX);
         self.follow_own_clock(cx);
         if std::mem::replace(&mut self.damage, damage) != damage {
@@ -265,6 +265,11 @@ impl Checkups {
         };
         cx.out.send(to, Message::Checkup(Box::new(note)));
     }
+}
+
+/// A member with other policies exchanges no data, but its damage and its clock still need attention.
+fn is_member<S>(cx: &Context<S>, id: &NodeId) -> bool {
+    cx.membership.member(id).is_some_and(|member| member.state != MemberState::Forgotten)
 }
 
 fn tolerance<S>(cx: &Context<S>) -> Duration {

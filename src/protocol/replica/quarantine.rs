@@ -45,6 +45,29 @@ impl Replica {
         Ok(true)
     }
 
+    /// Gives up the readable edits of a damaged history that are in the GC cut, if a lost one is, too. That may be their delete,
+    /// which no peer has any more. All members had these edits, so the peers send them again if the value lives.
+    pub(crate) fn doubt_collected_edits(
+        &mut self,
+        store: &mut impl Storage,
+        key: &Key,
+    ) -> Result<(), StorageError> {
+        let is_collected = |dot: &Dot| self.collected.contains(*dot);
+        let has_lost_one = self.damaged.get(key).is_some_and(|lost| lost.iter().any(is_collected));
+        if !has_lost_one || !self.policy(key).is_history() {
+            return Ok(());
+        }
+        let Record::Row(row) = rows::record(store, key)? else { return Ok(()) };
+        let (doubted, versions): (Vec<_>, _) =
+            row.versions.iter().cloned().partition(|it| is_collected(&it.dot));
+        self.set_row(store, key, &Row { versions }, &row.versions)?;
+        for Version { dot, .. } in doubted {
+            self.uncover(store, dot)?;
+            self.damaged.entry(key.clone()).or_default().push(dot);
+        }
+        Ok(())
+    }
+
     /// The keys whose lost versions are being searched, with the dots of these.
     pub(crate) fn damaged(&self) -> &BTreeMap<Key, Vec<Dot>> {
         &self.damaged

@@ -116,6 +116,21 @@ impl Acks {
         debug_assert!(earlier.is_none(), "two writes have one dot");
     }
 
+    /// Ends the wait of the writes that a lost version of this key has replaced. Peers would confirm their dots, and hold nothing.
+    pub(crate) fn on_damage(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        key: &Key,
+    ) -> Result<(), StorageError> {
+        let Some(lost) = cx.replica.damaged().get(key) else { return Ok(()) };
+        for (dot, pending) in &mut self.pending {
+            if pending.entry.key == *key && !lost.contains(dot) {
+                pending.deadline = cx.now.mono;
+            }
+        }
+        self.on_tick(cx)
+    }
+
     /// Lets the copies of a waiting write count only together with these versions, and asks the peers for them.
     pub(crate) fn require<S>(&mut self, cx: &mut Context<S>, write: Dot, below: DotSet) {
         if below.is_empty() {

@@ -118,7 +118,7 @@ kinds! {
     41 "durable-request"        DurableRequest       => Replication Control    Handshake false;
     42 "call"                   Call                 => Queues      Data       Members   false;
     43 "claim"                  Claim                => Queues      Control    Members   false;
-    44 "checkup"                Checkup              => Gossip      Control    Members   false;
+    44 "checkup"                Checkup              => Gossip      Control    Anybody   false;
 }
 
 impl MessageKind {

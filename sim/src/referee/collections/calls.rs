@@ -126,7 +126,12 @@ impl Referee {
                 || self.may_use_expired(node, commands, keys, &before);
             let mut rows =
                 keys.values().flat_map(|key| self.upset_ledgers_of(key)).filter_map(|it| it.disks.get(&node));
-            let may_wait = disk.is_outdated || rows.any(|row| !row.corrupt.is_empty());
+            // A copy asks its peers for a row before it writes it.
+            let is_copied = |key: &Key| {
+                !disk.complete.contains(&self.processes[&node].rules.partition_of(key.as_bytes()))
+            };
+            let may_wait =
+                disk.is_outdated || keys.values().any(is_copied) || rows.any(|row| !row.corrupt.is_empty());
             moments.push(CallMoment {
                 node,
                 may_wait,

@@ -37,6 +37,9 @@ const ROUND_INTERVAL: Duration = Duration::from_millis(4);
 /// Maximum interval between two rounds while only eviction or the Sentinel has work.
 const STANDING_ROUND_INTERVAL: Duration = Duration::from_millis(20);
 
+/// The time for which stores go on after the node of an open call has ended. Another node may be carrying it out.
+const ABANDONED_TIME: Duration = Duration::from_secs(3);
+
 /// The stores of all running nodes, and their clients.
 #[derive(Default)]
 pub(super) struct StoreCalls {
@@ -52,6 +55,8 @@ pub(super) struct StoreCalls {
     planned: Arc<Mutex<Vec<(u64, Request)>>>,
     /// The stops and reloads in progress.
     signals: Vec<signals::OpenSignal>,
+    /// The time until which stores may work on calls whose clients are gone.
+    abandoned_until: Duration,
     memory: ClientMemory,
     facts: CallFacts,
 }
@@ -142,8 +147,8 @@ impl Harness {
         };
         let asked = calls.open.values().map(|open| (open.node, open.start.is_none()));
         let are_busy = !calls.open.is_empty() || !calls.signals.is_empty();
-        let others =
-            (0..self.nodes.len()).filter(|node| (are_busy || self.has_standing_tasks) && self.is_on(*node));
+        let have_tasks = are_busy || self.has_standing_tasks || at < calls.abandoned_until;
+        let others = (0..self.nodes.len()).filter(|node| have_tasks && self.is_on(*node));
         let is_new = |node| {
             calls.processes.get(&node).is_none_or(StoreProcess::is_new)
                 || calls.signals.iter().any(|it| it.node == node)
@@ -160,7 +165,7 @@ impl Harness {
             Order::Until(until) if !self.calls.open.is_empty() || !self.calls.signals.is_empty() => {
                 Order::Until(until.min(at + ROUND_INTERVAL))
             }
-            Order::Until(until) if self.has_standing_tasks => {
+            Order::Until(until) if self.has_standing_tasks || at < self.calls.abandoned_until => {
                 Order::Until(until.min(at + STANDING_ROUND_INTERVAL))
             }
             order => order,
@@ -269,6 +274,9 @@ impl Harness {
             self.answer_parts(at, id, &request.parts, None);
         }
         for (id, open) in take_all(&mut self.calls.open, |open| open.node == node) {
+            if self.has_collections {
+                self.calls.abandoned_until = at + ABANDONED_TIME;
+            }
             self.end_call(at, id, open, &CallAnswer::Silence, None);
         }
     }

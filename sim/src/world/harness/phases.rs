@@ -250,7 +250,10 @@ impl Harness {
             return;
         }
         let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
-        let waiting = self.judged_nodes().into_iter().filter(|node| self.nodes[*node].is_bootstrapping);
+        // A restored node that is left alone may wait for the rest of its resync, and has nobody to tell it of a departure.
+        let is_alone = self.judged_nodes().len() == 1;
+        let waits = |node: &SimNode| node.is_bootstrapping || is_alone && node.was_disk_replaced;
+        let waiting = self.judged_nodes().into_iter().filter(|node| waits(&self.nodes[*node]));
         for node in waiting.collect::<Vec<_>>() {
             for member in 0..self.nodes.len() {
                 // A node logs nothing if it learns of a member that is down already, or from a restored disk.

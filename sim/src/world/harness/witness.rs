@@ -133,8 +133,13 @@ impl Harness {
         // Such a node begins at its highest level, and logs no rise.
         let is_founder = settings.seeds.iter().all(|seed| *seed == settings.address);
         let level = settings.level_max.number();
-        if self.witness.used_disks.insert(node) && is_founder && self.scenario.disks.past_starts == 0 {
-            self.witness(at, node, Event::Level(node, level));
+        // An aged disk is that of the last member of a cluster.
+        let is_aged = self.scenario.disks.past_starts > 0;
+        if self.witness.used_disks.insert(node) && (is_founder || is_aged) {
+            self.witness(at, node, Event::Founded(node));
+            if !is_aged {
+                self.witness(at, node, Event::Level(node, level));
+            }
         }
         for event in placed_prefixes(&self.nodes[node].placement.placement, self.nodes.len()) {
             self.witness(at, node, event);
@@ -167,6 +172,8 @@ impl Harness {
             ("member-forgotten", Some(member)) => Event::Removed(member),
             // The clone of a disk removes its old name.
             ("member-left", Some(member)) if !has_left(member) => Event::Removed(member),
+            ("member-joined", Some(member)) => Event::Met(node, member),
+            ("resync", _) => Event::Resyncs(node),
             ("kept-without-evidence", _) => Event::KeptWithoutEvidence(node),
             ("level-raised" | "level-lowered", _) => Event::Level(node, super::levels::level_in(logged)),
             _ => return,
