@@ -222,7 +222,7 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<(), StorageError> {
         let settings = Settings {
             seeds,
-            stream_credit: STREAM_CREDIT,
+            stream_credit: self.settings.stream_credit.min(STREAM_CREDIT),
             is_partition: true,
             // A replica serves only with all data. A first pass over recent versions would make its source read everything twice.
             bootstrap_window: Duration::ZERO,

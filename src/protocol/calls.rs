@@ -143,6 +143,14 @@ impl CallTable {
         self.answer(now, id, Bytes::new());
     }
 
+    /// Whether a call has arrived whose answer has not been sent, or one of this node may have run and has no answer yet.
+    pub fn owes_answer(&self) -> bool {
+        let mut transfers = self.served.values().filter_map(|(_, transfer)| transfer.as_deref());
+        !self.pieces.is_empty()
+            || transfers.any(|transfer| transfer.is_whole && transfer.outgoing.is_none())
+            || self.open.values().any(|call| call.ticket.is_some())
+    }
+
     /// Whether other nodes have called this one lately.
     pub fn is_serving(&self) -> bool {
         !self.served.is_empty()

@@ -19,6 +19,8 @@ use crate::storage::{Storage, StorageError};
 
 /// Maximum time that a leaving node waits for another member to have all of its data.
 pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
+/// Pause before a node that still owes the answer to a call looks again.
+const ANSWER_PAUSE: Duration = Duration::from_millis(10);
 
 /// A node that is about to leave its cluster.
 #[derive(Debug)]
@@ -106,6 +108,12 @@ impl<S: Storage> Node<S> {
         if self.is_removing() && self.space.is_enough() {
             // The patience begins with the last tombstone.
             leaving.at_latest = leaving.at_latest.max(self.cx.now.mono + LEAVE_PATIENCE);
+        }
+        if self.queues.owes_answer() && self.cx.now.mono < leaving.at_latest {
+            // The item of a pop is gone already, and would reach no client.
+            leaving.rounds.next_round = leaving.rounds.next_round.max(self.cx.now.mono + ANSWER_PAUSE);
+            self.gossip.leaving = Some(leaving);
+            return false;
         }
         let objection = if self.cx.membership.count() == 1 {
             let keys = self.cx.replica.chunks().root().keys + self.collections.index().count();

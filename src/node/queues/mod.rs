@@ -80,6 +80,10 @@ impl QueueState {
         self.has_taken = true;
     }
 
+    pub(super) fn owes_answer(&self) -> bool {
+        self.calls.owes_answer()
+    }
+
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         let delays = self.arrivals.iter().map(|(_, until)| *until);
         delays.chain(self.calls.next_wakeup()).chain(self.awaits_end).min()

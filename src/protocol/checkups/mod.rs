@@ -173,7 +173,8 @@ impl Checkups {
             self.announce(cx);
         }
         let is_round = self.next_round <= cx.now.mono;
-        if !cx.membership.me().has(Feature::Checkups) || self.peers.is_empty() && !is_round {
+        let has_others = || cx.membership.others().any(|it| it.policies != cx.membership.me().policies);
+        if !cx.membership.me().has(Feature::Checkups) || self.peers.is_empty() && !is_round && !has_others() {
             return;
         }
         if is_round {
@@ -186,6 +187,9 @@ impl Checkups {
         let needs_witnesses = !wrong_clocks(&cx.membership.me().id, &leads, tolerance).is_empty();
         for id in &alive {
             let is_turn = is_round && cx.out.links.via(id).is_none();
+            // No handshake tells that a member with other policies is new, or has restarted.
+            let is_unmet = !cx.membership.takes_data_from(id) && !self.peers.contains_key(id);
+            let is_turn = is_turn || is_unmet;
             if is_turn || needs_witnesses {
                 self.peers.entry(id.clone()).or_default();
             }

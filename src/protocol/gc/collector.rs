@@ -511,7 +511,7 @@ impl Round {
                 self.cut.contains(dot) && (is_stable_twice || cannot_wait)
             };
             if level.has(Feature::CollectedHistories) && dots.iter().copied().all(is_final) {
-                dropped += histories::drop_deleted(cx, level, &key, is_final)?;
+                dropped += histories::drop_deleted(cx, level, &key, &self.elsewhere, is_final)?;
             }
         }
         if (dropped + truncated > 0 || self.follows_hub) && !self.has_added_cut {

@@ -43,15 +43,20 @@ pub(super) fn truncate(
     remove(cx, level, key, &row, &gone)
 }
 
-/// Removes the row of a deleted history if `may_go` holds for all its versions. Returns their number.
+/// Removes the row of a deleted history if `may_go` holds for all its versions. Returns their number. A version with a timestamp far
+/// ahead stays until it is in the cut of a peer, `elsewhere`.
 pub(super) fn drop_deleted(
     cx: &mut Context<impl Storage>,
     level: ClusterLevel,
     key: &Key,
+    elsewhere: &DotSet,
     may_go: impl Fn(Dot) -> bool,
 ) -> Result<u64, StorageError> {
     let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
-    let may_go = |version: &Version| may_go(version.dot) && !cx.replica.clock().is_far(version.stamp, cx.now);
+    let is_far = |version: &Version| {
+        cx.replica.clock().is_far(version.stamp, cx.now) && !elsewhere.contains(version.dot)
+    };
+    let may_go = |version: &Version| may_go(version.dot) && !is_far(version);
     if !row.versions.iter().all(may_go) {
         return Ok(0);
     }

@@ -75,7 +75,9 @@ impl Membership {
         if self.former.level_max.is_none() {
             return;
         }
-        let met = self.former.names.extract_if(.., |name| self.peers.contains_key(name)).count();
+        let missed = self.former.names.len();
+        self.former.names.retain(|name| !self.peers.contains_key(name));
+        let met = missed - self.former.names.len();
         self.former.is_unsaved |= met > 0;
         if met > 0 && self.former.names.is_empty() {
             out.event(

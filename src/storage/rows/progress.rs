@@ -113,7 +113,7 @@ mod tests {
         let mut batch = Batch::default();
         put(&mut batch, &hub, &whole);
         put(&mut batch, &ship, &partial);
-        batch.put(Table::Meta, place(&van), b"short".to_vec());
+        batch.put(Table::Meta, place(&van), b"short");
         let mut store = Memory::default();
         store.apply(batch).unwrap();
 

@@ -320,7 +320,8 @@ impl Harness {
                 self.collections.gone.extend(self.member_in(event).map(|member| ((node, member), Some(at))));
                 return;
             }
-            "member-joined" | "member-rejoined" => Some(at),
+            // The old name of a clone's disk is back if its original runs.
+            "member-joined" | "member-rejoined" | "member-back" => Some(at),
             _ => return,
         };
         let Some(member) = self.member_in(event) else { return };

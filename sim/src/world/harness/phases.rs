@@ -229,7 +229,11 @@ impl Harness {
             }
             // Frames that are still in transit may start another pull stream. The replicas must stay in sync in spite
             // of it.
-            let until = self.links.last_arrival().max(at) + self.observation_time();
+            let mut until = self.links.last_arrival().max(at) + self.observation_time();
+            if self.judged_nodes().into_iter().any(|node| self.nodes[node].is_bootstrapping) {
+                // A sync session may have brought the rows. The first copy still has to read the whole log.
+                until += self.copy_time(self.clients.requests);
+            }
             self.progress = RunState::InSync { phase, until };
         } else if at >= limit {
             if self.scenario.sites.are_used() {

@@ -39,9 +39,9 @@ impl Handshakes {
 
     /// Adds the states of these members to `batch` where they have changed, and removes those of all other nodes.
     pub(crate) fn save_progress(&mut self, members: &[NodeId], batch: &mut Batch) {
-        for (gone, _) in self.saved.extract_if(.., |peer, _| members.binary_search(peer).is_err()) {
-            progress::remove(batch, &gone);
-        }
+        let is_member = |peer: &NodeId| members.binary_search(peer).is_ok();
+        self.saved.keys().filter(|peer| !is_member(peer)).for_each(|gone| progress::remove(batch, gone));
+        self.saved.retain(|peer, _| is_member(peer));
         for peer in members {
             let Some(current) = self.progress_of(peer) else { continue };
             // The clock moves with each handshake. An idle node must not write for that.
