@@ -485,7 +485,8 @@ impl Reconciler {
             }
         }
         // A peer that has collected the deletes could take a part of the old edits for a fork, and bring the value back.
-        let past = if history::is_deleted(&versions) { history::past(&versions) } else { BTreeSet::new() };
+        let has_delete = versions.iter().any(Version::deletes_history);
+        let past = if has_delete { history::past(&versions) } else { BTreeSet::new() };
         for version in versions.into_iter().filter(|version| !past.contains(&version.dot)) {
             let entry = Entry { key: key.clone(), version };
             draft.bytes += size(&entry);

@@ -301,10 +301,8 @@ impl Replica {
             true => merge::truncated(policy, &merge::merge(policy, held, &versions)),
             false => DotSet::default(),
         };
-        // A large row arrives in parts. Without the edits that lead to the checkpoint, those of earlier parts would stay as branches.
-        let links_held = held.iter().any(|old| is_collected(old) && truncated.contains(old.dot));
         for (version, result) in versions.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
-            let is_gone = self.is_over(now, version) || truncated.contains(version.dot) && !links_held;
+            let is_gone = self.is_over(now, version) || truncated.contains(version.dot);
             let is_held =
                 held.binary_search_by_key(&version.dot, |held| held.dot).is_ok_and(|at| held[at] == *version);
             if is_held || is_collected(version) && is_gone {
