@@ -113,7 +113,7 @@ impl HistoryFacts {
     }
 
     /// Whether a resync may have orphaned a transaction, or left it without its parents: it is based on a value whose delete
-    /// its writer had not seen, or is itself such a value, and that delete is collected.
+    /// its writer had not seen, or is itself such a value, and that delete is collected. A blind patch counts as one, whatever its time.
     fn is_of_deleted_value(&self, dot: Dot, deleted: &VersionVector) -> bool {
         let Some(transaction) = self.known().find(|it| it.dot == dot).map(Transaction::read) else {
             return false;
@@ -125,7 +125,10 @@ impl HistoryFacts {
         let deleted_at = collected.map(|delete| delete.stamp).max();
         let mut branch = self.known().filter(|it| it.dot == dot || ancestors.covers(it.dot));
         ancestors.dots().any(|ancestor| deleted.covers(ancestor))
-            || branch.any(|it| it.side_note().is_none() && Some(it.stamp) <= deleted_at)
+            || branch.any(|it| {
+                it.side_note().is_none() && Some(it.stamp) <= deleted_at
+                    || is_blind_patch(it) && deleted_at.is_some()
+            })
     }
 
     /// Adds the parents and vectors of all ancestors. A version vector leaves out dots that were collected before it was
@@ -143,6 +146,11 @@ impl HistoryFacts {
             }
         }
     }
+}
+
+/// Whether a version is a patch whose writer knew neither a value of the key nor a delete.
+pub(super) fn is_blind_patch(version: &Version) -> bool {
+    version.causality.edit().is_some_and(|edit| edit.parents.is_empty() && edit.vector.is_none())
 }
 
 impl HistoryChecker {

@@ -4,9 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp};
+use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp, Version};
 use reknit::protocol::Message;
 
+use super::histories::is_blind_patch;
 use super::promises::DUR;
 use super::{Dump, Finding};
 
@@ -71,12 +72,15 @@ impl OrphanChecker {
     /// Judges the orphaned versions on a disk.
     pub(crate) fn judge_dump(&self, disk: &Dump) -> Vec<Finding> {
         let is_excused = |key: &Key, stamp: Stamp| {
-            stamp <= self.unrecorded
+            stamp <= self.unrecorded && self.unrecorded != Stamp::default()
                 || self.unweighed.contains(key)
                 || self.latest.get(key).is_some_and(|latest| stamp <= *latest)
                 || self.undated.values().any(|keys| keys.contains(key))
         };
-        let wrong = disk.orphans.iter().filter(|(key, version)| !is_excused(key, version.stamp));
+        // A blind patch is of no generation that a delete has begun, whatever its time.
+        let time_of =
+            |version: &Version| if is_blind_patch(version) { Stamp::default() } else { version.stamp };
+        let wrong = disk.orphans.iter().filter(|(key, version)| !is_excused(key, time_of(version)));
         let text = |stamp| format!("orphaned the version @{stamp}, although nobody deleted its key later");
         wrong.map(|(key, version)| Finding::of_key(DUR, key, text(version.stamp))).collect()
     }

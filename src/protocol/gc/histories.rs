@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::evidence;
-use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Strategy, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Stamp, Strategy, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::storage::rows::{self, Record};
@@ -156,4 +156,18 @@ pub(super) fn stale_branch(
         orphans.extend(evidence::is_deleted(store, key, news.stamp)?.then_some(news.dot));
     }
     Ok(Some(orphans))
+}
+
+/// Whether a new transaction of a resyncing node is a first patch whose writer knew nothing of a delete that the cluster has removed.
+/// A strategy that combines branches would apply it to the value that follows this delete.
+pub(super) fn misses_delete(cx: &Context<impl Storage>, key: &Key, dot: Dot) -> Result<bool, StorageError> {
+    let strategy = cx.replica.policy(key).strategy();
+    if !matches!(strategy, Some(Strategy::LocalOverNetwork | Strategy::NetworkOverLocal)) {
+        return Ok(false);
+    }
+    let record = rows::record(&cx.store, key)?;
+    let edit = record.versions().iter().find(|it| it.dot == dot).and_then(|it| it.causality.edit());
+    // A writer that had garbage-collected the delete would have given its patch a vector.
+    let is_first_patch = edit.is_some_and(|edit| edit.parents.is_empty() && edit.vector.is_none());
+    Ok(is_first_patch && evidence::is_deleted(&cx.store, key, Stamp::default())?)
 }

@@ -365,7 +365,17 @@ impl Resync {
         let Question::Versions { held } = &running.question else { return Ok(()) };
         let (mut page, mut orphans) = (Vec::new(), BTreeSet::new());
         for (held, verdict) in held.iter().zip(fates) {
+            let is_news = match verdict {
+                ResyncVerdict::Keep => {
+                    handshakes.seen_by(from).is_some_and(|known| !known.contains(held.dot))
+                }
+                ResyncVerdict::Remove => false,
+                ResyncVerdict::Reissue | ResyncVerdict::Orphan => true,
+            };
             let fate = match (verdict, &weighing) {
+                (_, Some(_)) if is_news && histories::misses_delete(cx, &held.key, held.dot)? => {
+                    Some(ResyncFate::Orphan)
+                }
                 (ResyncVerdict::Keep, _) => None,
                 (ResyncVerdict::Remove, _) => {
                     match (cx.replica.policy(&held.key).strategy(), handshakes.seen_by(from)) {

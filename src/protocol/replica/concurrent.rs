@@ -53,7 +53,7 @@ impl Replica {
         if arrival == Arrival::Repaired {
             self.drop_collected(now, policy, held, entries, &mut results);
             if policy.is_history() {
-                self.drop_deleted(store, held, entries, &mut results)?;
+                self.drop_deleted(now, store, held, entries, &mut results)?;
             }
         }
         let is_new = |(_, result): &(&&Entry, &Merged)| **result == Merged::Won;
@@ -210,17 +210,24 @@ impl Replica {
     /// the others need them. A large row arrives in parts, so each version is judged without that delete.
     fn drop_deleted(
         &self,
+        now: Now,
         store: &impl Storage,
         held: &[Version],
         entries: &[&Entry],
         results: &mut [Merged],
     ) -> Result<(), StorageError> {
         let (mut deleted, mut others) = (Vec::new(), Vec::new());
+        let is_held = |dot: Dot| held.binary_search_by_key(&dot, |held| held.dot).is_ok();
         for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
             let Version { dot, stamp, .. } = entry.version;
             // Both sets contain all dots of a retired origin, also those that never arrived.
             let was_collected = self.collected.contains(dot) && self.seen.contains(dot);
-            match was_collected && evidence::is_deleted(store, &entry.key, stamp)? {
+            // A delete with a timestamp far ahead leaves no evidence.
+            let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
+            // A node that has removed a deleted branch keeps a later note about it for as long as the rival stays.
+            let names_rival = entry.version.side_note().is_some_and(|note| is_held(note.lacked));
+            let may_be_gone = was_collected && !names_rival;
+            match may_be_gone && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?) {
                 true => deleted.push((&entry.version, result)),
                 false => others.push(entry.version.clone()),
             }

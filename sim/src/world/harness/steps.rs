@@ -125,6 +125,8 @@ impl Harness {
     fn request_removal(&mut self, at: Duration, name: &str) {
         let removed = self.number(name);
         let id = NodeId::new(name).expect("the parser checks names");
+        // The others may have forgotten it already, so that no event tells of the loss of its writes.
+        self.disturb_calls();
         if let Some(node) = self.judged_nodes().into_iter().find(|&node| node != removed) {
             let request = ClientRequest::operator("remove", Request::Remove { id, force: false });
             self.send_request(at, node, ClientRequest { removes: Some(removed), ..request });

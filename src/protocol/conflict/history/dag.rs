@@ -133,10 +133,13 @@ impl Dag {
         past: &BTreeSet<usize>,
         stable: &DotSet,
     ) -> impl Iterator<Item = Dot> {
-        let vector = self.transactions[checkpoint].vector.as_ref();
+        // An ancestor can cover more than the checkpoint: a delete that the writers of both had garbage-collected.
+        let vectors = move || {
+            past.iter().copied().chain([checkpoint]).filter_map(|at| self.transactions[at].vector.as_ref())
+        };
         let is_past = move |had: Dot| match self.place(had) {
             Some(at) => past.contains(&at),
-            None => vector.is_some_and(|vector| vector.covers(had)),
+            None => vectors().rev().any(|vector| vector.covers(had)),
         };
         // A branch of a retired origin counts as seen, but may never have reached this node or the writer of the checkpoint.
         let never_arrives = move |had: Dot| self.place(had).is_none() && stable.contains(had);
