@@ -37,6 +37,7 @@ use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::vote::{self, Collision, VoteResult};
 use crate::protocol::conflict::{cell, merge, order};
 use crate::protocol::gc::dot_digest::DotSetKind;
+use crate::protocol::gc::evidence;
 use crate::protocol::hlc::Hlc;
 use crate::protocol::outbox::Outbox;
 use crate::protocol::replication::checkpoints::Checkpoints;
@@ -400,10 +401,16 @@ impl Replica {
             let state = self.state_for_write(now, replaced);
             let mut version = merge::link(policy, state, saw, kind, version);
             if policy.is_history() && level.has(Feature::CollectedHistories) {
-                let was_collected = crate::protocol::gc::evidence::may_name(store, &key)?;
+                let was_collected = evidence::may_name(store, &key)?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);
             }
             if level.has(Feature::MajorityEdits) {
+                if policy.is_history()
+                    && replaced.is_empty()
+                    && let Some(deleted_at) = evidence::deleted_at(store, &key)?
+                {
+                    history::name_collected_delete(deleted_at, &mut version);
+                }
                 history::mark_majority(replaced, is_majority_edit, &mut version);
             }
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;

@@ -113,7 +113,7 @@ impl HistoryFacts {
     }
 
     /// Whether a resync may have orphaned a transaction, or left it without its parents: it is based on a value whose delete
-    /// its writer had not seen, or is itself such a value, and that delete is collected. A blind patch counts as one, whatever its time.
+    /// its writer had not seen, or is itself such a value, and that delete is collected. A first patch that has missed it counts as one.
     fn is_of_deleted_value(&self, dot: Dot, deleted: &VersionVector) -> bool {
         let Some(transaction) = self.known().find(|it| it.dot == dot).map(Transaction::read) else {
             return false;
@@ -126,8 +126,8 @@ impl HistoryFacts {
         let mut branch = self.known().filter(|it| it.dot == dot || ancestors.covers(it.dot));
         ancestors.dots().any(|ancestor| deleted.covers(ancestor))
             || branch.any(|it| {
-                it.side_note().is_none() && Some(it.stamp) <= deleted_at
-                    || is_blind_patch(it) && deleted_at.is_some()
+                it.side_note().is_none()
+                    && Some(history::misses_deletes_from(it).unwrap_or(it.stamp)) <= deleted_at
             })
     }
 
@@ -146,11 +146,6 @@ impl HistoryFacts {
             }
         }
     }
-}
-
-/// Whether a version is a patch whose writer knew neither a value of the key nor a delete.
-pub(super) fn is_blind_patch(version: &Version) -> bool {
-    version.causality.edit().is_some_and(|edit| edit.parents.is_empty() && edit.vector.is_none())
 }
 
 impl HistoryChecker {

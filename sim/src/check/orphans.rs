@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp, Version};
 use reknit::protocol::Message;
+use reknit::protocol::conflict::history::misses_deletes_from;
 
-use super::histories::is_blind_patch;
 use super::promises::DUR;
 use super::{Dump, Finding};
 
@@ -77,9 +77,8 @@ impl OrphanChecker {
                 || self.latest.get(key).is_some_and(|latest| stamp <= *latest)
                 || self.undated.values().any(|keys| keys.contains(key))
         };
-        // A blind patch is of no generation that a delete has begun, whatever its time.
-        let time_of =
-            |version: &Version| if is_blind_patch(version) { Stamp::default() } else { version.stamp };
+        // A first patch is older than each delete that it has missed, whatever its time.
+        let time_of = |version: &Version| misses_deletes_from(version).unwrap_or(version.stamp);
         let wrong = disk.orphans.iter().filter(|(key, version)| !is_excused(key, time_of(version)));
         let text = |stamp| format!("orphaned the version @{stamp}, although nobody deleted its key later");
         wrong.map(|(key, version)| Finding::of_key(DUR, key, text(version.stamp))).collect()

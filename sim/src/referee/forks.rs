@@ -65,13 +65,17 @@ impl<'a> EditGraph<'a> {
         Some(graph)
     }
 
-    /// A write whose node had removed the history is based on all earlier deletes.
+    /// A write whose node had removed the history is based on all earlier deletes. A patch may name the last one that its node knew.
     fn earlier_deletes(&self, version: &Version, edit: &Edit) -> Vec<usize> {
         if !edit.parents.is_empty() || edit.vector.is_none() {
             return Vec::new();
         }
-        let is_earlier_delete =
-            |old: &GraphEdit| old.edit.kind == EditKind::Delete && old.version.stamp < version.stamp;
+        let missed = reknit::protocol::conflict::history::misses_deletes_from(version);
+        let is_earlier_delete = |old: &GraphEdit| {
+            let Version { stamp, .. } = *old.version;
+            let is_known = missed.is_none_or(|missed| stamp < missed);
+            old.edit.kind == EditKind::Delete && stamp < version.stamp && is_known
+        };
         (0..self.edits.len()).filter(|place| is_earlier_delete(&self.edits[*place])).collect()
     }
 

@@ -40,7 +40,10 @@ impl Referee {
             let deletes: Vec<Dot> = ledger.deletes_before(*base).collect();
             let (patch, delete) = patches.iter().filter(|_| !deletes.is_empty()).find_map(|patch| {
                 let past = ledger.past(*patch);
-                let is_missed = |delete: &Dot| !past.contains(delete) && !past.contains(base);
+                let is_missed = |delete: &Dot| {
+                    let was_collected = |edit: &Dot| ledger.follows_collection(*edit, *delete);
+                    !past.contains(delete) && !past.contains(base) && !past.iter().any(was_collected)
+                };
                 Some((patch, deletes.iter().copied().find(is_missed)?))
             })?;
             let text = format!(
@@ -72,6 +75,13 @@ impl Referee {
 }
 
 impl KeyLedger {
+    /// Whether an edit begins a history at a node that knew of a collection, after a delete had been collected.
+    fn follows_collection(&self, edit: Dot, delete: Dot) -> bool {
+        let edit = &self.versions[&edit];
+        let stands_alone = edit.version.causality.edit().is_some_and(|edit| edit.vector.is_some());
+        edit.base.dots.is_empty() && stands_alone && edit.removed_before >= Some(self.version(delete).stamp)
+    }
+
     /// The deletes that the author of a full write had held before, even if it has removed them since.
     fn deletes_before(&self, write: Dot) -> impl Iterator<Item = Dot> {
         let write = &self.versions[&write];

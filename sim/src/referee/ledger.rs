@@ -30,6 +30,8 @@ pub(super) struct LedgerVersion {
     pub author: usize,
     /// The row on that disk before.
     pub base: RowMoment,
+    /// [`KeyLedger::removed`] at that moment.
+    pub removed_before: Option<Stamp>,
     /// The amount, if a client was told that this is its increment.
     pub added: Option<i64>,
     /// Whether a client was told that this is its new deadline.
@@ -147,6 +149,7 @@ impl KeyLedger {
                 born: moment,
                 author: node,
                 base: base.clone(),
+                removed_before: self.removed,
                 added: None,
                 is_renewal: false,
                 may_be_lost: false,

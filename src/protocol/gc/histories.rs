@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::evidence;
-use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Stamp, Strategy, Version};
+use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Strategy, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::storage::rows::{self, Record};
@@ -166,8 +166,6 @@ pub(super) fn misses_delete(cx: &Context<impl Storage>, key: &Key, dot: Dot) -> 
         return Ok(false);
     }
     let record = rows::record(&cx.store, key)?;
-    let edit = record.versions().iter().find(|it| it.dot == dot).and_then(|it| it.causality.edit());
-    // A writer that had garbage-collected the delete would have given its patch a vector.
-    let is_first_patch = edit.is_some_and(|edit| edit.parents.is_empty() && edit.vector.is_none());
-    Ok(is_first_patch && evidence::is_deleted(&cx.store, key, Stamp::default())?)
+    let missed = record.versions().iter().find(|it| it.dot == dot).and_then(history::misses_deletes_from);
+    missed.map_or(Ok(false), |missed| evidence::is_deleted(&cx.store, key, missed))
 }

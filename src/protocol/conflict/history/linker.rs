@@ -48,7 +48,8 @@ fn cover_earlier_deletes(transactions: &mut [Transaction]) {
     let deletes: Vec<_> = deletes.map(|delete| (delete.stamp, delete.dot)).collect();
     for first in transactions.iter_mut().filter(|one| one.parents.is_empty()) {
         let Some(vector) = &mut first.vector else { continue };
-        for (_, delete) in deletes.iter().filter(|(stamp, _)| *stamp < first.stamp) {
+        let known = super::collected_delete(vector).unwrap_or(u64::MAX);
+        for (_, delete) in deletes.iter().filter(|(stamp, _)| *stamp < first.stamp && stamp.millis <= known) {
             vector.insert(*delete);
         }
     }

@@ -79,6 +79,33 @@ pub(crate) fn begin_anew(held: &[Version], known: Known<'_>, was_collected: bool
     }
 }
 
+/// Lets a first patch name the time of the last delete that its node has garbage-collected. It would otherwise count as following all
+/// deletes before its own time, also one that its node has missed, and change the value that was written after that.
+pub(crate) fn name_collected_delete(deleted_at: Stamp, version: &mut Version) {
+    if let Causality::Transaction(edit) = &mut version.causality
+        && matches!(edit.kind, EditKind::Patch { .. })
+        && edit.parents.is_empty()
+        && let Some(vector) = &mut edit.vector
+        && vector.len() < VersionVector::ORIGINS_MAX
+    {
+        vector.insert(Dot { origin: Dot::NEVER.origin, seq: deleted_at.millis.max(1) });
+    }
+}
+
+/// The time that [`name_collected_delete`] has put into a vector, in milliseconds. It is the entry of an origin that no node has.
+fn collected_delete(vector: &VersionVector) -> Option<u64> {
+    vector.dots().find(|dot| dot.origin == Dot::NEVER.origin).map(|dot| dot.seq)
+}
+
+/// For the first patch of a history: the time from which its writer knew no delete. `None` for other versions, and if that time is unknown.
+#[doc(hidden)]
+pub fn misses_deletes_from(version: &Version) -> Option<Stamp> {
+    let first = edit(version).filter(|edit| edit.parents.is_empty())?;
+    // Only a patch can lack a vector, and only if its node knew of no delete.
+    let Some(vector) = &first.vector else { return Some(Stamp::default()) };
+    collected_delete(vector).map(|known| Stamp { millis: known + 1, counter: 0 })
+}
+
 /// Gives a new transaction the timestamp of the latest majority edit: its own if `is_majority_edit`, or that of an ancestor.
 pub(crate) fn mark_majority(held: &[Version], is_majority_edit: bool, version: &mut Version) {
     let Causality::Transaction(edit) = &version.causality else { return };
@@ -122,7 +149,8 @@ pub fn heads(versions: &[Version], known: Known<'_>) -> (Vec<Parent>, VersionVec
     let heads: Vec<usize> = dag.heads().into_iter().take(Edit::PARENTS_MAX).collect();
     let below: Vec<&Transaction> =
         dag.ancestors(heads.iter().copied()).into_iter().map(|at| dag.transaction(at)).collect();
-    let named = || below.iter().filter_map(|one| one.vector.as_ref()).flat_map(VersionVector::dots);
+    let vectors = || below.iter().filter_map(|one| one.vector.as_ref());
+    let named = || vectors().flat_map(VersionVector::dots).filter(|dot| dot.origin != Dot::NEVER.origin);
     let orphaned = (0..dag.transactions().len()).filter(|at| dag.hidden(*at) == Some(Hidden::Orphaned));
     let orphaned: Vec<Dot> = orphaned.map(|at| dag.transaction(at).dot).collect();
     let held = || below.iter().map(|one| one.dot).chain(orphaned.iter().copied());
