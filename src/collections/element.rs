@@ -8,6 +8,11 @@ use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::model::{Key, Policy, Version};
 use crate::protocol::conflict::{cell, view};
 
+/// The length of a run in a position from which inserts count. Shorter ones occur by chance.
+const RUN_MIN: usize = 2;
+/// Maximum number of digits that such a count adds.
+const COUNTER_BYTES_MAX: usize = 7;
+
 /// A field, a member, an item or an entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Element {
@@ -104,7 +109,36 @@ pub(crate) fn score_rank(score: f64) -> u64 {
 }
 
 /// Short bytes that lie between two positions of a list, whatever follows them. No position ends with a zero.
+///
+/// Halving the gap takes a further byte for every eight inserts at one place. Such inserts show as a run of equal bytes. From then on,
+/// a position only counts on from the last one, with more digits for each byte of the run.
 pub(crate) fn position_between(low: &[u8], high: &[u8]) -> Vec<u8> {
+    let middle = midpoint(low, high);
+    let run_of = |byte: u8| middle.iter().rev().skip(1).take_while(|it| **it == byte).count();
+    let counted = |from: &[u8], run: usize, step: i8| {
+        let mut digits = from.to_vec();
+        digits.resize(middle.len() + run.min(COUNTER_BYTES_MAX), 0);
+        for digit in digits.iter_mut().rev() {
+            let carries;
+            (*digit, carries) = digit.overflowing_add_signed(step);
+            if !carries {
+                break;
+            }
+        }
+        digits
+    };
+    let (rising, falling) = (run_of(u8::MAX), run_of(0));
+    let position = if rising >= RUN_MIN {
+        Some(counted(low, rising, 1)).filter(|it| low < &it[..] && *it < middle)
+    } else if falling >= RUN_MIN {
+        Some(counted(high, falling, -1)).filter(|it| middle < *it && &it[..] < high && !high.starts_with(it))
+    } else {
+        None
+    };
+    position.unwrap_or(middle)
+}
+
+fn midpoint(low: &[u8], high: &[u8]) -> Vec<u8> {
     let (mut middle, mut high) = (Vec::new(), high);
     loop {
         let least = low.get(middle.len()).copied().map_or(0, u16::from);

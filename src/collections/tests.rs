@@ -295,11 +295,24 @@ fn a_rank_and_an_index_read_few_rows() {
     }
 }
 
+#[test]
+fn inserts_at_one_place_keep_their_positions_short() {
+    let with_writer = |position: &[u8]| [position, &0x9e37_79b9_7f4a_7c15_u64.to_be_bytes()].concat();
+    for is_rising in [true, false] {
+        let [mut low, mut high] = [1_u64 << 63, (1 << 63) + 1].map(|it| with_writer(&it.to_be_bytes()));
+        for _ in 0..100_000 {
+            let new = with_writer(&position_between(&low, &high));
+            assert!(low < new && new < high && new.len() <= 48, "{low:?} {new:?} {high:?}");
+            *if is_rising { &mut low } else { &mut high } = new;
+        }
+    }
+}
+
 proptest! {
     #![proptest_config(crate::testing::cases::of_property(256))]
 
     #[test]
-    fn a_new_position_lies_between_its_neighbours(bytes in [0, 1, 2].map(|_| prop::collection::vec(prop::sample::select(&[0_u8, 1, 2, 255]), 0..5))) {
+    fn a_new_position_lies_between_its_neighbours(bytes in [0, 1, 2].map(|_| prop::collection::vec(prop::sample::select(&[0_u8, 0, 1, 2, 254, 255, 255]), 0..8))) {
         let [one, other, writer] = bytes.map(|bytes| [bytes, vec![1]].concat());
         let (low, high) = (one.clone().min(other.clone()), one.max(other));
         let middle = [position_between(&low, &high), writer].concat();
