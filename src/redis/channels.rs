@@ -13,12 +13,8 @@ use crate::model::notice::TopicQuery;
 
 /// Maximum size of the messages that wait for one subscriber.
 const INBOX_BYTES_MAX: usize = 32 << 20;
-/// Channels and patterns that begin with this get notifications about keys.
+/// The channels of notifications about keys begin with this.
 const KEY_EVENTS: &[u8] = b"__key";
-
-pub(super) fn is_for_key_events(name: &[u8]) -> bool {
-    name.starts_with(KEY_EVENTS)
-}
 
 /// The messages that wait for a subscriber.
 pub(super) struct Inbox {
@@ -94,9 +90,23 @@ type Subscribers = BTreeMap<u64, Arc<Inbox>>;
 pub(super) struct Channels {
     channels: BTreeMap<Bytes, Subscribers>,
     patterns: BTreeMap<Bytes, (Glob, Subscribers)>,
+    /// Whether a client has turned notifications on, as Redis demands.
+    pub notifies_all_patterns: bool,
 }
 
 impl Channels {
+    /// Whether a channel or a pattern gets notifications about keys. Until a client asks for them, a pattern such as `*` belongs to
+    /// a program that expects only its own messages.
+    pub fn is_for_key_events(&self, name: &[u8], pattern: Option<&Glob>) -> bool {
+        let Some(pattern) = pattern.filter(|_| !name.starts_with(KEY_EVENTS)) else {
+            return name.starts_with(KEY_EVENTS);
+        };
+        let start = pattern.prefix();
+        let may_match = KEY_EVENTS.starts_with(&start) || start.starts_with(KEY_EVENTS);
+        let names_them = name.windows(2).any(|pair| pair == b"__") || name.ends_with(b":expired");
+        may_match && (names_them || self.notifies_all_patterns)
+    }
+
     /// Adds a subscription to a channel, or to a pattern.
     pub fn subscribe(&mut self, name: Bytes, pattern: Option<Glob>, client: u64, inbox: &Arc<Inbox>) {
         let subscribers = match pattern {
@@ -139,7 +149,8 @@ impl Channels {
     /// Publishes a notification to the clients that may read its key.
     pub fn notify(&self, channel: &Bytes, message: &Bytes, key: &[u8]) {
         for (pattern, inbox) in self.receivers(channel) {
-            if pattern.is_none_or(|pattern| is_for_key_events(pattern)) && inbox.may_read(key) {
+            let is_wanted = |name: &Bytes| self.is_for_key_events(name, Some(&self.patterns[name].0));
+            if pattern.is_none_or(is_wanted) && inbox.may_read(key) {
                 inbox.add(push(pattern, channel, message));
             }
         }
@@ -150,17 +161,19 @@ impl Channels {
         self.receivers(channel).for_each(|(_, inbox)| inbox.lose());
     }
 
-    /// Disconnects all subscribers of notifications about keys, or all others.
+    /// Disconnects all subscribers of notifications about keys, or all of other messages.
     pub fn lose_all(&self, of_key_events: bool) {
-        let lost = self.all().filter(|(name, _)| is_for_key_events(name) == of_key_events);
-        lost.flat_map(|(_, subscribers)| subscribers.values()).for_each(|inbox| inbox.lose());
+        let lost = self.all().filter(|(name, pattern, _)| match of_key_events {
+            true => self.is_for_key_events(name, *pattern),
+            false => !name.starts_with(KEY_EVENTS),
+        });
+        lost.flat_map(|(.., subscribers)| subscribers.values()).for_each(|inbox| inbox.lose());
     }
 
     pub fn wants_key_events(&self) -> bool {
-        let from = Bytes::from_static(KEY_EVENTS);
-        let channel = self.channels.range(from.clone()..).next().map(|(name, _)| name);
-        let pattern = self.patterns.range(from..).next().map(|(name, _)| name);
-        channel.into_iter().chain(pattern).any(|name| is_for_key_events(name))
+        let channel = self.channels.range(Bytes::from_static(KEY_EVENTS)..).next();
+        channel.is_some_and(|(name, _)| self.is_for_key_events(name, None))
+            || self.patterns.iter().any(|(name, (pattern, _))| self.is_for_key_events(name, Some(pattern)))
     }
 
     /// The numbers of channels and of patterns with a subscriber.
@@ -183,8 +196,9 @@ impl Channels {
         }
     }
 
-    fn all(&self) -> impl Iterator<Item = (&Bytes, &Subscribers)> {
-        self.channels.iter().chain(self.patterns.iter().map(|(name, (_, subscribers))| (name, subscribers)))
+    fn all(&self) -> impl Iterator<Item = (&Bytes, Option<&Glob>, &Subscribers)> {
+        let channels = self.channels.iter().map(|(name, subscribers)| (name, None, subscribers));
+        channels.chain(self.patterns.iter().map(|(name, (pattern, all))| (name, Some(pattern), all)))
     }
 
     /// The subscribers of a channel, each with its pattern if it has one.

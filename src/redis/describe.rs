@@ -1,5 +1,7 @@
 //! `COMMAND` and `CONFIG`: what clients ask a server about its commands and settings.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use super::arguments::{CommandArguments, SYNTAX_ERROR};
@@ -103,9 +105,15 @@ fn describe_keys(keys: KeyPlaces, access: &'static str) -> ([i64; 3], Vec<RedisR
 }
 
 /// Runs `CONFIG GET`. `CONFIG SET` accepts only the setting for notifications, which are always on.
-pub(super) fn config(shared: &RedisShared, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+pub(super) async fn config(shared: &Arc<RedisShared>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     match (arguments.option().unwrap_or_default().as_str(), arguments.rest()) {
-        ("SET", [name, _]) if name.eq_ignore_ascii_case(KEY_EVENTS.as_bytes()) => Ok(ok()),
+        ("SET", [name, events]) if name.eq_ignore_ascii_case(KEY_EVENTS.as_bytes()) => {
+            shared.channels.lock().notifies_all_patterns = !events.is_empty();
+            if shared.channels.lock().wants_key_events() {
+                drop(super::key_events::start(shared).await?);
+            }
+            Ok(ok())
+        }
         ("GET", []) => Err(arguments.wrong_count()),
         ("GET", patterns) if patterns.len() > NAMES_MAX => Err(SYNTAX_ERROR.into()),
         ("GET", patterns) => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::arguments::CommandArguments;
-use super::channels::{Inbox, is_for_key_events};
+use super::channels::Inbox;
 use super::glob::{Glob, check_length};
 use super::key_events;
 use super::reply::{RedisReply, ReplyError, count, text};
@@ -45,15 +45,19 @@ impl Subscriptions {
         }
         names.iter().try_for_each(|name| check_length(what, name))?;
         let shared = Arc::clone(&self.shared);
-        let _running = match names.iter().any(|name| is_for_key_events(name)) {
+        let patterns = names.iter().map(|name| is_pattern.then(|| Glob::new(name)).transpose());
+        let patterns = patterns.collect::<Result<Vec<_>, _>>()?;
+        let wants_key_events = |(name, pattern): (&Bytes, &Option<Glob>)| {
+            shared.channels.lock().is_for_key_events(name, pattern.as_ref())
+        };
+        let _running = match names.iter().zip(&patterns).any(wants_key_events) {
             true => Some(key_events::start(&shared).await?),
             false => None,
         };
         let mut replies = Vec::new();
-        for name in names {
+        for (name, pattern) in names.iter().zip(patterns) {
             // A copy does not keep the whole buffer of the connection.
-            let (name, pattern) =
-                (Bytes::copy_from_slice(name), is_pattern.then(|| Glob::new(name)).transpose()?);
+            let name = Bytes::copy_from_slice(name);
             shared.channels.lock().subscribe(name.clone(), pattern, self.client, &self.inbox);
             self.names(is_pattern).insert(name.clone());
             replies.push(self.reply(arguments.command, RedisReply::Bulk(name)));
