@@ -122,6 +122,8 @@ pub enum HuntingGround {
     Damage,
     /// Runs of ships that call in turn, likewise.
     Fleet,
+    /// Runs of clients that use their own writes at once, likewise.
+    OwnWrites,
     /// Runs in which nodes act on less than their cluster knows, likewise.
     Unseen,
 }
@@ -137,6 +139,7 @@ impl HuntingGround {
             HuntingGround::Turns => Some(plan::turns::NAME),
             HuntingGround::Damage => Some(plan::damage::NAME),
             HuntingGround::Fleet => Some(plan::fleet::NAME),
+            HuntingGround::OwnWrites => Some(plan::own_writes::NAME),
             HuntingGround::Unseen => Some(plan::unseen::NAME),
             HuntingGround::Service => Some(plan::service::NAME),
             HuntingGround::Queues => Some(plan::queues::NAME),

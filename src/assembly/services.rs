@@ -104,6 +104,7 @@ impl NodeServices {
             event = "draining",
             "stopping: refusing new writes and finishing requests in progress"
         );
+        self.redis.give_way().await;
         if !matches!(self.step(store.ask(Request::Drain, Duration::ZERO)).await, Some(Ok(_))) {
             tracing::warn!(event = "not-drained", "the node did not answer within 5 s; stopping anyway");
         }

@@ -17,6 +17,7 @@ mod departure;
 mod kept_cursors;
 mod links;
 mod moves;
+mod own_writes;
 mod part_reads;
 mod queues;
 mod reasons;
@@ -492,6 +493,10 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
         let mut has_news =
             self.main.membership().me().placement.as_ref().map(|own| own.capacity) != Some(self.capacity());
         // The replicas write to the same transaction. Nothing leaves before the main replica has persisted it.
+        while let Some(partition) = self.touched.pop_first() {
+            has_news |= self.flush_replica(now, partition)?;
+        }
+        self.continue_waits(now)?;
         while let Some(partition) = self.touched.pop_first() {
             has_news |= self.flush_replica(now, partition)?;
         }

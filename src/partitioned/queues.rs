@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::PartitionedNode;
+use super::own_writes::{is_young, shown_writes};
 use super::spreading::Recipient;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
@@ -42,9 +43,10 @@ impl<S: Storage> PartitionedNode<S> {
             }
             KeeperRequest::Servers(scope) => Reply::Keeper(self.servers_of(scope)),
             KeeperRequest::HandOver => {
-                let mut is_done = self.main.hand_over();
+                let is_named = self.main.is_named();
+                let mut is_done = self.main.hand_over(is_named);
                 for partition in Vec::from_iter(self.held.keys().copied()) {
-                    is_done &= self.run(partition, |node| Ok(node.hand_over()))? != Some(false);
+                    is_done &= self.run(partition, |node| Ok(node.hand_over(is_named)))? != Some(false);
                 }
                 if is_done { Reply::Done } else { Reply::Keeper(KeeperReply::Later) }
             }
@@ -200,7 +202,7 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(Reply::Count(counts.into_iter().min().unwrap_or(0)))
     }
 
-    /// Notes the writes that another node has made for a forwarded request.
+    /// Notes the writes that another node has made for a forwarded request, or has shown to it.
     pub(super) fn note_forwarded(
         &mut self,
         now: Now,
@@ -208,18 +210,19 @@ impl<S: Storage> PartitionedNode<S> {
         request: &Request,
         reply: &Reply,
     ) {
-        let mut note = |partition, write| self.main.queues.note_write(now.mono, partition, write);
+        let mut note = |partition, write| self.main.queues.note_write(now.mono, partition, Some(write));
         match (request, reply) {
             (Request::Atomic { steps }, Reply::Applied(outcomes)) => {
-                for (step, outcome) in steps.iter().zip(outcomes) {
-                    note(
-                        self.own.placement.partition_of(step.key.as_bytes()),
-                        outcome.written.map(|id| id.dot),
-                    );
+                for (key, write) in shown_writes(now, steps, outcomes) {
+                    note(self.own.placement.partition_of(key.as_bytes()), write);
                 }
             }
-            (_, Reply::Written { id, .. }) => note(partition, Some(id.dot)),
-            (_, Reply::Value(Some(sum))) if request.is_write() => note(partition, Some(sum.dot)),
+            (_, Reply::Written { id, .. }) => note(partition, id.dot),
+            (_, Reply::Value(Some(sum))) if request.is_write() => note(partition, sum.dot),
+            (_, Reply::Value(Some(value))) if is_young(now, value) => note(partition, value.dot),
+            (_, Reply::Siblings { live, .. }) => {
+                live.iter().filter(|value| is_young(now, value)).for_each(|value| note(partition, value.dot));
+            }
             _ => {}
         }
     }

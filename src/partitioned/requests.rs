@@ -156,7 +156,7 @@ impl<S: Storage> PartitionedNode<S> {
             // The peer asks the next node itself.
             return self.answer(now, recipient, Reply::Refused(Refusal::NotServing(partition)));
         }
-        if self.spreading.forwarded.len() >= FORWARDED_MAX {
+        if self.spreading.forwarded.len() + self.spreading.waits.len() >= FORWARDED_MAX {
             let refusal = Refusal::TooManyPending { limit: FORWARDED_MAX };
             return self.answer(now, recipient, Reply::Refused(refusal));
         }
@@ -168,6 +168,8 @@ impl<S: Storage> PartitionedNode<S> {
         };
         let forwarded = Forwarded {
             partition,
+            arrival: number,
+            prepared: None,
             asked: None,
             asked_at: now.mono,
             tried: whole.map(|whole| whole.silent.clone()).unwrap_or_default(),
@@ -232,7 +234,7 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     /// Sends a forwarded request to the next node, if it is time for that.
-    fn try_forwarding(&mut self, now: Now, number: u64) -> Result<(), StorageError> {
+    pub(super) fn try_forwarding(&mut self, now: Now, number: u64) -> Result<(), StorageError> {
         let Some(mut forwarded) = self.spreading.forwarded.remove(&number) else { return Ok(()) };
         let partition = forwarded.partition;
         if let Some(silent) = forwarded.asked.take() {
@@ -279,6 +281,14 @@ impl<S: Storage> PartitionedNode<S> {
             forwarded.next = ends;
             self.spreading.forwarded.insert(number, forwarded);
             return Ok(());
+        }
+        if matches!(forwarded.request, Request::Atomic { .. }) && forwarded.prepared.as_ref() != Some(node) {
+            if now.mono < forwarded.search_ends && self.overtakes_write(&forwarded, node) {
+                forwarded.next = now.mono + AT_ONCE;
+                self.spreading.forwarded.insert(number, forwarded);
+                return Ok(());
+            }
+            return self.await_earlier_writes(now, node, forwarded);
         }
         // Each attempt of a write has its own number. A repeated refusal of an earlier one would cause a second write.
         let number = if forwarded.request.is_write() { self.spreading.number() } else { number };
@@ -365,7 +375,10 @@ impl<S: Storage> PartitionedNode<S> {
         from: &NodeId,
         ForwardedReply { number, reply }: ForwardedReply,
     ) -> Result<(), StorageError> {
-        let Some(forwarded) = self.spreading.forwarded.get_mut(&number) else { return Ok(()) };
+        let Some(forwarded) = self.spreading.forwarded.get_mut(&number) else {
+            self.on_read_of_writes(from, number, &reply);
+            return Ok(());
+        };
         if forwarded.asked.as_ref() != Some(from) {
             return Ok(());
         }
@@ -382,7 +395,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         let forwarded = self.spreading.forwarded.remove(&number).expect("just looked");
         self.note_forwarded(now, forwarded.partition, &forwarded.request, &reply);
-        self.answer(now, forwarded.recipient, *reply)
+        self.answer_when_home(now, from, forwarded, *reply)
     }
 
     /// Handles the reply of a replica on this node.

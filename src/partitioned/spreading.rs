@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::own_writes::WriteWait;
 use crate::model::{
     Dot, Instant, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition,
 };
@@ -50,6 +51,8 @@ pub(super) struct Spreading {
     pub(super) local: BTreeMap<u64, (PartitionId, Recipient)>,
     pub(super) forwarded: BTreeMap<u64, Forwarded>,
     pub(super) combined: BTreeMap<u64, Combined>,
+    /// Forwarded steps and their replies, while they wait for writes.
+    pub(super) waits: Vec<WriteWait>,
 }
 
 /// A request for another node.
@@ -59,6 +62,10 @@ pub(super) struct Forwarded {
     pub(super) partition: PartitionId,
     pub(super) request: Request,
     pub(super) recipient: Recipient,
+    /// Its first number, which tells the order of the requests.
+    pub(super) arrival: u64,
+    /// A node that has the earlier writes of its keys.
+    pub(super) prepared: Option<NodeId>,
     /// The node that was asked; `None` while there is none.
     pub(super) asked: Option<NodeId>,
     pub(super) asked_at: Instant,
@@ -78,11 +85,13 @@ impl Spreading {
     pub(super) fn new(seed: &[u8; 32]) -> Spreading {
         // 62 bits leave room for 2^62 requests below `INTERNAL`.
         let last = xxh3_64(seed) >> 2;
-        Spreading { last, local: BTreeMap::new(), forwarded: BTreeMap::new(), combined: BTreeMap::new() }
+        let (local, forwarded, combined, waits) = Default::default();
+        Spreading { last, local, forwarded, combined, waits }
     }
 
     pub(super) fn next_wakeup(&self) -> Option<Instant> {
         let forwarded = self.forwarded.values().map(|forwarded| forwarded.next);
+        let forwarded = forwarded.chain(self.waits.iter().map(|wait| wait.next));
         forwarded.chain(self.combined.values().filter_map(|combined| combined.next)).min()
     }
 

@@ -86,6 +86,12 @@ impl BlockedTable {
         is_needed
     }
 
+    /// The number of clients that wait for items of this type under a key.
+    pub fn waiting_for(&self, key: &Key, kind: CollectionKind) -> u64 {
+        let places = self.lines.get(key).into_iter().flat_map(|line| &line.places);
+        places.filter(|place| self.clients[place].kind == Some(kind)).count() as u64
+    }
+
     /// Whether one of a client's keys has items, and no other client comes first.
     pub fn has_turn(&self, place: u64) -> bool {
         self.clients[&place].keys.iter().any(|key| self.next_in(key).any(|next| next == place))

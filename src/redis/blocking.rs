@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::sync::Notify;
 
 use super::blocked_table::{AWAITED_KEYS_MAX, BlockedClient};
-use super::job::{ClientJob, JobOutcome, JobResult, RedisCommand, RedisJob};
+use super::job::{ClientJob, JobClient, JobOutcome, JobResult, RedisCommand, RedisJob};
 use super::reply::{RedisReply, ReplyError};
 use super::rights::NeededRight;
 use super::shared::RedisShared;
@@ -51,9 +51,9 @@ impl BlockedCommand {
         let JobOutcome { reply, effects, .. } = finish_try(shared, &job, first).await?;
         let Some(blocked) = effects.blocked else { return Ok(Some(reply)) };
         let (store, spec, wake) = (&shared.store, job.job.commands()[0].spec, Arc::<Notify>::default());
-        if let Some(words) = blocked.retry {
-            job = job.with(RedisJob::Single(RedisCommand { spec, words }));
-        }
+        let words = blocked.retry.unwrap_or_else(|| job.job.commands()[0].words.clone());
+        let client = JobClient { is_newcomer: false, ..job.client() };
+        job = ClientJob::new(RedisJob::Single(RedisCommand { spec, words }), client);
         let kind = spec.collection();
         let client = BlockedClient { id, keys: blocked.keys, kind, wake: Arc::clone(&wake), unblocked: None };
         let too_many =

@@ -25,6 +25,8 @@ pub(super) struct CommandCall<'a, 't> {
     pub database: u8,
     /// Some replies nest differently in RESP3. A script chooses its own.
     pub protocol: Protocol,
+    /// Whether a blocking pop leaves the items to the clients that wait already.
+    pub is_newcomer: bool,
     pub effects: CallEffects,
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts take steps"))]
     pub script_use: Option<ScriptUse>,

@@ -40,6 +40,8 @@ pub(super) struct JobClient<'a> {
     pub database: u8,
     pub protocol: Protocol,
     pub room: &'a Arc<ReplyRoom>,
+    /// Whether this is the first try of a blocking command, which has no place in the line of its keys yet.
+    pub is_newcomer: bool,
 }
 
 /// A job with its own copy of its client.
@@ -49,6 +51,7 @@ pub(super) struct ClientJob {
     pub database: u8,
     pub protocol: Protocol,
     pub room: Arc<ReplyRoom>,
+    pub is_newcomer: bool,
     /// Set if the client is at another node.
     pub caller: Option<Arc<RemoteCaller>>,
 }
@@ -131,13 +134,14 @@ impl RedisCommand {
 
 impl ClientJob {
     pub fn new(job: RedisJob, client: JobClient<'_>) -> Arc<ClientJob> {
-        let JobClient { rights, database, protocol, room } = client;
+        let JobClient { rights, database, protocol, room, is_newcomer } = client;
         Arc::new(ClientJob {
             job,
             rights: rights.clone(),
             database,
             protocol,
             room: Arc::clone(room),
+            is_newcomer,
             caller: None,
         })
     }
@@ -156,7 +160,8 @@ impl ClientJob {
     }
 
     pub fn client(&self) -> JobClient<'_> {
-        JobClient { rights: &self.rights, database: self.database, protocol: self.protocol, room: &self.room }
+        let ClientJob { ref rights, database, protocol, ref room, is_newcomer, .. } = *self;
+        JobClient { rights, database, protocol, room, is_newcomer }
     }
 
     /// Another job of the same client.
@@ -220,11 +225,19 @@ impl RedisJob {
         &self,
         transaction: &mut KeyTransaction<'_>,
         shared: &RedisShared,
-        JobClient { rights, database, protocol, .. }: JobClient<'_>,
+        JobClient { rights, database, protocol, is_newcomer, .. }: JobClient<'_>,
     ) -> JobOutcome {
         let effects = CallEffects::default();
-        let mut call =
-            CommandCall { transaction, shared, rights, database, protocol, effects, script_use: None };
+        let mut call = CommandCall {
+            transaction,
+            shared,
+            rights,
+            database,
+            protocol,
+            is_newcomer,
+            effects,
+            script_use: None,
+        };
         let reply = match self {
             RedisJob::Single(command) => {
                 let reply = command.run(&mut call);

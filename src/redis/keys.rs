@@ -99,6 +99,9 @@ pub(super) fn expire(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
     let options = ExpireOptions::read(arguments)?;
     let (time, unit) = (super::arguments::number(time)?, TimeUnit::of_command(arguments.command));
     let deadline = arguments.deadline(time, unit, call.transaction.now())?;
+    if unit.is_absolute {
+        call.transaction.require_exact_deadlines();
+    }
     let applies = call.transaction.outline(&key)?.is_some_and(|old| options.apply(deadline, old.deadline));
     if applies {
         call.transaction.expire(&key, Some(deadline))?;

@@ -71,6 +71,7 @@ impl SentJob {
         };
         let database = Some(self.database).filter(|it| *it < DATABASES).ok_or_else(unknown)?;
         Ok(Arc::new(ClientJob {
+            is_newcomer: false,
             job,
             rights,
             database,

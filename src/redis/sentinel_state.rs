@@ -1,5 +1,7 @@
 //! The settings and the state of a node's Sentinel.
 
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
 use tokio::sync::{Notify, watch};
 
 use crate::model::offer::RedisOffer;
@@ -28,6 +30,19 @@ pub(super) struct SentinelState {
     pub view: watch::Sender<SentinelView>,
     /// Tells the task that a first client has asked.
     pub asked: Notify,
+    /// Set once this node takes no more writes, although its peers still name it.
+    pub is_giving_way: AtomicBool,
+    /// The number of clients whose commands are running.
+    pub running_sessions: AtomicUsize,
+}
+
+/// Counts a client among the running ones, until it is dropped.
+pub(super) struct RunningSession<'a>(&'a AtomicUsize);
+
+impl Drop for RunningSession<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::SeqCst);
+    }
 }
 
 /// The answers to Sentinel clients.
@@ -49,9 +64,24 @@ pub(super) struct SentinelView {
 impl SentinelState {
     /// Whether health checks fail for lack of room. Sentinel clients check the node that they are sent to, so that one passes.
     pub fn is_too_full(&self) -> bool {
+        let is_full = self.view.borrow().intake != Intake::Everything;
+        is_full && !self.has_own_clients()
+    }
+
+    /// Whether Sentinel clients are sent to this node.
+    pub fn has_own_clients(&self) -> bool {
         let view = self.view.borrow();
-        let has_clients = view.was_asked || view.others.iter().any(|(_, offer)| offer.was_asked);
-        view.intake != Intake::Everything && !(view.names_itself && has_clients)
+        view.names_itself && (view.was_asked || view.others.iter().any(|(_, offer)| offer.was_asked))
+    }
+
+    pub fn begin_session(&self) -> RunningSession<'_> {
+        self.running_sessions.fetch_add(1, Ordering::SeqCst);
+        RunningSession(&self.running_sessions)
+    }
+
+    /// Whether a running client must not begin a write.
+    pub fn refuses_writes(&self) -> bool {
+        self.is_giving_way.load(Ordering::SeqCst)
     }
 }
 

@@ -21,8 +21,8 @@ use super::shared::{RedisSettings, RedisShared};
 use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
 use super::{describe, info, relay, sentinel, serve_jobs, split};
-use crate::model::{Address, Feature, Instant, Key, NamedRefusal, Refusal};
-use crate::store::{AwaitedWrites, Cause, HeldBytes, HeldMark, ReplyRoom, Store};
+use crate::model::{Address, Feature, Instant, Key, Mode, NamedRefusal, Refusal};
+use crate::store::{AwaitedWrites, Cause, HeldBytes, HeldMark, ReplyRoom, Store, StoreError};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
 const QUEUED_BYTES_MAX: usize = 32 << 20;
@@ -84,6 +84,11 @@ impl RedisService {
     /// Chooses the node for Sentinel clients together with the other nodes, until the store is closed.
     pub(crate) async fn run_sentinel(&self) {
         sentinel::run(&self.0).await;
+    }
+
+    /// Prepares a stop. If Sentinel clients use this node, the next one then has all their writes.
+    pub(crate) async fn give_way(&self) {
+        sentinel::before_stop(&self.0).await;
     }
 
     /// Runs the tasks that the clients of a port need, until the store is closed.
@@ -198,6 +203,7 @@ impl RedisSession {
         if state.dismissal().is_some_and(|dismissal| dismissal.try_recv() == Err(TryRecvError::Closed)) {
             (state.dismissal, state.is_closing) = (None, true);
         }
+        let _running = shared.sentinel.begin_session();
         let mut run = SessionRun {
             pipeline: Pipeline::new(shared, counters, state.identity.id),
             shared,
@@ -370,7 +376,8 @@ impl SessionState {
 
     fn client(&self) -> JobClient<'_> {
         let rights = self.identity.rights.as_ref().expect("commands for keys need a token");
-        JobClient { rights, database: self.database, protocol: self.identity.protocol, room: &self.room }
+        let protocol = self.identity.protocol;
+        JobClient { rights, database: self.database, protocol, room: &self.room, is_newcomer: false }
     }
 
     /// Ends the session if a message is missing, or if the token was revoked.
@@ -426,6 +433,11 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Box::pin(self.shared.store.await_feature(Feature::Collections)).await;
         }
         let (name, state) = (command.spec.name, &*self.state);
+        if self.shared.sentinel.refuses_writes()
+            && (command.spec.writes() || command.is_script() || name == "exec")
+        {
+            return self.refuse(StoreError::from(Refusal::Mode(Mode::Draining)).into());
+        }
         match command.spec.kind {
             CommandKind::Control => Box::pin(self.control(command)).await,
             _ if state.queue.is_some() => {
@@ -508,8 +520,8 @@ impl<S: ReplySink> SessionRun<'_, S> {
         // The words share their buffer with earlier requests, which must not stay in memory during the wait.
         command.words.iter_mut().for_each(|word| *word = Bytes::copy_from_slice(word));
         self.finish().await;
-        let (began, job) =
-            (self.shared.store.uptime(), ClientJob::new(RedisJob::Single(command), self.state.client()));
+        let client = JobClient { is_newcomer: true, ..self.state.client() };
+        let (began, job) = (self.shared.store.uptime(), ClientJob::new(RedisJob::Single(command), client));
         match blocking::try_here(self.shared, &job).await {
             Ok(outcome) if outcome.effects.blocked.is_none() => {
                 self.pipeline.apply(outcome.effects);
@@ -721,7 +733,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             "client" => state.identity.client(shared, arguments),
             "command" => describe::command(arguments),
             "slowlog" => shared.slow_log.lock().command(arguments),
-            "config" => describe::config(shared, arguments),
+            "config" => describe::config(shared, arguments).await,
             "pubsub" => relay::pubsub(shared, state.client().rights, arguments).await,
             _ => Ok(info::info(shared, arguments).await),
         };

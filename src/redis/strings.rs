@@ -49,7 +49,7 @@ impl<'a> SetOptions<'a> {
     ) -> Result<Option<WallTime>, ReplyError> {
         let Some((unit, time)) = self.time else { return Ok(None) };
         if unit.is_absolute {
-            call.transaction.require_turn();
+            call.transaction.require_exact_deadlines();
         }
         match number(time)? {
             ..=0 => Err(arguments.invalid_time()),

@@ -210,6 +210,11 @@ impl Store {
         if self.0.has_called.load(Ordering::Relaxed) {
             self.sleep(LAST_CALLS_TIME).await;
         }
+        self.hand_over().await;
+    }
+
+    /// Waits until the nodes that could take over from this one have the writes that they need for it.
+    pub(crate) async fn hand_over(&self) {
         // An error means that the node has stopped already.
         let _ = self.ask_until_due(KeeperRequest::HandOver).await;
     }

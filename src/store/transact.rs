@@ -57,7 +57,7 @@ struct WorkState<T> {
 impl Store {
     /// The state of a key, for [`KeyTransaction::is_unchanged`].
     pub(crate) async fn mark(&self, key: &Key) -> Result<KeyMark, StoreError> {
-        let mark = self.view(|transaction| transaction.mark(key)).await??;
+        let mark = self.view(|transaction| transaction.watch(key)).await??;
         // A turn may know the row of a key that a snapshot has to fetch.
         if mark.has_row() { Ok(mark) } else { Ok(mark.with_row(self.row(key).await?.versions())) }
     }

@@ -15,6 +15,7 @@ mod row_walk;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -46,8 +47,8 @@ use crate::model::{
     Condition, Dot, Feature, Key, KeyRecord, Request, Row, Version, WallTime, WriteClock, row,
 };
 use crate::protocol::gate::known_part;
-use crate::storage::Read;
-use crate::storage::rows::Record;
+use crate::storage::rows::{self, Record};
+use crate::storage::{Read, Table};
 
 /// Maximum number of bytes that a transaction reads. The node does nothing else meanwhile.
 const READ_BYTES_MAX: usize = 1 << 30;
@@ -96,13 +97,23 @@ pub(crate) struct KeyMark {
     deadlines: Vec<Option<WallTime>>,
     /// These also reveal a key that was written and deleted again.
     dots: Option<Vec<Dot>>,
-    /// The last change of its collection, as a place in the change log of one node.
+    /// The last change of its collection, as a place in the change log of one node. With [`ABSENT_SINCE`], it has none.
     changed_at: Option<u64>,
 }
+
+/// This bit turns `changed_at` into the end of the log at which a key had no collection. A mark is a wire format, so it gets no new field.
+const ABSENT_SINCE: u64 = 1 << 63;
+/// Maximum number of later changes among which a transaction looks for those of a watched key. Beyond it, the key counts as changed.
+const WATCHED_CHANGES_MAX: usize = 1 << 18;
 
 impl KeyMark {
     pub(super) fn has_row(&self) -> bool {
         self.dots.is_some()
+    }
+
+    /// Whether the key has no value, and the node of the mark could not see a collection come and go.
+    pub(super) fn is_blind(&self) -> bool {
+        self.tag.is_none() && self.changed_at.is_none()
     }
 
     pub(super) fn with_row(self, stored: &[Version]) -> KeyMark {
@@ -132,6 +143,9 @@ pub(crate) struct KeyTransaction<'a> {
     may_write: bool,
     /// Whether the current command may write.
     is_writing: bool,
+    has_exact_deadlines: bool,
+    /// The deadlines of the values that it has read under placement rules. A write that keeps one must not move it.
+    read_deadlines: BTreeSet<WallTime>,
     /// The need of the current command.
     need: ElementNeed,
     /// A key of such a command, if the node refuses its writes.
@@ -165,6 +179,8 @@ impl<'a> KeyTransaction<'a> {
             failure: None,
             may_write: false,
             is_writing: false,
+            has_exact_deadlines: false,
+            read_deadlines: BTreeSet::new(),
             need: ElementNeed::All,
             refused: None,
             meter: ReadMeter::default(),
@@ -198,8 +214,10 @@ impl<'a> KeyTransaction<'a> {
         if let TransactionSource::Turn(reader) = &self.source { reader.budget() } else { None }
     }
 
-    /// Makes the code run in the node's turn. Only there is a deadline exact to the millisecond.
-    pub fn require_turn(&mut self) {
+    /// Makes the deadlines that the code writes exact to the millisecond. It then runs in the turn of a node that holds their keys,
+    /// because a request carries only the time that is left.
+    pub fn require_exact_deadlines(&mut self) {
+        self.has_exact_deadlines = true;
         if matches!(self.source, TransactionSource::Blind) {
             self.missing.get_or_insert_default();
         }
@@ -305,10 +323,41 @@ impl<'a> KeyTransaction<'a> {
         // Garbage collection removes dots, which is no change.
         let has_new_dot =
             now.dots.iter().flatten().any(|dot| mark.dots.as_ref().is_some_and(|dots| !dots.contains(dot)));
-        Ok(now.tag == mark.tag
-            && now.deadlines == mark.deadlines
-            && now.changed_at == mark.changed_at
-            && !has_new_dot)
+        let has_same_collection = match mark.changed_at {
+            Some(end) if end & ABSENT_SINCE != 0 => {
+                now.changed_at.is_none() && !self.may_have_had_elements(key, end & !ABSENT_SINCE)?
+            }
+            changed_at => now.changed_at == changed_at,
+        };
+        Ok(now.tag == mark.tag && now.deadlines == mark.deadlines && has_same_collection && !has_new_dot)
+    }
+
+    /// Whether an element of a key was written after a place of the change log. An emptied collection leaves only its tombstones.
+    fn may_have_had_elements(&mut self, key: &Key, after: u64) -> Result<bool, StoreError> {
+        let look = |rows: &dyn Read| {
+            let (first, end) = (key.head(), key.row(u8::MAX, &[]));
+            let range = (Bound::Included(first.as_bytes()), Bound::Excluded(end.as_bytes()));
+            if rows.scan(Table::Records, range, 1, false)?.is_empty() {
+                return Ok(false);
+            }
+            let later = rows::log_entries(rows, after, WATCHED_CHANGES_MAX)?;
+            let is_own = |row: &Key| row.element().is_some() && row.owner().as_ref() == Some(key);
+            Ok(later.len() == WATCHED_CHANGES_MAX || later.iter().any(|entry| is_own(&entry.key)))
+        };
+        Ok(self.with_rows(key, look)?.unwrap_or(true))
+    }
+
+    /// Like [`KeyTransaction::mark`], but also reveals a collection that is created and emptied later.
+    pub(super) fn watch(&mut self, key: &Key) -> Result<KeyMark, StoreError> {
+        let mark = self.mark(key)?;
+        if !mark.is_blind() {
+            return Ok(mark);
+        }
+        let last_change = |rows: &dyn Read| {
+            let last = rows.scan(Table::Log, (Bound::Unbounded, Bound::Unbounded), 1, true)?.pop();
+            Ok(last.and_then(|(at, _)| at.first_chunk().copied()).map_or(0, u64::from_be_bytes))
+        };
+        Ok(KeyMark { changed_at: self.with_rows(key, last_change)?.map(|end| end | ABSENT_SINCE), ..mark })
     }
 
     /// The state of a key before the transaction.
@@ -329,6 +378,9 @@ impl<'a> KeyTransaction<'a> {
             return self.delete(key).map(drop);
         }
         self.store.check_value(&value.bytes, &value.content_type, self.time_until(value.deadline))?;
+        if value.deadline.is_some_and(|deadline| self.read_deadlines.contains(&deadline)) {
+            self.require_exact_deadlines();
+        }
         if self.store.keeps_unread(key) {
             self.exists(key)?;
         }
@@ -491,6 +543,9 @@ impl<'a> KeyTransaction<'a> {
             self.store.check_settings().map_err(|error| self.fail(error))?;
         }
         self.count_read(values.iter().map(Version::size).sum())?;
+        if self.store.is_partitioned() {
+            self.read_deadlines.extend(values.iter().filter_map(|version| version.expires_at));
+        }
         // The tag of concurrent values lets a write replace them.
         if matches!(self.source, TransactionSource::Turn(_))
             && (self.store.is_partitioned() || !self.fetched.is_empty() || self.store.keeps_unread(key))
@@ -602,8 +657,11 @@ impl<'a> KeyTransaction<'a> {
         }
         let (edits, mut conditions) = (std::mem::take(&mut self.edits), std::mem::take(&mut self.conditions));
         let mut edits = Vec::from_iter(edits);
-        if !self.collections.is_empty() {
-            // No condition covers a collection, so the steps must run in this turn.
+        let needs_clock = self.has_exact_deadlines
+            && self.store.is_partitioned()
+            && !self.store.lacks(Feature::Collections);
+        if !self.collections.is_empty() || needs_clock {
+            // No condition covers a collection or the time, so the steps must run in this turn.
             let mut keys = edits
                 .iter()
                 .map(|(key, _)| key)

@@ -20,6 +20,9 @@ const RECENT_MAX: usize = 24;
 /// The level from which deletes leave evidence, and renewals and increments merge.
 pub(crate) const EVIDENCE_LEVEL: u16 = 3;
 
+/// The level from which a node can ask another one whether it has a write to a partition.
+const OWN_WRITES_LEVEL: u16 = 8;
+
 /// A rule that an answer breaks, and how.
 #[derive(Debug)]
 pub(crate) struct Breach {
@@ -182,7 +185,7 @@ impl<'a> Case<'a> {
     /// Whether the read must return a write, or the effect of one that beats it.
     pub fn is_owed(&self, write: &Write) -> bool {
         let at = self.read.at;
-        if self.saw(write, at) {
+        if self.saw(write, at) || self.is_own(write) {
             return !self.may_be_dropped(write);
         }
         if !write.is_acknowledged() || write.at.ended >= at.began {
@@ -196,6 +199,22 @@ impl<'a> Case<'a> {
             self.excuses(Limit::StaleRead, || true)
         };
         !is_excused && !self.may_be_dropped(write)
+    }
+
+    /// Whether a client of the read's node has made or read a write of a placed key before, and the cluster was calm since then.
+    fn is_own(&self, write: &Write) -> bool {
+        let at = self.read.at;
+        let written = write.is_acknowledged().then_some(write.at);
+        let sightings = write.sightings.borrow();
+        let mut earlier =
+            written.iter().chain(sightings.iter()).filter(|it| it.node == at.node && it.ended < at.began);
+        let has_no_losses =
+            || self.cluster.nodes.iter().all(|life| life.losses_of(self.subject.key).next().is_none());
+        self.is_placed(at)
+            && earlier.any(|since| {
+                self.cluster.was_calm(since.began, at.ended) && !self.is_below(OWN_WRITES_LEVEL, *since)
+            })
+            && has_no_losses()
     }
 
     /// Whether a majority of the members has acknowledged a write.
@@ -320,6 +339,8 @@ impl<'a> Case<'a> {
     pub fn overlooked(&self, write: &Write, otherwise: Rule) -> Breach {
         let rule = if self.read.is_majority && self.is_confirmed(write) && !self.is_final() {
             Rule::MajorityRead
+        } else if self.is_own(write) && !self.is_final() {
+            Rule::OwnWrites
         } else if write.change == Change::Delete && otherwise == Rule::LastWriter {
             Rule::StaysDeleted
         } else {

@@ -162,6 +162,12 @@ impl<'a> Cluster<'a> {
         one != other && !has_met && self.foundings.len() > 1
     }
 
+    /// Whether all nodes that have ever started were in step with each other during a period. Partitions then do not move either.
+    pub fn was_calm(&self, from: Duration, to: Duration) -> bool {
+        let started = || (0..self.nodes.len()).filter(|node| self.nodes[*node].has_started_by(to));
+        started().all(|one| started().all(|other| self.network.were_steady([one, other], from, to)))
+    }
+
     /// The number of nodes that have ever started until `at`. No member knows more.
     pub fn size_at(&self, at: Duration) -> usize {
         self.nodes.iter().filter(|life| life.has_started_by(at)).count()

@@ -29,6 +29,7 @@ names! {
         Durable = "durable",
         Converge = "converge",
         StaysDeleted = "stays-deleted",
+        OwnWrites = "own-writes",
         MajorityRead = "majority-read",
         ConfirmedEdit = "confirmed-edit",
         WrongClock = "wrong-clock",

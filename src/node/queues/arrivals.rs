@@ -37,6 +37,12 @@ impl QueueState {
         }
     }
 
+    /// The noted writes to a partition that some of its replicas may still lack.
+    pub(crate) fn young_writes(&self, now: Instant, partition: PartitionId) -> Vec<Dot> {
+        let all = self.writes.of(partition).iter();
+        all.filter(|(_, at)| now.since(*at) < PLACED_WRITE_AGE_MAX).map(|(write, _)| *write).collect()
+    }
+
     /// The writes to a partition that the workers of this node may be about to read.
     pub(crate) fn needed_in(&self, now: Instant, partition: PartitionId) -> Vec<Dot> {
         let all = self.of_items.of(partition).iter().chain(self.of_answers.of(partition));

@@ -72,6 +72,12 @@ impl<S: Storage> Node<S> {
         Reply::Keeper(KeeperReply::Holders(holders))
     }
 
+    /// Whether this node has told its peers that Sentinel clients belong here.
+    pub(crate) fn is_named(&self) -> bool {
+        let me = self.cx.membership.me();
+        self.queues.offers.contender(me, me).term.is_some()
+    }
+
     pub(in crate::node) fn keeper_status(&self) -> Option<KeeperStatus> {
         KeeperStatus::of(&self.contenders(|_| true))
     }

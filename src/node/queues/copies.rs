@@ -1,6 +1,6 @@
 //! Counts the replicas that have some writes: for `WAIT`, for the rest of a job, and before a keeper stops.
 
-use crate::model::{Dot, DotSet, Instant, Mode, NodeId, PartitionId, Reply, RequestId};
+use crate::model::{Dot, DotSet, Feature, Instant, Mode, NodeId, PartitionId, Reply, RequestId};
 use crate::node::Node;
 use crate::protocol::Message;
 use crate::storage::Storage;
@@ -38,13 +38,27 @@ impl<S: Storage> Node<S> {
         self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len()
     }
 
-    /// Whether each peer that could be the next keeper knows which items this replica has handed out.
-    pub(crate) fn hand_over(&mut self) -> bool {
+    /// Whether each peer that could be the next keeper knows which items this replica has handed out. If Sentinel names this node,
+    /// the near ones need all its writes.
+    pub(crate) fn hand_over(&mut self, is_named: bool) -> bool {
         if self.is_removing() {
             return false;
         }
-        let lacking = self.lacking(&runs(self.last_write().filter(|_| self.queues.has_taken)), true);
+        let has_taken = self.queues.has_taken;
+        let mut lacking = self.lacking(&runs(self.last_write().filter(|_| has_taken || is_named)), true);
+        lacking.retain(|peer| has_taken || !self.links().is_far(peer));
         !lacking.iter().filter_map(|peer| self.cx.membership.member(peer)).any(|it| it.mode == Mode::Normal)
+    }
+
+    /// Whether a peer has confirmed these writes.
+    pub(crate) fn is_known_at(&self, peer: &NodeId, writes: &[Dot]) -> bool {
+        self.handshakes.seen_by(peer).is_some_and(|seen| writes.iter().all(|write| seen.contains(*write)))
+    }
+
+    /// Asks the peers that have not confirmed these writes.
+    pub(crate) fn ask_for_copies(&mut self, writes: &[Dot]) {
+        let asks_all = self.cluster_level().has(Feature::JobsAcrossPartitions);
+        self.lacking(&writes.iter().copied().collect(), asks_all);
     }
 
     /// The peers that have not confirmed these dots. A near one confirms the pushes of this node unasked, but no others.

@@ -114,7 +114,7 @@ impl<S: Storage> Node<S> {
                 self.offer_holders(self.holders(|_| true), &[])
             }
             KeeperRequest::Servers(_) => Reply::Keeper(KeeperReply::Holders(Vec::new())),
-            KeeperRequest::HandOver if self.hand_over() => Reply::Done,
+            KeeperRequest::HandOver if self.hand_over(self.is_named()) => Reply::Done,
             KeeperRequest::HandOver => Reply::Keeper(KeeperReply::Later),
             KeeperRequest::AfterRemovals(scope, since, _) if self.is_removing_from(&scope, since) => {
                 Reply::Keeper(KeeperReply::Removing)

@@ -2,9 +2,11 @@
 
 mod choice;
 mod commands;
+mod hand_over;
 mod task;
 
 pub(super) use commands::{role, sentinel};
+pub(super) use hand_over::before_stop;
 pub(super) use task::run;
 
 #[cfg(test)]

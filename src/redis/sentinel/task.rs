@@ -68,6 +68,10 @@ impl<'a> SentinelTask<'a> {
         // If all nodes are full, clients still need one to read and to delete.
         let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
         choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;
+        if told.is_ready && !choice.own.is_ready && self.shared.sentinel.has_own_clients() {
+            // The peers follow the offer, and the node refuses writes already.
+            super::hand_over::await_peers(self.shared).await;
+        }
         choice.burdens = table.burdens;
         let must_dismiss = choice.step(store.uptime(), table.peers);
         self.show(lacks_level, table.intake);

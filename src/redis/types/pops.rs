@@ -3,11 +3,15 @@
 use std::time::Duration;
 
 use super::elements::{from_end, score_reply, scored, scored_reply};
+use crate::model::Key;
 use crate::model::collection::CollectionKind::{self, List};
 use crate::redis::arguments::{CommandArguments, NO_KEYS, NOT_POSITIVE, SYNTAX_ERROR, float, timeout};
 use crate::redis::call::{Blocked, CommandCall};
 use crate::redis::reply::{Protocol, RedisReply, ReplyError, ReplyResult};
 use crate::store::{Collection, Element, StoreError};
+
+/// Minimum time for which a pop waits for an item that the clients before it leave.
+const TURN_WAIT_MIN: Duration = Duration::from_secs(1);
 
 /// `LPOP`, `RPOP`, `ZPOPMIN` and `ZPOPMAX`.
 pub(in crate::redis) fn pop(
@@ -37,9 +41,14 @@ pub(in crate::redis) fn wait(
     arguments: &mut CommandArguments<'_>,
 ) -> ReplyResult {
     let (names, kind) = (arguments.take(arguments.len() as u64 - 1)?, arguments.kind());
-    let (timeout, keys) = (seconds(call, arguments.bytes()?)?, call.keys(names)?);
+    let (mut timeout, keys) = (seconds(call, arguments.bytes()?)?, call.keys(names)?);
     let from_back = matches!(arguments.command, "brpop" | "bzpopmax");
     for (name, key) in names.iter().zip(&keys) {
+        match turn_at(call, key, kind, &mut timeout)? {
+            Turn::Now => {}
+            Turn::Soon => break,
+            Turn::Later => continue,
+        }
         if let Some(item) = take(&mut call.transaction.collection(key, kind)?, from_back, 1)?.pop() {
             let score = (kind != List).then(|| score_reply(item.score()));
             let words = [name.clone(), if kind == List { item.value } else { item.name }];
@@ -66,8 +75,13 @@ pub(in crate::redis) fn pop_many(
         1
     };
     arguments.end()?;
-    let (timeout, keys) = (time.map(|time| seconds(call, time)).transpose()?, call.keys(names)?);
+    let (mut timeout, keys) = (time.map(|time| seconds(call, time)).transpose()?, call.keys(names)?);
     for (name, key) in names.iter().zip(&keys) {
+        match timeout.as_mut().map_or(Ok(Turn::Now), |timeout| turn_at(call, key, kind, timeout))? {
+            Turn::Now => {}
+            Turn::Soon => break,
+            Turn::Later => continue,
+        }
         let taken = take(&mut call.transaction.collection(key, kind)?, from_back, wanted)?;
         if !taken.is_empty() {
             // Both protocols have the nested pairs here.
@@ -88,8 +102,10 @@ pub(in crate::redis) fn transfer(
     let has_no_sides = arguments.command.ends_with("rpoplpush");
     let from_back = has_no_sides || arguments.either("RIGHT", "LEFT")?;
     let to_front = has_no_sides || arguments.either("LEFT", "RIGHT")?;
-    let timeout = arguments.rest().first().map(|time| seconds(call, time)).transpose()?;
-    let Some(item) = call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop() else {
+    let mut timeout = arguments.rest().first().map(|time| seconds(call, time)).transpose()?;
+    let turn = timeout.as_mut().map_or(Ok(Turn::Now), |timeout| turn_at(call, &from, List, timeout))?;
+    let item = call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop();
+    let Some(item) = item.filter(|_| turn == Turn::Now) else {
         call.effects.blocked =
             timeout.map(|timeout| Box::new(Blocked { keys: vec![from], timeout, retry: None }));
         return Ok(RedisReply::Null);
@@ -98,6 +114,35 @@ pub(in crate::redis) fn transfer(
     call.transaction.collection(&to, List)?.push(to_front, item.value.clone())?;
     call.transaction.collection(&from, List)?.remove(&item.name)?;
     Ok(RedisReply::Bulk(item.value))
+}
+
+/// When a blocking pop may take from a key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Turn {
+    Now,
+    /// Other clients come first, but leave an item.
+    Soon,
+    /// Other clients take all items that are there.
+    Later,
+}
+
+/// A new pop stands behind the clients that wait already. In Redis, these have their items before the next command runs, so a
+/// short `timeout` must not end its wait for one that they leave.
+fn turn_at(
+    call: &mut CommandCall<'_, '_>,
+    key: &Key,
+    kind: CollectionKind,
+    timeout: &mut Option<Duration>,
+) -> Result<Turn, StoreError> {
+    let ahead = if call.is_newcomer { call.shared.blocked.lock().waiting_for(key, kind) } else { 0 };
+    if ahead == 0 {
+        return Ok(Turn::Now);
+    }
+    if call.transaction.collection(key, kind)?.len() <= ahead {
+        return Ok(Turn::Later);
+    }
+    *timeout = timeout.map(|timeout| timeout.max(TURN_WAIT_MIN));
+    Ok(Turn::Soon)
 }
 
 fn take(

@@ -34,6 +34,15 @@ fn a_connected_node_gets_a_write_in_time() {
 }
 
 #[test]
+fn a_node_shows_its_own_writes_of_placed_keys_while_all_are_connected() {
+    let story = Story::lww().event(Event::Placed { prefix: bytes(""), is_everywhere: false }).wait(60);
+    story.clone().put(A, "v").get(B, "").needs(Limit::StaleRead);
+    story.clone().put(A, "v").isolate(C).get(A, "").needs(Limit::StaleRead);
+    story.clone().put(A, "v").get(A, "").breaks(Rule::OwnWrites);
+    story.put(A, "v").get(B, "v").get(B, "").breaks(Rule::OwnWrites);
+}
+
+#[test]
 fn a_deleted_value_does_not_return() {
     let story = Story::lww().put(A, "v").delete(B).settle();
     story.clone().get(C, "").passes();
