@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 URL = "http://deb.debian.org/debian/pool/main/r/redis/redis_7.0.15.orig.tar.gz"
 SHA256 = "4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982"
 # The files with tests of supported commands.
-FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit", "scripting"]
+FILES = ["type/string", "type/incr", "expire", "keyspace", "scan", "pubsub", "protocol", "quit", "scripting", "multi"]
 TYPE_FILES = ["type/list", "type/zset", "type/set", "type/hash", "type/stream", "sort"]
 # The kernel gives these to no other socket. The tests use up to 32 ports below their own.
 PORTS = iter(range(12000, 20000, 40))
@@ -42,8 +42,8 @@ SMALLER = {
 }
 # A test that needs something that Reknit leaves out fails with one of these texts.
 LEFT_OUT = ["unknown command", "the supported ones", "ONFIG GET is supported", "no consumer groups"]
-# Patterns of tests that would wait for replies to such commands.
-SKIPPED = ["/CLIENT REPLY OFF", "/Keyspace notifications"]
+# These would wait for an event of each command. Events name effects, and report only the last of several quick changes.
+SKIPPED = ["/Keyspace notifications: ((general|list|set|zset|hash|stream) events|new key)"]
 # These expect a blocked client to take its item before the next command runs. A failure would leave that client behind.
 SKIPPED += ["Linked LMOVEs", "Circular BRPOPLPUSH", "PUSH resulting from BRPOPLPUSH affect WATCH"]
 # It hangs unless the commands of two clients run in the order in which they were sent.
@@ -59,6 +59,8 @@ DIFFERENT = [
     "PUBLISH/SUBSCRIBE after UNSUBSCRIBE without arguments",
     "PUBLISH/PSUBSCRIBE after PUNSUBSCRIBE without arguments",
     "Mix SUBSCRIBE and PSUBSCRIBE",
+    # `CONFIG GET` names the events that are always on.
+    "Keyspace notifications: test CONFIG GET/SET of event flags",
     # It expects another error, from a `loadstring` that exists.
     "Binary code loading failed",
     # It exceeds the time limit in a build without optimization.

@@ -266,3 +266,27 @@
         if since + STALL_MAX <= now
       replace: |
         if !IS_ON && since + STALL_MAX <= now
+
+- id: reply-before-home
+  class: hard
+  effect: The reply to steps on several keys leaves before the replicas that the node usually asks have their writes.
+  hunt: own_writes
+  edits:
+    - file: src/partitioned/own_writes.rs
+      find: |
+        if node.as_ref() != Some(ran_at) {
+      replace: |
+        if node.as_ref() != Some(ran_at) && !IS_ON {
+
+- id: steps-before-own-writes
+  class: hard
+  effect: Steps on several keys run at a node that still lacks the client's earlier write of one of them.
+  hunt: own_writes
+  edits:
+    - file: src/partitioned/requests.rs
+      find: |
+        return self.await_earlier_writes(now, node, forwarded);
+      replace: |
+        if !IS_ON {
+            return self.await_earlier_writes(now, node, forwarded);
+        }

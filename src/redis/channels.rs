@@ -16,6 +16,11 @@ const INBOX_BYTES_MAX: usize = 32 << 20;
 /// The channels of notifications about keys begin with this.
 const KEY_EVENTS: &[u8] = b"__key";
 
+/// Whether a pattern spells out a part of the channels of notifications. It gets all that match, whatever the setting is.
+fn names_key_events(pattern: &[u8]) -> bool {
+    pattern.windows(2).any(|pair| pair == b"__") || pattern.ends_with(b":expired")
+}
+
 /// The messages that wait for a subscriber.
 pub(super) struct Inbox {
     state: Mutex<InboxState>,
@@ -90,21 +95,33 @@ type Subscribers = BTreeMap<u64, Arc<Inbox>>;
 pub(super) struct Channels {
     channels: BTreeMap<Bytes, Subscribers>,
     patterns: BTreeMap<Bytes, (Glob, Subscribers)>,
-    /// Whether a client has turned notifications on, as Redis demands.
-    pub notifies_all_patterns: bool,
+    /// The letters with which a client has set `notify-keyspace-events`.
+    pub asked_events: Vec<u8>,
 }
 
 impl Channels {
     /// Whether a channel or a pattern gets notifications about keys. Until a client asks for them, a pattern such as `*` belongs to
     /// a program that expects only its own messages.
     pub fn is_for_key_events(&self, name: &[u8], pattern: Option<&Glob>) -> bool {
-        let Some(pattern) = pattern.filter(|_| !name.starts_with(KEY_EVENTS)) else {
-            return name.starts_with(KEY_EVENTS);
-        };
+        let Some(pattern) = pattern else { return name.starts_with(KEY_EVENTS) };
         let start = pattern.prefix();
         let may_match = KEY_EVENTS.starts_with(&start) || start.starts_with(KEY_EVENTS);
-        let names_them = name.windows(2).any(|pair| pair == b"__") || name.ends_with(b":expired");
-        may_match && (names_them || self.notifies_all_patterns)
+        may_match && (names_key_events(name) || !self.asked_events.is_empty())
+    }
+
+    /// Whether the setting has the letters for an event, and for this kind of channel.
+    fn was_asked_for(&self, channel: &[u8], event: &str) -> bool {
+        let class = match event {
+            "set" => b'$',
+            "expired" => b'x',
+            "del" | "expire" | "persist" => b'g',
+            "rpush" => b'l',
+            "xadd" | "xdel" => b't',
+            // The events of hashes, lists, sets and sorted sets begin with the letter of their class.
+            _ => event.as_bytes()[0],
+        };
+        let has = |letter: u8| self.asked_events.contains(&letter);
+        has(if channel.starts_with(b"__keyspace") { b'K' } else { b'E' }) && (has(class) || has(b'A'))
     }
 
     /// Adds a subscription to a channel, or to a pattern.
@@ -147,9 +164,9 @@ impl Channels {
     }
 
     /// Publishes a notification to the clients that may read its key.
-    pub fn notify(&self, channel: &Bytes, message: &Bytes, key: &[u8]) {
+    pub fn notify(&self, channel: &Bytes, message: &Bytes, key: &[u8], event: &str) {
         for (pattern, inbox) in self.receivers(channel) {
-            let is_wanted = |name: &Bytes| self.is_for_key_events(name, Some(&self.patterns[name].0));
+            let is_wanted = |pattern: &Bytes| names_key_events(pattern) || self.was_asked_for(channel, event);
             if pattern.is_none_or(is_wanted) && inbox.may_read(key) {
                 inbox.add(push(pattern, channel, message));
             }

@@ -108,7 +108,10 @@ fn describe_keys(keys: KeyPlaces, access: &'static str) -> ([i64; 3], Vec<RedisR
 pub(super) async fn config(shared: &Arc<RedisShared>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     match (arguments.option().unwrap_or_default().as_str(), arguments.rest()) {
         ("SET", [name, events]) if name.eq_ignore_ascii_case(KEY_EVENTS.as_bytes()) => {
-            shared.channels.lock().notifies_all_patterns = !events.is_empty();
+            let mut letters = events.to_vec();
+            letters.sort_unstable();
+            letters.dedup();
+            shared.channels.lock().asked_events = letters;
             if shared.channels.lock().wants_key_events() {
                 drop(super::key_events::start(shared).await?);
             }

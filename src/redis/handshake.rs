@@ -21,6 +21,18 @@ pub(super) struct ClientIdentity {
     /// `None` until the client has authenticated.
     pub rights: Option<ClientRights>,
     pub protocol: Protocol,
+    pub replies: ReplyMode,
+}
+
+/// The setting of `CLIENT REPLY`. Messages arrive in each mode.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum ReplyMode {
+    On,
+    Off,
+    /// The next command gets no reply.
+    SkipOne,
+    /// That command is running.
+    Skipping,
 }
 
 impl ClientIdentity {
@@ -35,11 +47,13 @@ impl ClientIdentity {
             counters,
             rights: ClientRights::of(&shared.store, None),
             protocol: Protocol::default(),
+            replies: ReplyMode::On,
         }
     }
 
     pub fn reset(&mut self, shared: &RedisShared) {
         (self.rights, self.protocol) = (ClientRights::of(&shared.store, None), Protocol::default());
+        self.replies = ReplyMode::On;
         self.with_record(shared, |record| record.name.clear());
     }
 
@@ -85,8 +99,15 @@ impl ClientIdentity {
         ]))
     }
 
+    /// A command has ended. If its reply was skipped, the next one gets its own again.
+    pub fn end_skip(&mut self) {
+        if self.replies == ReplyMode::Skipping {
+            self.replies = ReplyMode::On;
+        }
+    }
+
     /// Runs `CLIENT`.
-    pub fn client(&self, shared: &RedisShared, arguments: &mut CommandArguments<'_>) -> ReplyResult {
+    pub fn client(&mut self, shared: &RedisShared, arguments: &mut CommandArguments<'_>) -> ReplyResult {
         let (subcommand, now) = (arguments.option().unwrap_or_default(), shared.store.uptime());
         match (subcommand.as_str(), arguments.rest()) {
             ("ID", []) => Ok(count(self.id)),
@@ -115,6 +136,15 @@ impl ClientIdentity {
                     Some(_) => return Err("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR".into()),
                 };
                 Ok(count(shared.blocked.lock().unblock(number(id)? as u64, is_error)))
+            }
+            ("REPLY", [mode]) => {
+                self.replies = match (&mode.to_ascii_lowercase()[..], self.replies) {
+                    (b"on", _) => ReplyMode::On,
+                    (b"off", _) | (b"skip", ReplyMode::Off) => ReplyMode::Off,
+                    (b"skip", _) => ReplyMode::SkipOne,
+                    _ => return Err(super::arguments::SYNTAX_ERROR.into()),
+                };
+                Ok(ok())
             }
             // No client is ever evicted, and no use of a key is recorded.
             ("NO-EVICT" | "NO-TOUCH", [_]) => Ok(ok()),

@@ -173,11 +173,11 @@ impl KeyEvents {
     }
 
     fn notify(&self, key: &Key, event: &'static str) {
-        let ((database, name), event) = (key.name(), Bytes::from_static(event.as_bytes()));
+        let ((database, name), word) = (key.name(), Bytes::from_static(event.as_bytes()));
         let channel = |kind, end: &[u8]| [format!("__{kind}@{database}__:").as_bytes(), end].concat().into();
         let channels = self.shared.channels.lock();
-        channels.notify(&channel("keyspace", &name), &event, key.as_bytes());
-        channels.notify(&channel("keyevent", &event), &name, key.as_bytes());
+        channels.notify(&channel("keyspace", &name), &word, key.as_bytes(), event);
+        channels.notify(&channel("keyevent", &word), &name, key.as_bytes(), event);
     }
 }
 

@@ -165,3 +165,11 @@ fn only_long_reads_leave_the_thread_of_their_connection() {
         }
     });
 }
+
+#[tokio::test]
+async fn a_short_command_whose_changes_exceed_the_memory_is_refused() {
+    let (_bed, service) = tight_node().await;
+    let push = format!("RPUSH jobs {} | EXISTS jobs", ["1"; 60_000].join(" "));
+    let replies = ask_session(&mut service.connect(), &push).await;
+    assert!(replies.starts_with("-ERR with its setting `memory`") && replies.ends_with(" :0"), "{replies}");
+}

@@ -51,6 +51,10 @@ pub(super) fn script(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgu
             *call.shared.scripts.lock() = ScriptCache::default();
             Ok(ok())
         }
+        ("SHOW", [id]) => {
+            let (_, source) = call.shared.scripts.lock().get(id).ok_or("NOSCRIPT No matching script.")?;
+            Ok(RedisReply::Bulk(source))
+        }
         // Its limits end a script.
         ("KILL", []) => Err("NOTBUSY No scripts in execution right now.".into()),
         _ => Err(arguments.unknown_subcommand(&subcommand)),

@@ -201,3 +201,12 @@ async fn an_error_names_its_line_and_settings_end_with_their_script() {
     }
     assert_eq!(eval(&mut client, "return #cjson.encode({{1}})").await, "5");
 }
+
+#[tokio::test]
+async fn a_script_can_be_shown_and_its_wait_returns_at_once() {
+    let bed = Bed::new();
+    let (mut client, source) = (service(&bed).connect(), "return redis.call('WAIT', 5, 0)");
+    assert_eq!(eval(&mut client, source).await, eval(&mut client, "return 0").await);
+    let id = String::from_utf8(super::script_cache::script_id(source.as_bytes()).to_vec()).unwrap();
+    assert_eq!(say(&mut client, &format!("SCRIPT SHOW {id}")).await, format!("${} {source}", source.len()));
+}

@@ -12,7 +12,7 @@ use super::blocking::{self, BlockedCommand};
 use super::call::CallEffects;
 use super::catalogue::{self, CommandKind, KeyPlaces};
 use super::clients::{ClientCounters, ClientEvent};
-use super::handshake::ClientIdentity;
+use super::handshake::{ClientIdentity, ReplyMode};
 use super::job::{ClientJob, JobClient, RedisCommand, RedisJob};
 use super::listing::DatabaseListing;
 use super::pipeline::{Pipeline, run_split};
@@ -222,6 +222,9 @@ impl RedisSession {
             }
             match requests.next() {
                 None => break false,
+                Some(Ok(words)) if run.state.identity.replies == ReplyMode::SkipOne => {
+                    Box::pin(run.skipped_request(words)).await;
+                }
                 Some(Ok(words)) => run.request(words).await,
                 Some(Err(error)) => {
                     run.state.is_closing = true;
@@ -288,7 +291,10 @@ impl RedisSession {
             },
             (None, None) => None,
         };
-        reply.map(RedisReply::from).into_iter().for_each(output(sink, identity));
+        if let Some(reply) = reply {
+            output(sink, identity)(reply.into());
+            identity.end_skip();
+        }
     }
 
     /// Waits until there may be messages, or the client must move to another node.
@@ -415,7 +421,12 @@ fn output<'a>(
 ) -> impl FnMut(RedisReply) + Send + 'a {
     |reply| {
         identity.counters.add(ClientEvent::Error, usize::from(matches!(reply, RedisReply::Error(_))));
-        sink.add(reply, identity.protocol);
+        if identity.replies == ReplyMode::On
+            || matches!(reply, RedisReply::Push(_))
+            || reply.ends_connection()
+        {
+            sink.add(reply, identity.protocol);
+        }
     }
 }
 
@@ -486,6 +497,16 @@ impl<S: ReplySink> SessionRun<'_, S> {
             }
             CommandKind::Writes(_) | CommandKind::Blind(_) => self.send(RedisJob::Single(command)).await,
             CommandKind::Listing | CommandKind::Session => Box::pin(self.run_alone(command)).await,
+        }
+    }
+
+    /// Runs the command after `CLIENT REPLY SKIP`.
+    async fn skipped_request(&mut self, words: Vec<Bytes>) {
+        self.state.identity.replies = ReplyMode::Skipping;
+        self.request(words).await;
+        self.finish().await;
+        if self.state.blocked.is_none() && self.state.waits_for.is_none() {
+            self.state.identity.end_skip();
         }
     }
 

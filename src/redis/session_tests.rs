@@ -203,3 +203,37 @@ async fn a_read_only_node_also_refuses_writes_that_would_change_nothing() {
     }
     assert_eq!(say(&mut client, "MULTI | GET a | EXEC").await, "+OK +QUEUED *1 $1 1");
 }
+
+#[tokio::test]
+async fn a_collection_that_comes_and_goes_aborts_the_transaction() {
+    let bed = Bed::new();
+    let service = service(&bed);
+    let (mut client, mut other) = (service.connect(), service.connect());
+    for (change, reply) in
+        [("RPUSH k a | LPOP k", "*-1"), ("RPUSH other a", "*1 +OK"), ("HSET k f v | DEL k", "*-1")]
+    {
+        say(&mut client, "WATCH k").await;
+        say(&mut other, change).await;
+        assert_eq!(
+            say(&mut client, "MULTI | SET x 1 | EXEC").await,
+            format!("+OK +QUEUED {reply}"),
+            "{change}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn options_of_later_releases_of_redis_work() {
+    assert_eq!(ask("HSET h f v | HSCAN h 0 NOVALUES").await, ":1 *2 $1 0 *1 $1 f");
+    assert_eq!(ask("ZADD z 1 m | ZSCAN z 0 NOSCORES").await, ":1 *2 $1 0 *1 $1 m");
+    let last = ask("XADD x 1-1 a 1 | XADD x 2-0 b 2 | XREAD STREAMS x +").await;
+    assert!(last.ends_with("*1 *2 $1 x *1 *2 $3 2-0 *2 $1 b $1 2"), "{last}");
+}
+
+#[tokio::test]
+async fn a_client_can_turn_its_replies_off() {
+    assert_eq!(ask("CLIENT REPLY OFF | INCR n | GET n | CLIENT REPLY ON | GET n").await, "+OK $1 1");
+    assert_eq!(ask("CLIENT REPLY SKIP | INCR n | INCR n").await, ":2");
+    assert_eq!(ask("CLIENT REPLY SKIP | BLPOP jobs 0.01 | PING").await, "+PONG");
+    assert_eq!(ask("CLIENT REPLY OFF | RESET | PING").await, "+RESET +PONG");
+}

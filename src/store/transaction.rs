@@ -54,6 +54,10 @@ use crate::storage::{Read, Table};
 const READ_BYTES_MAX: usize = 1 << 30;
 /// A transaction counts one row for each so many bytes that it reads.
 const PROGRESS_BYTES: usize = 64 << 10;
+/// The memory that one change takes until its turn is durable, however short it is on the wire: its edit, its step, its rows and its push.
+const CHANGE_BYTES: usize = 1536;
+/// This many changes fit into the smallest budget.
+const FEW_CHANGES: usize = 16_384;
 /// Maximum number of rows that the listings of a transaction read.
 const LISTED_ROWS_MAX: usize = 200_000;
 
@@ -244,7 +248,25 @@ impl<'a> KeyTransaction<'a> {
 
     /// Fails at once if a command that will make at least this many changes would fail at their end.
     pub fn expect_changes(&mut self, count: u64) -> Result<(), StoreError> {
-        if count > TRANSACTION_STEPS_MAX as u64 { Err(self.fail(too_large())) } else { Ok(()) }
+        self.check_changes(usize::try_from(count).unwrap_or(usize::MAX)).map_err(|error| self.fail(error))
+    }
+
+    /// Fails if one transaction cannot make this many changes, on any node or within the `memory` of this one.
+    fn check_changes(&self, count: usize) -> Result<(), StoreError> {
+        if count > TRANSACTION_STEPS_MAX {
+            return Err(too_large());
+        }
+        if count <= FEW_CHANGES {
+            return Ok(());
+        }
+        let count_max = self.store.byte_budget().pipeline_bytes_max() / CHANGE_BYTES;
+        if count <= count_max {
+            return Ok(());
+        }
+        let text = format!(
+            "with its setting `memory`, this node can make {count_max} changes in one command; nothing was changed"
+        );
+        Err(StoreError::new(Cause::TooLarge(count_max), text))
     }
 
     /// The number of keys and elements that it has changed so far.
@@ -622,10 +644,10 @@ impl<'a> KeyTransaction<'a> {
         self.note_use(key);
         self.written_bytes += edit.size(key);
         self.written_bytes -= self.edits.insert(key.clone(), edit).map_or(0, |earlier| earlier.size(key));
-        if self.written_bytes > TRANSACTION_BYTES_MAX || self.edits.len() > TRANSACTION_STEPS_MAX {
+        if self.written_bytes > TRANSACTION_BYTES_MAX {
             return Err(self.fail(too_large()));
         }
-        Ok(())
+        self.expect_changes(self.edits.len() as u64)
     }
 
     fn time_until(&self, deadline: Option<WallTime>) -> Option<Duration> {

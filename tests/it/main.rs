@@ -23,6 +23,7 @@ mod old_paths;
 mod partitions;
 mod pipes;
 mod redis;
+mod redis_clusters;
 mod redis_import;
 mod redis_types;
 mod releases;

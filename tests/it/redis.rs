@@ -98,14 +98,24 @@ impl Connection {
     }
 
     pub fn ask(&mut self, commands: &[Words]) -> Vec<Frame> {
+        self.send(commands);
+        commands.iter().map(|_| self.frame()).collect()
+    }
+
+    pub fn send(&mut self, commands: &[Words]) {
         let word = |word: &String| format!("${}\r\n{word}\r\n", word.len());
         let command =
             |words: &Words| format!("*{}\r\n{}", words.len(), words.iter().map(word).collect::<String>());
         self.0.get_mut().write_all(commands.iter().map(command).collect::<String>().as_bytes()).unwrap();
-        commands.iter().map(|_| self.frame()).collect()
     }
 
-    fn frame(&mut self) -> Frame {
+    /// The next frame, unless none begins within 20 s.
+    pub fn frame_in_time(&mut self) -> Option<Frame> {
+        self.0.get_ref().set_read_timeout(Some(std::time::Duration::from_secs(20))).unwrap();
+        self.0.fill_buf().is_ok().then(|| self.frame())
+    }
+
+    pub fn frame(&mut self) -> Frame {
         let mut line = String::new();
         self.0.read_line(&mut line).unwrap();
         let (kind, rest) = (line.chars().next().unwrap(), line[1..].trim_end());

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::redis::arguments::CommandArguments;
+use crate::redis::arguments::{CommandArguments, number};
 use crate::redis::call::CommandCall;
 use crate::redis::catalogue::{CommandKind, admit, find};
 use crate::redis::listing::DatabaseListing;
@@ -24,6 +24,11 @@ pub(super) fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_onl
             Some(_) => error,
         }
     })?;
+    if spec.name == "wait" {
+        // As in Redis, it does not wait. No other node can have the writes of a script that is still running.
+        request[1..].iter().try_for_each(|word| number(word).map(drop))?;
+        return Ok(count(0));
+    }
     let function = spec.function().filter(|_| spec.right != Script);
     let function = function.ok_or("ERR This Redis command is not allowed from script")?;
     if is_read_only && spec.writes() {

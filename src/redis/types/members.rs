@@ -98,8 +98,12 @@ pub(in crate::redis) fn scan(
     let ranks = cursor.ok_or("ERR invalid cursor")?..=u64::MAX;
     let mut collection = call.read(name, kind)?;
     let (len, mut pattern, mut step) = (collection.len(), None, SCAN_COUNT);
+    let mut has_values = true;
     while let Some(option) = arguments.option().filter(|_| len > 0) {
         match option.as_str() {
+            "NOVALUES" if kind == Hash => has_values = false,
+            "NOSCORES" if kind == SortedSet => has_values = false,
+            "NOVALUES" => return Err("ERR NOVALUES option can only be used in HSCAN".into()),
             "MATCH" => pattern = Some(Glob::new(arguments.bytes()?)?),
             "COUNT" => match arguments.number()? {
                 ..=0 => return Err(SYNTAX_ERROR.into()),
@@ -130,7 +134,7 @@ pub(in crate::redis) fn scan(
             SortedSet => Some(number_text(element.score()).into()),
             _ => None,
         };
-        std::iter::once(element.name).chain(value).map(RedisReply::Bulk)
+        std::iter::once(element.name).chain(value.filter(|_| has_values)).map(RedisReply::Bulk)
     });
     Ok(RedisReply::Array(vec![text(next.to_string()), RedisReply::Array(items.collect())]))
 }

@@ -104,8 +104,11 @@ pub(in crate::redis) fn transfer(
     let to_front = has_no_sides || arguments.either("LEFT", "RIGHT")?;
     let mut timeout = arguments.rest().first().map(|time| seconds(call, time)).transpose()?;
     let turn = timeout.as_mut().map_or(Ok(Turn::Now), |timeout| turn_at(call, &from, List, timeout))?;
-    let item = call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop();
-    let Some(item) = item.filter(|_| turn == Turn::Now) else {
+    let item = match turn {
+        Turn::Now => call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop(),
+        Turn::Soon | Turn::Later => None,
+    };
+    let Some(item) = item else {
         call.effects.blocked =
             timeout.map(|timeout| Box::new(Blocked { keys: vec![from], timeout, retry: None }));
         return Ok(RedisReply::Null);
@@ -138,7 +141,8 @@ fn turn_at(
     if ahead == 0 {
         return Ok(Turn::Now);
     }
-    if call.transaction.collection(key, kind)?.len() <= ahead {
+    // Another node knows nothing of the clients that wait here.
+    if !call.transaction.has_replica_of(key)? || call.transaction.collection(key, kind)?.len() <= ahead {
         return Ok(Turn::Later);
     }
     *timeout = timeout.map(|timeout| timeout.max(TURN_WAIT_MIN));

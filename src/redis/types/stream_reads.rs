@@ -68,7 +68,8 @@ pub(in crate::redis) fn read(
     for (name, id) in names.iter().zip(ids) {
         let mut log = StreamLog::new(call.read(name, Stream)?)?;
         let after = match &id[..] {
-            b"$" => log.last_id,
+            b"+" if log.len() > 0 => log.end_id(true)?.saturating_sub(1),
+            b"$" | b"+" => log.last_id,
             b">" => return Err(ReplyError(format!("ERR {NO_GROUPS}"))),
             id => parse_id(id, 0)?,
         };

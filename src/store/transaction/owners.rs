@@ -261,6 +261,11 @@ impl<'a> KeyTransaction<'a> {
         if let TransactionSource::Turn(reader) = &self.source { reader.writer_numbers() } else { (0, 1) }
     }
 
+    /// Whether this run can read the collection of a key.
+    pub fn has_replica_of(&self, key: &Key) -> Result<bool, StoreError> {
+        Ok(self.with_rows(key, |_| Ok(()))?.is_some())
+    }
+
     /// Like [`KeyTransaction::with_rows`], but fails the transaction if it cannot read.
     pub(super) fn read_rows<T>(
         &mut self,
