@@ -32,6 +32,8 @@ pub(super) struct SentinelState {
     pub asked: Notify,
     /// Set once this node takes no more writes, although its peers still name it.
     pub is_giving_way: AtomicBool,
+    /// Tells the task of that.
+    pub stopping: Notify,
     /// The number of clients whose commands are running.
     pub running_sessions: AtomicUsize,
 }
@@ -50,6 +52,8 @@ impl Drop for RunningSession<'_> {
 pub(super) struct SentinelView {
     pub named: Option<(NodeId, RedisOffer)>,
     pub names_itself: bool,
+    /// Whether this node or a reachable one sends clients here.
+    pub is_named_by_any: bool,
     /// The other reachable nodes of this zone that have a Redis port.
     pub others: Vec<(NodeId, RedisOffer)>,
     /// Those that do not answer, each with its address if that is known.

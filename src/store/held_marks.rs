@@ -10,7 +10,7 @@ use super::transact::TransactionOrder;
 use super::transaction::{KeyMark, KeyTransaction};
 use crate::model::collection::CollectionKind;
 use crate::model::keeper::KeeperRequest;
-use crate::model::{Feature, Key, Reply, Request};
+use crate::model::{Key, Reply, Request};
 
 /// A mark, and the node that made it.
 pub(crate) type HeldMark = (Holder, KeyMark);
@@ -18,11 +18,7 @@ pub(crate) type HeldMark = (Holder, KeyMark);
 impl Store {
     /// The mark of a key on this node, or else on one that holds it.
     pub(crate) async fn held_mark(&self, key: &Key) -> Result<HeldMark, StoreError> {
-        // Only a holder can see the collection of an absent key come and go.
-        let can_call = !self.lacks(Feature::Collections);
-        let is_useless = |mark: &KeyMark| mark.is_blind() && can_call;
-        let own = self.mark(key).await;
-        match own.and_then(|mark| if is_useless(&mark) { Err(StoreError::lacking(key)) } else { Ok(mark) }) {
+        match self.mark(key).await {
             Err(error) if error.needs_keeper().is_some() => {
                 let (holder, mut marks): (_, Vec<KeyMark>) =
                     self.call_holder(key, false, |_| RemoteCall::Mark(vec![key.clone()])).await?;

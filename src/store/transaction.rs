@@ -115,11 +115,6 @@ impl KeyMark {
         self.dots.is_some()
     }
 
-    /// Whether the key has no value, and the node of the mark could not see a collection come and go.
-    pub(super) fn is_blind(&self) -> bool {
-        self.tag.is_none() && self.changed_at.is_none()
-    }
-
     pub(super) fn with_row(self, stored: &[Version]) -> KeyMark {
         KeyMark { dots: Some(stored.iter().map(|version| version.dot).collect()), ..self }
     }
@@ -369,10 +364,13 @@ impl<'a> KeyTransaction<'a> {
         Ok(self.with_rows(key, look)?.unwrap_or(true))
     }
 
-    /// Like [`KeyTransaction::mark`], but also reveals a collection that is created and emptied later.
+    /// Like [`KeyTransaction::mark`], but also reveals later changes that undo each other. Only a holder of the key can see these.
     pub(super) fn watch(&mut self, key: &Key) -> Result<KeyMark, StoreError> {
+        if !self.has_replica_of(key)? && !self.store.lacks(Feature::Collections) {
+            return Err(self.fail(StoreError::lacking(key)));
+        }
         let mark = self.mark(key)?;
-        if !mark.is_blind() {
+        if mark.tag.is_some() || mark.changed_at.is_some() {
             return Ok(mark);
         }
         let last_change = |rows: &dyn Read| {

@@ -155,7 +155,7 @@ impl NodeChoice {
     }
 
     /// The nodes that name this one.
-    fn followers(&self) -> impl Iterator<Item = (&NodeId, &RedisOffer)> {
+    pub fn followers(&self) -> impl Iterator<Item = (&NodeId, &RedisOffer)> {
         self.offers().filter(|(_, offer)| offer.names.as_ref() == Some(&self.me))
     }
 

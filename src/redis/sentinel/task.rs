@@ -31,6 +31,7 @@ pub(in crate::redis) async fn run(shared: &RedisShared) {
         tokio::select! {
             biased;
             () = shared.sentinel.asked.notified(), if !was_asked => was_asked = true,
+            () = shared.sentinel.stopping.notified() => {}
             () = store.sleep(INTERVAL) => {}
         }
     }
@@ -66,7 +67,8 @@ impl<'a> SentinelTask<'a> {
         let table = store.offer(Some(told.clone())).await?;
         let lacks_level = !table.me.has(Feature::Offers) && !table.peers.is_empty();
         // If all nodes are full, clients still need one to read and to delete.
-        let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
+        let gives_way = table.intake != Intake::Everything && table.has_peer_with_room
+            || self.shared.sentinel.refuses_writes();
         choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;
         if told.is_ready && !choice.own.is_ready && self.shared.sentinel.has_own_clients() {
             // The peers follow the offer, and the node refuses writes already.
@@ -95,6 +97,7 @@ impl<'a> SentinelTask<'a> {
         shared.sentinel.view.send_replace(SentinelView {
             named: choice.named().map(|(id, offer)| (id.clone(), offer.clone())),
             names_itself: choice.own.term.is_some(),
+            is_named_by_any: choice.followers().next().is_some(),
             others: others.map(|(id, offer)| (id.clone(), offer.clone())).collect(),
             silent: choice
                 .silent()
