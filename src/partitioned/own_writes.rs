@@ -8,12 +8,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::PartitionedNode;
-use super::spreading::{Forwarded, Recipient};
+use super::spreading::{Continuation, Forwarded, OwedWrites, WriteWait};
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepOutcome};
 use crate::model::{
-    Dot, Feature, Instant, Key, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, Version,
-    VersionVector,
+    Dot, Feature, Key, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, Version, VersionVector,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::protocol::Message;
@@ -24,35 +23,6 @@ use crate::storage::{Storage, StorageError};
 const WAIT_MAX: Duration = Duration::from_secs(3);
 /// The first pause before a node is asked again. It doubles with each question.
 const FIRST_PAUSE: Duration = Duration::from_millis(2);
-
-/// Some writes to a partition, which a replica must have.
-#[derive(Debug)]
-struct OwedWrites {
-    /// The node of the replica; `None` for this one.
-    node: Option<NodeId>,
-    partition: PartitionId,
-    /// Any key of the partition.
-    key: Key,
-    writes: Vec<Dot>,
-}
-
-#[derive(Debug)]
-enum Continuation {
-    /// Atomic steps go to this node.
-    Send(NodeId, Box<Forwarded>),
-    Answer(Recipient, Reply),
-}
-
-#[derive(Debug)]
-pub(super) struct WriteWait {
-    /// By the number of the question about them.
-    owed: BTreeMap<u64, OwedWrites>,
-    then: Continuation,
-    pause: Duration,
-    /// The time of the next questions.
-    pub(super) next: Instant,
-    ends: Instant,
-}
 
 /// Whether a value that a client has read may not have reached all replicas. The view of several edits has no dot of a write.
 pub(super) fn is_young(now: Now, value: &Version) -> bool {

@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::own_writes::WriteWait;
 use crate::model::{
-    Dot, Instant, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition,
+    Dot, Instant, Key, NodeId, PartitionId, Refusal, Reply, Request, RequestId, UnservedPartition,
 };
 
 /// Maximum time to look for a node that serves a partition.
@@ -76,6 +75,37 @@ pub(super) struct Forwarded {
     /// The time of the next attempt.
     pub(super) next: Instant,
     pub(super) search_ends: Instant,
+    pub(super) ends: Instant,
+}
+
+/// Some writes to a partition, which a replica must have.
+#[derive(Debug)]
+pub(super) struct OwedWrites {
+    /// The node of the replica; `None` for this one.
+    pub(super) node: Option<NodeId>,
+    pub(super) partition: PartitionId,
+    /// Any key of the partition.
+    pub(super) key: Key,
+    pub(super) writes: Vec<Dot>,
+}
+
+/// What happens after a wait for writes.
+#[derive(Debug)]
+pub(super) enum Continuation {
+    /// Atomic steps go to this node.
+    Send(NodeId, Box<Forwarded>),
+    Answer(Recipient, Reply),
+}
+
+/// A wait of [atomic steps](super::own_writes).
+#[derive(Debug)]
+pub(super) struct WriteWait {
+    /// By the number of the question about them.
+    pub(super) owed: BTreeMap<u64, OwedWrites>,
+    pub(super) then: Continuation,
+    pub(super) pause: Duration,
+    /// The time of the next questions.
+    pub(super) next: Instant,
     pub(super) ends: Instant,
 }
 

@@ -55,7 +55,7 @@ const READ_BYTES_MAX: usize = 1 << 30;
 /// A transaction counts one row for each so many bytes that it reads.
 const PROGRESS_BYTES: usize = 64 << 10;
 /// The memory that one change takes until its turn is durable, however short it is on the wire: its edit, its step, its rows and its push.
-const CHANGE_BYTES: usize = 1536;
+const CHANGE_BYTES: usize = 2048;
 /// This many changes fit into the smallest budget.
 const FEW_CHANGES: usize = 16_384;
 /// Maximum number of rows that the listings of a transaction read.

@@ -67,8 +67,8 @@ impl<'a> SentinelTask<'a> {
         let table = store.offer(Some(told.clone())).await?;
         let lacks_level = !table.me.has(Feature::Offers) && !table.peers.is_empty();
         // If all nodes are full, clients still need one to read and to delete.
-        let gives_way = table.intake != Intake::Everything && table.has_peer_with_room
-            || self.shared.sentinel.refuses_writes();
+        let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
+        let is_ready = is_ready && !self.shared.sentinel.refuses_writes();
         choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;
         if told.is_ready && !choice.own.is_ready && self.shared.sentinel.has_own_clients() {
             // The peers follow the offer, and the node refuses writes already.

@@ -45,9 +45,9 @@ pub(in crate::redis) fn wait(
     let from_back = matches!(arguments.command, "brpop" | "bzpopmax");
     for (name, key) in names.iter().zip(&keys) {
         match turn_at(call, key, kind, &mut timeout)? {
-            Turn::Now => {}
-            Turn::Soon => break,
-            Turn::Later => continue,
+            PopTurn::Now => {}
+            PopTurn::Soon => break,
+            PopTurn::Later => continue,
         }
         if let Some(item) = take(&mut call.transaction.collection(key, kind)?, from_back, 1)?.pop() {
             let score = (kind != List).then(|| score_reply(item.score()));
@@ -77,10 +77,10 @@ pub(in crate::redis) fn pop_many(
     arguments.end()?;
     let (mut timeout, keys) = (time.map(|time| seconds(call, time)).transpose()?, call.keys(names)?);
     for (name, key) in names.iter().zip(&keys) {
-        match timeout.as_mut().map_or(Ok(Turn::Now), |timeout| turn_at(call, key, kind, timeout))? {
-            Turn::Now => {}
-            Turn::Soon => break,
-            Turn::Later => continue,
+        match timeout.as_mut().map_or(Ok(PopTurn::Now), |timeout| turn_at(call, key, kind, timeout))? {
+            PopTurn::Now => {}
+            PopTurn::Soon => break,
+            PopTurn::Later => continue,
         }
         let taken = take(&mut call.transaction.collection(key, kind)?, from_back, wanted)?;
         if !taken.is_empty() {
@@ -103,10 +103,10 @@ pub(in crate::redis) fn transfer(
     let from_back = has_no_sides || arguments.either("RIGHT", "LEFT")?;
     let to_front = has_no_sides || arguments.either("LEFT", "RIGHT")?;
     let mut timeout = arguments.rest().first().map(|time| seconds(call, time)).transpose()?;
-    let turn = timeout.as_mut().map_or(Ok(Turn::Now), |timeout| turn_at(call, &from, List, timeout))?;
+    let turn = timeout.as_mut().map_or(Ok(PopTurn::Now), |timeout| turn_at(call, &from, List, timeout))?;
     let item = match turn {
-        Turn::Now => call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop(),
-        Turn::Soon | Turn::Later => None,
+        PopTurn::Now => call.transaction.collection(&from, List)?.range(&from_end(from_back, 1))?.pop(),
+        PopTurn::Soon | PopTurn::Later => None,
     };
     let Some(item) = item else {
         call.effects.blocked =
@@ -121,7 +121,7 @@ pub(in crate::redis) fn transfer(
 
 /// When a blocking pop may take from a key.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Turn {
+enum PopTurn {
     Now,
     /// Other clients come first, but leave an item.
     Soon,
@@ -136,17 +136,17 @@ fn turn_at(
     key: &Key,
     kind: CollectionKind,
     timeout: &mut Option<Duration>,
-) -> Result<Turn, StoreError> {
+) -> Result<PopTurn, StoreError> {
     let ahead = if call.is_newcomer { call.shared.blocked.lock().waiting_for(key, kind) } else { 0 };
     if ahead == 0 {
-        return Ok(Turn::Now);
+        return Ok(PopTurn::Now);
     }
     // Another node knows nothing of the clients that wait here.
     if !call.transaction.has_replica_of(key)? || call.transaction.collection(key, kind)?.len() <= ahead {
-        return Ok(Turn::Later);
+        return Ok(PopTurn::Later);
     }
     *timeout = timeout.map(|timeout| timeout.max(TURN_WAIT_MIN));
-    Ok(Turn::Soon)
+    Ok(PopTurn::Soon)
 }
 
 fn take(
