@@ -77,6 +77,16 @@ impl Store {
         }
     }
 
+    /// Whether this node has a low level only because it has not met its cluster, or that is still raising the level. An eviction
+    /// would then be a plain delete, and beat the writes that it has not seen.
+    pub(super) async fn awaits_cells(&self) -> Result<bool, StoreError> {
+        if !self.has_low_level() {
+            return Ok(false);
+        }
+        let outlook = self.level_outlook(CLIENT_LEVEL, Duration::ZERO).await?;
+        Ok(matches!(outlook, LevelOutlook::Rising))
+    }
+
     /// Whether a lower level would refuse a write, or carry it out in another way.
     pub(super) fn needs_level(&self, request: &Request) -> bool {
         let needs_cell = |key| !self.policy(key).keeps_concurrent();

@@ -227,7 +227,10 @@ impl<'a> Case<'a> {
     /// Whether a member that may have had a write was lost, was removed or has left before the end of the read.
     fn may_miss_majority(&self, write: &Write) -> bool {
         let until = self.read.at.ended;
-        if self.cluster.were_separate(write.at.node, self.read.at.node, write.at.began) {
+        let did_rules_differ = |at: Moment| self.cluster.did_rules_differ(self.subject.key, at.began);
+        if self.cluster.were_separate(write.at.node, self.read.at.node, write.at.began)
+            || did_rules_differ(write.at) && did_rules_differ(self.read.at)
+        {
             return true;
         }
         self.cluster.nodes.iter().enumerate().any(|(node, life)| {

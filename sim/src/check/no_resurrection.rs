@@ -3,6 +3,7 @@
 use reknit::model::Causality;
 
 use super::facts::{Facts, Floor, KeyNo, VersionNo};
+use super::rank::VersionRank;
 
 /// A timestamp this far ahead of a later write comes from a wrong clock, in milliseconds. Nodes ignore such clocks.
 const FAR_MILLIS: u64 = 60_000;
@@ -33,7 +34,12 @@ pub(super) fn beats_expired_write(facts: &Facts, key: KeyNo, found: VersionNo, o
         let rank = facts.rank(number);
         rank.tombstone && rank.stamp == facts.rank(other).stamp && expired_write(number).is_none()
     };
-    expired_write(other).is_some_and(|write| facts.rank(write).loses_to(facts.rank(found)))
+    // No message may have shown the write itself, but such a version keeps its author.
+    let rank_of = |write: VersionNo| VersionRank {
+        author: facts.rank(write).author.or(facts.rank(other).author),
+        ..*facts.rank(write)
+    };
+    expired_write(other).is_some_and(|write| rank_of(write).loses_to(facts.rank(found)))
         && !facts.key(key).versions.iter().any(is_hidden_delete)
 }
 

@@ -40,6 +40,8 @@ pub(crate) struct Reasons {
     /// Only other nodes may hold the key.
     pub is_placed: bool,
     pub has_corruption: bool,
+    /// The asked node runs with other placement rules than a member.
+    pub has_other_rules: bool,
 }
 
 impl Needs {
@@ -135,14 +137,24 @@ fn denies_service(kind: StoreErrorKind) -> bool {
 
 /// Judges a refusal with this text.
 pub(crate) fn judge(needs: Needs, text: &str, reasons: Reasons) -> Option<Finding> {
-    let Reasons { is_read_only, is_full, lacks_data, is_alone, is_disturbed, is_placed, has_corruption } =
-        reasons;
+    let Reasons {
+        is_read_only,
+        is_full,
+        lacks_data,
+        is_alone,
+        is_disturbed,
+        is_placed,
+        has_corruption,
+        has_other_rules,
+    } = reasons;
     // A node that is alone is the keeper of its queues, but no quorum.
     let asks_peers = is_placed || needs.peers && (!is_alone || text.contains(" nodes "));
     let is_right = if text.contains("is read-only") {
         is_read_only
     } else if text.contains("is full") {
         is_full && (needs.room || asks_peers)
+    } else if text.contains("`placement` rules") && has_other_rules {
+        true
     } else if text.contains("checksum") {
         has_corruption
     } else {

@@ -38,6 +38,8 @@ pub(super) struct Joining {
     pub(super) has_table: bool,
     /// Another node with the same id joined first.
     has_withdrawn: bool,
+    /// The time since which an earlier holder of this node's id has been suspect.
+    holder_suspect_since: Option<Instant>,
     /// The last reason for which a member refused this node.
     pub(super) refused: Option<String>,
     next: Option<Instant>,
@@ -64,6 +66,7 @@ impl Joining {
             failures: 0,
             has_table: false,
             has_withdrawn: false,
+            holder_suspect_since: None,
             refused: None,
             next: Some(now.mono),
             claims: BTreeMap::new(),
@@ -357,6 +360,15 @@ impl Membership {
     /// Whether the other node with this node's id joined first, and so keeps the id.
     pub(super) fn yields_to(&self, record: &Member) -> bool {
         (record.joined, &record.address) < (self.me.joined, &self.me.address)
+    }
+
+    /// Whether another node with this node's id may still run. If it does, it refutes a suspicion in time. The others may never
+    /// call it down, because they take the messages of this node for its own.
+    pub(super) fn may_hold_id(&mut self, now: Now, record: &Member) -> bool {
+        let since = &mut self.joining.holder_suspect_since;
+        *since = since.or(Some(now.mono)).filter(|_| record.state == MemberState::Suspect);
+        let is_silent = since.is_some_and(|since| now.mono.since(since) >= 2 * self.timing.suspect_timeout);
+        record.state <= MemberState::Suspect && !is_silent
     }
 
     /// Withdraws, because another node with the same id joined first.

@@ -166,7 +166,7 @@ impl Membership {
         if rank(record) <= rank(&self.me) || self.me.state == MemberState::Left {
             return;
         }
-        if is_elsewhere && record.state <= MemberState::Suspect && self.yields_to(record) {
+        if is_elsewhere && self.may_hold_id(now, record) && self.yields_to(record) {
             self.withdraw(now, record, out);
             return;
         }

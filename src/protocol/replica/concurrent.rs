@@ -226,7 +226,10 @@ impl Replica {
             let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
             // A node that has removed a deleted branch keeps a later note about it for as long as the rival stays.
             let names_rival = entry.version.side_note().is_some_and(|note| is_held(note.lacked));
-            let may_be_gone = was_collected && !names_rival;
+            // A member has noted its side of this branch, which no stream could bring.
+            let is_noted = dot.origin.generation() < self.seen.retired().below
+                && held.iter().filter_map(Version::side_note).any(|note| note.had == dot);
+            let may_be_gone = was_collected && !names_rival && !is_noted;
             match may_be_gone && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?) {
                 true => deleted.push((&entry.version, result)),
                 false => others.push(entry.version.clone()),

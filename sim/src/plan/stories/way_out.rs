@@ -17,7 +17,17 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     let mut labels: BTreeMap<&String, &Labels> = BTreeMap::new();
     let mut wiped = BTreeSet::new();
     let mut copies = BTreeSet::new();
+    let mut crashed = BTreeSet::new();
     for timed in &story.timeline {
+        match &timed.step {
+            Step::Crash { node, .. } => _ = crashed.insert(node),
+            Step::Restart(node) => _ = crashed.remove(node),
+            // Without this delete, the data may never fit on the disk.
+            Step::Delete { node, .. } if crashed.contains(node) && story.config.disk_size.is_some() => {
+                return false;
+            }
+            _ => {}
+        }
         match &timed.step {
             Step::Wipe(node) | Step::Crash { node, boundary: Boundary::Damage } => _ = wiped.insert(node),
             Step::Copy { to, .. } => copies.extend(to),

@@ -100,7 +100,7 @@ impl Harness {
                 Step::SetDelay(_) | Step::SetBandwidth(_) | Step::Slow(..) | Step::Clog(_) | Step::Shared(_)
             )
         };
-        let counts = self.links.counts;
+        let (counts, rules_of) = (self.links.counts, |node: usize| &self.nodes[node].placement.placement);
         let is_full = |node: &usize| self.full_since(*node, began).is_some();
         let is_read_only = |node: &usize| self.nodes[*node].settings.mode == Mode::ReadOnly;
         Reasons {
@@ -114,6 +114,7 @@ impl Harness {
                 || past().any(is_slowed),
             is_placed,
             has_corruption: past().any(Step::may_corrupt),
+            has_other_rules: members.clone().any(|node| rules_of(node) != rules_of(asked)),
         }
     }
 }

@@ -168,12 +168,18 @@ impl Harness {
     pub(super) fn witness_log(&mut self, at: Duration, node: usize, logged: &LoggedEvent) {
         let has_left =
             |member: usize| self.nodes[member].is_leaving || self.nodes[member].power == NodePower::Left;
+        let settings = &self.nodes[node].settings;
+        let has_seeds = settings.seeds.iter().any(|seed| *seed != settings.address);
         let event = match (logged.name, self.member_in(logged)) {
             ("member-forgotten", Some(member)) => Event::Removed(member),
             // The clone of a disk removes its old name.
             ("member-left", Some(member)) if !has_left(member) => Event::Removed(member),
             ("member-joined", Some(member)) => Event::Met(node, member),
             ("resync", _) => Event::Resyncs(node),
+            // Nodes with seed nodes found a cluster, too, if they reach only each other. Partitions have quorums of their own.
+            ("quorum-founded", _) if has_seeds && !logged.text.starts_with("partition") => {
+                Event::Founded(node)
+            }
             ("kept-without-evidence", _) => Event::KeptWithoutEvidence(node),
             ("level-raised" | "level-lowered", _) => Event::Level(node, super::levels::level_in(logged)),
             _ => return,

@@ -86,6 +86,11 @@ impl Removal {
         match fate {
             ResyncFate::Reissue => {
                 cx.out.count("versions_reissued", 1);
+                if cx.replica.policy(&key).is_history() {
+                    // Only a sync session copies it, and all peers seem to have seen it. The collector must wait for that session.
+                    cx.replica.branch_missed_at = Some(cx.now.mono);
+                    cx.replica.has_fork_base_changed = true;
+                }
                 return cx.replica.reissue(&mut cx.store, &mut cx.rng, &key, dot);
             }
             ResyncFate::Orphan => {
