@@ -169,6 +169,8 @@ struct Round {
     may_join: bool,
     is_urgent: bool,
     frees_histories: bool,
+    /// Whether no stream has run lately.
+    is_calm: bool,
     /// Whether a deadline has passed here that the peers have not confirmed.
     has_unconfirmed: bool,
 }
@@ -300,6 +302,7 @@ impl Collector {
         }
         let Some(mut round) = self.round.take() else { return Ok(()) };
         (round.may_join, round.is_urgent) = (self.may_join, round.is_urgent || self.is_urgent);
+        round.is_calm = self.streamed_at.is_none_or(|at| cx.now.mono.since(at) >= STREAM_PATIENCE);
         if !round.step(cx, handshakes)? {
             self.round = Some(round);
             self.next_look = cx.now.mono + Duration::from_millis(1);
@@ -466,6 +469,15 @@ impl Round {
             let histories = page.iter().map(|(_, key)| key).filter(|key| is_history(&cx.replica, key));
             for key in BTreeSet::from_iter(histories) {
                 histories::free_deleted(cx, handshakes.level(), key)?;
+            }
+        }
+        if self.is_calm {
+            // A stream leaves a dot out of `seen` while its origin has many gaps. If those writes are lost, the gaps never close.
+            for (dot, key) in page.iter().filter(|(dot, _)| !self.cut.contains(*dot)) {
+                let is_held = |record: Record| record.versions().iter().any(|version| version.dot == *dot);
+                if !cx.replica.seen().contains(*dot) && is_held(rows::record(&cx.store, key)?) {
+                    cx.replica.mark(*dot);
+                }
             }
         }
         for (dot, key) in page.into_iter().filter(|(dot, _)| self.cut.contains(*dot)) {

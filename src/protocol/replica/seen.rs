@@ -99,7 +99,7 @@ impl Replica {
 
     /// Adds the dot of a version to `seen`. This node must hold the version or a later one. Returns `false` if `seen`
     /// has no room for the dot now.
-    pub(super) fn mark(&mut self, dot: Dot) -> bool {
+    pub(in crate::protocol) fn mark(&mut self, dot: Dot) -> bool {
         if self.seen.contains(dot) {
             return true;
         }
