@@ -97,6 +97,11 @@ impl LinkView {
         self.link(peer).is_some_and(|link| link.status.is_none() && !link.was_neighbour && !link.is_far)
     }
 
+    /// Whether the link layer has no path to a peer yet, or does not know its round trip.
+    pub(crate) fn is_unmeasured(&self, peer: &NodeId) -> bool {
+        self.linking != Linking::Bare && self.status(peer).is_none_or(|link| link.round_trip.is_none())
+    }
+
     /// The first relay on the path to a peer.
     pub(crate) fn via(&self, peer: &NodeId) -> Option<&NodeId> {
         self.status(peer)?.via.as_ref()

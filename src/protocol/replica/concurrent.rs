@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use rand::Rng;
 
 use super::{Arrival, Merged, Replica};
-use crate::model::{Causality, Dot, DotSet, Entry, Key, Now, Policy, Row, Version, WallTime};
+use crate::model::{Causality, Dot, DotSet, Entry, Key, Now, Policy, Row, Strategy, Version, WallTime};
 use crate::protocol::conflict::history::shelving;
 use crate::protocol::conflict::history::sides::{self, ForkWitness};
 use crate::protocol::conflict::validation::is_well_formed;
@@ -226,10 +226,11 @@ impl Replica {
             let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
             // A node that has removed a deleted branch keeps a later note about it for as long as the rival stays.
             let names_rival = entry.version.side_note().is_some_and(|note| is_held(note.lacked));
-            // A member has noted its side of this branch, which no stream could bring.
-            let is_noted = dot.origin.generation() < self.seen.retired().below
-                && held.iter().filter_map(Version::side_note).any(|note| note.had == dot);
-            let may_be_gone = was_collected && !names_rival && !is_noted;
+            // As in a resync, these strategies keep a branch that no member had seen before its delete was collected.
+            let keeps_branches =
+                matches!(self.policy(&entry.key).strategy(), Some(Strategy::PreferLocal | Strategy::Fail));
+            let is_late = was_collected && keeps_branches && !rows::has_seen(store, &self.seen, dot)?;
+            let may_be_gone = was_collected && !names_rival && !is_late;
             match may_be_gone && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?) {
                 true => deleted.push((&entry.version, result)),
                 false => others.push(entry.version.clone()),

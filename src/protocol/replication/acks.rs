@@ -297,8 +297,9 @@ impl Acks {
         mut entries: Vec<Entry>,
         held: &BTreeSet<Dot>,
     ) {
-        let is_far = is_spared(cx, peer);
         let can_ask = cx.membership.me().has(Feature::Pipes);
+        // A link that is not measured yet may be thin, and its peer pulls these writes at the first meeting anyway.
+        let is_far = is_spared(cx, peer) || can_ask && cx.out.links.is_unmeasured(peer);
         let is_replaced = |entry: &Entry| !held.contains(&entry.version.dot);
         let is_only_asked =
             |entry: &Entry| is_far || is_replaced(entry) || can_ask && size(entry) > REPEATED_BYTES_MAX;

@@ -17,11 +17,14 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     let mut labels: BTreeMap<&String, &Labels> = BTreeMap::new();
     let mut wiped = BTreeSet::new();
     let mut copies = BTreeSet::new();
-    let mut crashed = BTreeSet::new();
+    let (mut crashed, mut was_cut) = (BTreeSet::new(), false);
     for timed in &story.timeline {
         match &timed.step {
             Step::Crash { node, .. } => _ = crashed.insert(node),
             Step::Restart(node) => _ = crashed.remove(node),
+            Step::Cut { .. } => was_cut = true,
+            // A later node may never have reached its only seed node.
+            Step::Leave(node) if was_cut && story.nodes == [node.clone()] => return false,
             // Without this delete, the data may never fit on the disk.
             Step::Delete { node, .. } if crashed.contains(node) && story.config.disk_size.is_some() => {
                 return false;
