@@ -213,7 +213,9 @@ impl Pulls {
         if pull.in_step || pull.in_step_at == Instant::default() {
             pull.in_step_at = now.mono;
         }
-        if !pull.in_step && !pull.is_running() {
+        // The plan for a first read ends when the peer is down. The peer may return within the same handshake.
+        let owes_first_read = !pull.was_level && pull.state == StreamState::Error;
+        if (!pull.in_step || owes_first_read) && !pull.is_running() {
             pull.hole = None;
             pull.look_at = Some(pull.look_at.map_or(now.mono, |at| at.min(now.mono)));
         }
