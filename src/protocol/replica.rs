@@ -37,10 +37,10 @@ use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::vote::{self, Collision, VoteResult};
 use crate::protocol::conflict::{cell, merge, order};
 use crate::protocol::gc::dot_digest::DotSetKind;
-use crate::protocol::gc::evidence;
 use crate::protocol::hlc::Hlc;
 use crate::protocol::outbox::Outbox;
 use crate::protocol::replication::checkpoints::Checkpoints;
+use crate::storage::rows::evidence::KeyHash;
 use crate::storage::rows::{self, ChangeLog, Identity, Record, Runs};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
@@ -401,13 +401,13 @@ impl Replica {
             let state = self.state_for_write(now, replaced);
             let mut version = merge::link(policy, state, saw, kind, version);
             if policy.is_history() && level.has(Feature::CollectedHistories) {
-                let was_collected = evidence::may_name(store, &key)?;
+                let was_collected = rows::evidence::may_name(store, KeyHash::of(&key))?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);
             }
             if level.has(Feature::MajorityEdits) {
                 if policy.is_history()
                     && replaced.is_empty()
-                    && let Some(deleted_at) = evidence::deleted_at(store, &key)?
+                    && let Some(deleted_at) = rows::evidence::deleted_at(store, KeyHash::of(&key))?
                 {
                     history::name_collected_delete(deleted_at, &mut version);
                 }

@@ -60,19 +60,9 @@ fn record(
     store.apply(batch)
 }
 
-/// The timestamp of the latest delete of a key of which there is evidence.
-pub(crate) fn deleted_at(store: &impl Read, key: &Key) -> Result<Option<Stamp>, StorageError> {
-    evidence::deleted_at(store, KeyHash::of(key))
-}
-
 /// Whether there is evidence that a key was deleted at this timestamp or later.
 pub(crate) fn is_deleted(store: &impl Read, key: &Key, stamp: Stamp) -> Result<bool, StorageError> {
-    Ok(deleted_at(store, key)? >= Some(stamp))
-}
-
-/// Whether the evidence names a key, or may have named it before it was full.
-pub(crate) fn may_name(store: &impl Read, key: &Key) -> Result<bool, StorageError> {
-    Ok(is_deleted(store, key, Stamp::default())? || evidence::gaps(store)?.dropped > Stamp::default())
+    Ok(evidence::deleted_at(store, KeyHash::of(key))? >= Some(stamp))
 }
 
 /// Whether a key may have been deleted at this timestamp or later, in one of these gaps of the evidence.

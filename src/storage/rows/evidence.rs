@@ -86,6 +86,11 @@ pub(crate) fn deleted_at(store: &(impl Read + ?Sized), hash: KeyHash) -> Result<
     store.get(Table::GcWatermarks, &hash.row())?.map(|value| decode(&value)).transpose()
 }
 
+/// Whether the evidence names a key, or may have named it before it was full.
+pub(crate) fn may_name(store: &impl Read, hash: KeyHash) -> Result<bool, StorageError> {
+    Ok(deleted_at(store, hash)?.is_some() || gaps(store)?.dropped > Stamp::default())
+}
+
 /// The latest timestamp without evidence among the rows of collections that share a limit with this key.
 pub(crate) fn own_gap(store: &(impl Read + ?Sized), hash: KeyHash) -> Result<Stamp, StorageError> {
     Ok(hash.gap().map_or(Ok(None), |gap| deleted_at(store, gap))?.unwrap_or_default())
