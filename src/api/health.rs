@@ -196,6 +196,8 @@ pub struct NodeStatus {
     refused: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     keeper: Option<KeeperDocument>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waiting_rules: Option<WaitingRulesDocument>,
     member_count: usize,
     alive_count: usize,
     origins: usize,
@@ -221,6 +223,16 @@ struct KeeperDocument {
     id: String,
     /// Why it comes first.
     reason: String,
+}
+
+/// The `policies` and `placement` rules of the configuration, while the node still runs with the former ones.
+#[derive(JsonSchema, Serialize)]
+#[schemars(rename = "WaitingRules")]
+struct WaitingRulesDocument {
+    /// The prefixes whose rule is new, changed or gone.
+    prefixes: Vec<String>,
+    /// The members whose configuration lacks the new rules.
+    lagging: Vec<String>,
 }
 
 /// Replication with one peer.
@@ -290,6 +302,10 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         disk_full: status.disk_full,
         refused: status.refused,
         keeper: status.keeper.map(|it| KeeperDocument { id: it.id.to_string(), reason: it.reason }),
+        waiting_rules: status.rule_wait.map(|wait| WaitingRulesDocument {
+            prefixes: wait.prefixes,
+            lagging: wait.laggards.iter().map(ToString::to_string).collect(),
+        }),
         member_count: status.member_count,
         alive_count: status.alive_count,
         origins: status.origins,

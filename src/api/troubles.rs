@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::model::{CertificateRole, Member, MemberView, NodeId, RowDamage, Trouble, TroubleKind, WallTime};
+use crate::model::{
+    CertificateRole, MemberView, NodeId, RowDamage, RuleWait, Status, Trouble, TroubleKind, WallTime,
+};
 use crate::store::SharedSettings;
 
 /// A certificate needs attention for this long before it expires.
@@ -33,6 +35,8 @@ names! {
     ExpiringCertificate "certificate-expiring",
     ExpiredCertificate "certificate-expired",
     FormerMember "backup-member-unmet",
+    WaitingRules "rules-wait",
+    OtherNextRules "rules-lag",
 }
 
 /// The time at which a certificate of a member expires.
@@ -56,9 +60,14 @@ impl CertificateExpiry {
     }
 }
 
-/// Says what is wrong with which member, and what to do. `me` is the node that says it.
-pub(super) fn trouble_text(trouble: &Trouble, me: &Member, members: &[MemberView], now: WallTime) -> String {
-    let id = &trouble.member;
+/// Says what is wrong with which member, and what to do. `status` is that of the node that says it.
+pub(super) fn trouble_text(
+    trouble: &Trouble,
+    status: &Status,
+    members: &[MemberView],
+    now: WallTime,
+) -> String {
+    let (id, me) = (&trouble.member, &status.me);
     let who = if *id == me.id { format!("this node ({id})") } else { id.to_string() };
     let from_now = |time: WallTime| span_text(Duration::from_millis(time.0.abs_diff(now.0)));
     match trouble.kind {
@@ -104,6 +113,10 @@ pub(super) fn trouble_text(trouble: &Trouble, me: &Member, members: &[MemberView
         TroubleKind::FormerMember => format!(
             "this node was restored from a backup, and has not met its member {id} or that cluster since; until then it frees no \
              deleted or expired data, and keeps its cluster level; if it is a separate cluster, run `reknit members remove {id}`"
+        ),
+        TroubleKind::WaitingRules => status.rule_wait.as_ref().map(RuleWait::text).unwrap_or_default(),
+        TroubleKind::OtherNextRules => format!(
+            "{id} has new `policies` or `placement` rules, which wait for this node; restart it with the same, or {id} with the former"
         ),
         TroubleKind::OtherLevel(levels) if levels.meets(me.protocol) => format!(
             "{id} has risen to cluster level {} alone, and this node stays at {} for the members of an earlier release; upgrade \

@@ -67,7 +67,7 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     found.0.extend(around.differing_settings.clone().map(|text| (HealthLevel::Impaired, text)));
     found.node(status);
     for trouble in &status.troubles {
-        found.note(level_of(trouble, &status.me), trouble_text(trouble, &status.me, members, now));
+        found.note(level_of(trouble, &status.me), trouble_text(trouble, status, members, now));
     }
     for MemberView { member, last_seen } in members.iter().filter(|view| view.member.id != status.me.id) {
         found.member(status, member, now.0.saturating_sub(last_seen.0));

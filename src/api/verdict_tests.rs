@@ -47,6 +47,7 @@ fn verdict(others: [(MemberState, u64); 2], change: impl FnOnce(&mut Status)) ->
     let peers = ["b", "c"].iter().zip(others).map(|(name, (_, divergent))| peer(name, divergent));
     let mut status = Status {
         is_caught_up: true,
+        rule_wait: None,
         unsent: Vec::new(),
         me: members[0].clone(),
         disk_full: false,
@@ -115,6 +116,7 @@ fn a_verdict_names_what_needs_attention_and_what_to_do() {
 fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
     let status = Status {
         is_caught_up: true,
+        rule_wait: None,
         unsent: Vec::new(),
         me: member("a", MemberState::Alive),
         disk_full: false,

@@ -1,6 +1,7 @@
 //! `reknit serve`: runs a [`Server`] as a process, with its flags, signals, log and limits.
 
 mod logging;
+mod restart;
 mod service;
 
 use std::ffi::OsString;
@@ -10,6 +11,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::Arc;
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use rustix::fs::Mode;
@@ -20,7 +22,7 @@ use tokio::task::JoinHandle;
 use super::input::InputFile;
 use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
-use crate::server::{NamedBackup, Server, ServerError, check_backup, check_data};
+use crate::server::{NamedBackup, OpenPorts, Server, ServerError, check_backup, check_data};
 use crate::storage::engine::Engine;
 use crate::store::Store;
 use logging::{LogHandle, announce, print_line, start_log, targets};
@@ -208,10 +210,12 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     let mut signals = StopSignals::listen().map_err(no_signals)?;
     // SIGHUP reloads the configuration, tokens and certificates.
     let mut hangup = signal(SignalKind::hangup()).map_err(no_signals)?;
-    let server = Server::open(config.clone()).await.map_err(NodeFailure::Server)?;
+    let ports = Arc::new(OpenPorts::bind(&config).map_err(NodeFailure::Server)?);
+    let mut server = Server::open(config.clone(), ports.clone()).await.map_err(NodeFailure::Server)?;
     announce(&config);
     service::ready();
-    let watchdog = start_watchdog(server.store());
+    let mut watchdog = start_watchdog(server.store());
+    let mut reloaded = None;
 
     loop {
         tokio::select! {
@@ -220,10 +224,17 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
             () = signals.next() => break,
             _ = hangup.recv() => {
                 server.reload(&config);
-                reconfigure(&server, &config, log, reread).await;
+                reloaded = reconfigure(&server, &config, log, reread).await.or(reloaded);
+            }
+            () = server.rules_due() => {
+                watchdog.abort();
+                let restart = restart::with_new_rules(server, &config, reloaded.as_ref(), &ports);
+                server = service::report_during(restart).await.map_err(NodeFailure::Server)?;
+                watchdog = start_watchdog(server.store());
             }
         }
     }
+    drop(ports);
     service::stopping();
     watchdog.abort();
     tokio::select! {
@@ -234,8 +245,13 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
 }
 
 /// Reloads the settings that can change while the node runs: the log level, the intervals, and `read_only` if
-/// it has changed. An invalid configuration changes nothing.
-async fn reconfigure(server: &Server, started: &Config, log: &LogHandle, reread: Reread<'_>) {
+/// it has changed. An invalid configuration changes nothing. Returns a valid one.
+async fn reconfigure(
+    server: &Server,
+    started: &Config,
+    log: &LogHandle,
+    reread: Reread<'_>,
+) -> Option<Config> {
     let config = match reread() {
         Ok(config) => config,
         Err(failure) => {
@@ -243,7 +259,7 @@ async fn reconfigure(server: &Server, started: &Config, log: &LogHandle, reread:
                 event = "configuration-not-reloaded",
                 "{failure}; the old configuration stays in use"
             );
-            return;
+            return None;
         }
     };
     if let Err(error) = log.reload(targets(&config)) {
@@ -252,6 +268,7 @@ async fn reconfigure(server: &Server, started: &Config, log: &LogHandle, reread:
     config.warn_of_restart(started);
     server.services.reload(config.settings()).await;
     tracing::info!(event = "configuration-reloaded", "reloaded the log level and the intervals");
+    Some(config)
 }
 
 #[allow(clippy::disallowed_methods, reason = "the watchdog is a task of this process's own runtime")]

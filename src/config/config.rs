@@ -8,11 +8,16 @@ use std::time::Duration;
 use super::error::{ConfigError, ValueSource};
 use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
-use crate::model::{Address, ClusterLevel, Feature, Labels, Mode, NodeId, Placement, Policies};
+use crate::model::placement::ZONE;
+use crate::model::{
+    Address, ClusterLevel, ClusterRules, Feature, Labels, Mode, NextRules, NodeId, Placement, Policies,
+};
 use crate::node::Settings;
+use crate::node::rules::{StartRules, rules_for_start};
 use crate::node::settings::{CollisionRule, Timing};
 use crate::partitioned::PlacementSettings;
 use crate::protocol::link::{can_be_dialled, no_address};
+use crate::storage::{Read, StorageError};
 
 /// The checked configuration of a node. Each field is a key of the file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,6 +64,9 @@ pub struct Config {
     pub collision: CollisionRule,
     pub policies: Policies,
     pub placement: Placement,
+    pub rules_wait: bool,
+    /// The rules of the file, while `policies` and `placement` are those that the cluster still has.
+    pub(super) next_rules: Option<NextRules>,
     pub labels: Labels,
     pub capacity: u8,
     pub bootstrap_max_age_hours: u64,
@@ -133,6 +141,26 @@ impl Config {
         has_rules.then_some(PlacementSettings { placement, labels, capacity: self.capacity })
     }
 
+    /// This configuration with the [rules](rules_for_start) under which a node starts on `store`.
+    pub(crate) fn for_start_on(&self, store: &dyn Read) -> Result<Config, StorageError> {
+        if !self.rules_wait {
+            return Ok(self.clone());
+        }
+        let configured = ClusterRules { policies: self.policies.clone(), placement: self.placement.clone() };
+        let StartRules { present, next } = rules_for_start(store, configured)?;
+        Ok(Config {
+            policies: present.policies,
+            placement: present.placement,
+            next_rules: next,
+            ..self.clone()
+        })
+    }
+
+    /// Whether the node runs with other rules than those of its file.
+    pub(crate) fn has_next_rules(&self) -> bool {
+        self.next_rules.is_some()
+    }
+
     /// The settings for the node.
     pub fn settings(&self) -> Settings {
         let settings =
@@ -161,6 +189,8 @@ impl Config {
             ready_wait_max: self.max_ready_wait,
             bootstrap_window: Duration::from_secs(self.bootstrap_max_age_hours.saturating_mul(3600)),
             policies: self.policies.clone(),
+            next_rules: self.next_rules.clone().map(Box::new),
+            zone: self.labels.get(ZONE).cloned(),
             ..settings
         }
     }
@@ -256,6 +286,8 @@ impl ConfigDraft {
             collision: CollisionRule::Majority,
             policies: Policies::default(),
             placement: Placement::default(),
+            rules_wait: true,
+            next_rules: None,
             labels: Labels::new(),
             capacity: 1,
             bootstrap_max_age_hours: 720,

@@ -448,6 +448,14 @@ pub const KEYS: &[ConfigKey] = &[
         },
     },
     ConfigKey {
+        name: "rules_wait",
+        about: "Keep the former `policies` and `placement` until all members have the new ones in their settings [default: true]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.rules_wait = yes),
+        show: |config| Some(config.rules_wait.to_string()),
+    },
+    ConfigKey {
         name: LABELS,
         about: "Labels of this node for placement, such as {site: berlin, zone: rack-7}. Replicas are spread over the values of `zone`",
         list: true,

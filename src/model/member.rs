@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::dot::Origin;
-use super::member_placement::MemberPlacement;
+use super::member_placement::{MemberPlacement, NEXT_RULES};
 use super::time::WallTime;
 
 pub use reknit_actor::{Address, NameError, NodeId};
@@ -133,6 +133,22 @@ pub struct Member {
     pub policies: u64,
     /// The cluster levels at which the member can work.
     pub protocol: ProtocolRange,
-    /// The partitions that the member holds, if its configuration has placement rules.
+    /// The partitions that the member holds, and its labels. Without placement rules, only a member with a zone or with next rules has it.
     pub placement: Option<Box<MemberPlacement>>,
+}
+
+impl Member {
+    /// Its share of the partitions, if it runs with placement rules.
+    pub(crate) fn partitions(&self) -> Option<&MemberPlacement> {
+        self.placement.as_deref().filter(|placement| placement.partitions != 0)
+    }
+
+    pub(crate) fn label(&self, name: &str) -> Option<&str> {
+        Some(self.placement.as_ref()?.labels.get(name)?)
+    }
+
+    /// The digest of the rules in its configuration, while it runs with others.
+    pub(crate) fn next_rules(&self) -> Option<u64> {
+        u64::from_str_radix(self.label(NEXT_RULES)?, 16).ok()
+    }
 }

@@ -7,11 +7,15 @@ use serde::{Deserialize, Serialize};
 /// Labels of a node by name, such as `site: berlin`.
 pub type Labels = BTreeMap<String, String>;
 
+/// The label with the digest of the rules for which a member waits. A field would need a cluster level, but earlier releases store
+/// and pass on any label. No configuration can have this name.
+pub(super) const NEXT_RULES: &str = "reknit:next-rules";
+
 /// The part of a member record that concerns placement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct MemberPlacement {
     /// Digest of the partitions that the member's rules define. The replica states of two members can only be compared
-    /// if it is equal.
+    /// if it is equal. It is 0 without rules; the record then only carries labels.
     pub partitions: u64,
     /// The member's labels.
     pub labels: Labels,
@@ -45,6 +49,11 @@ impl ReplicaState {
 }
 
 impl MemberPlacement {
+    /// Names the rules for which the member waits.
+    pub(crate) fn set_next_rules(&mut self, digest: Option<u64>) {
+        self.labels.extend(digest.map(|digest| (NEXT_RULES.to_owned(), format!("{digest:016x}"))));
+    }
+
     /// The state of the replica with this number.
     pub fn replica(&self, number: usize) -> ReplicaState {
         match self.replicas.get(number / 4).map_or(0, |byte| byte >> (number % 4 * 2) & 3) {

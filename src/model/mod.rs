@@ -6,6 +6,7 @@ pub mod bounds;
 pub mod causality;
 pub(crate) mod cell;
 mod cluster_level;
+mod cluster_rules;
 pub mod collection;
 pub mod counter;
 pub mod dot;
@@ -54,6 +55,7 @@ pub use causality::{
 };
 pub use cell::Cell;
 pub use cluster_level::ClusterLevel;
+pub use cluster_rules::{ClusterRules, NextRules, RuleWait};
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};
 pub use dots::{DotSet, Retired};

@@ -57,6 +57,8 @@ pub struct Status {
     pub unserved: Vec<String>,
     /// The lasting bad states of all members, as far as this node knows them.
     pub troubles: Vec<Trouble>,
+    /// Set while the node runs with other rules than its configuration has.
+    pub rule_wait: Option<super::cluster_rules::RuleWait>,
     /// The replication state per peer.
     pub peers: Vec<PeerStatus>,
     /// The versions that no other member is known to have, for each replica with any.

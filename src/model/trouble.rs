@@ -38,6 +38,10 @@ pub enum TroubleKind {
     ExpiredCertificate(CertificateRole, WallTime),
     /// It was a member when the backup of this node was taken, and this node has not met that cluster since its restore.
     FormerMember,
+    /// This node keeps its former policies and placement rules, until all members have those of its configuration.
+    WaitingRules,
+    /// The member has new policies or placement rules in its configuration, and this node lacks them.
+    OtherNextRules,
 }
 
 /// The place of a certificate in the chain of a node.

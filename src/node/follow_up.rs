@@ -75,6 +75,7 @@ impl<S: Storage> Node<S> {
             self.handshakes.check_clock(&mut self.cx);
         }
         self.run_checkups()?;
+        self.follow_rules();
         self.follow_peer_states()?;
         if touched == Touched::Everything {
             self.collect_garbage()?;
@@ -96,6 +97,7 @@ impl<S: Storage> Node<S> {
         if self.cx.membership.has_changed() {
             self.cx.out.set_quorum(self.cx.membership.quorum().digest);
             self.follow_generations();
+            self.follow_zones();
             self.end_grants_of_down();
         }
         self.testify();

@@ -3,7 +3,7 @@
 use std::ops::Bound;
 
 use super::Node;
-use crate::model::{Dot, Instant, Member, NodeId, Now, RowDamage, Trouble};
+use crate::model::{Dot, Instant, Member, MemberState, NodeId, Now, RowDamage, Trouble, TroubleKind};
 use crate::protocol::checkups::Checkups;
 use crate::protocol::wire::message::{CheckupNote, Handshake};
 use crate::storage::{Read, Storage, StorageError, rows};
@@ -69,11 +69,17 @@ impl<S: Storage> Node<S> {
     pub(super) fn troubles(&mut self) -> Result<Vec<Trouble>, StorageError> {
         let mut troubles: Vec<Trouble> = self.all_damage()?.troubles(&self.settings.id).collect();
         troubles.extend(self.health.checkups.iter().flat_map(|checkups| checkups.troubles(&self.cx)));
-        let unmet = |member: &NodeId| Trouble {
-            member: member.clone(),
-            kind: crate::model::TroubleKind::FormerMember,
-        };
+        let unmet = |member: &NodeId| Trouble { member: member.clone(), kind: TroubleKind::FormerMember };
         troubles.extend(self.cx.membership.former_members().map(unmet));
+        if self.settings.next_rules.is_some() {
+            troubles.push(Trouble { member: self.settings.id.clone(), kind: TroubleKind::WaitingRules });
+        } else {
+            let waits =
+                |it: &&Member| it.state <= MemberState::Down && it.policies == self.settings.data_digest();
+            let first = self.cx.membership.others().filter(waits).find(|it| it.next_rules().is_some());
+            troubles
+                .extend(first.map(|it| Trouble { member: it.id.clone(), kind: TroubleKind::OtherNextRules }));
+        }
         Ok(troubles)
     }
 

@@ -22,6 +22,7 @@ mod pulse;
 pub(crate) mod queues;
 mod replication;
 mod request_queue;
+pub mod rules;
 pub mod scan;
 pub mod settings;
 mod space;
@@ -45,6 +46,7 @@ use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::link::{LinkView, Linking, Switch};
 use crate::protocol::membership::Membership;
+use crate::protocol::membership::rule_change::RestartTurn;
 use crate::protocol::outbox::{Action, Outbox};
 pub use crate::protocol::outbox::{Event, Level};
 use crate::protocol::replica::Replica;
@@ -80,6 +82,8 @@ pub struct Node<S> {
     health: health::HealthPart,
     collections: collections::CollectionPart,
     pub(crate) queues: queues::QueueState,
+    /// Set once all members have the next rules.
+    restart_turn: Option<RestartTurn>,
     timers: timers::NodeTimers,
     started: Instant,
     /// Whether this is the replica of a partition, and its periodic timers wait for its next input.
@@ -101,7 +105,10 @@ impl<S: Storage> StateMachine for Node<S> {
     }
 
     fn set_links(&mut self, links: LinkView) {
+        // The replica of a partition gets the zones with the links of its host.
+        let zones = if self.settings.is_partition { &links } else { &self.cx.out.links }.zones.clone();
         self.cx.out.links = links;
+        self.cx.out.links.zones = zones;
     }
 
     fn budget(&self) -> Option<&Arc<TurnBudget>> {
@@ -192,6 +199,7 @@ impl<S: Storage> Node<S> {
             health: health::HealthPart::new(handshakes.run(), settings.is_partition, now),
             cx,
             handshakes,
+            restart_turn: None,
             timers,
             started: now.mono,
             is_dormant: false,
@@ -200,6 +208,7 @@ impl<S: Storage> Node<S> {
         if node.settings.is_partition {
             node.set_holders(None);
         }
+        node.follow_zones();
         node.take_in_rebuilt_rows()?;
         node.resume_removals()?;
         node.plan_scrub();

@@ -29,7 +29,7 @@ const PROBES_MAX: usize = 1024;
 ///
 /// # Errors
 /// The disk failed, or [`StorageError::Format`] with a key that the policies would misread, and the remedy.
-pub(crate) fn check_policies(store: &impl Read, policies: &Policies) -> Result<(), StorageError> {
+pub(crate) fn check_policies(store: &(impl Read + ?Sized), policies: &Policies) -> Result<(), StorageError> {
     let check = PolicyCheck { policies, stored: policies::load(store)? };
     if check.is_needless() {
         return Ok(());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::buggify::Buggify;
-use crate::model::{Address, Bounds, ClusterLevel, Mode, NodeId, Policies, ProtocolRange};
+use crate::model::{Address, Bounds, ClusterLevel, Mode, NextRules, NodeId, Policies, ProtocolRange};
 pub use crate::protocol::conflict::vote::CollisionRule;
 use crate::protocol::link::Linking;
 pub use crate::protocol::timing::Timing;
@@ -25,6 +25,10 @@ pub struct Settings {
     pub policies: Policies,
     /// Digest of the placement rules; 0 if every node holds every key. Nodes with different rules exchange no data.
     pub placement: u64,
+    /// The rules of the configuration, while the node keeps its former ones.
+    pub next_rules: Option<Box<NextRules>>,
+    /// The label `zone`. The nodes of one zone share their far links.
+    pub zone: Option<String>,
     /// Whether the node is the replica of one partition, within the node that holds it.
     pub is_partition: bool,
     /// The highest cluster level to which the node rises.
@@ -55,6 +59,11 @@ impl Settings {
         self.policies.digest() ^ self.placement
     }
 
+    /// The digest of the rules that this node is ready to take.
+    pub(crate) fn announced_rules(&self) -> Option<u64> {
+        self.next_rules.as_ref().filter(|next| next.obstacle.is_none()).map(|next| next.rules.digest())
+    }
+
     /// The range of cluster levels in the member record of a node that has stored `level`. The replica of a partition
     /// never raises a level by itself.
     pub(super) fn levels(&self, level: ClusterLevel) -> ProtocolRange {
@@ -71,6 +80,8 @@ impl Settings {
             cluster_secret: Vec::new(),
             policies: Policies::default(),
             placement: 0,
+            next_rules: None,
+            zone: None,
             is_partition: false,
             level_max: ClusterLevel::LATEST,
             linking: Linking::Bare,

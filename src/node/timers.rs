@@ -28,6 +28,8 @@ pub(super) enum NodeTimer {
     Period,
     /// Set while confirmations of peers are not stored.
     SaveProgress,
+    /// Set while the node waits for its restart with new rules.
+    Rules,
     /// The only periodic one. It stands last.
     Scrub,
 }

@@ -224,6 +224,7 @@ impl<S: Storage> PartitionedNode<S> {
             seeds,
             stream_credit: self.settings.stream_credit.min(STREAM_CREDIT),
             is_partition: true,
+            next_rules: None,
             // A replica serves only with all data. A first pass over recent versions would make its source read everything twice.
             bootstrap_window: Duration::ZERO,
             ..self.settings.clone()
@@ -363,6 +364,7 @@ impl<S: Storage> PartitionedNode<S> {
             capacity: self.capacity(),
             replicas: Vec::new(),
         };
+        record.set_next_rules(self.settings.announced_rules());
         let mut gained = Vec::new();
         for (number, partition) in self.own.placement.partitions().iter().enumerate() {
             if let Some(held) = self.held.get_mut(partition) {

@@ -5,22 +5,26 @@
 mod data_check;
 mod error;
 mod node_loop;
+mod ports;
 mod process;
 mod repair;
 mod slow_start;
 
 use std::fmt;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::assembly::NodeServices;
 use crate::config::Config;
+use crate::node::rules::RULES_DUE;
 use crate::store::{ClusterMember, NodeEvents, Store, StoreError};
 pub(crate) use data_check::{NamedBackup, check_backup, check_data};
 pub use error::ServerError;
 pub(crate) use node_loop::rng;
+pub(crate) use ports::OpenPorts;
 use process::{NodeCredentials, NodeProcess};
 
 /// A running node. It serves peers, HTTP and Redis clients like `reknit serve`, and gives its program a [`Store`].
@@ -36,6 +40,7 @@ pub struct Server {
     credentials: NodeCredentials,
     /// Whether the node has seed nodes other than itself.
     has_seeds: bool,
+    has_next_rules: bool,
     /// Cancelled once the node has begun to stop.
     stopping: CancellationToken,
     stop: DropGuard,
@@ -46,18 +51,23 @@ impl Server {
     /// Opens `data_dir`, listens on the ports, and begins to join the seed nodes. A new `data_dir` is private to the
     /// process's user. An empty node waits up to 10 s for its seed nodes, so that it knows whether it lacks data.
     ///
+    /// New `policies` and `placement` rules apply at once, as with `rules_wait: false`, because only its program can start this node again.
+    ///
     /// # Errors
     /// A port or the directory is in use, or a file cannot be read.
-    pub async fn start(config: Config) -> Result<Server, ServerError> {
-        let server = Server::open(config).await?;
+    pub async fn start(mut config: Config) -> Result<Server, ServerError> {
+        config.rules_wait = false;
+        let ports = Arc::new(OpenPorts::bind(&config)?);
+        let server = Server::open(config, ports).await?;
         server.store.first_contact().await;
         Ok(server)
     }
 
-    /// Like [`Server::start`], but does not wait for the seed nodes.
-    pub(crate) async fn open(config: Config) -> Result<Server, ServerError> {
+    /// Like [`Server::start`], but does not wait for the seed nodes. The ports come first: if the node is running already, a second
+    /// start fails before it touches the data.
+    pub(crate) async fn open(config: Config, ports: Arc<OpenPorts>) -> Result<Server, ServerError> {
         let start = move || {
-            let (process, config) = NodeProcess::start(&config)?;
+            let (process, config) = NodeProcess::start(&config, &ports)?;
             let (stop, stopping) = (CancellationToken::new(), CancellationToken::new());
             Ok(Server {
                 store: process.store.clone(),
@@ -66,6 +76,7 @@ impl Server {
                 redis_address: config.redis_listen(),
                 credentials: process.credentials.clone(),
                 has_seeds: config.has_seeds(),
+                has_next_rules: process.has_next_rules,
                 stopping: stopping.clone(),
                 stop: stop.clone().drop_guard(),
                 task: tokio::spawn(process.run(stop, stopping)),
@@ -128,6 +139,19 @@ impl Server {
     pub async fn shut_down(self) -> Result<(), ServerError> {
         drop(self.stop);
         self.task.await.map_err(|error| ServerError::start("finish the shutdown", error))?
+    }
+
+    /// Waits until the node asks to be started again, because all members have the rules of its configuration.
+    pub(crate) async fn rules_due(&self) {
+        let mut events = self.events();
+        while self.has_next_rules
+            && let Some(event) = events.next().await
+        {
+            if event.name == RULES_DUE {
+                return;
+            }
+        }
+        std::future::pending().await
     }
 
     /// Reloads tokens, secrets and certificates from their files. After an error, the old ones stay in use.

@@ -1,8 +1,8 @@
 //! Opens the disk and the node on it, and starts the thread of its loop.
 
 use std::path::Path;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::mpsc;
@@ -38,13 +38,21 @@ pub(super) struct LoopParts {
 }
 
 impl LoopParts {
-    /// Opens the disk and the node on it, and starts the loop. After a disk failure, both are opened again.
-    pub fn start(self, config: &Config, notifier: DurableNotifier) -> Result<LoopThread, ServerError> {
+    /// Opens the disk and the node on it, and starts the loop. After a disk failure, both are opened again. Also returns the
+    /// configuration with the rules of this run.
+    pub fn start(
+        self,
+        config: &Config,
+        notifier: DurableNotifier,
+    ) -> Result<(LoopThread, Config), ServerError> {
         let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
         let has_met_damage = Arc::<AtomicBool>::default();
         let (damage_flag, settings, closed) = (has_met_damage.clone(), config.clone(), reader.clone());
+        // The store and the services keep their rules, so a node that is opened again does, too.
+        let of_run = Arc::<OnceLock<Config>>::default();
+        let chosen = of_run.clone();
         let try_open = move |retries| {
             let mut engine = open_engine(&config.data_dir, config.memory, retries)?;
             engine.report_damage_to(damage_flag.clone());
@@ -52,12 +60,14 @@ impl LoopParts {
             if let Some(state) = converted_state(&engine)? {
                 cluster.set_converted(state, &config.cluster_secrets().unwrap_or_default());
             }
+            let config = chosen.get().cloned().map_or_else(|| config.for_start_on(&engine), Ok)?;
             let disk = engine.reader();
             let linking = if config.metered { Linking::Metered } else { Linking::Piped };
             let settings =
                 Settings { linking, cluster_secret: cluster.get().key.to_vec(), ..config.settings() };
             let node =
                 AssembledNode::open(engine, settings, config.placement_settings(), rng(), clock.now())?;
+            chosen.get_or_init(|| config);
             reader.set(Some(disk));
             Ok(node)
         };
@@ -77,7 +87,9 @@ impl LoopParts {
         };
         let node = open_node(0).map_err(|error: StorageError| ServerError::start(&step, error))?;
         let reopen = move || open_node(LOCKED_RETRIES);
-        spawn_loop(node, clock, network, envelopes, notifier, reopen).map_err(ServerError::of_loop)
+        let running =
+            spawn_loop(node, clock, network, envelopes, notifier, reopen).map_err(ServerError::of_loop)?;
+        Ok((running, of_run.get().expect("the node is open").clone()))
     }
 }
 

@@ -12,6 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
+use super::ports::OpenPorts;
 use super::repair::open_repairing;
 use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
@@ -38,6 +39,7 @@ pub(super) struct NodeProcess {
     pub store: Store,
     pub services: NodeServices,
     pub credentials: NodeCredentials,
+    pub has_next_rules: bool,
     serving: JoinHandle<()>,
     /// Stops `serving`.
     stop: CancellationToken,
@@ -53,10 +55,8 @@ pub(super) struct NodeCredentials {
 
 impl NodeProcess {
     /// Also returns the configuration with the ports that the system has chosen.
-    pub fn start(config: &Config) -> Result<(NodeProcess, Config), ServerError> {
-        // Binds the ports before it opens the data. If the node is already running, the second start then fails before
-        // it touches the data.
-        let (listener, redis_listener) = listen(config)?;
+    pub fn start(config: &Config, ports: &OpenPorts) -> Result<(NodeProcess, Config), ServerError> {
+        let (listener, redis_listener) = ports.listeners()?;
         let port = |listener: &TcpListener| {
             listener
                 .local_addr()
@@ -109,7 +109,8 @@ impl NodeProcess {
             network,
             envelopes,
         };
-        let running = parts.start(config, notifier.clone())?;
+        let (running, of_run) = parts.start(config, notifier.clone())?;
+        let config = &of_run;
         let stop = CancellationToken::new();
         let metrics = ConnectionMetrics::default();
         let app = App {
@@ -152,7 +153,15 @@ impl NodeProcess {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
         });
         let credentials = NodeCredentials { peers, tokens, tls };
-        Ok(NodeProcess { running, store, services, credentials, serving, stop })
+        Ok(NodeProcess {
+            running,
+            store,
+            services,
+            credentials,
+            has_next_rules: config.has_next_rules(),
+            serving,
+            stop,
+        })
     }
 
     /// Runs until `stop` is cancelled or the loop ends. Then it cancels `stopping`, and shuts down.
@@ -226,16 +235,6 @@ impl NodeCredentials {
         }
         tracing::info!(event = "reloaded", "reloaded tokens, secrets and certificates");
     }
-}
-
-/// The ports for HTTP and for Redis.
-fn listen(config: &Config) -> Result<(TcpListener, Option<TcpListener>), ServerError> {
-    let listen = |address, clients: &str| {
-        server::listen(address)
-            .map_err(|error| ServerError::start(&format!("listen on {address}{clients}"), error))
-    };
-    let listener = listen(config.listen(), "")?;
-    Ok((listener, config.redis_listen().map(|address| listen(address, " for Redis clients")).transpose()?))
 }
 
 /// Lets new connections read the stored member table.

@@ -18,6 +18,7 @@ mod log;
 mod loose;
 mod member;
 pub(crate) mod outlook;
+pub(crate) mod next_rules;
 pub(crate) mod policies;
 pub(crate) mod progress;
 mod quarantine;

@@ -52,7 +52,7 @@ pub struct Moved {
 /// # Errors
 /// The disk failed, or a new partition contains keys of several old ones.
 pub fn apply_rules(store: &mut impl Storage, placement: &Placement) -> Result<Moved, StorageError> {
-    if store.get(Table::Meta, RULES_LOST)?.is_some() {
+    if are_rules_lost(store)? {
         recover_rules(store, placement)?;
     }
     let old = stored_rules(store)?;
@@ -118,6 +118,11 @@ pub fn stored_rules(store: &(impl Read + ?Sized)) -> Result<Placement, StorageEr
 pub fn is_interrupted(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
     let marks = store.scan(Table::Meta, (Bound::Included(COPIED), Bound::Unbounded), 1, false)?;
     Ok(marks.iter().any(|(name, _)| name.starts_with(COPIED)))
+}
+
+/// Whether damage has taken the stored rules, so that [`stored_rules`] is wrong until the next [`apply_rules`].
+pub(crate) fn are_rules_lost(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
+    Ok(store.get(Table::Meta, RULES_LOST)?.is_some())
 }
 
 fn commit(store: &mut impl Storage, batch: Batch) -> Result<(), StorageError> {

@@ -30,10 +30,7 @@ pub(crate) struct SharedSettings {
 
 impl SharedSettings {
     pub(crate) fn of(member: &Member) -> SharedSettings {
-        SharedSettings {
-            digest: member.policies,
-            placement: member.placement.as_ref().map(|it| it.partitions),
-        }
+        SharedSettings { digest: member.policies, placement: member.partitions().map(|it| it.partitions) }
     }
 
     fn policies(self) -> u64 {
@@ -116,16 +113,26 @@ fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<
     let others = members.iter().filter(|member| member.state <= MemberState::Down && member.id != me.id);
     let mut claims: BTreeMap<u64, SettingsClaim> = BTreeMap::new();
     claims.entry(own.digest).or_default().add(me.quorum, me.joined);
-    others
-        .clone()
-        .for_each(|member| claims.entry(member.policies).or_default().add(member.quorum, member.joined));
+    let awaits_own = |member: &Member| member.next_rules() == Some(own.digest);
+    for member in others.clone() {
+        // A member that waits for these rules takes them as soon as it hears of a member of the quorum that has them.
+        let follows = awaits_own(member) && matches!(me.quorum, QuorumState::Counted(_));
+        claims
+            .entry(if follows { own.digest } else { member.policies })
+            .or_default()
+            .add(member.quorum, member.joined);
+    }
     let (digest, _) = claims.into_iter().max_by_key(|(_, claim)| *claim)?;
+    let is_awaited = others.clone().any(awaits_own);
     let model = others.filter(|member| member.policies == digest).min_by_key(|member| member.state)?;
     let theirs = SharedSettings::of(model);
+    let remedy = match is_awaited && !matches!(me.quorum, QuorumState::Counted(_)) {
+        true => "the cluster still waits for these rules, so start this node anew with the former ones, and then with these".into(),
+        false => format!("restart it with the settings of {}", model.id),
+    };
     let text = format!(
-        "unlike its cluster, this node has {}, so it gets no data and may lack any key; restart it with the settings of {}",
-        own.difference(theirs)?,
-        model.id
+        "unlike its cluster, this node has {}, so it gets no data and may lack any key; {remedy}",
+        own.difference(theirs)?
     );
     let is_change_of_rules = own.policies() == theirs.policies()
         && [me.quorum, model.quorum].iter().all(|quorum| matches!(quorum, QuorumState::Counted(_)))

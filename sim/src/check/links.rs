@@ -141,6 +141,40 @@ impl LinkWork {
         at: Duration,
         bytes: u64,
     ) -> Option<Finding> {
+        let (data, rest) = (self.data, self.rest(scenario, link, at));
+        (bytes > data * 13 / 10 + rest).then(|| {
+            Finding::new(THRIFT, format!("{link} carried {bytes} bytes: more than 1.3 times {data} of data, and {rest} for the rest"))
+        })
+    }
+
+    /// Judges the far links between two zones together. A value crosses them once, and once more if a gateway fails meanwhile.
+    pub fn judge_zones(
+        &self,
+        scenario: &Scenario,
+        links: &[(&SiteLink, u64)],
+        at: Duration,
+    ) -> Option<Finding> {
+        let is_outage = |step: &Step| {
+            matches!(
+                step,
+                Step::Isolate(_) | Step::Partition(_) | Step::Cut { .. } | Step::Pause(_) | Step::Mode { .. }
+            )
+        };
+        let data =
+            self.data * (1 + scenario.timeline.iter().filter(|timed| is_outage(&timed.step)).count() as u64);
+        let bytes: u64 = links.iter().map(|(_, bytes)| bytes).sum();
+        let rest: u64 = links.iter().map(|(link, _)| self.rest(scenario, link, at)).sum();
+        (bytes > data * 13 / 10 + rest).then(|| {
+            let (first, others) = (links[0].0, links.len() - 1);
+            let text = format!(
+                "{first} and {others} other links between the same zones carried {bytes} bytes: more than 1.3 times {data} of data, and {rest} for the rest"
+            );
+            Finding::new(THRIFT, text)
+        })
+    }
+
+    /// The bytes beside the data that a link may have carried until `at`.
+    fn rest(&self, scenario: &Scenario, link: &SiteLink, at: Duration) -> u64 {
         let sites = &scenario.sites;
         let idle = match link.round_trip.as_millis() {
             _ if link.ends.iter().any(|end| sites.metered.contains(end)) => METERED_IDLE,
@@ -158,11 +192,7 @@ impl LinkWork {
             .filter_map(|link| link.online)
             .map(|(_, period)| at.as_secs() / period.as_secs());
         let meetings = (self.arrivals + returns.sum::<u64>()) * self.replicas;
-        let rest = self.exchanges * EXCHANGE_BYTES + meetings * MEETING_BYTES + idle * at.as_secs();
-        (bytes > self.data * 13 / 10 + rest).then(|| {
-            let data = self.data;
-            Finding::new(THRIFT, format!("{link} carried {bytes} bytes: more than 1.3 times {data} of data, and {rest} for the rest"))
-        })
+        self.exchanges * EXCHANGE_BYTES + meetings * MEETING_BYTES + idle * at.as_secs()
     }
 }
 

@@ -42,6 +42,8 @@ pub(crate) struct Reasons {
     pub has_corruption: bool,
     /// The asked node runs with other placement rules than a member.
     pub has_other_rules: bool,
+    /// A node that the request may reach keeps former rules.
+    pub has_waiting_rules: bool,
 }
 
 impl Needs {
@@ -146,6 +148,7 @@ pub(crate) fn judge(needs: Needs, text: &str, reasons: Reasons) -> Option<Findin
         is_placed,
         has_corruption,
         has_other_rules,
+        has_waiting_rules,
     } = reasons;
     // A node that is alone is the keeper of its queues, but no quorum.
     let asks_peers = is_placed || needs.peers && (!is_alone || text.contains(" nodes "));
@@ -153,6 +156,8 @@ pub(crate) fn judge(needs: Needs, text: &str, reasons: Reasons) -> Option<Findin
         is_read_only
     } else if text.contains("is full") {
         is_full && (needs.room || asks_peers)
+    } else if text.contains("until its new policy applies") {
+        has_waiting_rules && needs.room
     } else if text.contains("`placement` rules") && has_other_rules {
         true
     } else if text.contains("checksum") {

@@ -19,10 +19,25 @@ const ROUGH_ROUNDS: u64 = 2;
 const CALM_ROUNDS: u64 = 5;
 /// The further rounds for an expired set: the hub first makes sure that no ship has renewed it.
 const SWEEP_ROUNDS: u64 = 5;
+/// The further rounds for a new rule: the last ship gets it, and all call once more to take it.
+const RULE_ROUNDS: u64 = 3;
 /// For this many seconds, ten readings are rewritten faster than a line of 128 kbit/s carries them.
 const OVERLOAD: u64 = 60;
 /// The seconds in which an alarm must arrive behind them.
 const ALARM_DELAY_MAX: u64 = 25;
+
+/// The policies of the fleet, before and after a change.
+const POLICIES: [&str; 2] = ["notes/=history", "notes/=history,carts/=siblings"];
+
+/// A new rule that reaches the sites one by one, while all other keys must flow.
+struct NewRule {
+    /// The placement rules after the change; `None` for a new policy.
+    placement: Option<String>,
+    /// The round before which the hubs get it.
+    first_round: u64,
+    /// The sites whose file lacks it.
+    lagging: Vec<String>,
+}
 
 /// The number of the last position of each ship that a site must have.
 type Positions = BTreeMap<String, u64>;
@@ -39,6 +54,11 @@ struct Fleet {
     aboard: BTreeMap<String, Positions>,
     /// The positions in the last backup of the first hub.
     backup: Option<Positions>,
+    /// The placement rules from the start.
+    placement: Option<String>,
+    new_rule: Option<NewRule>,
+    /// Whether the first hub has had a call since it was lost.
+    knows_ships: bool,
 }
 
 pub(super) fn fleet_run(seed: u64) -> Scenario {
@@ -47,7 +67,20 @@ pub(super) fn fleet_run(seed: u64) -> Scenario {
     let ships =
         (1..=rng.weighted(&[(50, 2), (35, 3), (14, 5), (1, 20)])).map(|n| format!("boat{n}")).collect();
     let (timeline, ashore, aboard) = Default::default();
-    let mut fleet = Fleet { rng, hubs, ships, timeline, now: 0, ashore, aboard, backup: None };
+    let (backup, placement, new_rule) = Default::default();
+    let mut fleet = Fleet {
+        rng,
+        hubs,
+        ships,
+        timeline,
+        now: 0,
+        ashore,
+        aboard,
+        backup,
+        placement,
+        new_rule,
+        knows_ships: true,
+    };
     let head = fleet.head(seed);
     fleet.voyage();
     let text = format!("{head}timeline:\n{}", fleet.timeline);
@@ -59,13 +92,15 @@ impl Fleet {
         let (hubs, ships) = (self.hubs.join(" "), self.ships.join(" "));
         let mut lines = vec![
             format!("about: The fleet of seed {seed}.\nseed: {seed}\ncluster:\n  nodes: {hubs} {ships}"),
-            "  config:\n    tombstone_grace: 20s\n    sync_interval: 60s\n    policies: notes/=history"
-                .to_owned(),
+            "  config:\n    tombstone_grace: 20s\n    sync_interval: 60s\n    rules_wait: true".to_owned(),
+            format!("    policies: {}", POLICIES[0]),
         ];
         let replicas = self.hubs.len() + self.ships.len();
         if self.rng.chance(25) && replicas <= 5 {
-            lines.push(format!("    placement: [orders/=2x{replicas}]"));
+            self.placement = Some(format!("orders/=2x{replicas}"));
+            lines.extend(self.placement.iter().map(|rule| format!("    placement: [{rule}]")));
         }
+        self.plan_new_rule(&mut Draws::of(seed, "new rule"));
         lines.push(format!("sites:\n  links:\n    - {hubs} <-> {hubs}"));
         for ship in &self.ships {
             let (rate, round_trip) = (self.rng.pick(&[128, 128, 512, 2000]), self.rng.pick(&[30, 300, 600]));
@@ -74,6 +109,18 @@ impl Fleet {
         lines.extend(self.rng.chance(25).then(|| "  metered: boat1".to_owned()));
         lines.extend(self.rng.chance(50).then(|| format!("  private: {ships}")));
         lines.join("\n") + "\n"
+    }
+
+    fn plan_new_rule(&mut self, rng: &mut Draws) {
+        if rng.chance(50) {
+            let lagging = [self.hubs.clone(), self.ships.clone()].concat();
+            let rules =
+                format!("{} carts/=2x{}", self.placement.as_deref().unwrap_or_default(), lagging.len());
+            let placement = (rng.chance(40) && lagging.len() <= 5).then_some(rules);
+            // A scenario cannot give a lost hub its former placement rules again.
+            let first_round = if placement.is_some() { ROUGH_ROUNDS } else { rng.number(0, ROUGH_ROUNDS) };
+            self.new_rule = Some(NewRule { placement, first_round, lagging });
+        }
     }
 
     fn say(&mut self, step: &str) {
@@ -98,8 +145,12 @@ impl Fleet {
             self.hubs.clone().iter().for_each(|hub| self.say(&format!("upgrade {hub}")));
         }
         let overloaded = self.rng.chance(25).then(|| self.rng.pick(&self.ships).clone());
-        for round in 0..ROUGH_ROUNDS + CALM_ROUNDS + if has_expired_set { SWEEP_ROUNDS } else { 0 } {
+        let rule_rounds = if self.new_rule.is_some() { RULE_ROUNDS } else { 0 };
+        for round in
+            0..ROUGH_ROUNDS + rule_rounds + CALM_ROUNDS + if has_expired_set { SWEEP_ROUNDS } else { 0 }
+        {
             for ship in self.ships.clone() {
+                self.spread_new_rule(&ship, round);
                 self.stay_at_sea(round < ROUGH_ROUNDS);
                 self.call(&ship, round, round == ROUGH_ROUNDS && overloaded.as_ref() == Some(&ship));
             }
@@ -108,6 +159,10 @@ impl Fleet {
             self.say(&format!("export {node} orders/ is 0"));
             self.say(&format!("expect event {node} history-truncated is found"));
             self.say(&format!("redis {node} HLEN manifest is 2"));
+            if self.new_rule.is_some() {
+                self.say(&format!("put {node} carts/last/{node} full expect 200"));
+                self.say(&format!("get {node} carts/early is tea"));
+            }
             self.wait(1);
         }
         // The end of the timeline restarts the nodes of an earlier release.
@@ -139,6 +194,30 @@ impl Fleet {
         self.wait(5);
     }
 
+    /// Gives the new rule to the hubs, and perhaps to the ship that calls next. The last ship gets it only after the rough rounds.
+    fn spread_new_rule(&mut self, ship: &String, round: u64) {
+        let Some(mut rule) = self.new_rule.take_if(|rule| rule.first_round <= round) else { return };
+        let is_last = self.ships.last() == Some(ship);
+        if is_last && round == ROUGH_ROUNDS {
+            self.say(&format!("put {ship} carts/early tea expect 200"));
+            if rule.placement.is_none() && !rule.lagging.contains(&self.hubs[0]) {
+                self.say("put hub carts/refused full expect 503");
+            }
+        }
+        let is_due = round > ROUGH_ROUNDS || !is_last && self.rng.chance(50);
+        for node in self.hubs.clone().iter().chain(is_due.then_some(ship)) {
+            if rule.lagging.contains(node) && (node != "hub" || self.knows_ships) {
+                rule.lagging.retain(|other| other != node);
+                match &rule.placement {
+                    Some(rules) => self.say(&format!("place {rules}")),
+                    None => self.say(&format!("configure {node} policies {}", POLICIES[1])),
+                }
+                self.restart(node, None);
+            }
+        }
+        self.new_rule = Some(rule);
+    }
+
     fn back_up(&mut self) {
         self.say("backup hub");
         self.backup = Some(self.ashore.clone());
@@ -161,6 +240,12 @@ impl Fleet {
             self.restart(&node, None);
         } else if is_rough && self.rng.chance(20) {
             let kept = self.backup.clone().filter(|_| self.rng.chance(60));
+            self.knows_ships = false;
+            if let Some(rule) = self.new_rule.as_mut().filter(|rule| !rule.lagging.contains(&self.hubs[0])) {
+                // A new disk does not know the rules that the cluster still has.
+                rule.lagging.push(self.hubs[0].clone());
+                self.say(&format!("configure hub policies {}", POLICIES[0]));
+            }
             self.restart("hub", Some(if kept.is_some() { "restore" } else { "wipe" }));
             if self.hubs.len() == 1 {
                 self.ashore = kept.unwrap_or_default();
@@ -185,6 +270,7 @@ impl Fleet {
         self.wait(1);
         self.connect(Some(ship));
         self.wait(CALL);
+        self.knows_ships = true;
         for (other, number) in self.aboard[ship].clone() {
             let known = self.ashore.entry(other).or_default();
             *known = number.max(*known);

@@ -24,6 +24,9 @@ pub(super) fn add(seed: u64, scenario: &mut Scenario) {
         place(Duration::ZERO, PlacementStep::Rules(placement(first.clone())));
     }
     if first != last {
+        if Draws::of(seed, "rules wait").chance(60) {
+            scenario.config.named.insert("rules_wait".into(), "true".into());
+        }
         let mut at = rng.between(FIRST, RUN_TIME * 2 / 3);
         place(at, PlacementStep::Rules(placement(last)));
         for node in rng.shuffled(&scenario.all_nodes().cloned().collect::<Vec<_>>()) {

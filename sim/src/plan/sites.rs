@@ -17,7 +17,10 @@ pub(super) fn sites_run(seed: u64) -> Scenario {
     }
     let hubs = &["hub", "spare"][..rng.weighted(&[(2, 1), (1, 2)])];
     let shops = &["north", "south", "east"][..rng.number(1, 3) as usize];
-    let nodes = [hubs, shops].concat();
+    // The first shop may have further nodes, which share its line.
+    let mates = &["till", "back"][..Draws::of(seed, "zone").weighted(&[(6, 0), (2, 1), (1, 2)])];
+    let zone = [&shops[..1], mates].concat();
+    let nodes = [hubs, shops, mates].concat();
     let (has_rules, is_mesh) = (rng.chance(30), rng.chance(15));
     let mut lines = vec![
         format!(
@@ -33,18 +36,24 @@ pub(super) fn sites_run(seed: u64) -> Scenario {
     for shop in shops.iter().filter(|_| !is_mesh) {
         let online = if !has_rules && rng.chance(15) { " online=1m/10m" } else { "" };
         let (rate, round_trip) = (rng.pick(&KBITS), rng.pick(&ROUND_TRIPS));
+        let site = if *shop == zone[0] { zone.join(" ") } else { (*shop).to_owned() };
         lines.push(format!(
-            "    - {shop} {arrow} {} rate={rate}kbit rtt={round_trip}{online}",
+            "    - {site} {arrow} {} rate={rate}kbit rtt={round_trip}{online}",
             hubs.join(" ")
         ));
     }
-    lines.extend(rng.chance(25).then(|| format!("  metered: {}", shops[0])));
-    lines.extend(
-        (!is_mesh && arrow == "->" && rng.chance(50)).then(|| format!("  private: {}", shops.join(" "))),
-    );
+    lines.extend((!is_mesh && !mates.is_empty()).then(|| format!("    - {0} <-> {0}", zone.join(" "))));
+    lines.extend(rng.chance(25).then(|| format!("  metered: {}", zone.join(" "))));
+    // The nodes of one shop need addresses at which they reach each other.
+    let is_private = !is_mesh && arrow == "->" && rng.chance(50) && mates.is_empty();
+    lines.extend(is_private.then(|| format!("  private: {}", shops.join(" "))));
     let away = (hubs.len() > 1 && !has_rules && rng.chance(40)).then(|| *rng.pick(hubs));
     lines.extend(away.map(|hub| format!("  away: {hub}")));
-    let text = format!("{}\ntimeline:\n{}", lines.join("\n"), timeline(&mut rng, &nodes, away));
+    lines.push("timeline:".to_owned());
+    lines.extend(
+        zone.iter().filter(|_| !mates.is_empty()).map(|node| format!("  - 0s label {node} zone=north")),
+    );
+    let text = format!("{}\n{}", lines.join("\n"), timeline(&mut rng, &nodes, away));
     let run = parse("random-sites.yaml", &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     super::operations::add(seed, run)
 }

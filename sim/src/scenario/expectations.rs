@@ -26,7 +26,7 @@ pub(super) const EVENTS: &str = "\
     member-rejoined member-suspect mode-changed name-conflict partition-gained partition-gaining \
     partition-losing partition-lost partitions-changed partitions-given-up policies-differ \
     quorum-founded quorum-founded-alone record-corrupt record-lost replica-dropped replica-stands-in \
-    resync resync-left resync-waits resynced rows-missing siblings-concurrent sync-session \
+    resync resync-left resync-waits resynced rows-missing rules-due siblings-concurrent sync-session \
     timers-changed versions-joined vote-result";
 
 /// The commands that `redis` can expect. They only read, so one expectation cannot change the result of another.

@@ -196,6 +196,13 @@ pub const FIELDS: &[Field] = &[
         "512MiB",
         "as Redis clients see it; simulated disks keep their own buffers",
     ),
+    field(
+        "config",
+        "rules_wait",
+        "true",
+        "false",
+        "whether a node keeps its former policies and placement rules until all members have the new ones, as real nodes do by default",
+    ),
     field("config", "read_only", "true", "false", "whether nodes refuse the writes of clients"),
     field("config", "max_cluster_level", "5", "latest", "the highest level until the faults end"),
     field(

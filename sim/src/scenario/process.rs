@@ -12,8 +12,10 @@ use super::{Scenario, Setting, Step};
 pub(crate) const PORT: u16 = 7000;
 
 /// The keys of a node's configuration that a scenario passes on as text.
-pub(crate) const NAMED_KEYS: [&str; 14] = [
+pub(crate) const NAMED_KEYS: [&str; 16] = [
     "advertise_address",
+    "policies",
+    "rules_wait",
     "seed_nodes",
     "cache_limits",
     "memory",

@@ -343,6 +343,9 @@ impl FastWorld {
     }
 
     fn start(&mut self, harness: &mut Harness, node: usize) {
+        if harness.waits_for_rules(node) {
+            harness.choose_rules(node, &self.machines[node].disk);
+        }
         let mut start = harness.node_started(self.at, node);
         let now = harness.now(node, self.at);
         let machine = &mut self.machines[node];

@@ -135,6 +135,12 @@ impl Conductor {
     fn start(&self, node: usize) {
         let (world, at) = (&self.world, self.world.at());
         let state = &mut *world.state();
+        if state.harness.waits_for_rules(node) {
+            state.machines[node].read_durable(|disk| {
+                state.harness.choose_rules(node, disk);
+                Ok(())
+            });
+        }
         let start = state.harness.node_started(at, node);
         let machine = &mut state.machines[node];
         let disk = machine.disk.power_on();

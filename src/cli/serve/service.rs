@@ -27,6 +27,21 @@ pub async fn run_watchdog(store: Store) {
         .await;
 }
 
+/// Reports to the watchdog until `work` is done. A node that moves its rows to new partitions has no loop that could answer.
+pub async fn report_during<T>(work: impl Future<Output = T>) -> T {
+    let reports = async {
+        if let Some(limit) = sd_notify::watchdog_enabled() {
+            report_while_alive(limit, || async { true }, || notify(NotifyState::Watchdog)).await;
+        }
+        std::future::pending().await
+    };
+    tokio::select! {
+        biased;
+        result = work => result,
+        never = reports => never,
+    }
+}
+
 /// Calls `report` whenever the loop has answered. A stall therefore delays a report by no more than its own length.
 async fn report_while_alive<F: Future<Output = bool>>(
     limit: Duration,

@@ -2,7 +2,8 @@
 
 use std::ops::Bound::Unbounded;
 
-use crate::model::{Member, MemberState, Now, QuorumState, Stamp};
+use crate::model::placement::ZONE;
+use crate::model::{Member, MemberPlacement, MemberState, Now, QuorumState, Stamp};
 use crate::node::{Level, Node, Settings};
 use crate::protocol::membership::OLD_NAMES_MAX;
 use crate::protocol::outbox::Outbox;
@@ -63,6 +64,10 @@ pub(in crate::node) fn start_run(
     if !settings.is_partition {
         format::put(&mut batch, format);
         rows::policies::put(&mut batch, &settings.policies, &identity);
+        let next = settings.next_rules.as_ref().map(|next| next.rules.digest());
+        if rows::next_rules::load(store)? != next {
+            rows::next_rules::put(&mut batch, next);
+        }
     }
     rows::put_identity_in(&mut batch, &identity, format);
     store.apply(batch)?;
@@ -96,8 +101,16 @@ pub(in crate::node) fn first_record(settings: &Settings, identity: &Identity, fo
         origin: None,
         policies: settings.data_digest(),
         protocol: settings.levels(format.level()),
-        placement: None,
+        placement: labels_without_partitions(settings).map(Box::new),
     }
+}
+
+/// The labels that peers need of a node without placement rules. A node with rules tells all its labels with its replicas.
+fn labels_without_partitions(settings: &Settings) -> Option<MemberPlacement> {
+    let mut record = MemberPlacement::default();
+    record.labels.extend(settings.zone.clone().map(|zone| (ZONE.to_owned(), zone)));
+    record.set_next_rules(settings.announced_rules());
+    (settings.placement == 0 && !settings.is_partition && !record.labels.is_empty()).then_some(record)
 }
 
 impl<S: Storage> Node<S> {

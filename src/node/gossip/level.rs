@@ -12,8 +12,12 @@ impl<S: Storage> Node<S> {
         self.handshakes.level()
     }
 
-    /// Refuses a request with a key that some members cannot decode.
+    /// Refuses a request with a key that some members cannot decode, or whose policy they lack.
     pub(crate) fn refuses_keys(&self, request: &Request) -> Option<Refusal> {
+        self.refuses_for_level(request).or_else(|| self.refuses_for_rules(request))
+    }
+
+    fn refuses_for_level(&self, request: &Request) -> Option<Refusal> {
         let level = self.cluster_level();
         if !level.has(Feature::Collections) && request.keys().any(|key| key.row_part().is_some()) {
             let text =

@@ -107,7 +107,7 @@ impl<S: Storage> Node<S> {
 
     pub(super) fn deliver_arrivals(&mut self) {
         let (now, mut calls) = (self.cx.now.mono, Vec::new());
-        if self.cx.membership.me().placement.is_none() {
+        if self.cx.membership.me().partitions().is_none() {
             self.follow_arrivals(now, |_| None);
         }
         for (arrival, mut until) in std::mem::take(&mut self.queues.arrivals) {

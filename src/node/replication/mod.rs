@@ -13,6 +13,7 @@ use crate::node::buggify::RareBehavior;
 use crate::node::timers::NodeTimer;
 use crate::node::{Node, Settings, is_due};
 use crate::protocol::context::Context;
+use crate::protocol::link::SharedZones;
 use crate::protocol::membership::Copies;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::acks::Acks;
@@ -178,6 +179,13 @@ impl<S: Storage> Node<S> {
     pub(super) fn tick_streams(&mut self) {
         if is_due(self.replication.pulls.next_wakeup(), self.cx.now) {
             self.replication.pulls.on_tick(&mut self.cx, &self.handshakes);
+        }
+    }
+
+    pub(super) fn follow_zones(&mut self) {
+        if !self.settings.is_partition {
+            let members = &self.cx.membership;
+            self.cx.out.links.zones = SharedZones::of(members.others().chain([members.me()]));
         }
     }
 

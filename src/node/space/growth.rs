@@ -127,6 +127,6 @@ impl<S: Storage> Node<S> {
 }
 
 /// Whether a collection needs this row in order to shrink: for its deadline, or for the last id of a trimmed stream.
-fn is_bookkeeping(key: &Key) -> bool {
+pub(in crate::node) fn is_bookkeeping(key: &Key) -> bool {
     key.row_part().is_some() && key.element().is_none_or(|it| it == (CollectionKind::Stream, STREAM_MARK))
 }

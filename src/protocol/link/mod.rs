@@ -8,6 +8,7 @@ mod lane;
 mod pace;
 mod pipe;
 mod routes;
+mod zones;
 pub(crate) mod view;
 mod remote;
 mod switch;
@@ -18,6 +19,7 @@ pub(crate) use packet::{no_address, with_name};
 pub use reknit_actor::parts::dialling;
 pub use switch::{Notary, Switch};
 pub use view::{LinkView, Linking};
+pub(crate) use zones::SharedZones;
 
 #[cfg(test)]
 mod tests;

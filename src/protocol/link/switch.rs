@@ -87,7 +87,7 @@ impl Switch {
         self.follow_paths(now);
         let links: Arc<[_]> =
             self.remotes.iter_mut().map(|(id, it)| it.view(id, now, self.is_metered)).collect();
-        LinkView { linking: if self.is_metered { Linking::Metered } else { Linking::Piped }, links }
+        LinkView { links, ..LinkView::new(if self.is_metered { Linking::Metered } else { Linking::Piped }) }
     }
 
     /// Sends the frames of one message. Returns `false` if its lane is full.

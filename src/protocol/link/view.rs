@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::packet::with_name;
 use super::routes::{RouteTable, has_neighbour};
+use super::zones::SharedZones;
 use crate::model::{Address, Instant, LinkStatus, Member, NodeId};
 
 /// The time between two pings over a far link, and over a metered one.
@@ -36,6 +37,8 @@ pub struct LinkView {
     pub(super) linking: Linking,
     /// In the order of the ids.
     pub(super) links: Arc<[PeerLink]>,
+    /// The node adds them from its member table.
+    pub(crate) zones: SharedZones,
 }
 
 #[derive(Debug)]

@@ -7,7 +7,7 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
-//! `former` knows the members of a restored backup.
+//! `former` knows the members of a restored backup, and `rule_change` those that lack new rules.
 //! `far` follows the link layer, `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
 mod downtime;
@@ -22,6 +22,7 @@ mod probe;
 mod quorum;
 mod removal;
 mod renamed;
+pub(crate) mod rule_change;
 mod suspicion;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -176,8 +176,9 @@ fn change_type(editor: &mut Editor) {
     }
 }
 
-/// Gives a story without placement rules some, from its start or from a restart of all nodes on.
+/// Gives a story without placement rules some, from its start or from a restart of all nodes on. New rules wait for all members.
 fn add_placement(editor: &mut Editor) {
+    editor.story.config.named.insert("rules_wait".into(), "true".into());
     if editor.story.placements().next().is_some() {
         return;
     }

@@ -4,11 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::model::{Candidate, NodeId, PartitionId, Placement, Refusal, Reply, Request};
+use reknit::node::Event;
+use reknit::node::rules::{RULES_DUE, StartRules, rules_for_start};
 use reknit::partitioned::PlacementSettings;
+use reknit::storage::Read;
 
 use super::Harness;
 use super::clients::ClientRequest;
-use super::nodes::NodePower;
+use super::nodes::{NodePower, SimNode};
 use super::progress::RunState;
 use crate::check::promises::{HELD, L_MOVE, REPLY};
 use crate::check::{Dump, Finding, Phase, Site, placed};
@@ -48,7 +51,36 @@ impl Harness {
         }
     }
 
-    /// Notes the placement with which a node starts.
+    /// Whether [`Harness::choose_rules`] needs the disk of a node.
+    pub(crate) fn waits_for_rules(&self, node: usize) -> bool {
+        self.nodes[node].starts > 0 && self.nodes[node].waits_for_rules()
+    }
+
+    /// Lets a node that is about to start choose its rules. If its data does not fit, the start itself reports that.
+    pub(crate) fn choose_rules(&mut self, node: usize, disk: &dyn Read) {
+        let configured = self.nodes[node].configured_rules(&self.scenario.config.policies);
+        self.nodes[node].start_rules = rules_for_start(disk, configured).ok();
+    }
+
+    /// Starts a node again that asks for it. Its process would stop in order; a crash is the harder case.
+    pub(super) fn follow_rules(&mut self, number: usize, event: &Event) {
+        if event.name == RULES_DUE && !self.nodes[number].is_crash_armed && !self.is_stopping(number) {
+            self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
+        }
+    }
+
+    /// Shortens a wait while a node may ask for its restart. Orders are carried out only between two waits.
+    pub(super) fn until_restart(&self, at: Duration, order: Order) -> Order {
+        let waits = |node: &SimNode| node.power == NodePower::On && node.settings.next_rules.is_some();
+        match order {
+            Order::Until(until) if self.nodes.iter().any(waits) => {
+                Order::Until(until.min(at + MOVES_INTERVAL))
+            }
+            order => order,
+        }
+    }
+
+    /// Notes the rules with which a node starts.
     pub(super) fn follow_placement(&mut self, number: usize, has_past: bool) {
         if self.nodes.iter().all(|node| node.starts == 0) {
             self.nodes.iter_mut().for_each(|node| node.placement = node.next_placement.clone());
@@ -59,7 +91,13 @@ impl Harness {
             self.oracle.set_sizes(rules, size_of);
         }
         let node = &mut self.nodes[number];
-        (node.placement, node.is_leaving) = (node.next_placement.clone(), false);
+        let at_once =
+            || StartRules { present: node.configured_rules(&self.scenario.config.policies), next: None };
+        let StartRules { present, next } = node.start_rules.clone().unwrap_or_else(at_once);
+        node.placement = PlacementSettings { placement: present.placement, ..node.next_placement.clone() };
+        node.configured_placement = node.next_placement.placement.clone();
+        (node.settings.policies, node.settings.next_rules) = (present.policies, next.map(Box::new));
+        (node.start_rules, node.is_leaving) = (None, false);
         self.oracle.started(&node.name, &node.placement.placement, has_past);
         self.partitions.restarted(number, &node.name);
     }
@@ -67,7 +105,7 @@ impl Harness {
     /// Restarts the nodes that run with earlier rules. A removed node that still runs is a member again after its restart.
     pub(super) fn finish_placement(&mut self) {
         for (number, node) in self.nodes.iter().enumerate().filter(|_| self.oracle.has_rules()) {
-            let is_outdated = node.placement.placement != node.next_placement.placement;
+            let is_outdated = node.configured_placement != node.next_placement.placement;
             if node.power == NodePower::On && node.copy.is_none() && (is_outdated || node.is_removed) {
                 self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
             }

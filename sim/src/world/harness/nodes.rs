@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::config::Config;
-use reknit::model::Mode;
+use reknit::model::{ClusterRules, Mode, Placement, Policies};
 use reknit::node::Settings;
+use reknit::node::rules::StartRules;
 use reknit::partitioned::PlacementSettings;
 use reknit::storage::Batch;
 use reknit_actor_sim::parts::disk_timing::DiskTiming;
@@ -31,6 +32,10 @@ pub struct SimNode {
     pub placement: PlacementSettings,
     /// The placement of its next start.
     pub next_placement: PlacementSettings,
+    /// The placement rules of its configuration at its last start. It may run with former ones.
+    pub(super) configured_placement: Placement,
+    /// The rules of the start that is about to happen, if the node has chosen them by its disk.
+    pub(super) start_rules: Option<StartRules>,
     /// Whether the node hands off its partitions in order to leave.
     pub is_leaving: bool,
     /// Set if the node belongs to a restored copy of the cluster.
@@ -101,6 +106,8 @@ impl SimNode {
             config: node_config(&scenario.config.named).expect(CHECKED),
             next_placement: placement.clone(),
             placement,
+            configured_placement: Placement::default(),
+            start_rules: None,
             is_leaving: false,
             copy: None,
             certificates: SimCertificates::default(),
@@ -130,6 +137,21 @@ impl SimNode {
         adopt(&mut self.settings, &node_config(&self.named).expect(CHECKED), key);
     }
 
+    /// The rules in the configuration of its next start. `shared` are the policies of the scenario.
+    pub(super) fn configured_rules(&self, shared: &Policies) -> ClusterRules {
+        let own =
+            self.named.contains_key("policies").then(|| node_config(&self.named).expect(CHECKED).policies);
+        ClusterRules {
+            policies: own.unwrap_or_else(|| shared.clone()),
+            placement: self.next_placement.placement.clone(),
+        }
+    }
+
+    /// Scenarios of earlier releases expect new rules to apply at once, so this is off unless a scenario asks for it.
+    pub(super) fn waits_for_rules(&self) -> bool {
+        self.named.contains_key("rules_wait") && node_config(&self.named).expect(CHECKED).rules_wait
+    }
+
     /// Fixes the configuration of a process that starts now.
     pub fn read_config(&mut self) {
         self.config = node_config(&self.named).expect(CHECKED);
@@ -138,6 +160,7 @@ impl SimNode {
         self.config.policies = self.settings.policies.clone();
         self.config.placement = self.placement.placement.clone();
         self.config.labels = self.placement.labels.clone();
+        self.settings.zone = self.config.settings().zone;
     }
 
     pub fn state_name(&self) -> &'static str {

@@ -244,6 +244,7 @@ impl Harness {
         self.judge_names(at, node, event);
         self.judge_suspicion(at, node, event);
         self.follow_move(at, node, event);
+        self.follow_rules(node, event);
         self.follow_level(at, node, event, self.member_in(event));
         self.record_event(at, node, PartitionId::UNPLACED, event);
         let calm_after = membership::calm_after(&self.nodes[node].settings.timing);

@@ -64,7 +64,7 @@ impl Harness {
             }
             let Some(order) = self.order_for_calls(at).or_else(|| self.advance(at)) else { continue };
             let order = self.until_next_round(at, order);
-            let order = self.with_health_round(at, order);
+            let order = self.with_health_round(at, self.until_restart(at, order));
             let Some(until) = self.limits.until else { return order };
             return match order {
                 Order::Until(_) if at >= until => Order::Over,

@@ -114,6 +114,8 @@ impl Harness {
                 || past().any(is_slowed),
             is_placed,
             has_corruption: past().any(Step::may_corrupt),
+            has_waiting_rules: self.nodes[asked].settings.next_rules.is_some()
+                || is_placed && reached.iter().any(|node| self.nodes[*node].settings.next_rules.is_some()),
             has_other_rules: members.clone().any(|node| rules_of(node) != rules_of(asked)),
         }
     }

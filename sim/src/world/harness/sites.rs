@@ -1,5 +1,6 @@
 //! Runs with sites: their links stay as they are, so they have their own bounds and their own end.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -10,14 +11,16 @@ use crate::check::links::LinkWork;
 use crate::check::promises::APART;
 use crate::check::{Finding, Phase, Site};
 use crate::links::FrameCopy;
-use crate::scenario::Step;
 use crate::scenario::sites::SiteLink;
+use crate::scenario::{PlacementStep, Step, Timed};
 use crate::world::cables::ends;
 
 /// The time after a fault or a start in which a member may still count as down, and in which a crash must be noticed.
 const UNREST: Duration = Duration::from_secs(90);
 /// A metered link is probed this much later.
 const METERED_UNREST: Duration = Duration::from_secs(120);
+/// Every node takes a link with this round trip for far.
+const LONG_ROUND_TRIP: Duration = Duration::from_millis(300);
 
 impl Harness {
     pub(crate) fn has_sites(&self) -> bool {
@@ -180,6 +183,35 @@ impl Harness {
         let work = LinkWork::of(&self.scenario);
         let found =
             self.cables.values().find_map(|it| work.judge_bytes(&self.scenario, &it.link, at, it.bytes));
+        let found = found.or_else(|| {
+            self.lines_between_zones().values().find_map(|links| work.judge_zones(&self.scenario, links, at))
+        });
         found.into_iter().for_each(|finding| self.report(at, Site::Phase(Phase::Quiet), None, finding));
+    }
+
+    /// The long links that lead from one zone to another, with their bytes. A node without a zone is one of its own, and so is a node
+    /// that has changed its labels, or lacks a link to a mate.
+    fn lines_between_zones(&self) -> BTreeMap<[&str; 2], Vec<(&SiteLink, u64)>> {
+        let is_late_label = |timed: &Timed| {
+            !timed.at.is_zero() && matches!(timed.step, Step::Placement(PlacementStep::Labels(..)))
+        };
+        let are_fixed = !self.scenario.timeline.iter().any(is_late_label);
+        let zone = |node: usize| {
+            let own = self.nodes[node].settings.zone.as_deref();
+            let mut mates = (0..self.nodes.len())
+                .filter(|it| *it != node && self.nodes[*it].settings.zone.as_deref() == own);
+            let is_linked =
+                |mate| self.cables.get(&ends(node, mate)).is_some_and(|it| it.link.online.is_none());
+            own.filter(|_| are_fixed && mates.all(is_linked)).unwrap_or(&self.nodes[node].name)
+        };
+        let mut lines: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (ends, cable) in self.cables.iter().filter(|(_, it)| it.link.round_trip >= LONG_ROUND_TRIP) {
+            let mut zones = ends.map(zone);
+            zones.sort_unstable();
+            if zones[0] != zones[1] {
+                lines.entry(zones).or_default().push((&cable.link, cable.bytes));
+            }
+        }
+        lines
     }
 }
