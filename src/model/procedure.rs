@@ -57,6 +57,9 @@ pub(crate) trait TurnReader {
     /// Whether this node is the keeper of a key. For the row of an element: whether the writes before it have arrived.
     fn keeps(&self, key: &Key) -> bool;
 
+    /// Whether this node holds a key but is not its keeper, and a command for the keeper would have to wait for a far line.
+    fn is_far_from_keeper(&self, key: &Key) -> bool;
+
     /// Whether an answer to this node would wait behind bulk data.
     fn has_bulk_for(&self, caller: &NodeId) -> bool;
 

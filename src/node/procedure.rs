@@ -52,6 +52,9 @@ pub(crate) trait ProcedureRows {
     /// See [`TurnReader::keeps`]. Adds the writes to other partitions that an item needs.
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
 
+    /// See [`TurnReader::is_far_from_keeper`].
+    fn has_far_keeper(&self, key: &Key) -> bool;
+
     fn turn_budget(&self) -> Option<&Arc<TurnBudget>>;
 
     fn link_view(&self) -> &LinkView;
@@ -107,6 +110,10 @@ impl<S: Storage> ProcedureRows for Node<S> {
 
     fn keeps(&self, _millis: u64, key: &Key, _needs: &mut NeededWrites) -> Result<bool, StorageError> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
+    }
+
+    fn has_far_keeper(&self, _key: &Key) -> bool {
+        self.is_far_from_keeper(self, || self.holders(|_| true))
     }
 
     fn turn_budget(&self) -> Option<&Arc<TurnBudget>> {
@@ -217,6 +224,10 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             .keeps(self.clock.own, key, &mut self.needs.borrow_mut())
             .map_err(|error| self.failure.set(Some(error)))
             .unwrap_or(false)
+    }
+
+    fn is_far_from_keeper(&self, key: &Key) -> bool {
+        self.rows.has_far_keeper(key)
     }
 
     fn has_bulk_for(&self, caller: &NodeId) -> bool {

@@ -90,7 +90,10 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(())
     }
 
-    fn common_holders(&self, partitions: &BTreeSet<PartitionId>) -> Result<Vec<Option<NodeId>>, Refusal> {
+    pub(super) fn common_holders(
+        &self,
+        partitions: &BTreeSet<PartitionId>,
+    ) -> Result<Vec<Option<NodeId>>, Refusal> {
         let holds = |member: &Member, partition: PartitionId| match self.own.placement.number(partition) {
             Some(number) if member.id != self.settings.id => {
                 member.placement.as_ref().is_some_and(|own| own.replica(number) == ReplicaState::Serving)

@@ -156,6 +156,12 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             && replica.may_take(&self.main, key, || Ok(record))?)
     }
 
+    fn has_far_keeper(&self, key: &Key) -> bool {
+        let partition = self.place_of(key).1;
+        let holders = || self.common_holders(&[partition].into()).unwrap_or_default();
+        self.replica_serving(partition).is_some_and(|replica| replica.is_far_from_keeper(&self.main, holders))
+    }
+
     fn removal_limit(&self) -> u64 {
         self.main.removals_max()
     }

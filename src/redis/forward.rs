@@ -50,8 +50,8 @@ pub(super) async fn run_all(
             }
             detour => {
                 let mut more = match detour {
-                    Some(Detour::Held(used)) => {
-                        serve_jobs::run_here(shared, rest, Some(scope_of(shared, rest, &used))).await
+                    Some(Detour::Held(used, wait)) => {
+                        serve_jobs::run_here(shared, rest, Some((scope_of(shared, rest, &used), wait))).await
                     }
                     _ => serve_jobs::run_here(shared, &rest[..1], None).await,
                 };

@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use super::call::CommandCall;
 use super::catalogue::CommandSpec;
+use super::types::streams;
 use crate::model::collection::CollectionKind::{List, SortedSet, Stream};
 use crate::store::ElementNeed;
 
@@ -26,21 +27,28 @@ pub(super) fn note_alone(call: &mut CommandCall<'_, '_>, spec: &CommandSpec, wor
     {
         return;
     }
-    if !appends_here(call, spec) {
+    if !appends_here(call, spec, words) {
         note(call, spec, words);
     }
 }
 
 /// Whether a command in a transaction neither takes from a queue, nor depends on its content.
 pub(super) fn takes_nothing(call: &CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) -> bool {
-    !uses_queue(spec) || appends_here(call, spec) && super::needs::of(spec, words) == ElementNeed::None
+    !uses_queue(spec) || appends_here(call, spec, words) && super::needs::of(spec, words) == ElementNeed::None
 }
 
 fn uses_queue(spec: &CommandSpec) -> bool {
     matches!(spec.collection(), Some(List | SortedSet | Stream)) || spec.name == "spop"
 }
 
-/// The ids of a stream must rise. And dots do not order the writes to different partitions, but a call does.
-fn appends_here(call: &CommandCall<'_, '_>, spec: &CommandSpec) -> bool {
-    matches!(spec.name, "lpush" | "rpush" | "zadd") && !call.shared.store.is_partitioned()
+/// An append needs no keeper for its item, only for its order: the ids of a stream must rise, and dots do not order the writes to
+/// different partitions, but a call does. A site gives up that order rather than wait for its line.
+fn appends_here(call: &CommandCall<'_, '_>, spec: &CommandSpec, words: &[Bytes]) -> bool {
+    let is_far = || call.key(&words[1]).is_ok_and(|key| call.transaction.is_far_from_keeper(&key));
+    match spec.name {
+        "lpush" | "rpush" | "zadd" => !call.shared.store.is_partitioned() || is_far(),
+        // Any other id is a condition on the content.
+        "xadd" => streams::leaves_id_to_node(words) && is_far(),
+        _ => false,
+    }
 }

@@ -9,7 +9,7 @@ use super::sent_job::SentJob;
 use super::shared::RedisShared;
 use crate::model::keeper::ClaimState;
 use crate::model::key_scope::KeyScope;
-use crate::store::{RemoteCaller, RemoteError, StoreError};
+use crate::store::{HoldWait, RemoteCaller, RemoteError, StoreError};
 
 /// Once the replies of a call have this size, its further jobs fail.
 const ANSWER_BYTES_MAX: usize = 48 << 20;
@@ -65,7 +65,7 @@ pub(super) async fn run_as_keeper(
 pub(super) async fn run_here(
     shared: &Arc<RedisShared>,
     jobs: &[Arc<ClientJob>],
-    held: Option<KeyScope>,
+    held: Option<(KeyScope, HoldWait)>,
 ) -> Vec<JobResult> {
     let store = &shared.store;
     if let [job] = jobs
@@ -84,7 +84,7 @@ pub(super) async fn run_here(
     let (permit, order, mut results) =
         (store.reserve(jobs.len()).await, JobOrder::new(ANSWER_BYTES_MAX), Vec::new());
     let hold = match held {
-        Some(scope) => Some(store.hold_here(scope).await),
+        Some((scope, wait)) => Some(store.hold_here(scope, wait).await),
         None => None,
     };
     let begun: Vec<_> = jobs.iter().map(|job| order.begin(shared, Arc::clone(job))).collect();

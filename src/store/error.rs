@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::holds::HoldWait;
 use crate::driver::{MAILBOX_MAX, NoAnswer};
 use crate::model::key_scope::KeyScope;
 use crate::model::{Key, KeyError, Mode, NamedRefusal, Refusal, Reply};
@@ -23,8 +24,8 @@ struct ErrorDetails {
 pub(crate) enum Detour {
     /// At the keeper of this key, or at a node that holds it. The run has used these keys.
     Keeper(Key, KeyScope),
-    /// Here, once no transaction with these keys is away.
-    Held(KeyScope),
+    /// Here, after the transactions with these keys that are away.
+    Held(KeyScope, HoldWait),
     /// At the same node, once the caller holds these keys back, too.
     Unheld(KeyScope),
     /// At the same node, with the sources of its scripts.

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 
 use super::collection_call::{CollectionAnswer, CollectionCall};
 use super::error::{Cause, Detour, StoreError, StoreErrorKind};
+use super::holds::HoldWait;
 use super::remote_call::{Holder, RemoteCall};
 use super::state::Store;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
@@ -132,11 +133,15 @@ impl Store {
         let mut search = HolderSearch::new(self, vec![key.clone()], writes);
         loop {
             let holder = search.next().await?;
-            let _hold = match writes && holder.is_some() {
-                true => Some(self.0.holds.hold(KeyScope::of([key.clone()]), holder.clone()).await),
-                false => None,
+            let answer = self.call_at(&holder, call(&holder));
+            let answer = if writes && holder.is_some() {
+                let hold =
+                    self.0.holds.hold(KeyScope::of([key.clone()]), holder.clone(), HoldWait::UntilAnswer);
+                self.await_away(hold.await, answer).await
+            } else {
+                answer.await
             };
-            match self.call_at(&holder, call(&holder)).await {
+            match answer {
                 Ok(answer) => return Ok((holder, answer)),
                 Err(error) => search.go_on(error)?,
             }

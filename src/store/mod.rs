@@ -89,7 +89,7 @@ pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, Ste
 pub(crate) use held_marks::HeldMark;
 pub(crate) use history::{HistoryStep, KeyHistory};
 pub(crate) use holders::HolderSearch;
-pub(crate) use holds::KeyHold;
+pub(crate) use holds::{HoldWait, KeyHold};
 pub(crate) use key_edit::{LiveValue, NumberIncrement};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
 pub use options::{ListOptions, Mutation, ReadOptions};

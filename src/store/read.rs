@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use super::disk;
 use super::error::{Cause, StoreError};
+use super::holds::HoldWait;
 use super::row::KeyRow;
 use super::state::Store;
 use crate::collections::OwnerSummary;
@@ -39,9 +40,9 @@ impl Store {
     /// The live values of a key, on this node or merged from several. If the local record is corrupt, the node reads
     /// the key from a peer and repairs the record. It does the same if the record is missing during the initial sync.
     pub(crate) async fn read(&self, key: &Key, quorum: Option<QuorumRead>) -> Result<LiveValues, StoreError> {
-        let is_away = self.0.holds.away().iter().any(|held| held.contains(key));
+        let is_away = self.0.holds.away().iter().any(|held| held.scope.contains(key));
         if is_away {
-            drop(Box::pin(self.hold_here(KeyScope::of([key.clone()]))).await);
+            drop(Box::pin(self.hold_here(KeyScope::of([key.clone()]), HoldWait::UntilOverdue)).await);
         }
         self.read_now(key, quorum).await
     }

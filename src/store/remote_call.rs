@@ -11,6 +11,7 @@ use tokio::sync::oneshot;
 
 use super::collection_call::CollectionCall;
 use super::error::{Cause, Detour, StoreError};
+use super::holds::HoldWait;
 use super::state::Store;
 use super::transaction::{KeyMark, RemoteCaller};
 use crate::driver::NoAnswer;
@@ -128,7 +129,7 @@ impl Store {
             true => RemoteCall::HeldJobs(jobs, scope.clone()),
             false => RemoteCall::Jobs(jobs),
         });
-        let hold = self.0.holds.hold(scope.clone(), Some(to.clone())).await;
+        let hold = self.0.holds.hold(scope.clone(), Some(to.clone()), HoldWait::UntilAnswer).await;
         let mut servers = BTreeSet::new();
         if uses_strings
             && self.is_partitioned()
@@ -140,14 +141,16 @@ impl Store {
         let (store, to, (sender, answer)) = (self.clone(), to.clone(), oneshot::channel());
         let scope = scope.clone();
         self.spawn(async move {
-            let answer = store.send_call(&to, call, scope).await;
-            for server in servers.iter().filter(|_| answer.is_ok()) {
-                // Any call waits for the writes that the answer has named. A node that fails gets no further requests.
-                let call = codec::encode_call(&RemoteCall::<()>::Mark(Vec::new()));
-                let _ = store.send_call(server, call, KeyScope::default()).await;
-            }
-            drop(hold);
-            drop(sender.send(answer));
+            let calls = async {
+                let answer = store.send_call(&to, call, scope).await;
+                for server in servers.iter().filter(|_| answer.is_ok()) {
+                    // Any call waits for the writes that the answer has named. A node that fails gets no further requests.
+                    let call = codec::encode_call(&RemoteCall::<()>::Mark(Vec::new()));
+                    let _ = store.send_call(server, call, KeyScope::default()).await;
+                }
+                answer
+            };
+            drop(sender.send(store.await_away(hold, calls).await));
         });
         decode_answer(&answer.await.map_err(|_| NoAnswer::Stopped)??)
     }

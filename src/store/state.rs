@@ -12,7 +12,7 @@ use super::byte_budget::ByteBudget;
 use super::client_pool::ClientPool;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
-use super::holds::{HoldTable, KeyHold};
+use super::holds::{HoldTable, HoldWait, KeyHold, OVERDUE_AFTER};
 use super::lagging::LaggingCursors;
 use super::level_watch::LevelWatch;
 use super::settings_look::SettingsLook;
@@ -211,18 +211,29 @@ impl Store {
             let (_frozen, away) = (self.0.holds.freeze(), self.0.holds.away());
             let scope =
                 if away.is_empty() { KeyScope::default() } else { KeyScope::of(request.keys().cloned()) };
-            if !away.iter().any(|held| held.overlaps(&scope)) {
+            if !away.iter().any(|held| held.scope.overlaps(&scope)) {
                 return self.send(request);
             }
             scope
         };
-        let _hold = Box::pin(self.hold_here(scope)).await;
+        let _hold = Box::pin(self.hold_here(scope, HoldWait::UntilAnswer)).await;
         self.send(request)
     }
 
-    /// Waits until no transaction with one of these keys is away, and keeps it so.
-    pub(crate) async fn hold_here(&self, scope: KeyScope) -> KeyHold {
-        self.0.holds.hold(scope, None).await
+    /// Waits for the transactions with one of these keys that are away, and lets no further one leave.
+    pub(crate) async fn hold_here(&self, scope: KeyScope, wait: HoldWait) -> KeyHold {
+        self.0.holds.hold(scope, None, wait).await
+    }
+
+    /// Waits for a call to another node, and then ends the hold of its keys.
+    pub(super) async fn await_away<T>(&self, hold: KeyHold, call: impl Future<Output = T>) -> T {
+        let mut call = std::pin::pin!(call);
+        tokio::select! {
+            biased;
+            answer = &mut call => return answer,
+            () = self.sleep(OVERDUE_AFTER) => hold.set_overdue(),
+        }
+        call.await
     }
 
     /// Waits for the reply to a request, for at most `allowed` plus [`REPLY_TIMEOUT`].

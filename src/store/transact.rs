@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use super::error::{Cause, Detour, StoreError};
-use super::holds::KeyHold;
+use super::holds::{AwayKeys, KeyHold};
 use super::read::READ_PATIENCE;
 use super::requests::{ATTEMPTS_MAX, contended};
 use super::span::KeySpan;
@@ -22,7 +22,6 @@ use super::transaction::{
     FetchedKey, FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource,
 };
 use crate::driver::PendingReply;
-use crate::model::key_scope::KeyScope;
 use crate::model::procedure::{Procedure, TurnReader};
 use crate::model::{Key, Reply, Request, Version};
 
@@ -94,9 +93,9 @@ impl Store {
 
     /// Takes the keys of a run that has met a transaction which is away. Returns any other error.
     async fn outwait(&self, error: StoreError, hold: &mut Option<KeyHold>) -> Result<(), StoreError> {
-        let Some(Detour::Held(scope)) = error.detour() else { return Err(error) };
+        let Some(Detour::Held(scope, wait)) = error.detour() else { return Err(error) };
         *hold = None;
-        *hold = Some(self.hold_here(scope.clone()).await);
+        *hold = Some(self.hold_here(scope.clone(), *wait).await);
         Ok(())
     }
 
@@ -228,7 +227,7 @@ impl Store {
         &'a self,
         source: TransactionSource<'a>,
         fetched: &'a FetchedKeys,
-        away: &'a [Arc<KeyScope>],
+        away: &'a [AwayKeys],
         code: &impl Fn(&mut KeyTransaction<'_>) -> T,
     ) -> (T, TransactionEnd) {
         let mut transaction = KeyTransaction::new(self, source, fetched, away);

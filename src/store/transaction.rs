@@ -29,6 +29,7 @@ pub(crate) use self::place::RemoteCaller;
 pub(crate) use self::ranges::ElementRange;
 use super::disk;
 use super::error::{Cause, StoreError};
+use super::holds::AwayKeys;
 use super::key_edit::{KeyEdit, LiveValue, NumberIncrement};
 use super::read_meter::ReadMeter;
 use super::row::KeyRow;
@@ -37,7 +38,6 @@ use super::span::{KeySpan, Position};
 use super::state::Store;
 use crate::collections::KeyHead;
 use crate::model::collection::CollectionKind;
-use crate::model::key_scope::KeyScope;
 use crate::model::procedure::{RecordPart, TurnReader};
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
@@ -134,7 +134,7 @@ pub(crate) struct KeyTransaction<'a> {
     queues: BTreeSet<Key>,
     /// The keys that it has read or written, and those of this node's transactions that run elsewhere.
     used: Vec<Key>,
-    away: &'a [Arc<KeyScope>],
+    away: &'a [AwayKeys],
     caller: Option<Arc<RemoteCaller>>,
     missing: Option<BTreeSet<Key>>,
     failure: Option<StoreError>,
@@ -160,7 +160,7 @@ impl<'a> KeyTransaction<'a> {
         store: &'a Store,
         source: TransactionSource<'a>,
         fetched: &'a FetchedKeys,
-        away: &'a [Arc<KeyScope>],
+        away: &'a [AwayKeys],
     ) -> Self {
         KeyTransaction {
             store,
@@ -661,13 +661,14 @@ impl<'a> KeyTransaction<'a> {
                 Condition::Matches(Vec::new()),
             )));
         }
+        let wait = self.hold_wait();
         let end = match (self.missing.take(), self.failure.take()) {
             (_, Some(error)) if error.needs_keeper().is_some() => TransactionEnd::Failed(error),
             (Some(keys), _) => TransactionEnd::Missing(keys),
             (None, Some(error)) => TransactionEnd::Failed(error),
             (None, None) => self.request().map_or_else(TransactionEnd::Failed, TransactionEnd::Planned),
         };
-        self.detour(&end).map_or(end, |detour| TransactionEnd::Failed(detour.into()))
+        self.detour(&end, wait).map_or(end, |detour| TransactionEnd::Failed(detour.into()))
     }
 
     fn request(&mut self) -> Result<Option<Request>, StoreError> {

@@ -80,8 +80,8 @@ impl TestCluster {
         let address = |node: usize| Address::new(&format!("node{node}:8080")).expect("it is an address");
         let id = NodeId::new(&format!("node{node}")).expect("it is a name");
         let seeds = (0..node).map(address).collect();
-        let settings =
-            Settings { id, address: address(node), seeds, linking: Linking::Piped, ..self.settings.clone() };
+        let linking = if self.config.metered { Linking::Metered } else { Linking::Piped };
+        let settings = Settings { id, address: address(node), seeds, linking, ..self.settings.clone() };
         let (config, disk) = (self.config.clone(), MemoryFile::default());
         self.machines.push(TestMachine { settings, config, disk, store: None, is_running: false });
         self.restart(node);

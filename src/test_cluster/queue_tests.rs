@@ -304,3 +304,45 @@ fn connected_workers_take_each_job_once_and_find_its_data_under_faults() {
         clusters(seed).take(crate::testing::cases::few_or_all(1, 2)).for_each(|cluster| play(cluster, seed));
     }
 }
+
+#[test]
+fn the_ids_of_a_stream_are_unique_among_near_nodes_and_among_sites() {
+    for (metered, command, are_in_order) in [
+        ("false", "XADD s * f v", true),
+        ("true", "XADD s * f v", false),
+        ("true", "XADD s MAXLEN 100 * f v", false),
+        ("true", "MULTI | XADD s * f v | XLEN s | EXEC", true),
+    ] {
+        let cluster = TestCluster::new(1, 3, &config(&[("metered", metered)]));
+        cluster.advance(30 * SECOND);
+        let append = async |node| {
+            for _ in 0..5 {
+                ask_store(cluster.store(node), command).await;
+            }
+        };
+        let ids_in = |reply: String| {
+            let id = |word: &str| {
+                let (millis, sequence) = word.split_once('-')?;
+                Some((millis.parse::<u64>().ok()?, sequence.parse::<u64>().ok()?))
+            };
+            Vec::from_iter(reply.split(' ').filter_map(id))
+        };
+        let follow = async {
+            let mut ids = Vec::new();
+            for _ in 0..2000 {
+                let (millis, sequence) = ids.last().copied().unwrap_or((0, 0));
+                ids.extend(ids_in(
+                    ask_store(cluster.store(0), &format!("XREAD STREAMS s {millis}-{sequence}")).await,
+                ));
+                cluster.sleep(SECOND / 1000).await;
+            }
+            ids
+        };
+        let (.., followed) = cluster.run(async { tokio::join!(append(0), append(1), append(2), follow) });
+        let all = ids_in(ask(&cluster, 0, "XRANGE s - +"));
+        assert_eq!(BTreeSet::from_iter(&all).len(), 15, "{command}: {all:?}");
+        // Only a keeper counts from 0.
+        assert_eq!(all.iter().all(|(_, sequence)| *sequence < 15), are_in_order, "{command}: {all:?}");
+        assert!(!are_in_order || followed == all, "{command}: {followed:?}");
+    }
+}

@@ -22,6 +22,7 @@ pub mod kinds;
 mod materialise;
 mod mixed;
 mod modes;
+mod offline_shops;
 mod operations;
 mod placement;
 pub(crate) mod queues;

@@ -49,6 +49,10 @@ struct QueueStory {
 }
 
 pub(super) fn queues_run(seed: u64) -> Scenario {
+    let mut shop = Draws::of(seed, "offline shop");
+    if shop.chance(15) {
+        return super::offline_shops::offline_shop_run(NAME, seed, &mut shop);
+    }
     let mut rng = Draws::of(seed, "queues");
     let (links, pace) = rng.weighted(&[
         (5, ("network: { delay: 1ms..8ms }", 1)),

@@ -64,6 +64,24 @@ impl<S: Storage> Node<S> {
         })
     }
 
+    /// Whether a command for the keeper would wait for a far line: as a call to the first of the `holders`, or for a claim that no
+    /// near replica takes part in. Appends do without the keeper then, because a site must work offline.
+    pub(crate) fn is_far_from_keeper(
+        &self,
+        host: &Self,
+        holders: impl FnOnce() -> Vec<Option<NodeId>>,
+    ) -> bool {
+        let (now, links) = (host.cx.now.mono, host.links());
+        // A new link counts as far until it is measured, but near nodes must keep their order from the start.
+        let is_far = |peer: &NodeId| links.is_known_as_far(peer) || links.is_cut_off(peer);
+        let has_far_rival = self.rivals(now).any(|peer| is_far(&peer.id));
+        if !has_far_rival || self.claim_state(now) == ClaimState::Held {
+            return false;
+        }
+        self.rivals(now).all(|peer| is_far(&peer.id))
+            || matches!(holders().first(), Some(Some(keeper)) if is_far(keeper))
+    }
+
     /// Sends the claims that are due.
     pub(crate) fn claim(&mut self, now: Now) -> ClaimState {
         if self.refuses(self.copies(Ack::Local)).is_some() {

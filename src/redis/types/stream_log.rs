@@ -77,6 +77,13 @@ impl<'a, 't> StreamLog<'a, 't> {
         Ok(entries)
     }
 
+    /// The first id from `least` on that no other node gives meanwhile. The low 32 bits of its sequence number stand for this process.
+    pub fn own_id_from(&self, least: LogId) -> LogId {
+        // The highest of these bits keeps it apart from the ids of a keeper, which counts from 0.
+        let own = least >> 32 << 32 | LogId::from(self.elements.writer() >> 32 | 1 << 31);
+        if own >= least { own } else { own.checked_add(1 << 32).unwrap_or(least) }
+    }
+
     pub fn append(&mut self, id: LogId, words: &[Bytes]) -> Result<(), StoreError> {
         self.last_id = id;
         self.elements.put(&entry_name(id, self.elements.writer()), pack_words(words)).map(drop)

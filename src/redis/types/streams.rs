@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use bytes::Bytes;
+
 use super::stream_log::{ALL_IDS, LogId, StreamLog, id_reply, parse_id};
 use crate::model::collection::CollectionKind::Stream;
 use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, all_for_zero};
@@ -41,6 +43,7 @@ pub(in crate::redis) fn add(
     if highest == 0 {
         return Err("ERR The ID specified in XADD must be greater than 0-0".into());
     }
+    let is_far = highest == LogId::MAX && call.transaction.is_far_from_keeper(&call.key(name)?);
     let mut log = StreamLog::new(call.open(name, Stream)?)?;
     if options.must_exist && !log.exists() {
         return Ok(RedisReply::Null);
@@ -52,9 +55,16 @@ pub(in crate::redis) fn add(
     if id > highest {
         return Err("ERR The ID specified in XADD is equal or smaller than the target stream top item".into());
     }
+    let id = if is_far { log.own_id_from(id) } else { id };
     log.append(id, words)?;
     options.trim(&mut log)?;
     Ok(id_reply(id))
+}
+
+/// Whether the id in a request of `XADD` is `*`.
+pub(in crate::redis) fn leaves_id_to_node(request: &[Bytes]) -> bool {
+    let arguments = &mut CommandArguments::new("xadd", request);
+    arguments.bytes().is_ok() && TrimOptions::read(arguments).is_ok() && arguments.flag("*")
 }
 
 /// The ids that `*`, `MILLIS-*` or an id stand for.

@@ -1,11 +1,14 @@
 //! Decides whether a run of a transaction counts at this node, and now.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{KeyTransaction, TransactionEnd, TransactionSource};
 use crate::model::key_scope::KeyScope;
 use crate::model::{Key, NodeId};
+use crate::protocol::replication::items::is_item_row;
 use crate::store::error::{Detour, StoreError};
+use crate::store::holds::{AwayKeys, HoldWait};
 
 /// The node for whose client a transaction runs.
 pub(crate) struct RemoteCaller {
@@ -18,6 +21,11 @@ impl KeyTransaction<'_> {
     /// Lets this run count only on the node that hands out the items of a key: see [`StoreError::needs_keeper`].
     pub fn require_keeper(&mut self, key: Key) {
         self.queues.insert(key);
+    }
+
+    /// Whether an append to a key would have to wait for a far line, if it ran at the keeper.
+    pub fn is_far_from_keeper(&self, key: &Key) -> bool {
+        matches!(&self.source, TransactionSource::Turn(reader) if reader.is_far_from_keeper(key))
     }
 
     /// Lets this run count although transactions of this node are away. Two nodes could otherwise wait for each other.
@@ -49,10 +57,25 @@ impl KeyTransaction<'_> {
         foreign.or(early).map_or(Ok(()), |key| Err(StoreError::lacking(key)))
     }
 
+    /// A run need not wait for an answer if it writes nothing, or if it pushes to each of its keys that is held.
+    pub(super) fn hold_wait(&self) -> HoldWait {
+        if self.away.is_empty() || self.edits.is_empty() {
+            return HoldWait::UntilOverdue;
+        }
+        let items = self.edits.iter().filter(|(row, edit)| edit.value.is_some() && is_item_row(row));
+        let pushed: BTreeSet<Key> =
+            items.filter_map(|(row, _)| row.owner()).filter(|key| !self.queues.contains(key)).collect();
+        let mut others = self.used_keys();
+        others.keys.retain(|key| !pushed.contains(key));
+        match self.away.iter().any(|held| held.scope.overlaps(&others)) {
+            true => HoldWait::UntilAnswer,
+            false => HoldWait::UntilOverdue,
+        }
+    }
+
     /// The detour that takes the place of this end, if the used keys call for one.
-    pub(super) fn detour(&self, end: &TransactionEnd) -> Option<Detour> {
-        let used =
-            || if self.listed_rows > 0 { KeyScope::all() } else { KeyScope::of(self.used.iter().cloned()) };
+    pub(super) fn detour(&self, end: &TransactionEnd, wait: HoldWait) -> Option<Detour> {
+        let used = || self.used_keys();
         match (end, &self.caller) {
             (TransactionEnd::Missing(_), _) => None,
             (TransactionEnd::Failed(error), _) if error.detour().is_some() => {
@@ -61,8 +84,15 @@ impl KeyTransaction<'_> {
             (_, Some(caller)) => Some(used()).filter(|used| !caller.held.includes(used)).map(Detour::Unheld),
             _ if self.away.is_empty() => None,
             _ => {
-                Some(used()).filter(|used| self.away.iter().any(|held| held.overlaps(used))).map(Detour::Held)
+                let used = used();
+                let counts = |held: &&AwayKeys| wait == HoldWait::UntilAnswer || !held.is_overdue;
+                let is_held = self.away.iter().filter(counts).any(|held| held.scope.overlaps(&used));
+                is_held.then_some(Detour::Held(used, wait))
             }
         }
+    }
+
+    fn used_keys(&self) -> KeyScope {
+        if self.listed_rows > 0 { KeyScope::all() } else { KeyScope::of(self.used.iter().cloned()) }
     }
 }

@@ -19,6 +19,9 @@ const UNSTEADY: [&str; 5] = ["SPOP", "EXPIRE", "PEXPIRE", "PX", "XADD"];
 /// The errors of commands that have not run.
 const REFUSALS: [&str; 4] = ["LOADING", "READONLY", "MISCONF", "TRYAGAIN"];
 
+/// `docs/queues.md` lets pushes and reads pass a command that has been at another node for this long.
+const HELD_MAX: Duration = Duration::from_secs(2);
+
 type Commands = Vec<Vec<String>>;
 
 /// One history for each group of keys that transactions connect.
@@ -88,8 +91,9 @@ impl NodeHistories {
     /// `was_connected` tells whether all nodes have been so since that beginning.
     pub fn call_ended(&mut self, id: u64, at: Duration, answer: &CallAnswer, was_connected: bool) {
         for group in &mut self.0 {
+            let may_have_passed = group.may_have_passed(id, at);
             let Some(call) = group.calls.get_mut(&id) else { continue };
-            group.is_ended |= !was_connected;
+            group.is_ended |= !was_connected || may_have_passed;
             if let (CallAnswer::Done(reply), false) = (answer, group.is_ended) {
                 call.answer = Some((at, without_place(reply).to_owned()));
             }
@@ -109,6 +113,18 @@ impl NodeHistories {
 }
 
 impl GroupHistory {
+    /// Whether a call that ends now is a push or a read, and has met another one that was open for [`HELD_MAX`].
+    fn may_have_passed(&self, id: u64, now: Duration) -> bool {
+        let Some(call) = self.calls.get(&id) else { return false };
+        let is_push = |words: &Vec<String>| matches!(&*words[0], "LPUSH" | "RPUSH" | "ZADD" | "SADD");
+        let was_overdue = |other: &Call<Commands, String>| {
+            let ended = other.answer.as_ref().map_or(now, |(at, _)| *at);
+            ended >= call.asked.max(other.asked + HELD_MAX)
+        };
+        (ModelRedis::is_read(&call.request) || call.request.iter().any(is_push))
+            && self.calls.iter().any(|(number, other)| *number != id && was_overdue(other))
+    }
+
     /// The group of one step. `None` if it may change keys that it does not name.
     fn of(node: &str, commands: &Commands) -> Option<GroupHistory> {
         let is_wide =
@@ -182,6 +198,28 @@ mod tests {
                     Duration::from_secs(1),
                     &CallAnswer::Done(reply.into()),
                     was_connected,
+                );
+            }
+            assert_eq!(histories.judge(&mut JudgedShares::default()).first().map(|it| it.code), found);
+        }
+    }
+
+    #[test]
+    fn a_push_can_pass_a_pop_only_after_two_seconds() {
+        let steps = "1s redis a RPUSH k x, 2s redis a RPOP k, 3s redis a RPUSH k y";
+        let scenario = parse("test", &format!("cluster: {{ nodes: a b }}\ntimeline: [{steps}]")).unwrap();
+        for (pushed, found) in [(3999, Some("LINEAR")), (4000, None)] {
+            let mut histories = NodeHistories::of(&scenario);
+            for (id, asked, command) in [(1, 1, "RPUSH k x"), (2, 2, "RPOP k"), (3, 3, "RPUSH k y")] {
+                let commands = [command.split(' ').map(str::to_owned).collect()];
+                histories.call_began(id, Duration::from_secs(asked), &NodeId::new("a").unwrap(), &commands);
+            }
+            for (id, millis, reply) in [(1, 1500, "1"), (3, pushed, "2"), (2, 9000, "x")] {
+                histories.call_ended(
+                    id,
+                    Duration::from_millis(millis),
+                    &CallAnswer::Done(reply.into()),
+                    true,
                 );
             }
             assert_eq!(histories.judge(&mut JudgedShares::default()).first().map(|it| it.code), found);
