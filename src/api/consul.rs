@@ -20,7 +20,7 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{Condition, DotSet, Key, Version, duration, key, row};
 use crate::store::{
-    self, BYTES_TYPE, Cause, HeldBytes, KeyRow, KeySelection, KeySpan, Store, StoreError,
+    self, BYTES_TYPE, Cause, DeadVersions, HeldBytes, KeyRow, KeySelection, KeySpan, Store, StoreError,
     UNCOUNTED_BYTES_MAX, Visit, group_of,
 };
 
@@ -306,17 +306,17 @@ impl ConsulRead {
                 Some(visit) => Ok(visit),
                 None => found.add(row, is_keys).map(|()| Visit::default()),
             };
-            if let Some(dead) = store.dead_versions(start, dead_index).await? {
+            if let Some(dead) = dead_below(store, start).await? {
                 let span = KeySpan::prefix(start).passing_dead();
                 let mut found = store.scan_all(span, SelectedValues::new(store), add).await?;
                 // The scan may have passed over a key that has died meanwhile.
-                if store.dead_versions(start, dead_index).await? == Some(dead) {
+                if dead_below(store, start).await? == Some(dead) {
                     found.index.add_dead(dead, store.millis()?);
                     return Ok((found, seen));
                 }
             }
             return Ok((
-                store.scan_all(KeySpan::prefix(start), SelectedValues::new(store), add).await?,
+                store.scan_with_dead(start, dead_index, SelectedValues::new(store), add).await?,
                 seen,
             ));
         }
@@ -362,6 +362,14 @@ impl ConsulRead {
                 () = store.sleep(expiry.map_or(WAIT_MAX, Duration::from_millis)) => {}
             }
         }
+    }
+}
+
+/// The dead versions of a tree, if a scan may pass over them. With placement rules, an index needs only the latest ones.
+async fn dead_below(store: &Store, prefix: &[u8]) -> Result<Option<DeadVersions>, StoreError> {
+    match store.dead_versions(prefix, dead_index).await? {
+        None => store.dead_elsewhere(prefix, dead_index).await,
+        here => Ok(here),
     }
 }
 

@@ -24,7 +24,7 @@ const SUMS_MAX: usize = 16_384;
 const CHUNKS_MIN: usize = 3;
 
 /// Ranks a version that is not live. All readers of a store must use the same.
-type DeadRank = fn(&Version) -> u64;
+pub(super) type DeadRank = fn(&Version) -> u64;
 
 /// Some versions that are not live.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -57,21 +57,28 @@ impl Store {
         let (partitions, prefix) = (self.partitions_below(prefix), prefix.to_vec());
         let read = move |store: &Store| {
             store.snapshot(|disk| {
-                for number in partitions.iter().filter_map(|id| store.0.placement.number(*id)) {
-                    if !partition::is_readable(disk, number)? {
-                        return Ok(None);
-                    }
+                if !store.are_readable(disk, &partitions)? {
+                    return Ok(None);
                 }
-                store.0.dead_sums.below(
-                    disk,
-                    &partitions,
-                    &prefix,
-                    disk::read_millis(disk, store.now())?,
-                    rank,
-                )
+                let now = disk::read_millis(disk, store.now())?;
+                store.0.dead_sums.below(disk, &partitions, &prefix, now, rank)
             })
         };
         self.heavy(read).await
+    }
+
+    /// Whether this node serves all these partitions in a snapshot.
+    pub(super) fn are_readable(
+        &self,
+        disk: &dyn Read,
+        partitions: &[PartitionId],
+    ) -> Result<bool, StorageError> {
+        for number in partitions.iter().filter_map(|id| self.0.placement.number(*id)) {
+            if !partition::is_readable(disk, number)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
 

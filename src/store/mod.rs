@@ -19,6 +19,7 @@ mod collection_rows;
 mod copies;
 mod count;
 mod cursor;
+mod dead_elsewhere;
 mod dead_versions;
 mod disk;
 mod error;

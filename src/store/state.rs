@@ -107,6 +107,7 @@ pub(super) struct StoreState {
     pub caches: super::eviction::CacheFigures,
     pub waiters: WaiterTable,
     pub dead_sums: super::dead_versions::DeadSums,
+    pub dead_elsewhere: super::dead_elsewhere::DeadElsewhere,
     redis_pool: ClientPool,
     /// The last answer of the node to [`Request::AwaitChanges`].
     pub change_signal: watch::Sender<u64>,
@@ -173,6 +174,7 @@ impl StoreParts {
             redis_pool: ClientPool::default(),
             waiters: WaiterTable::default(),
             dead_sums: Default::default(),
+            dead_elsewhere: Default::default(),
             change_signal: watch::Sender::new(0),
             signal_turn: Mutex::new(()),
         }))

@@ -19,14 +19,17 @@ struct Doors {
 fn everywhere(test: impl Fn(&Doors)) {
     for (rules, node) in [("", 0), ("=1x1", 0), ("=1x1", 1)] {
         println!("node {node} with the rules {rules:?}");
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
-        let cluster = TestCluster::new(1, 2, &config(&[("placement", rules)]));
-        let store = cluster.store(node).clone();
-        test(&Doors { bed: runtime.block_on(async { Bed::over(store.clone()) }), store, cluster, runtime });
+        test(&Doors::new(TestCluster::new(1, 2, &config(&[("placement", rules)])), node));
     }
 }
 
 impl Doors {
+    fn new(cluster: TestCluster, node: usize) -> Doors {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+        let store = cluster.store(node).clone();
+        Doors { bed: runtime.block_on(async { Bed::over(store.clone()) }), store, cluster, runtime }
+    }
+
     fn redis(&self, lines: &str) -> String {
         self.cluster.run(ask_store(&self.store, lines))
     }
@@ -185,4 +188,44 @@ fn a_cache_evicts_whole_collections_with_a_deadline() {
         doors.cluster.advance(Duration::from_secs(2));
         assert_eq!(doors.redis("EXISTS near | EXISTS far lasting"), ":0 :2");
     });
+}
+
+#[test]
+fn a_tree_of_consul_follows_the_deleted_keys_of_other_nodes_without_fetching_them() {
+    let settings = config(&[("placement", "=8x1"), ("tombstone_grace", "5m")]);
+    let doors = Doors::new(TestCluster::new(1, 2, &settings), 1);
+    let (cluster, tree) = (&doors.cluster, "orders/of/today/outbox/");
+    cluster.settle();
+    let each = |command: &str, numbers: std::ops::Range<u32>| {
+        let command = |number| command.replace('#', &format!("{tree}{number}"));
+        doors.redis(&Vec::from_iter(numbers.map(command)).join(" | "))
+    };
+    each("SET # v | DEL #", 1000..3000);
+    each("SET # v", 0..8);
+    // The index, the number of keys, and the bytes between the nodes.
+    let read = |prefix: &str| {
+        cluster.advance(Duration::from_secs(2));
+        let before = cluster.links.bytes();
+        let answer = doors.send(&format!("GET /v1/kv/{prefix}?recurse"), "");
+        let index: u64 = answer.header("x-consul-index").parse().unwrap();
+        (index, answer.json().as_array().unwrap().len(), cluster.links.bytes() - before)
+    };
+    // Each shorter prefix has the same keys, and its first read fetches all their rows.
+    let mut scans = (1..tree.len()).map(|length| read(&tree[..length]).0);
+    let ((mut last, _, scan_bytes), _) = (read(tree), read(tree));
+
+    let deletes = (0..6).map(|number| ("DEL #", number, 7 - number as usize));
+    for (change, number, keys) in deletes.chain([("SET # v", 5, 3), ("SET # v EX 20", 9, 4)]) {
+        each(change, number..number + 1);
+        let (index, found, bytes) = read(tree);
+        assert_eq!((Some(index), found), (scans.next(), keys), "{change} {number}");
+        assert!(index > last && bytes < scan_bytes / 5, "{change} {number}: {bytes} of {scan_bytes} bytes");
+        last = index;
+    }
+    cluster.advance(Duration::from_secs(20));
+    let (expired, found, _) = read(tree);
+    assert_eq!((Some(expired), found, expired > last), (scans.next(), 3, true));
+    cluster.advance(Duration::from_secs(1200));
+    let (collected, ..) = read(tree);
+    assert_eq!((Some(collected), collected < expired), (scans.next(), true));
 }
