@@ -27,6 +27,17 @@ const SHORT_LIVES: [[&str; 2]; 5] = [
 /// These can use three keys, and docs/placement.md refuses a command unless one node holds them all.
 const WITH_MANY_KEYS: &str =
     "SORT SUNION SINTER SDIFF SUNIONSTORE SINTERSTORE SDIFFSTORE ZDIFFSTORE ZUNIONSTORE ZINTERSTORE";
+/// Writes of two keys and of one follow each other at once.
+const RACE: [&str; 7] = [
+    "MSET $x V $y V",
+    "APPEND $x V",
+    "MSET $x V $y V",
+    "GETDEL $y",
+    "SET $x V PXAT A",
+    "APPEND $x V",
+    "PEXPIRETIME $x",
+];
+const RACES: usize = 100;
 const MOVES: usize = 60;
 /// Maximum number of games with which a difference is shrunk.
 const SHRINKS_MAX: usize = 100;
@@ -106,6 +117,12 @@ fn draw(seed: u64, nodes: usize, deadline: u128) -> Vec<Move> {
             }
             _ => moves.push(Move::Ask(client, (0..rng.random_range(1..6)).map(|_| string(rng)).collect())),
         }
+    }
+    // A command overtakes the replication of the write before it only now and then, and a deadline seldom moves by a whole millisecond.
+    for _ in 0..RACES {
+        let [x, y] = [(); 2].map(|()| format!("race{}", rng.random_range(0..16)));
+        let race = RACE.map(|it| fill(rng, &it.replace("$x", &x).replace("$y", &y)));
+        moves.push(Move::Ask(0, race.to_vec()));
     }
     moves.insert(rng.random_range(0..moves.len()), Move::Kill(rng.random_range(0..nodes)));
     moves
