@@ -309,3 +309,14 @@
         self.choose(now)
       replace: |
         if IS_ON { Some(self.me.clone()) } else { self.choose(now) }
+
+- id: rules-wait-for-nobody-at-sea
+  class: hard
+  scenario: new_policy_while_a_ship_is_at_sea
+  effect: The nodes ashore take a new policy without the members that are down, which then get no data.
+  edits:
+    - file: src/protocol/membership/rule_change.rs
+      find: |
+        if member.policies == self.former && member.next_rules() != Some(self.next) {
+      replace: |
+        if member.policies == self.former && member.next_rules() != Some(self.next) && !(IS_ON && member.state == MemberState::Down) {

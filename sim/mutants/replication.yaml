@@ -332,9 +332,20 @@
   edits:
     - file: src/protocol/replication/hubs.rs
       find: |
-        .filter(|hub| can_pass_on(cx, hub))
+        Some(relay) if can_pass_on(cx, relay)
       replace: |
-        .filter(|hub| !IS_ON && can_pass_on(cx, hub))
+        Some(relay) if !IS_ON && can_pass_on(cx, relay)
+
+- id: zones-have-no-gateway
+  class: hard
+  scenario: shop_with_three_nodes
+  effect: A value crosses the line of a shop once for each of its nodes.
+  edits:
+    - file: src/protocol/link/zones.rs
+      find: |
+        nodes.len() > 1
+      replace: |
+        !IS_ON && nodes.len() > 1
 
 - id: read-asks-once
   class: hard

@@ -53,7 +53,7 @@ fn put(name: &str, value: &'static str) -> Request {
 #[test]
 fn a_member_keeps_its_former_rules_and_a_single_node_takes_the_new_ones() {
     let placed = ClusterRules {
-        placement: Placement::new([rule("site/", 4, Some(2))]).unwrap(),
+        placement: Placement::new([rule("site/", 4, 2, None)]).unwrap(),
         ..ClusterRules::default()
     };
     for (configured, prefix) in [(with_policy("cart/", Policy::Siblings), "cart/"), (placed, "site/")] {

@@ -119,7 +119,7 @@ impl<N: StateMachine> SteppedCluster<N> {
 }
 
 /// Settings with short timers.
-pub(super) fn settings(name: char, seeds: impl Iterator<Item = char>, policies: &Policies) -> Settings {
+pub(crate) fn settings(name: char, seeds: impl Iterator<Item = char>, policies: &Policies) -> Settings {
     let mut settings = Settings::new(id(name), address(name), seeds.map(address).collect());
     settings.policies = policies.clone();
     settings.timing.probe_interval = Duration::from_millis(200);

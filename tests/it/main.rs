@@ -27,6 +27,7 @@ mod redis_clusters;
 mod redis_import;
 mod redis_types;
 mod releases;
+mod rules;
 #[path = "../../examples/seed_conflict.rs"]
 #[allow(dead_code, reason = "its `main` is not used here")]
 mod seed_conflict;

@@ -191,7 +191,9 @@ impl StoreClient {
                 while !take(Some(watch.next().await?), watch.cursor()) {}
                 Ok::<_, StoreError>(())
             };
-            self.runtime.within(WATCH_TIME_MAX, follow).await.transpose()?;
+            // A step that is given up begins anew, so a slow link would never carry it.
+            let patience = WATCH_TIME_MAX + if self.is_patient { self.link_time } else { Duration::ZERO };
+            self.runtime.within(patience, follow).await.transpose()?;
         }
         shown.keys.clone_from(&self.memory.lock().mirrors[&name].keys);
         Ok(shown)

@@ -71,10 +71,10 @@ pub(super) fn mixed_run(seed: u64) -> Scenario {
     let mut run =
         parse(&format!("{RANDOM_MIXED}.yaml"), &text).unwrap_or_else(|error| panic!("{error}\n{text}"));
     if story.has("counters") {
-        run.config.set_policy("c/", "counter");
+        run.set_policy("c/", "counter");
     }
     if story.has("histories") {
-        run.config.set_policy("log/", &any_history(&mut Draws::of(seed, "mixed/strategy")));
+        run.set_policy("log/", &any_history(&mut Draws::of(seed, "mixed/strategy")));
     }
     if has("small disk", 10) {
         service::add_small_disk(seed, &mut run);

@@ -59,9 +59,9 @@ pub(super) fn any_history(rng: &mut Draws) -> String {
 
 /// Gives each policy a key that [`Sequel::use_all_types`] uses.
 fn add_policies(seed: u64, run: &mut Scenario) {
-    run.config.set_policy("type/siblings", "siblings");
-    run.config.set_policy("type/counter", "counter");
-    run.config.set_policy("type/history", &any_history(&mut Draws::of(seed, "service/strategy")));
+    run.set_policy("type/siblings", "siblings");
+    run.set_policy("type/counter", "counter");
+    run.set_policy("type/history", &any_history(&mut Draws::of(seed, "service/strategy")));
 }
 
 /// Clients write more than one node can hold, and delete it again at a peer. That node must catch up.
@@ -95,7 +95,7 @@ pub(super) fn add_small_disk(seed: u64, run: &mut Scenario) {
     // The other policies concern only plain values.
     let kind = if policy.is_some() { 0 } else { kind };
     if let Some(policy) = policy {
-        run.config.set_policy("bulk/", policy);
+        run.set_policy("bulk/", policy);
     }
     for key in 0..keys {
         let names = (0..5).map(|name| format!("{name:m>200}"));

@@ -115,7 +115,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     let mut run =
         parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text));
     if let Some(strategy) = majority.and_then(|episode| episode.strategy) {
-        run.config.set_policy("log/", &format!("history:{}", strategy.name()));
+        run.set_policy("log/", &format!("history:{}", strategy.name()));
     }
     run
 }

@@ -126,16 +126,6 @@ pub struct NodeConfig {
     pub named: BTreeMap<String, String>,
 }
 
-impl NodeConfig {
-    /// Gives the keys with this prefix a policy, such as `history:fail`. Both must be valid.
-    pub(crate) fn set_policy(&mut self, prefix: &str, policy: &str) {
-        let old = figures::show_policies(&self.policies);
-        let others = old.split(' ').filter(|rule| !rule.starts_with(&format!("{prefix}=")));
-        let rules = format!("{} {prefix}={policy}", Vec::from_iter(others).join(" "));
-        self.policies = figures::policies(&rules).expect("each prefix has one rule");
-    }
-}
-
 /// The wall clocks of all nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Clocks {

@@ -3,18 +3,21 @@
 use std::collections::BTreeMap;
 
 use reknit::config::{Config, ConfigError};
+use reknit::model::Policies;
 
-use super::figures::duration;
+use super::figures::{self, duration};
 use super::lexer::{LineReader, SyntaxError, show_word};
 use super::{Scenario, Setting, Step};
 
 /// Every node listens at this port, unless its address names another one.
 pub(crate) const PORT: u16 = 7000;
 
+pub(crate) const POLICIES: &str = "policies";
+
 /// The keys of a node's configuration that a scenario passes on as text.
 pub(crate) const NAMED_KEYS: [&str; 16] = [
     "advertise_address",
-    "policies",
+    POLICIES,
     "rules_wait",
     "seed_nodes",
     "cache_limits",
@@ -66,8 +69,41 @@ impl ProcessStep {
 impl Scenario {
     /// Whether any node has one of [`NAMED_KEYS`] at any time.
     pub(crate) fn sets(&self, key: &str) -> bool {
-        let sets = |step: &Step| matches!(step, Step::Process(_, ProcessStep::Set(name, _)) if name == key);
-        self.config.named.contains_key(key) || self.timeline.iter().any(|timed| sets(&timed.step))
+        self.config.named.contains_key(key) || self.last_setting(key).is_some()
+    }
+
+    /// The value of the last `configure` step for this key.
+    pub(crate) fn last_setting(&self, key: &str) -> Option<&String> {
+        self.timeline.iter().rev().find_map(|timed| match &timed.step {
+            Step::Process(_, ProcessStep::Set(name, value)) if name == key => Some(value),
+            _ => None,
+        })
+    }
+
+    /// The policies of the last `configure N policies`, or else those from the start. All nodes end with them, and all checks use them.
+    pub(crate) fn last_policies(&self) -> Policies {
+        let given = self.last_setting(POLICIES);
+        let read = |value: &String| node_config(&[(POLICIES.to_owned(), value.clone())].into());
+        given.map_or_else(|| self.config.policies.clone(), |it| read(it).expect("it was checked").policies)
+    }
+
+    /// Gives the keys with this prefix a policy, such as `history:fail`, for the whole run. Both must be valid.
+    pub(crate) fn set_policy(&mut self, prefix: &str, policy: &str) {
+        let with_rule = |old: &str| {
+            let others =
+                old.split([' ', ',']).filter(|it| !it.is_empty() && !it.starts_with(&format!("{prefix}=")));
+            Vec::from_iter(others.map(str::to_owned).chain([format!("{prefix}={policy}")]))
+        };
+        let rules = with_rule(&figures::show_policies(&self.config.policies)).join(" ");
+        self.config.policies = figures::policies(&rules).expect("each prefix has one rule");
+        for timed in &mut self.timeline {
+            match &mut timed.step {
+                Step::Process(_, ProcessStep::Set(name, old)) if name == POLICIES => {
+                    *old = with_rule(old).join(",")
+                }
+                _ => {}
+            }
+        }
     }
 }
 

@@ -258,7 +258,8 @@ const OWN_VERBS: &[Verb] = &[
         word: "configure",
         forms: &["configure N SETTING VALUE"],
         meaning: "changes a setting of N from its next start on; at `0s`, from its first. It takes the intervals, `suspect_timeout`, \
-                  `advertise_address`, and the fields of `config` from `seed_nodes` on. Commas separate the items of a list",
+                  `advertise_address`, `policies`, and the fields of `config` from `seed_nodes` on. Commas separate the items of a list. \
+                  All nodes get the last `policies` when the faults end, and the checks judge each key by these",
         examples: &[
             "configure b sync_interval 10s",
             "configure b seed_nodes a,c",

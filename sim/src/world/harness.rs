@@ -40,7 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use reknit::model::{Address, Instant, Now};
+use reknit::model::{Address, Instant, Now, Policies};
 
 use super::cables::{Cables, cables};
 use super::order::Order;
@@ -74,6 +74,8 @@ pub struct Harness {
     /// All events so far.
     pub trace: Trace,
     scenario: Scenario,
+    /// The policies by which the checks judge.
+    policies: Policies,
     cables: Cables,
     identities: identities::Identities,
     seed: u64,
@@ -136,12 +138,12 @@ impl Harness {
         let names: Vec<String> = scenario.all_nodes().cloned().collect();
         let settings = settings::settings(scenario);
         let bounds = clock_bounds::clock_bounds(scenario, &settings);
-        let oracle =
-            Groups::new(&scenario.placements().collect::<Vec<_>>(), &scenario.config.policies, bounds);
+        let policies = scenario.last_policies();
+        let oracle = Groups::new(&scenario.placements().collect::<Vec<_>>(), &policies, bounds);
         let witness = witness::RunWitness::of(scenario, &settings[0]);
         let nodes = names.iter().zip(settings);
         let has_collections = !collections::reads_of(scenario).is_empty();
-        let referee = SharedReferee::new(scenario.config.policies.clone());
+        let referee = SharedReferee::new(policies.clone());
         referee.lock().calls.are_used = has_collections;
         referee.lock().losses.undeleted = losses::undeleted_keys(scenario);
         referee.lock().losses.drift_max = bounds.drift_max;
@@ -152,6 +154,7 @@ impl Harness {
             details: trace.wants_details().then(|| DetailMonitor::new(names.len())),
             trace,
             scenario: scenario.clone(),
+            policies,
             cables: cables(scenario),
             identities: identities::Identities::default(),
             seed,

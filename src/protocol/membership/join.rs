@@ -26,13 +26,17 @@ pub const REFUSALS_MAX: usize = 64;
 pub const CLAIMS_MAX: usize = 16;
 /// After this many attempts to join, the last member of a cluster counts as alone.
 const UNANSWERED_MAX: u32 = 5;
-/// A metered member tries unknown seed addresses this many times less often.
+/// A metered member tries unknown seed addresses up to this many times less often.
 const METERED_PATIENCE: u32 = 120;
+/// Its pause grows with this part of the time for which it has tried. The nodes of a new shop meet each other before their hub is up.
+const METERED_PAUSE_SHARE: u32 = 8;
 
 #[derive(Debug)]
 pub(super) struct Joining {
     /// Addresses of the seed nodes.
     seeds: Vec<Address>,
+    /// The start of the node, or the last change of `seeds`.
+    seeds_since: Instant,
     failures: u32,
     /// Whether a member's table has arrived in this run.
     pub(super) has_table: bool,
@@ -63,6 +67,7 @@ impl Joining {
         seeds.dedup();
         Joining {
             seeds,
+            seeds_since: now.mono,
             failures: 0,
             has_table: false,
             has_withdrawn: false,
@@ -116,6 +121,7 @@ impl Membership {
     pub fn join(&mut self, now: Now, address: Address) {
         if address != self.me.address && !self.joining.seeds.contains(&address) {
             self.joining.seeds.push(address);
+            self.joining.seeds_since = now.mono;
         }
         // An operator who tries again wants to see the reason again.
         self.joining.refusals.clear();
@@ -129,7 +135,7 @@ impl Membership {
         seeds.sort();
         seeds.dedup();
         if seeds != self.joining.seeds {
-            self.joining.seeds = seeds;
+            (self.joining.seeds, self.joining.seeds_since) = (seeds, now.mono);
             self.joining.failures = 0;
             self.joining.next = Some(now.mono);
         }
@@ -156,8 +162,12 @@ impl Membership {
             out.send_to(address, self.table(true));
         }
         self.joining.failures += 1;
+        let (tried_for, usual) = (now.mono.since(self.joining.seeds_since), self.timing.retry_max);
         let wait = match self.joining.has_table {
-            true => self.timing.retry_max * if out.links.is_sparing() { METERED_PATIENCE } else { 1 },
+            true if out.links.is_sparing() => {
+                (tried_for / METERED_PAUSE_SHARE).clamp(usual, usual * METERED_PATIENCE)
+            }
+            true => usual,
             false => backoff(&self.timing, self.joining.failures, rng) + out.links.patience_with_all(),
         };
         let is_alone = self.joining.is_alone() && self.peers.is_empty();

@@ -147,7 +147,7 @@ fn change_policy(editor: &mut Editor) {
         2 => "history".to_owned(),
         _ => format!("history:{}", editor.rng.pick(&Strategy::ALL).name()),
     };
-    editor.story.config.set_policy(&subject.key, &policy);
+    editor.story.set_policy(&subject.key, &policy);
 }
 
 /// Replaces each request for a string by the like request for another type of data.
@@ -156,7 +156,7 @@ fn change_type(editor: &mut Editor) {
     let data = *editor.rng.pick(&REPLACEMENTS);
     let new = Subject { key: format!("{}/{}", data.key, old.key), data };
     if let Some(policy) = data.policy {
-        editor.story.config.set_policy(data.key, policy);
+        editor.story.set_policy(data.key, policy);
     }
     for Timed { at, step } in std::mem::take(&mut editor.story.timeline) {
         let (node, steps) = match &step {

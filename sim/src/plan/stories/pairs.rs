@@ -38,7 +38,7 @@ pub(crate) fn pair_run(seed: u64) -> Scenario {
     story.config.tombstone_grace = Some(TOMBSTONE_GRACE);
     let mut editor = Editor::new(story, Draws::of(seed, "pairs"));
     if let Some(policy) = data.policy {
-        editor.story.config.set_policy(data.key, policy);
+        editor.story.set_policy(data.key, policy);
     }
 
     let mut at = editor.insert(START, data.writes[0], &cast(0, data));

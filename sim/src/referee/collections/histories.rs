@@ -66,7 +66,7 @@ impl NodeHistories {
             }
         }
         let is_plain = |name: &String| {
-            let policy = Key::new(name.clone().into_bytes()).map(|key| scenario.config.policies.of(&key));
+            let policy = Key::new(name.clone().into_bytes()).map(|key| scenario.last_policies().of(&key));
             !written.contains(name.as_bytes()) && policy.is_ok_and(|policy| !policy.keeps_concurrent())
         };
         groups.retain(|it| it.users.len() == 1 && !it.users.contains(&None) && it.keys.iter().all(is_plain));

@@ -15,6 +15,7 @@ use super::nodes::{NodePower, SimNode};
 use super::progress::RunState;
 use crate::check::promises::{HELD, L_MOVE, REPLY};
 use crate::check::{Dump, Finding, Phase, Site, placed};
+use crate::scenario::process::POLICIES;
 use crate::scenario::{Boundary, PlacementStep, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
@@ -91,22 +92,31 @@ impl Harness {
             self.oracle.set_sizes(rules, size_of);
         }
         let node = &mut self.nodes[number];
-        let at_once =
-            || StartRules { present: node.configured_rules(&self.scenario.config.policies), next: None };
+        node.rules_at_start = node.configured_rules(&self.scenario.config.policies);
+        let at_once = || StartRules { present: node.rules_at_start.clone(), next: None };
         let StartRules { present, next } = node.start_rules.clone().unwrap_or_else(at_once);
         node.placement = PlacementSettings { placement: present.placement, ..node.next_placement.clone() };
-        node.configured_placement = node.next_placement.placement.clone();
         (node.settings.policies, node.settings.next_rules) = (present.policies, next.map(Box::new));
         (node.start_rules, node.is_leaving) = (None, false);
         self.oracle.started(&node.name, &node.placement.placement, has_past);
         self.partitions.restarted(number, &node.name);
     }
 
+    /// Gives the last policies to the nodes whose configuration lacks them.
+    pub(super) fn finish_policies(&mut self) {
+        if let Some(last) = self.scenario.last_setting(POLICIES) {
+            for node in &mut self.nodes {
+                node.named.insert(POLICIES.into(), last.clone());
+            }
+        }
+    }
+
     /// Restarts the nodes that run with earlier rules. A removed node that still runs is a member again after its restart.
     pub(super) fn finish_placement(&mut self) {
-        for (number, node) in self.nodes.iter().enumerate().filter(|_| self.oracle.has_rules()) {
-            let is_outdated = node.configured_placement != node.next_placement.placement;
-            if node.power == NodePower::On && node.copy.is_none() && (is_outdated || node.is_removed) {
+        for (number, node) in self.nodes.iter().enumerate() {
+            let is_outdated = node.rules_at_start != node.configured_rules(&self.scenario.config.policies);
+            let is_removed = node.is_removed && self.oracle.has_rules();
+            if node.power == NodePower::On && node.copy.is_none() && (is_outdated || is_removed) {
                 self.orders.extend([Order::Crash(number, Boundary::BetweenTurns), Order::Start(number)]);
             }
         }
@@ -239,8 +249,7 @@ impl Harness {
         }
         let imports_into_partitions = self.imports_only_into_partitions();
         for (node, disk) in running {
-            let outside =
-                imports_into_partitions.then(|| placed::judge_seen(disk, &self.scenario.config.policies));
+            let outside = imports_into_partitions.then(|| placed::judge_seen(disk, &self.policies));
             if let Some(finding) = placed::judge_keys(disk).or(outside.flatten()) {
                 self.report(at, site, Some(self.number(node)), finding);
             }

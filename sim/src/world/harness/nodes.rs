@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::config::Config;
-use reknit::model::{ClusterRules, Mode, Placement, Policies};
+use reknit::model::{ClusterRules, Mode, Policies};
 use reknit::node::Settings;
 use reknit::node::rules::StartRules;
 use reknit::partitioned::PlacementSettings;
@@ -13,7 +13,7 @@ use reknit_actor_sim::parts::disk_timing::DiskTiming;
 
 use super::notary::SimCertificates;
 use crate::clocks::MachineClock;
-use crate::scenario::process::node_config;
+use crate::scenario::process::{POLICIES, node_config};
 use crate::scenario::{Point, Scenario};
 use crate::world::settings::adopt;
 
@@ -25,15 +25,15 @@ pub struct SimNode {
     pub name: String,
     pub settings: Settings,
     /// The settings of its next start that the scenario passes on as text.
-    named: BTreeMap<String, String>,
+    pub(super) named: BTreeMap<String, String>,
     /// The configuration with which the node last started.
     pub config: Config,
     /// The placement with which the node last started.
     pub placement: PlacementSettings,
     /// The placement of its next start.
     pub next_placement: PlacementSettings,
-    /// The placement rules of its configuration at its last start. It may run with former ones.
-    pub(super) configured_placement: Placement,
+    /// The rules of its configuration at its last start. It may run with former ones.
+    pub(super) rules_at_start: ClusterRules,
     /// The rules of the start that is about to happen, if the node has chosen them by its disk.
     pub(super) start_rules: Option<StartRules>,
     /// Whether the node hands off its partitions in order to leave.
@@ -106,7 +106,7 @@ impl SimNode {
             config: node_config(&scenario.config.named).expect(CHECKED),
             next_placement: placement.clone(),
             placement,
-            configured_placement: Placement::default(),
+            rules_at_start: ClusterRules::default(),
             start_rules: None,
             is_leaving: false,
             copy: None,
@@ -140,7 +140,7 @@ impl SimNode {
     /// The rules in the configuration of its next start. `shared` are the policies of the scenario.
     pub(super) fn configured_rules(&self, shared: &Policies) -> ClusterRules {
         let own =
-            self.named.contains_key("policies").then(|| node_config(&self.named).expect(CHECKED).policies);
+            self.named.contains_key(POLICIES).then(|| node_config(&self.named).expect(CHECKED).policies);
         ClusterRules {
             policies: own.unwrap_or_else(|| shared.clone()),
             placement: self.next_placement.placement.clone(),

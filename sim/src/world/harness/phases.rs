@@ -167,6 +167,7 @@ impl Harness {
         self.witness_clocks(at);
         (0..self.nodes.len()).for_each(|node| self.readmit(node));
         self.stop_copies();
+        self.finish_policies();
         self.start_all();
         self.finish_upgrade(at);
         self.finish_placement();

@@ -25,7 +25,7 @@ impl Harness {
             Step::Put { node, key, value, options } => {
                 let expected = options.expect.map_or(ExpectedReply::Any, ExpectedReply::Status);
                 let (node, context) = (self.number(node), self.context(key, options));
-                let policies = self.scenario.config.policies.clone();
+                let policies = self.policies.clone();
                 let request = |key: Key| match policies.of(&key) {
                     Policy::Counter => requests::put_counter(key, value, options),
                     _ => requests::with_condition(requests::put(key, value, options, None), context),

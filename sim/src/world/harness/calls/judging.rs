@@ -293,7 +293,7 @@ impl Harness {
             kind: &open.call.kind,
             scope: &start.scope,
             guards: &start.guards,
-            policies: &self.scenario.config.policies,
+            policies: &self.policies,
             censuses: after.as_ref().map(|after| (&start.census, after)),
             owed: &start.owed,
             written: &written,

@@ -33,8 +33,8 @@ pub(super) fn settings_of(scenario: &Scenario, node: &reknit::node::Settings) ->
     let may_lag = bytes > BYTES_MAX || config.disk_size.is_some() || scenario.disks.past_starts > 0;
     Settings {
         nodes: scenario.all_nodes().cloned().collect(),
-        policies: config
-            .policies
+        policies: scenario
+            .last_policies()
             .rules()
             .map(|(prefix, policy)| (prefix.to_vec().into(), policy_of(policy)))
             .collect(),
