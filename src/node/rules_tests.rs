@@ -31,10 +31,11 @@ fn open(disk: Tables, configured: &ClusterRules) -> Node<Memory> {
     Node::open(Memory::new(disk), settings, [1; 32], NOW).unwrap()
 }
 
-fn ask(node: &mut Node<Memory>, request: Request) -> Reply {
+/// `None` if the request waits for a peer.
+fn ask(node: &mut Node<Memory>, request: Request) -> Option<Reply> {
     node.handle(NOW, Input::Request { id: RequestId(1), request }).unwrap();
     let reply = |output| if let Output::Reply { reply, .. } = output { Some(reply) } else { None };
-    node.flush(NOW).unwrap().outputs.into_iter().find_map(reply).unwrap()
+    node.flush(NOW).unwrap().outputs.into_iter().find_map(reply)
 }
 
 fn put(name: &str, value: &'static str) -> Request {
@@ -80,7 +81,9 @@ fn a_disk_of_an_earlier_release_finds_its_former_policies_by_those_of_its_member
 #[test]
 fn only_values_for_the_changed_prefix_wait() {
     let mut node = open(disk("a b"), &with_policy("cart/", Policy::Siblings));
-    let Reply::Refused(refusal) = ask(&mut node, put("cart/ann", "tea")) else { panic!("it took the value") };
+    let Some(Reply::Refused(refusal)) = ask(&mut node, put("cart/ann", "tea")) else {
+        panic!("it took the value")
+    };
     assert!(refusal.to_string().contains("the new rules for `cart/` wait for b"), "{refusal}");
 
     let delete = Request::Delete {
@@ -89,10 +92,11 @@ fn only_values_for_the_changed_prefix_wait() {
         ack: Ack::Local,
         timeout: Duration::ZERO,
     };
-    for request in [delete, put("carts", "tea"), Request::Get { key: key("cart/ann") }] {
+    for request in [delete, put("carts", "tea")] {
         let reply = ask(&mut node, request);
-        assert!(!matches!(reply, Reply::Refused(_)), "{reply:?}");
+        assert!(matches!(reply, Some(Reply::Written { .. })), "{reply:?}");
     }
+    assert!(node.refuses_for_rules(&Request::Get { key: key("cart/ann") }).is_none());
 }
 
 #[test]
@@ -103,7 +107,7 @@ fn a_key_that_does_not_fit_refuses_the_first_start_but_only_delays_a_node_that_h
     let mut node = open(disk("a b"), &configured);
     // The write of a member that lacks the rule.
     node.settings.next_rules = None;
-    assert!(matches!(ask(&mut node, put("hits/a", "many")), Reply::Written { .. }));
+    assert!(matches!(ask(&mut node, put("hits/a", "many")), Some(Reply::Written { .. })));
 
     let node = open(node.into_store().power_loss(), &configured);
     assert!(node.rule_wait().unwrap().obstacle.unwrap().contains("hits/a"));
