@@ -317,6 +317,6 @@
   edits:
     - file: src/protocol/membership/rule_change.rs
       find: |
-        if member.policies == self.former && member.next_rules() != Some(self.next) {
+        if shares_former && member.next_rules() != Some(self.next) {
       replace: |
-        if member.policies == self.former && member.next_rules() != Some(self.next) && !(IS_ON && member.state == MemberState::Down) {
+        if shares_former && member.next_rules() != Some(self.next) && !(IS_ON && member.state == MemberState::Down) {

@@ -90,7 +90,7 @@ impl RuleWait {
             }
             None => format!(
                 "the new rules for {prefixes} wait for {laggards}; restart these with the `policies` and `placement` of this \
-                 node, or remove those that will not return"
+                 node, see their status if they have these, or remove those that will not return"
             ),
         }
     }

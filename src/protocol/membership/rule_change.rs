@@ -29,7 +29,9 @@ impl RuleChange {
             if member.policies == self.next && matches!(member.quorum, QuorumState::Counted(_)) {
                 return Vec::new();
             }
-            if member.policies == self.former && member.next_rules() != Some(self.next) {
+            // A ship may not have called since the last change became due.
+            let shares_former = member.policies == self.former || member.next_rules() == Some(self.former);
+            if shares_former && member.next_rules() != Some(self.next) {
                 laggards.push(member.id.clone());
             }
         }
@@ -99,6 +101,7 @@ mod tests {
             (member("b", Down, 1, Some(2)), "ship"),
             (member("b", Forgotten, 1, None), "ship"),
             (member("b", Alive, 3, None), "ship"),
+            (member("b", Down, 3, Some(1)), "b ship"),
             (member("new", Alive, 2, None), "ship"),
             (member("b", Down, 2, None), ""),
         ];
