@@ -14,7 +14,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 use super::spreading::Recipient;
 use super::{HeldPartition, PartitionedNode, STREAM_CREDIT};
 use crate::model::{
-    Address, Candidate, Instant, Member, MemberPlacement, MemberState, NodeId, Now, PartitionId,
+    Address, Candidate, Instant, Member, MemberPlacement, MemberState, Mode, NodeId, Now, PartitionId,
     PartitionView, ReplicaState, Reply, Request,
 };
 use crate::node::{BootstrapStreams, Level, Node, Settings, scan};
@@ -452,8 +452,8 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(())
     }
 
-    /// Reachable members that serve a partition. Nodes that answer this one directly come first, then those of the same zone,
-    /// then owners by their score.
+    /// Reachable members that serve a partition. Nodes that answer this one directly come first, then those that take writes, then
+    /// those of the same zone, then owners by their score. Reads must go where writes go (`own_write_beside_a_full_replica`).
     pub(super) fn serving_members(&self, partition: PartitionId) -> Vec<NodeId> {
         let Some(number) = self.own.placement.number(partition) else { return Vec::new() };
         let Some(owners) = self.owners.get(number) else { return Vec::new() };
@@ -466,7 +466,15 @@ impl<S: Storage> PartitionedNode<S> {
         let rank = |(member, placement): (&Member, &MemberPlacement)| {
             let is_far = zone.is_none() || placement.labels.get("zone") != zone;
             let place = owners.iter().position(|owner| *owner == member.id).unwrap_or(owners.len());
-            (self.links.is_silent(&member.id), member.state, is_far, place, member.id.clone())
+            let takes_no_writes = matches!(member.mode, Mode::ReadOnly | Mode::Draining);
+            (
+                self.links.is_silent(&member.id),
+                member.state,
+                takes_no_writes,
+                is_far,
+                place,
+                member.id.clone(),
+            )
         };
         let mut ranked: Vec<_> = serving.map(rank).collect();
         ranked.sort();

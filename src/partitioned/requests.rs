@@ -4,8 +4,6 @@
 //! asked. A write that may have been carried out is never sent again. A request about many keys is divided into parts, one
 //! for each partition or node. If a part fails because replicas are moving, the whole request is tried again.
 
-use std::collections::BTreeSet;
-
 use itertools::Itertools;
 
 use super::PartitionedNode;
@@ -172,6 +170,7 @@ impl<S: Storage> PartitionedNode<S> {
             prepared: None,
             asked: None,
             asked_at: now.mono,
+            asked_boot: None,
             tried: whole.map(|whole| whole.silent.clone()).unwrap_or_default(),
             refusal: None,
             next: now.mono,
@@ -306,6 +305,7 @@ impl<S: Storage> PartitionedNode<S> {
         }
         forwarded.asked = Some(node.clone());
         forwarded.asked_at = now.mono;
+        forwarded.asked_boot = self.main.membership().member(node).map(|member| member.boot_count);
         self.spreading.forwarded.insert(number, forwarded);
         Ok(())
     }
@@ -448,19 +448,13 @@ impl<S: Storage> PartitionedNode<S> {
         Ok(())
     }
 
-    /// Ends the wait for nodes that are down by now: reads go to another node, and writes fail.
+    /// Ends the wait for nodes that are down by now, or have restarted: reads go to another node, and writes fail.
     pub(super) fn stop_waiting_for_down(&mut self, now: Now) {
-        if self.spreading.forwarded.is_empty() {
-            return;
-        }
-        let members = self.main.membership().others();
-        let down: BTreeSet<&NodeId> =
-            members.filter(|member| member.state >= MemberState::Down).map(|member| &member.id).collect();
-        if down.is_empty() {
-            return;
-        }
         for forwarded in self.spreading.forwarded.values_mut() {
-            if forwarded.asked.as_ref().is_some_and(|node| down.contains(node)) {
+            let asked = forwarded.asked.as_ref().and_then(|node| self.main.membership().member(node));
+            if asked.is_some_and(|it| {
+                it.state >= MemberState::Down || Some(it.boot_count) != forwarded.asked_boot
+            }) {
                 forwarded.next = forwarded.next.min(now.mono + AT_ONCE);
             }
         }

@@ -68,6 +68,8 @@ pub(super) struct Forwarded {
     /// The node that was asked; `None` while there is none.
     pub(super) asked: Option<NodeId>,
     pub(super) asked_at: Instant,
+    /// The boot count that the node had then.
+    pub(super) asked_boot: Option<u64>,
     /// Nodes that have refused the request, or did not answer.
     pub(super) tried: BTreeSet<NodeId>,
     /// The last reason for which a node refused the request.

@@ -98,6 +98,7 @@ pub(super) enum TransactionEnd {
 #[derive(Clone, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 pub(crate) struct KeyMark {
     tag: Option<Uuid>,
+    /// With [`ABSENT_SINCE`], the key has none, and this is the time of the mark.
     deadlines: Vec<Option<WallTime>>,
     /// These also reveal a key that was written and deleted again.
     dots: Option<Vec<Dot>>,
@@ -340,13 +341,21 @@ impl<'a> KeyTransaction<'a> {
         // Garbage collection removes dots, which is no change.
         let has_new_dot =
             now.dots.iter().flatten().any(|dot| mark.dots.as_ref().is_some_and(|dots| !dots.contains(dot)));
-        let has_same_collection = match mark.changed_at {
+        let has_same_rest = match mark.changed_at {
             Some(end) if end & ABSENT_SINCE != 0 => {
-                now.changed_at.is_none() && !self.may_have_had_elements(key, end & !ABSENT_SINCE)?
+                now.changed_at.is_none()
+                    && !self.may_have_had_elements(key, end & !ABSENT_SINCE)?
+                    && !self.has_collected_since(key, mark.deadlines.first().copied().flatten())?
             }
-            changed_at => now.changed_at == changed_at,
+            changed_at => now.changed_at == changed_at && now.deadlines == mark.deadlines,
         };
-        Ok(now.tag == mark.tag && now.deadlines == mark.deadlines && has_same_collection && !has_new_dot)
+        Ok(now.tag == mark.tag && has_same_rest && !has_new_dot)
+    }
+
+    /// Whether a delete from this time or later was collected in the group of a key. A key that came and went has left no trace then.
+    fn has_collected_since(&self, key: &Key, since: Option<WallTime>) -> Result<bool, StoreError> {
+        let latest = self.with_rows(key, |rows| rows::gc_watermark(rows, rows::chunk(key)))?;
+        Ok(latest.zip(since).is_none_or(|(latest, since)| latest.millis >= since.0))
     }
 
     /// Whether an element of a key was written after a place of the change log. An emptied collection leaves only its tombstones.
@@ -377,7 +386,8 @@ impl<'a> KeyTransaction<'a> {
             let last = rows.scan(Table::Log, (Bound::Unbounded, Bound::Unbounded), 1, true)?.pop();
             Ok(last.and_then(|(at, _)| at.first_chunk().copied()).map_or(0, u64::from_be_bytes))
         };
-        Ok(KeyMark { changed_at: self.with_rows(key, last_change)?.map(|end| end | ABSENT_SINCE), ..mark })
+        let Some(end) = self.with_rows(key, last_change)? else { return Ok(mark) };
+        Ok(KeyMark { changed_at: Some(end | ABSENT_SINCE), deadlines: vec![Some(self.now())], ..mark })
     }
 
     /// The state of a key before the transaction.

@@ -127,6 +127,24 @@ fn of_the_transactions_that_watch_one_queue_only_one_runs() {
 }
 
 #[test]
+fn a_watch_notices_a_key_that_came_and_went_also_after_its_garbage_collection() {
+    let cluster = TestCluster::new(4, 1, &config(&[("tombstone_grace", "1s")]));
+    for (change, reply) in
+        [("SADD k a | SREM k a", "*-1"), ("SET k 1 | DEL k", "*-1"), ("SET x 1 | DEL x", "*0")]
+    {
+        let mut session = service(&cluster, 0).connect();
+        cluster.run(ask_session(&mut session, "WATCH k"));
+        ask(&cluster, 0, change);
+        cluster.advance(60 * SECOND);
+        assert_eq!(
+            cluster.run(ask_session(&mut session, "MULTI | EXEC")),
+            format!("+OK {reply}"),
+            "{change}"
+        );
+    }
+}
+
+#[test]
 #[cfg(feature = "lua")]
 fn a_script_travels_with_its_database_and_source() {
     for cluster in clusters(5) {

@@ -72,8 +72,10 @@ impl<S: Storage> Node<S> {
         holders: impl FnOnce() -> Vec<Option<NodeId>>,
     ) -> bool {
         let (now, links) = (host.cx.now.mono, host.links());
-        // A new link counts as far until it is measured, but near nodes must keep their order from the start.
-        let is_far = |peer: &NodeId| links.is_known_as_far(peer) || links.is_cut_off(peer);
+        // A new link counts as far until it is measured, but near nodes must keep their order from the start. A metered
+        // node needs no measurement, and gets none if it starts without its line.
+        let is_far =
+            |peer: &NodeId| links.is_metered_here() || links.is_known_as_far(peer) || links.is_cut_off(peer);
         let has_far_rival = self.rivals(now).any(|peer| is_far(&peer.id));
         if !has_far_rival || self.claim_state(now) == ClaimState::Held {
             return false;

@@ -139,6 +139,11 @@ impl LinkView {
         self.is_far(peer) && !self.reaches(peer)
     }
 
+    /// Whether this node has the setting `metered`, which makes all its paths far.
+    pub(crate) fn is_metered_here(&self) -> bool {
+        self.linking == Linking::Metered
+    }
+
     pub(crate) fn is_metered(&self, peer: &NodeId) -> bool {
         self.link(peer).is_some_and(|link| link.is_metered)
     }
