@@ -59,6 +59,8 @@ pub mod storage;
 pub mod protocol;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod collections;
+#[doc(hidden)]
+pub mod explain;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod node;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]

@@ -13,6 +13,7 @@ const LAYERS: &[&str] = &[
     "storage",
     "protocol",
     "collections",
+    "explain",
     "node",
     "partitioned",
     "testing",

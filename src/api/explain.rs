@@ -12,9 +12,10 @@ use uuid::Uuid;
 use super::media::json;
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
-use crate::model::{Decision, Key, Reply, Request, Strategy, Version};
-use crate::old_names;
+use crate::explain::{Account, AccountLine, Cast, KeyFacts, RowFacts, explain};
+use crate::model::{Decision, Key, MemberView, PartitionId, Reply, Request, Strategy, Version};
 use crate::store::{KeyRow, OpenPoll, VersionRole};
+use crate::{old_names, text};
 
 /// The rule of a decision that further votes can change.
 const OPEN_POLL: &str = "open poll";
@@ -29,6 +30,21 @@ pub(super) struct Explained {
     versions: Vec<ExplainedVersion>,
     /// This node's decisions between versions of the key since its start, the latest first.
     decisions: Vec<ExplainedDecision>,
+    /// The partition of the key, if a placement rule covers it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partition: Option<String>,
+    /// The result of a read, in the words of `reknit explain`.
+    shown: String,
+    /// The reasons for that result.
+    why: Vec<ExplainedReason>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "Reason")]
+struct ExplainedReason {
+    /// One word, such as `written` or `beats`.
+    label: &'static str,
+    text: String,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -61,12 +77,16 @@ struct StoredVersion {
     #[serde(skip_serializing_if = "Option::is_none")]
     vote_winner: Option<String>,
     author: String,
+    /// The member that has written it, also before its last start; otherwise `an unknown node`.
+    author_name: String,
     author_joined: u64,
     seq: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    expires_at: Option<u64>,
 }
 
 impl StoredVersion {
-    fn of(version: &Version) -> StoredVersion {
+    fn of(version: &Version, cast: &Cast) -> StoredVersion {
         StoredVersion {
             uuid: version.uuid(),
             timestamp: version.stamp.millis,
@@ -76,18 +96,20 @@ impl StoredVersion {
             vote_winner: version.vote_winner.map(|dot| dot.to_string()),
             author: version.dot.origin.to_string(),
             author_joined: version.author_joined.0,
+            author_name: cast.author(version),
             seq: version.dot.seq,
+            expires_at: version.expires_at.map(|at| at.0),
         }
     }
 }
 
 impl ExplainedDecision {
-    fn of(decision: &Decision) -> ExplainedDecision {
+    fn of(decision: &Decision, cast: &Cast) -> ExplainedDecision {
         let Decision { winner, loser, rule } = decision;
         ExplainedDecision {
             rule: rule.to_string(),
-            winner: StoredVersion::of(winner),
-            loser: StoredVersion::of(loser),
+            winner: StoredVersion::of(winner, cast),
+            loser: StoredVersion::of(loser, cast),
         }
     }
 }
@@ -104,26 +126,44 @@ impl ApiState {
             decisions.insert(0, Decision { winner: leader, loser: ballot, rule: OPEN_POLL.into() });
         }
         let (state, row) = (Arc::clone(self), self.store.row(key).await?);
-        self.store.heavy(move |_| Ok(state.explained(&row, &decisions))).await?
+        let mut cast = Cast::new(|millis| text::time(millis).unwrap_or_default());
+        for MemberView { member, .. } in self.members().await? {
+            cast.add_member(member.id.as_str(), member.joined, member.origin);
+        }
+        cast.learn_origins(row.versions());
+        self.store.heavy(move |_| Ok(state.explained(&row, &decisions, &cast))).await?
     }
 
-    fn explained(&self, row: &KeyRow, decisions: &[Decision]) -> Result<Response, Problem> {
+    fn explained(&self, row: &KeyRow, decisions: &[Decision], cast: &Cast) -> Result<Response, Problem> {
         let KeyRow { key, policy, .. } = row;
+        let rows = [(key.clone(), RowFacts::of_node(row.versions().to_vec(), decisions))].into();
+        let mut account =
+            explain(&KeyFacts { key: key.clone(), policy: *policy, millis: row.millis, rows }, None, cast);
+        if row.is_corrupt() {
+            account = Account { shown: "unknown".to_owned(), ..Account::default() };
+            account.say("corrupt", "its record fails its checksum".to_owned());
+        }
+        let reason = |AccountLine { label, text }| ExplainedReason { label, text };
         let document = Explained {
             key: key.to_string(),
             node: self.app.info.id.as_str().to_owned(),
             policy: policy.name(),
             strategy: policy.strategy().map(Strategy::name),
-            versions: explain_versions(row),
-            decisions: decisions.iter().map(ExplainedDecision::of).collect(),
+            versions: explain_versions(row, cast),
+            decisions: decisions.iter().map(|decision| ExplainedDecision::of(decision, cast)).collect(),
+            partition: Some(self.store.partition_of(key))
+                .filter(|it| *it != PartitionId::UNPLACED)
+                .map(|it| it.to_string()),
+            shown: account.shown,
+            why: account.lines.into_iter().map(reason).collect(),
         };
         Ok(json(&old_names::http::with_fields(old_names::http::EXPLAIN, &document)))
     }
 }
 
-fn explain_versions(row: &KeyRow) -> Vec<ExplainedVersion> {
+fn explain_versions(row: &KeyRow, cast: &Cast) -> Vec<ExplainedVersion> {
     let explain = |(version, VersionRole { fate, replaces }): (&Version, VersionRole)| ExplainedVersion {
-        version: StoredVersion::of(version),
+        version: StoredVersion::of(version, cast),
         fate,
         replaces,
     };

@@ -94,7 +94,7 @@ use routes::{KEY_ROUTE, OPENAPI_PATH, ROUTES, RouteGroup};
 pub(crate) use sizes::{KeysSize, LARGEST_MAX, NamedSize, SizesPage};
 pub(crate) use starting::starting_router;
 pub use state::{ApiState, App, Info};
-pub(crate) use transfer::{exported_key, write_line as write_export_line};
+pub(crate) use transfer::{exported_key, exported_row, write_line as write_export_line};
 pub(crate) use trouble_log::log_troubles;
 pub(crate) use troubles::span_text;
 

@@ -114,6 +114,13 @@ impl ExportedKey {
     }
 }
 
+/// The key and the versions in a line of an export, as they stand there.
+pub(crate) fn exported_row(line: &str) -> Result<(Key, Vec<Version>), String> {
+    let ExportedKey { key, versions } = serde_json::from_str(line).map_err(|error| error.to_string())?;
+    let versions = versions.into_iter().map(ExportedVersion::version).collect::<Result<_, _>>()?;
+    Ok((exported_key(&key).map_err(|error| error.to_string())?, versions))
+}
+
 /// The key of a line. Only here can it be that of a collection's row.
 pub(crate) fn exported_key(path: &str) -> Result<Key, KeyError> {
     Key::from_path(path).or_else(|error| {

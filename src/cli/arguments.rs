@@ -10,6 +10,7 @@ use encoding_rs::Encoding;
 use super::backup::{BackupArguments, RestoreArguments};
 use super::bench::Bench;
 use super::check::CheckArguments;
+use super::explain::ExplainArguments;
 use super::keys::{self, KeyPrefix};
 use super::options::{OutputFormat, Resolution, duration};
 use super::serve::ServeArguments;
@@ -256,12 +257,8 @@ pub enum ClientCommand {
     },
     /// List the writes that have not left this node yet
     Unsent,
-    /// Show the versions of a key on every member, the winner first
-    Explain {
-        /// The key, such as users/john
-        #[arg(value_parser = keys::parse_key())]
-        key: Key,
-    },
+    /// Show the versions of a key on every member, and say why each member shows its value
+    Explain(ExplainArguments),
     /// Compare the node with a peer now, and repair the differences
     Sync {
         /// The name of the peer

@@ -90,7 +90,7 @@ impl ClientSession {
                 show(output, &answer, conflicts_table)
             }
             ClientCommand::Unsent => super::unsent::unsent(client, output),
-            ClientCommand::Explain { key } => explain::explain(client, output, key),
+            ClientCommand::Explain(arguments) => explain::explain(client, output, arguments),
             ClientCommand::Sync { peer, prefix, dry_run } => {
                 let mut parameters = vec![("peer", peer.clone().into_bytes()), ("prefix", prefix.0.clone())];
                 parameters.extend(dry_run.then(|| ("dry_run", b"true".to_vec())));

@@ -129,10 +129,7 @@ pub fn text(row: &Json, name: &str) -> String {
 
 /// Formats milliseconds since 1970 in UTC.
 pub fn time_text(millis: Option<u64>) -> String {
-    let millis = millis.and_then(|millis| i64::try_from(millis).ok());
-    let time = millis.and_then(|millis| jiff::Timestamp::from_millisecond(millis).ok());
-    // Always three decimals, so that columns align and sort by time.
-    time.map(|time| format!("{time:.3}")).unwrap_or_default()
+    millis.and_then(crate::text::time).unwrap_or_default()
 }
 
 /// A size with a unit, such as `12.3 MB`.

@@ -405,7 +405,11 @@ impl Store {
 
     /// Whether this node may not hold a key.
     pub(super) fn is_placed(&self, key: &Key) -> bool {
-        self.0.placement.partition_of(key.as_bytes()) != PartitionId::UNPLACED
+        self.partition_of(key) != PartitionId::UNPLACED
+    }
+
+    pub(crate) fn partition_of(&self, key: &Key) -> PartitionId {
+        self.0.placement.partition_of(key.as_bytes())
     }
 
     /// The partitions that can contain keys with a prefix.

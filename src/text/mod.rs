@@ -17,6 +17,13 @@ pub use reknit_actor::parts::printable;
 /// The byte order mark. Editors on Windows write it at the start of a file.
 pub(crate) const MARK: char = '\u{FEFF}';
 
+/// Milliseconds since 1970 as a time in UTC. It always has three decimals, so that columns align and sort by time.
+#[cfg(feature = "server")]
+pub(crate) fn time(millis: u64) -> Option<String> {
+    let time = jiff::Timestamp::from_millisecond(i64::try_from(millis).ok()?).ok()?;
+    Some(format!("{time:.3}"))
+}
+
 /// Reads a text file of at most `bytes_max` bytes, also from a pipe, or from standard input for `-`. The text has no
 /// byte order mark, and its lines end with `\n`. A pipe is read once, and later calls return the same text.
 ///

@@ -10,8 +10,8 @@ use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::ranking::Burden;
 use crate::model::{
-    Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request, RowDamage,
-    Stamp, Version, WallTime,
+    Decision, Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request,
+    RowDamage, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
@@ -271,6 +271,14 @@ pub struct VoteCount {
     pub(crate) loser: Version,
     /// Whether any other value had as many votes as the winner.
     pub(crate) is_tie: bool,
+}
+
+impl VoteCount {
+    /// The key, and the decision about it.
+    pub fn decision(&self) -> (&Key, Decision) {
+        let rule = if self.is_tie { "older author" } else { "votes" };
+        (&self.key, Decision { winner: self.winner.clone(), loser: self.loser.clone(), rule: rule.into() })
+    }
 }
 
 /// Ends a step of a stream.

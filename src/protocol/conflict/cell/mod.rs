@@ -87,6 +87,12 @@ pub(crate) fn joined(policy: Policy, versions: &[Version], millis: u64) -> Optio
     Some(Cow::Owned(version))
 }
 
+/// The cell that a version of any kind stands for, and its value without the increments.
+pub(crate) fn with_base_value(policy: Policy, version: &Version) -> (Cell, Option<bytes::Bytes>) {
+    let state::CellState { cell, value, .. } = state::CellState::of(policy, version);
+    (cell, value.map(|value| value.bytes))
+}
+
 /// The time of the latest write or increment that counts in a version.
 pub(crate) fn last_change(version: &Version) -> Option<u64> {
     let Some(cell) = of(version) else { return Some(version.stamp.millis) };

@@ -90,7 +90,7 @@ impl Dag {
     }
 
     /// The first transactions of the branches of each fork, by rank.
-    pub(super) fn forks(&self) -> impl Iterator<Item = &[usize]> {
+    pub(crate) fn forks(&self) -> impl Iterator<Item = &[usize]> {
         std::iter::once(&self.roots)
             .chain(&self.children)
             .map(Vec::as_slice)

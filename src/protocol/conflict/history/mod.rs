@@ -15,6 +15,7 @@ pub mod transaction;
 pub mod view;
 
 pub use dag::{Dag, Hidden};
+pub(crate) use rank::{BranchOrder, branch_order};
 pub use transaction::{Transaction, is_well_formed};
 pub use view::{Fate, State, View, state_at};
 

@@ -40,23 +40,55 @@ pub(super) fn sort_branches(dag: &mut Dag) {
     let (mut roots, mut children) = (std::mem::take(&mut dag.roots), std::mem::take(&mut dag.children));
     let marks = majority_edits(dag);
     let sides = Sides::of(dag);
-    let rank = |&branch: &usize| {
-        let in_branch = marks.iter().filter(|(_, at)| dag.is_above(*at, branch));
-        let mut majority_edits: Vec<Stamp> = in_branch.map(|(stamp, _)| *stamp).collect();
-        majority_edits.dedup();
-        let side = sides.side_of(branch);
-        BranchRank {
-            majority_edits: Reverse(majority_edits),
-            members_of_side: Reverse(sides.members.get(&side).map_or(0, BTreeSet::len)),
-            oldest_of_side: dag.age_of(side),
-            members_within_side: Reverse(sides.within.get(&branch).map_or(0, BTreeSet::len)),
-            age: dag.age_of(branch),
-        }
-    };
+    let rank = |&branch: &usize| rank_of(dag, &marks, &sides, branch);
     for branches in std::iter::once(&mut roots).chain(&mut children).filter(|branches| branches.len() > 1) {
         branches.sort_by_cached_key(rank);
     }
     (dag.roots, dag.children) = (roots, children);
+}
+
+fn rank_of(dag: &Dag, marks: &[(Stamp, usize)], sides: &Sides, branch: usize) -> BranchRank {
+    let in_branch = marks.iter().filter(|(_, at)| dag.is_above(*at, branch));
+    let mut majority_edits: Vec<Stamp> = in_branch.map(|(stamp, _)| *stamp).collect();
+    majority_edits.dedup();
+    let side = sides.side_of(branch);
+    BranchRank {
+        majority_edits: Reverse(majority_edits),
+        members_of_side: Reverse(sides.members.get(&side).map_or(0, BTreeSet::len)),
+        oldest_of_side: dag.age_of(side),
+        members_within_side: Reverse(sides.within.get(&branch).map_or(0, BTreeSet::len)),
+        age: dag.age_of(branch),
+    }
+}
+
+/// The first difference between two branches of a fork.
+pub(crate) enum BranchOrder {
+    MajorityEdit,
+    /// The members that had each branch, or its side, first.
+    Members(Vec<u64>, Vec<u64>),
+    /// The side of the first branch has another one, which begins with this transaction of its oldest author.
+    OlderSide(usize),
+    OlderAuthor,
+}
+
+/// Why the branch that begins with `first` ranks before the one that begins with `next`.
+pub(crate) fn branch_order(dag: &Dag, first: usize, next: usize) -> BranchOrder {
+    let (marks, sides) = (majority_edits(dag), Sides::of(dag));
+    let [ours, theirs] = [first, next].map(|branch| rank_of(dag, &marks, &sides, branch));
+    let [our_side, their_side] = [first, next].map(|branch| sides.side_of(branch));
+    let members =
+        |of: &BTreeMap<usize, BTreeSet<u64>>, at| of.get(&at).into_iter().flatten().copied().collect();
+    if ours.majority_edits != theirs.majority_edits {
+        BranchOrder::MajorityEdit
+    } else if ours.members_of_side != theirs.members_of_side {
+        BranchOrder::Members(members(&sides.members, our_side), members(&sides.members, their_side))
+    } else if our_side != their_side && our_side != first {
+        BranchOrder::OlderSide(our_side)
+    } else if our_side == their_side && ours.members_within_side != theirs.members_within_side {
+        BranchOrder::Members(members(&sides.within, first), members(&sides.within, next))
+    } else {
+        BranchOrder::OlderAuthor
+    }
 }
 
 /// The timestamps of the majority edits, the latest first. Each stands at its own transaction, or at the first ones that repeat it.

@@ -1,0 +1,23 @@
+//! Says why a node shows a value, in the names of nodes and in values.
+//!
+//! The simulator, `reknit explain` and the page of a node all gather [`KeyFacts`] in their own way, and get their words here.
+//! [`replay`] turns such facts into a scenario.
+
+mod account;
+mod cast;
+mod elements;
+mod facts;
+mod forks;
+mod lacks;
+pub mod replay;
+mod rows;
+mod writes;
+
+pub use account::{Account, AccountLine};
+pub use cast::{Cast, TrueWrite, span_text, value_text, write_id};
+pub use elements::explain;
+pub use facts::{KeyFacts, RowFacts};
+pub use lacks::{Lack, lacks};
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,88 @@
+//! Writes a scenario in which a key ends with the same value by the same rule.
+//!
+//! Nodes keep no record of their outages. So the story is not what happened: it is a short one that leads to the same versions,
+//! with the same authors, the same order of timestamps, the same votes and the same sides. It says so in its comments.
+
+mod histories;
+mod story;
+mod values;
+
+use super::cast::Cast;
+use super::elements::{explain, row_of_element};
+use super::facts::{KeyFacts, RowFacts};
+use crate::model::{Key, Policy};
+use crate::protocol::conflict::{cell, history, order, siblings};
+use story::Story;
+
+/// The facts of several members as those of one node that has heard from all of them. `None` without any.
+pub fn merged(all: &[&KeyFacts]) -> Option<KeyFacts> {
+    let mut merged = KeyFacts { rows: Default::default(), ..(*all.first()?).clone() };
+    for (key, theirs) in all.iter().flat_map(|facts| &facts.rows) {
+        let policy = if *key == merged.key { merged.policy } else { Policy::Lww };
+        let row = merged.rows.entry(key.clone()).or_default();
+        let both = [&row.held[..], &theirs.held].concat();
+        row.held = match policy {
+            Policy::Siblings => siblings::merge(&row.held, &theirs.held),
+            Policy::History(_) => history::merge(&row.held, &theirs.held),
+            _ if policy == Policy::Counter || cell::applies(policy, &both) => {
+                cell::merge(policy, &row.held, &theirs.held)
+            }
+            _ => order::greatest(&both).into_iter().cloned().collect(),
+        };
+        // Held versions come first, because only they are sure to have their values.
+        row.met.splice(0..0, both.into_iter().filter(|version| !row.held.contains(version)));
+        row.met.extend(theirs.met.iter().cloned());
+        row.polls.extend(theirs.polls.iter().cloned());
+    }
+    Some(merged)
+}
+
+/// The choices of the one who asks for a scenario.
+#[derive(Clone, Debug, Default)]
+pub struct ReplayOptions {
+    /// The element of a collection that the scenario is about.
+    pub element: Option<Vec<u8>>,
+    /// Whether other values take the place of the true ones.
+    pub hides_values: bool,
+    /// What the caller could not find out, each as a sentence.
+    pub unknown: Vec<String>,
+}
+
+/// The text of a scenario for the [`merged`] facts of a key, with the members of `cast`.
+///
+/// # Errors
+/// The facts have no version, or they are those of a whole collection.
+pub fn scenario(facts: &KeyFacts, cast: &Cast, options: &ReplayOptions) -> Result<String, String> {
+    let account = explain(facts, options.element.as_deref(), cast);
+    let mut story = Story::new(cast, options);
+    let (policy, row) = subject(facts, options.element.as_deref(), &mut story)?;
+    let ending = match policy {
+        Policy::Lww | Policy::Counter => values::tell_last_write(&mut story, policy, row, facts.millis),
+        Policy::Siblings => values::tell_siblings(&mut story, row, facts.millis),
+        Policy::History(strategy) => histories::tell(&mut story, strategy, row),
+    };
+    Ok(story.into_text(&facts.key, policy, &ending, &account.rules))
+}
+
+fn subject<'a>(
+    facts: &'a KeyFacts,
+    element: Option<&[u8]>,
+    story: &mut Story<'_>,
+) -> Result<(Policy, &'a RowFacts), String> {
+    let has_versions = |row: &&RowFacts| history::transactions(&row.held).next().is_some();
+    let is_element = |key: &Key| key.element().is_some();
+    if let Some(name) = element {
+        story.admit("The element is played as a key of its own, without the deadline of its collection.");
+        let row = row_of_element(facts, name).filter(has_versions);
+        return row
+            .map(|row| (Policy::Lww, row))
+            .ok_or_else(|| "no member has a version of this element".to_owned());
+    }
+    match facts.rows.get(&facts.key).filter(has_versions) {
+        Some(row) => Ok((facts.policy, row)),
+        None if facts.rows.keys().any(is_element) => {
+            Err("the key holds a collection; name one of its elements".to_owned())
+        }
+        None => Err("no member has a version of this key".to_owned()),
+    }
+}
