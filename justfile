@@ -43,6 +43,10 @@ sim *args:
     many=' -*(seeds[= ]|scenarios |pairs |partitions |searches |members |shrink )|scenarios/long/' profile=dev
     if [[ " $* " =~ $many || -e ${CARGO_TARGET_DIR:-target}/checked/sim ]]; then profile=checked; fi
     [[ -e ${CARGO_TARGET_DIR:-target}/${profile/dev/debug}/sim ]] && quiet=--quiet || quiet=
+    if [[ " $* " =~ world[=\ ]real && -z ${SIM_PROGRAM-} ]]; then
+        cargo build --quiet --bin reknit
+        export SIM_PROGRAM=${CARGO_TARGET_DIR:-target}/debug/reknit
+    fi
     # The unoptimized build shares the library with the node and the tests. The optimized one leaves the server out.
     [[ $profile == checked ]] && package=--package=reknit-sim || package=
     exec cargo run $quiet --profile $profile $package --bin sim -- {{ if seed == "" { "" } else { "seed=" + quote(seed) } }} "$@"

@@ -8,6 +8,7 @@ use std::time::Duration;
 use reknit_actor_sim::parts::arguments::{arguments, seed, seeds};
 
 use crate::outcome::WorldKind;
+use crate::report::why::Question;
 use crate::scenario::Scenario;
 use crate::scenario::figures::duration;
 use crate::suggest::{closest, instead};
@@ -36,6 +37,8 @@ pub enum SimCommand {
     Hunt,
     /// Like [`SimCommand::Run`], but a single run prints all its events.
     Verbose(Run),
+    /// Play one run, and answer a question about it.
+    Why(Run, Question),
 }
 
 /// Options of a run or a sweep.
@@ -84,9 +87,9 @@ impl Run {
         }
     }
 
-    /// Whether to shrink the first failure.
+    /// Whether to shrink the first failure. A run on real processes does not repeat exactly enough.
     pub fn shrinks(&self) -> bool {
-        self.shrink.unwrap_or(self.is_sweep())
+        self.shrink.unwrap_or(self.is_sweep()) && self.world != Some(WorldKind::Real)
     }
 
     /// Whether this is a sweep.
@@ -112,6 +115,57 @@ const FLAGS: [&str; 9] =
 /// # Errors
 /// A message that names the wrong word and what was expected.
 pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, String> {
+    let mut words = Vec::from_iter(words);
+    let Some(question) = take_question(&mut words)? else { return parse_command(words) };
+    match parse_command(words)? {
+        SimCommand::Run(run) if !run.is_sweep() && run.until.is_none() => Ok(SimCommand::Why(run, question)),
+        _ => Err("'why' asks about one run; it takes 'seed', 'scenario', 'world' and 'at'".to_owned()),
+    }
+}
+
+/// Takes `why NODE KEY [ELEMENT]` and `at=TIME` out of the words.
+fn take_question(words: &mut Vec<String>) -> Result<Option<Question>, String> {
+    let Some(start) = words.iter().position(|word| word == "why") else {
+        let has_moment = words.iter().any(|word| word.starts_with("at="));
+        return if has_moment {
+            Err("'at' belongs to a question, as in 'why c color at=2.5s'".to_owned())
+        } else {
+            Ok(None)
+        };
+    };
+    let is_option = |word: &String| {
+        word.starts_with("--")
+            || FLAGS.contains(&word.as_str())
+            || word.split_once('=').is_some_and(|it| it.0 == "at" || KEYS.contains(&it.0))
+    };
+    // A node and a key may have any name.
+    let has_element = words.get(start + 3).is_some_and(|word| !is_option(word));
+    let end = start + 3 + usize::from(has_element);
+    if words
+        .get(start + 1..end)
+        .is_none_or(|operands| operands.iter().any(|word| word.contains('=') && is_option(word)))
+    {
+        return Err("'why' needs a node and a key, as in 'why c color at=2.5s'".to_owned());
+    }
+    let operands = Vec::from_iter(words.drain(start..end).skip(1));
+    let key = reknit::model::Key::from_path(&operands[1])
+        .map_err(|error| format!("'{}' is no key: {error}", operands[1]))?;
+    let moments =
+        Vec::from_iter(words.extract_if(.., |word| word.trim_start_matches("--").starts_with("at=")));
+    if moments.len() > 1 {
+        return Err("'at' is given twice".to_owned());
+    }
+    let at =
+        moments.first().and_then(|word| word.split_once('=')).map(|(_, time)| duration(time)).transpose()?;
+    Ok(Some(Question {
+        node: operands[0].clone(),
+        key,
+        element: operands.get(2).map(|name| name.clone().into_bytes()),
+        at,
+    }))
+}
+
+fn parse_command(words: Vec<String>) -> Result<SimCommand, String> {
     let mut words = words.into_iter().peekable();
     if words.next_if(|word| word == "mutants").is_some() {
         return Ok(SimCommand::Mutants(words.map(|word| mutant(&word)).collect::<Result<_, _>>()?));
@@ -205,7 +259,8 @@ fn world(text: &str) -> Result<WorldKind, String> {
     match text {
         "fast" => Ok(WorldKind::Fast),
         "full" => Ok(WorldKind::Full),
-        _ => Err(format!("unknown world '{text}', {}", instead(text, ["fast", "full"]))),
+        "real" => Ok(WorldKind::Real),
+        _ => Err(format!("unknown world '{text}', {}", instead(text, ["fast", "full", "real"]))),
     }
 }
 
@@ -240,8 +295,11 @@ pub fn help_scenario() -> String {
 const HELP: &str = "\
 Simulates a cluster with faults and checks its promises. The same seed gives the same run.
 
-  just sim seed=7                          a random run with all kinds of faults
+  just sim seed=7                          a random run, with some kinds of faults
   just sim seed=7 scenario=rejoin_stale    a scenario from scenarios/, by name or path
+  just sim seed=7 why c k/1 at=2.5s        why node c shows that value of the key then, or else at the end; a further
+                                           word names an element of a collection
+  just sim scenario=smoke world=real       a scenario on real processes
   just sim seeds=0..1000                   a sweep: every seed from 0 to 999
   just sim seeds=0..50 scenario=smoke      a scenario with many seeds
   just sweep 0..5000                       a sweep of all kinds of runs, half of its time for variations
@@ -276,13 +334,14 @@ Words, in any order, also as --word value or --word=value:
                      random-variation: a scenario that the seed picks, with a few changes
                      random-variation-of-NAME: the same for one scenario, by name or path
                      random-all: a run of a kind that the seed picks
-                     (default: random, a run with all kinds of faults)
+                     (default: random, which draws from all kinds of faults)
   world=fast|full    fast steps the nodes in one thread with memory for disks; full runs the real driver and
                      storage on madsim (default: fast for seeds=; a single run plays both, and shows one that fails)
-  until=31s          stop at this virtual time and print the state of all nodes, without a verdict
+  world=real         real processes on this machine, in real time; a drawn run loses the steps that they cannot play
+  until=31s          stop at this virtual time and print what each node holds, without a verdict
   json               print JSON
   quiet              print only the verdict
-  verbose            print all events of a single run, instead of at most 40 lines
+  verbose            print all steps and logged events of a single run, instead of at most 40 lines
   shrink, no-shrink  whether to shrink the first failure, in up to 3,000 runs (default: only for seeds=). The small
                      scenario is written to shrunk.yaml in the folder of the run
   keep-going         play all seeds, also after a failure; sweeps of the store always do

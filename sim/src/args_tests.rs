@@ -100,3 +100,21 @@ fn an_error_says_what_is_expected() {
         assert!(error.contains(part), "{line}: {error}");
     }
 }
+
+#[test]
+fn a_question_names_a_node_a_key_and_perhaps_an_element_and_a_moment() {
+    let Ok(SimCommand::Why(run, question)) = read("scenario=missed_delete why c cart apples at=2.5s seed=4")
+    else {
+        panic!("no question")
+    };
+    assert_eq!((run.scenario.as_deref(), run.seeds(None)), (Some("missed_delete"), 4..5));
+    assert_eq!((question.node, question.key.to_string()), ("c".into(), "cart".into()));
+    assert_eq!((question.element, question.at), (Some(b"apples".into()), Some(Duration::from_millis(2500))));
+    for (line, error) in [
+        ("seed=1 why c", "'why' needs a node and a key"),
+        ("seed=1 at=2s", "'at' belongs to a question"),
+        ("seeds=0..9 why c color", "'why' asks about one run"),
+    ] {
+        assert!(read(line).unwrap_err().starts_with(error), "{line}");
+    }
+}

@@ -19,12 +19,15 @@ use reknit_sim::mutants;
 use reknit_sim::partitions;
 use reknit_sim::plan::{self, Runs, catalogue};
 use reknit_sim::report::brief::Brief;
+use reknit_sim::report::recording::Recorder;
+use reknit_sim::report::why::{Inquiry, Question};
 use reknit_sim::report::{self, EventPrinter};
 use reknit_sim::run::{self, RunOptions, RunVerdict, WorldKind};
 use reknit_sim::scenario::schema::schema;
 use reknit_sim::scenario::{Scenario, list};
 use reknit_sim::shrink;
 use reknit_sim::sweep::{self, SweepPlan};
+use reknit_sim::world::real;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -62,6 +65,7 @@ fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
         Ok(SimCommand::Diff(one, other)) => compare(&one, &other),
         Ok(SimCommand::Run(options)) => run_or_sweep(&options, false),
         Ok(SimCommand::Verbose(options)) => run_or_sweep(&options, true),
+        Ok(SimCommand::Why(options, question)) => answer(&options, &question),
         Ok(SimCommand::Mutants(ids)) => test_mutants(&ids),
         Ok(SimCommand::Hunt) => hunt(),
         Err(text) => Err(anyhow::Error::msg(text)),
@@ -125,15 +129,53 @@ fn play_pairs() -> ExitCode {
 
 fn run_or_sweep(options: &Run, is_verbose: bool) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
-        return run_with_mutant(id);
+        return run_with_mutant(id, options);
     }
     let runs = Runs::named(options.scenario.as_deref().unwrap_or(plan::RANDOM))?;
-    let of_seed = |seed| runs.of_seed(seed);
+    let of_seed = |seed| scenario_of(&runs, seed, options);
     if options.is_sweep() {
         return run_sweep(options, &of_seed);
     }
     let seed = options.seeds(runs.written()).start;
     run_in_both_worlds(options, &of_seed(seed), seed, is_verbose)
+}
+
+fn scenario_of(runs: &Runs, seed: u64, options: &Run) -> Scenario {
+    let is_drawn_for_processes = options.world == Some(WorldKind::Real) && runs.written().is_none();
+    if is_drawn_for_processes {
+        real::playable::without_obstacles(runs.of_seed(seed))
+    } else {
+        runs.of_seed(seed)
+    }
+}
+
+/// Asks the run that the same words show without the question.
+fn answer(options: &Run, question: &Question) -> Result<ExitCode> {
+    if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
+        return run_with_mutant(id, options);
+    }
+    let runs = Runs::named(options.scenario.as_deref().unwrap_or(plan::RANDOM))?;
+    let (seed, stop) = (options.seeds(runs.written()).start, stop_on_signal()?);
+    let scenario = scenario_of(&runs, seed, options);
+    let play = |world| {
+        let recorder = Recorder::new(scenario.all_nodes().cloned().collect());
+        let (stop, scenario_arg) = (Some(stop.clone()), options.scenario.clone());
+        let options = RunOptions {
+            observer: Some(Box::new(recorder.clone())),
+            stop,
+            scenario_arg,
+            ..RunOptions::default()
+        };
+        run::run(&scenario, seed, world, options).map(|outcome| (outcome, recorder))
+    };
+    let (outcome, recorder) = match play(options.world.unwrap_or(WorldKind::Fast))? {
+        (fast, _) if options.world.is_none() && fast.verdict != RunVerdict::Failed => play(WorldKind::Full)?,
+        played => played,
+    };
+    let text = Inquiry::of(&recorder.recording())
+        .answer(question, outcome.virtual_time)
+        .map_err(anyhow::Error::msg)?;
+    print(&format!("{}\nThe run: {}\n", printable(text), outcome.replay_command()))
 }
 
 /// Unless the user chose a world, plays a seed in both, so that it fails whenever it does in a sweep.
@@ -288,9 +330,14 @@ fn hunt() -> Result<ExitCode> {
 }
 
 /// Replaces this process by one with the same arguments whose node contains this mutant.
-fn run_with_mutant(id: &str) -> Result<ExitCode> {
-    eprintln!("compiling the simulator with all mutants");
-    let mut command = mutants::source::command(&mutants::source::build()?, Some(id));
+fn run_with_mutant(id: &str, options: &Run) -> Result<ExitCode> {
+    let is_real = options.world == Some(WorldKind::Real);
+    eprintln!("compiling {} with all mutants", if is_real { "the node" } else { "the simulator" });
+    let simulator = if is_real { std::env::current_exe()? } else { mutants::source::build()? };
+    let mut command = mutants::source::command(&simulator, Some(id));
+    if is_real {
+        command.env(real::PROGRAM, mutants::source::build_node()?);
+    }
     let error = command.args(std::env::args_os().skip(1)).exec();
     Err(error).context("cannot start the simulator with this mutant")
 }

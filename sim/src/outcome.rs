@@ -10,15 +10,18 @@ use serde::Serialize;
 use crate::check::Violation;
 use crate::mutants;
 use crate::old_names::words as old_words;
+use crate::scenario::figures::show_duration;
 use crate::world::{NodeSummary, RunResult};
 
-/// The two simulated worlds.
+/// The places in which a scenario can run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WorldKind {
     /// Steps the nodes directly in one thread.
     Fast,
     /// Runs the real driver on madsim.
     Full,
+    /// Runs real processes, in real time. Its runs do not repeat exactly.
+    Real,
 }
 
 impl WorldKind {
@@ -27,6 +30,7 @@ impl WorldKind {
         match self {
             WorldKind::Fast => "fast",
             WorldKind::Full => "full",
+            WorldKind::Real => "real",
         }
     }
 }
@@ -99,6 +103,8 @@ pub struct RunOutcome {
     pub largest: BTreeMap<String, u64>,
     /// The final state of each node.
     pub states: Vec<NodeSummary>,
+    /// For a run that was stopped and has written its files, the lines of a table of what each node holds.
+    pub holdings: Vec<String>,
     /// Folder of the run's files, if it wrote any.
     pub files: Option<PathBuf>,
     /// Real duration of the run. Differs from run to run.
@@ -187,10 +193,10 @@ impl RunOutcome {
     pub fn replay_command(&self) -> String {
         let RunOutcome { seed, world, .. } = self;
         let just = just();
-        match &self.scenario_arg {
-            None => format!("{just} seed={seed} world={world}"),
-            Some(scenario) => format!("{just} seed={seed} scenario={scenario} world={world}"),
-        }
+        let scenario = self.scenario_arg.as_ref().map(|name| format!(" scenario={name}")).unwrap_or_default();
+        let until = (self.verdict == RunVerdict::Stopped)
+            .then(|| format!(" until={}", show_duration(self.virtual_time)));
+        format!("{just} seed={seed}{scenario} world={world}{}", until.unwrap_or_default())
     }
 }
 

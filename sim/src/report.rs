@@ -3,14 +3,17 @@
 //! The submodules write files. A [`recording`] of the run becomes a [`page`], a [`history`], and traces for
 //! [`shiviz`] and [`perfetto`].
 
+mod answers;
 pub mod brief;
 pub mod contents;
 pub mod history;
+mod key_log;
 pub mod page;
 pub mod perfetto;
 pub mod recording;
 pub mod shiviz;
 mod story;
+pub mod why;
 pub mod writes;
 
 use std::io::Write;
@@ -19,8 +22,10 @@ use std::time::Duration;
 use reknit::text::printable;
 
 use crate::outcome::{RunOutcome, RunVerdict, hex};
-use crate::trace::{TraceEvent, TraceObserver};
+use crate::trace::{TraceDetail, TraceEvent, TraceObserver};
 use crate::world::STEPS_REFUSED;
+use recording::{Recorder, crash_text, disk_text};
+use why::{DecisionTeller, Inquiry};
 use writes::StepWrites;
 
 /// Maximum number of violations on the terminal; `summary.json` contains all.
@@ -41,18 +46,36 @@ pub struct EventPrinter<W> {
     signs: Vec<char>,
     /// Width of the terminal, if there is one.
     width: Option<usize>,
-    /// The writes of the scenario's steps, if they are to be shown.
-    writes: Option<StepWrites>,
+    /// The requests of the scenario's steps and the decisions of nodes, if they are to be shown.
+    story: Option<PrintedStory>,
+    /// The nodes whose next end is that of an orderly stop.
+    stopped: Vec<usize>,
     /// Whether the reader has closed the pipe, as in `sim | head`.
     is_closed: bool,
+}
+
+struct PrintedStory {
+    steps: StepWrites,
+    recorder: Recorder,
+    decisions: DecisionTeller,
+    /// The time of the last event. Its decisions are told once the time has moved on.
+    moment: Duration,
 }
 
 impl<W: Write + Send> EventPrinter<W> {
     /// Creates a printer for these nodes and prints the header.
     pub fn new(mut out: W, names: Vec<String>) -> EventPrinter<W> {
-        let heads: Vec<String> = names.iter().map(|name| format!("{name:^3}")).collect();
+        let heads: Vec<String> = names.iter().map(|name| format!("{name:^0$}", column_width(name))).collect();
         let is_closed = writeln!(out, "{:>9} {}", "", heads.concat().trim_end()).is_err();
-        EventPrinter { out, signs: vec![' '; names.len()], names, width: None, writes: None, is_closed }
+        EventPrinter {
+            out,
+            signs: vec![' '; names.len()],
+            names,
+            width: None,
+            story: None,
+            stopped: Vec::new(),
+            is_closed,
+        }
     }
 
     /// Wraps lines at this width, and repeats the node columns at the start of each wrapped line.
@@ -60,9 +83,32 @@ impl<W: Write + Send> EventPrinter<W> {
         EventPrinter { width: width.map(usize::from), ..self }
     }
 
-    /// Also prints the writes of the scenario's own steps. A random run has too many of them.
+    /// Also prints the requests of the scenario's own steps, and the decisions between versions. A random run has too many of them.
     pub fn with_writes(self, are_shown: bool) -> EventPrinter<W> {
-        EventPrinter { writes: are_shown.then(StepWrites::default), ..self }
+        let (steps, decisions, moment) = Default::default();
+        let story = are_shown.then(|| PrintedStory {
+            steps,
+            recorder: Recorder::new(self.names.clone()),
+            decisions,
+            moment,
+        });
+        EventPrinter { story, ..self }
+    }
+
+    /// Tells the decisions of the last moment, once it is over.
+    fn tell_decisions(&mut self, now: Duration) {
+        let Some(story) = self.story.as_mut().filter(|story| story.moment != now) else { return };
+        let at = std::mem::replace(&mut story.moment, now);
+        let lines = {
+            let mut recording = story.recorder.recording();
+            let rows = std::mem::take(&mut recording.log.touched);
+            story.decisions.tell(Inquiry::of(&recording), rows, at)
+        };
+        self.tell(at, lines);
+    }
+
+    fn tell(&mut self, at: Duration, lines: Vec<(usize, String)>) {
+        lines.into_iter().for_each(|(node, text)| self.about(at, node, '*', &printable(text)));
     }
 
     fn line(&mut self, at: Duration, mark: Option<Mark>, text: &str) {
@@ -80,7 +126,7 @@ impl<W: Write + Send> EventPrinter<W> {
     fn columns(&self, mark: Option<Mark>) -> String {
         let column = |(node, sign): (usize, &char)| {
             let sign = mark.filter(|mark| mark.node == node).map_or(*sign, |mark| mark.sign);
-            let width = self.names[node].chars().count().max(3);
+            let width = column_width(&self.names[node]);
             format!("{sign:^width$}")
         };
         self.signs.iter().enumerate().map(column).collect()
@@ -98,6 +144,11 @@ impl<W: Write + Send> EventPrinter<W> {
     }
 }
 
+/// A blank keeps long names apart.
+fn column_width(name: &str) -> usize {
+    (name.chars().count() + 1).max(3)
+}
+
 /// The sign of one node in one line.
 #[derive(Clone, Copy)]
 struct Mark {
@@ -106,13 +157,30 @@ struct Mark {
 }
 
 impl<W: Write + Send> TraceObserver for EventPrinter<W> {
+    fn wants_details(&self) -> bool {
+        true
+    }
+
+    fn on_detail(&mut self, at: Duration, node: Option<usize>, detail: &TraceDetail<'_>) {
+        self.stopped.extend(node.filter(|_| matches!(detail, TraceDetail::HasStopped)));
+        self.tell_decisions(at);
+        if let Some(story) = &mut self.story {
+            story.recorder.on_detail(at, node, detail);
+            story.steps.on_detail(detail);
+            let done = story.steps.take_done(at);
+            self.tell(at, done);
+        }
+    }
+
     fn on_event(&mut self, at: Duration, node: Option<usize>, event: &TraceEvent<'_>) {
         if self.is_closed {
             return;
         }
-        let done = self.writes.as_mut().map(|writes| writes.on_event(at, node, event));
-        for (node, text) in done.into_iter().flatten() {
-            self.about(at, node, '*', &text);
+        self.tell_decisions(at);
+        if let Some(story) = &mut self.story {
+            story.recorder.on_event(at, node, event);
+            let done = story.steps.on_event(at, node, event);
+            self.tell(at, done);
         }
         match (*event, node) {
             (TraceEvent::Phase { name }, _) => self.line(at, None, &format!("--- {name}")),
@@ -123,7 +191,7 @@ impl<W: Write + Send> TraceObserver for EventPrinter<W> {
                 self.change(at, Mark { node, sign: '^' }, '|', "restarts")
             }
             (TraceEvent::Crash { boundary }, Some(node)) => {
-                let text = format!("loses power ({})", boundary.replace('-', " "));
+                let text = crash_text(boundary, self.stopped.extract_if(.., |it| *it == node).count() > 0);
                 self.change(at, Mark { node, sign: '$' }, ' ', &text);
             }
             (TraceEvent::Pause, Some(node)) => self.change(at, Mark { node, sign: '=' }, '=', "is paused"),
@@ -131,9 +199,7 @@ impl<W: Write + Send> TraceObserver for EventPrinter<W> {
             (TraceEvent::Left, Some(node)) => {
                 self.change(at, Mark { node, sign: '*' }, ' ', "has left the cluster")
             }
-            (TraceEvent::Disk { action }, Some(node)) => {
-                self.about(at, node, '*', &format!("disk: {action}"))
-            }
+            (TraceEvent::Disk { action }, Some(node)) => self.about(at, node, '*', &disk_text(action)),
             (TraceEvent::Clock { action, millis }, Some(node)) => {
                 let by = if millis == 0 { String::new() } else { format!(" {millis:+} ms") };
                 self.about(at, node, '*', &format!("wall clock: {action}{by}"));
@@ -215,10 +281,12 @@ pub fn verdict(outcome: &RunOutcome) -> String {
     lines.push(format!("{word} {scenario} seed={seed} world={world}: {took:.1} s simulated{agreed}"));
     if outcome.verdict == RunVerdict::Stopped {
         lines.extend(states(outcome));
+        lines.extend(outcome.holdings.iter().map(|line| printable(line)));
     }
     lines.push(format!("trace {} over {} events", hex(outcome.trace_hash), outcome.events));
     if let Some(files) = &outcome.files {
         lines.push(format!("files {}", files.display()));
+        lines.push(format!("page  {}", files.join("report.html").display()));
     }
     lines.push(format!("again {}", outcome.replay_command()));
     lines.join("\n")

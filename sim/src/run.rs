@@ -12,16 +12,20 @@ use std::time::Duration;
 use crate::plan::picks_runs;
 use crate::report::page::page;
 use crate::report::recording::Recorder;
+use crate::report::why::{Inquiry, holdings};
 use crate::report::{history, perfetto, shiviz};
 use crate::scenario::Scenario;
 use crate::scenario::write::to_yaml;
 use crate::trace::{Trace, TraceObserver};
-use crate::world::{FinishedWorld, Harness, fast, full};
+use crate::world::{FinishedWorld, Harness, fast, full, real};
 
 pub use crate::outcome::{RunOutcome, RunVerdict, WorldKind};
 
 /// Folder for the files of all runs, relative to the current directory.
 pub const FILES: &str = "target/sim";
+
+/// The number of keys that a stopped run shows.
+const HOLDINGS_MAX: usize = 12;
 
 /// Options of a run.
 #[derive(Default)]
@@ -51,6 +55,9 @@ pub enum RunError {
         /// The operating system's error.
         error: std::io::Error,
     },
+    /// Real processes cannot play the scenario, or could not be started.
+    #[error("{0}")]
+    Real(String),
 }
 
 /// Runs `scenario` with all random draws from `seed`. The scenario must be explicit, like those that [`crate::plan`]
@@ -65,7 +72,10 @@ pub fn run(
     options: RunOptions,
 ) -> Result<RunOutcome, RunError> {
     let began = wall_clock();
-    let files = options.writes_files.then(|| run_folder(&scenario.name, world, seed));
+    // A part of a run leaves the files of the whole one alone.
+    let name =
+        if options.until.is_some() { format!("{}-until", scenario.name) } else { scenario.name.clone() };
+    let files = options.writes_files.then(|| run_folder(&name, world, seed));
     let recorder = files.is_some().then(|| Recorder::new(scenario.all_nodes().cloned().collect()));
     let mut trace = match &files {
         Some(folder) => trace_to_file(scenario, folder)?,
@@ -77,21 +87,25 @@ pub fn run(
     if let Some(recorder) = &recorder {
         trace = trace.with_observer(Box::new(recorder.clone()));
     }
-    let mut harness = Harness::new(scenario, seed, options.until, trace);
-    if let Some(stop) = options.stop {
-        harness.stop_at(stop);
-    }
-    if options.stops_at_violation {
-        harness.stop_at_violation();
-    }
-    let FinishedWorld { harness, at, nodes } = match world {
-        WorldKind::Fast => fast::run(harness),
-        WorldKind::Full => full::run(harness),
+    let (result, nodes) = if world == WorldKind::Real {
+        let options = real::RealOptions { until: options.until, stop: options.stop, logs: files.clone() };
+        real::run(scenario, seed, options, trace).map_err(RunError::Real)?
+    } else {
+        let mut harness = Harness::new(scenario, seed, options.until, trace);
+        if let Some(stop) = options.stop {
+            harness.stop_at(stop);
+        }
+        if options.stops_at_violation {
+            harness.stop_at_violation();
+        }
+        let FinishedWorld { harness, at, nodes } =
+            if world == WorldKind::Fast { fast::run(harness) } else { full::run(harness) };
+        let path = || files.as_ref().map(|folder| folder.join("trace.jsonl")).unwrap_or_default();
+        (harness.finish(at).map_err(|error| RunError::Files { path: path(), error })?, nodes)
     };
-    let result = harness.finish(at).map_err(|error| {
-        let path = files.as_ref().map(|folder| folder.join("trace.jsonl")).unwrap_or_default();
-        RunError::Files { path, error }
-    })?;
+    let stopped = recorder.as_ref().filter(|_| RunVerdict::of(&result) == RunVerdict::Stopped);
+    let holdings =
+        stopped.map(|it| holdings(Inquiry::of(&it.recording()), result.virtual_time, HOLDINGS_MAX));
     let outcome = RunOutcome {
         scenario: scenario.name.clone(),
         scenario_arg: options.scenario_arg.map(|name| name_to_repeat(name, scenario)),
@@ -107,6 +121,7 @@ pub fn run(
         counts: result.counts,
         largest: result.largest,
         states: nodes,
+        holdings: holdings.unwrap_or_default(),
         files,
         wall: began.elapsed(),
     };

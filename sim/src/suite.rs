@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -18,10 +19,14 @@ use reknit_sim::plan;
 use reknit_sim::run::{self, RunOptions, WorldKind};
 use reknit_sim::scenario::Scenario;
 use reknit_sim::scenario::parse::{load, scenarios_in};
+use reknit_sim::world::real;
 
 /// The folders that are played by default. `scenarios/long` takes too long.
 const FOLDERS: [&str; 4] =
     ["scenarios", "scenarios/collections", "scenarios/placement", "scenarios/regressions"];
+/// Real processes play this many runs at once, and none with a longer timeline unless it is the only one.
+const REAL_RUNS_AT_ONCE: usize = 6;
+const REAL_TIME_MAX: Duration = Duration::from_secs(300);
 const VARIATIONS: &str = "variations=";
 /// Number of scenarios in the table of the slowest.
 const SLOWEST_MAX: usize = 8;
@@ -57,6 +62,11 @@ pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)
     };
     let scenarios =
         load_all(if places.is_empty() { FOLDERS.map(String::from).into() } else { places.clone() })?;
+    let is_real = options.world == Some(WorldKind::Real);
+    let (scenarios, left_out) = if is_real { playable(scenarios) } else { (scenarios, String::new()) };
+    ensure!(!is_real || variations.is_none(), "'variations' cannot be used with 'world=real'");
+    ensure!(!scenarios.is_empty(), "{left_out}nothing is left to play");
+    eprint!("{left_out}");
     let worlds = options.world.map_or(vec![WorldKind::Fast, WorldKind::Full], |world| vec![world]);
     let has_only_variations = variations.is_some() && options.seeds == Seeds::Default;
     let mut plays = Vec::new();
@@ -71,19 +81,51 @@ pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)
         ensure!(plays.len() as u64 <= args::SEEDS_MAX, "these are more than {} runs", args::SEEDS_MAX);
     }
     let done = AtomicUsize::new(0);
-    let results = each_seed(0..plays.len() as u64, |at| {
+    let play = |at: u64| {
         let result = plays[at as usize].run();
         let done = done.fetch_add(1, Ordering::Relaxed) + 1;
         if !options.quiet && done.is_multiple_of((plays.len() / 10).max(50)) {
             eprintln!("{done} of {} runs", plays.len());
         }
-        ControlFlow::Continue(result)
-    });
+        result
+    };
+    let all = 0..plays.len() as u64;
+    let results =
+        if is_real { side_by_side(all, play) } else { each_seed(all, |at| ControlFlow::Continue(play(at))) };
     let results = results.into_iter().collect::<Result<Vec<_>>>()?;
     if !options.quiet {
         eprint!("{}{}", notes(&plays, &results), slowest(&plays, &results));
     }
     Ok(report(scenarios.len(), &results))
+}
+
+/// The scenarios that real processes can play, and a line for each of the others.
+fn playable(all: Vec<(String, Scenario)>) -> (Vec<(String, Scenario)>, String) {
+    let (count, mut lines) = (all.len(), String::new());
+    let is_playable = |(file, scenario): &(String, Scenario)| {
+        let too_long =
+            || (count > 1 && scenario.end() > REAL_TIME_MAX).then(|| "it is long; play it alone".to_owned());
+        let obstacle = real::playable::obstacles(scenario).into_iter().next().or_else(too_long);
+        lines.extend(obstacle.iter().map(|reason| format!("left out  {file}: {}\n", printable(reason))));
+        obstacle.is_none()
+    };
+    let kept = Vec::from_iter(all.into_iter().filter(is_playable));
+    let summary = format!("real processes play {} of {count} scenarios\n", kept.len());
+    (kept, lines + &summary)
+}
+
+/// Real processes mostly wait, so more runs than cores go on at once.
+fn side_by_side<T: Send>(all: Range<u64>, play: impl Fn(u64) -> T + Sync) -> Vec<T> {
+    let (waiting, results) = (Mutex::new(all), Mutex::new(BTreeMap::new()));
+    let next = || waiting.lock().expect("no panic with the lock held").next();
+    let work = || {
+        while let Some(at) = next() {
+            let result = play(at);
+            results.lock().expect("no panic with the lock held").insert(at, result);
+        }
+    };
+    std::thread::scope(|scope| (0..REAL_RUNS_AT_ONCE).for_each(|_| drop(scope.spawn(work))));
+    results.into_inner().expect("no panic with the lock held").into_values().collect()
 }
 
 /// Takes the word `variations=N..M` out, and returns its seeds.
@@ -124,12 +166,13 @@ impl SuitePlay<'_> {
             };
             run::run(&story, seed, world, options)
         };
-        let outcome = catch_unwind(AssertUnwindSafe(|| play(false)))
+        let outcome = catch_unwind(AssertUnwindSafe(|| play(world == WorldKind::Real)))
             .map_err(|_| anyhow!("the simulator itself failed; again: {again}"))??;
         let failure = outcome.violations.first().map(|first| {
             format!("{name}: {}\n    {}\n    {again}\n", first.signature(), printable(first.to_string()))
         });
-        if failure.is_some() {
+        // A run on real processes cannot be repeated for its files.
+        if failure.is_some() && world != WorldKind::Real {
             play(true)?;
         }
         let refused_step = outcome.refused_steps.into_iter().next();

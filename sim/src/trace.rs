@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::time::Duration;
 
-use reknit::model::Key;
+use reknit::model::{Decision, Entry, Key, PartitionId, Placement, Policies, Version};
 use reknit::node::Level;
 use serde::{Serialize, Serializer};
 use xxhash_rust::xxh3::Xxh3Default;
@@ -18,6 +18,28 @@ use crate::random::nanos;
 
 /// Number of bytes that are buffered before they are hashed.
 const BUFFERED_BYTES_MAX: usize = 4096;
+/// The files of a run have this many messages. Of later ones, they have those that follow another event closely.
+const FIRST_MESSAGES: u64 = 40_000;
+const AFTERMATH: Duration = Duration::from_secs(2);
+
+/// Tells the messages of a long, idle stretch, which the files of a run leave out.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct IdleFilter {
+    messages: u64,
+    last_event: Duration,
+}
+
+impl IdleFilter {
+    /// Takes the next event, and returns whether it is such a message.
+    pub fn is_idle(&mut self, at: Duration, event: &TraceEvent<'_>) -> bool {
+        if !matches!(event, TraceEvent::Send { .. }) {
+            self.last_event = at;
+            return false;
+        }
+        self.messages += 1;
+        self.messages > FIRST_MESSAGES && at > self.last_event + AFTERMATH
+    }
+}
 
 /// An event of a run. Nodes are numbered in the order of the scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -179,6 +201,34 @@ pub enum TraceDetail<'a> {
     ClockOffset(i64),
     /// All directions of links that are cut from now on, as pairs of sender and receiver.
     CutLinks(BTreeSet<(usize, usize)>),
+    /// The policies of the run.
+    Policies(&'a Policies),
+    /// Whether the following requests are those of a step of the scenario.
+    InStep(bool),
+    /// The words after the verb and the key of the request that was just sent, if it has no whole value.
+    Operands {
+        /// Identifies the request.
+        id: u64,
+        /// The words.
+        text: &'a str,
+    },
+    /// A message has brought a version to the node, in a turn that is durable now.
+    Arrived {
+        /// The sender.
+        from: usize,
+        /// The kind of the message.
+        kind: &'static str,
+        /// The version with its key.
+        entry: &'a Entry,
+    },
+    /// That turn has left a key with these versions.
+    Stored(&'a Key, &'a [Version]),
+    /// That turn has decided a poll.
+    Counted(&'a Key, &'a Decision),
+    /// The placement rules on the disk of the node, and the partitions that it holds.
+    Partitions(&'a Placement, &'a BTreeSet<PartitionId>),
+    /// The next end of the node's process is that of an orderly stop.
+    HasStopped,
 }
 
 /// Observes the events of a run as they happen.
@@ -203,6 +253,9 @@ pub struct Trace {
     events: u64,
     names: Vec<String>,
     lines: Option<Box<dyn Write + Send>>,
+    idle: IdleFilter,
+    /// The number of messages that `lines` has left out since its last line.
+    left_out: u64,
     observers: Vec<Box<dyn TraceObserver>>,
     /// The first error of `lines`.
     error: Option<std::io::Error>,
@@ -271,7 +324,20 @@ impl Trace {
         for observer in &mut self.observers {
             observer.on_event(at, node, event);
         }
-        if let Some(lines) = &mut self.lines {
+        if self.lines.is_some() && self.idle.is_idle(at, event) {
+            self.left_out += 1;
+        } else if let Some(lines) = &mut self.lines {
+            if self.left_out > 0 {
+                // The hash lets `sim diff` notice a difference among these.
+                let mut hash = self.hash.clone();
+                hash.update(&self.buffer);
+                let (count, sum) = (std::mem::take(&mut self.left_out), hash.digest());
+                let line = format!(
+                    "{{\"ns\":{},\"what\":\"idle\",\"messages\":{count},\"sum\":{sum}}}\n",
+                    nanos(at)
+                );
+                self.error = self.error.take().or(lines.write_all(line.as_bytes()).err());
+            }
             let node = node.and_then(|node| self.names.get(node)).map(String::as_str);
             let deed = match event {
                 TraceEvent::Disk { action }

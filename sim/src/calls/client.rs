@@ -241,7 +241,7 @@ fn as_bytes(commands: &[Vec<String>]) -> Vec<Vec<Bytes>> {
     commands.iter().map(|words| words.iter().cloned().map(Bytes::from).collect()).collect()
 }
 
-fn as_answer(reply: Option<RedisReply>) -> CallAnswer {
+pub(crate) fn as_answer(reply: Option<RedisReply>) -> CallAnswer {
     CallAnswer::Done(
         reply.map(|reply| sorted(reply).to_string().trim_matches('"').to_owned()).unwrap_or_default(),
     )
@@ -260,16 +260,20 @@ fn sorted(reply: RedisReply) -> RedisReply {
     RedisReply::Array(groups.concat())
 }
 
-fn failure(error: &StoreError) -> CallAnswer {
-    let word = match error.kind() {
+/// A kind of error as scenarios write it.
+pub(crate) fn word_of(kind: StoreErrorKind) -> &'static str {
+    match kind {
         StoreErrorKind::Invalid => "invalid",
         StoreErrorKind::ConditionFailed => "refused",
         StoreErrorKind::Conflict => "conflict",
         StoreErrorKind::Unavailable => "unavailable",
         StoreErrorKind::Unconfirmed => "unconfirmed",
         _ => "failed",
-    };
-    CallAnswer::Error { kind: error.kind(), word, text: error.to_string() }
+    }
+}
+
+fn failure(error: &StoreError) -> CallAnswer {
+    CallAnswer::Error { kind: error.kind(), word: word_of(error.kind()), text: error.to_string() }
 }
 
 /// Groups the concurrent values of each key.

@@ -127,6 +127,15 @@ impl CallAnswer {
     }
 }
 
+/// The short form of a Redis reply: the items of a list with blanks between them, or the first word of an error.
+pub(crate) fn plain(reply: &str) -> String {
+    match reply.strip_prefix("(error) ") {
+        Some(error) => error.split(' ').take(1).collect(),
+        None if reply.starts_with('[') => reply.replace(['[', ']', '"', ','], ""),
+        None => reply.to_owned(),
+    }
+}
+
 impl ShownState {
     /// The state without the values that have a deadline.
     fn permanent(&self) -> ShownState {

@@ -51,6 +51,13 @@ impl Dump {
         }
     }
 
+    /// The placement rules of the disk, and the partitions that it holds.
+    pub(crate) fn partitions(&self) -> Option<(&Placement, BTreeSet<PartitionId>)> {
+        let placed = self.placed.as_ref()?;
+        let held = placed.replicas.iter().filter(|(_, replica)| !replica.is_dropped).map(|(id, _)| *id);
+        Some((&placed.rules.placement, held.collect()))
+    }
+
     /// The records of the whole disk, those of its partitions included.
     pub(crate) fn with_partitions(&self) -> Cow<'_, Dump> {
         let Some(placed) = &self.placed else { return Cow::Borrowed(self) };

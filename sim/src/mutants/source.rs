@@ -19,6 +19,7 @@ const IGNORED: [&str; 3] = ["target", ".git", ".cargo"];
 
 /// The name of the patched program. It stands beside the unpatched one.
 const PROGRAM: &str = "sim-with-mutants";
+const NODE_PROGRAM: &str = "reknit-with-mutants";
 
 /// A mutant must be found by a check, and not by an assertion that releases lack. These settings also give the patched crates
 /// other file names than the unpatched ones. Dependencies have their own settings, and are not compiled again.
@@ -41,6 +42,20 @@ pub fn workspace() -> &'static Path {
 /// # Errors
 /// A patch does not apply, the patched source does not compile, or a file could not be written.
 pub fn build() -> Result<PathBuf> {
+    compile(&[&["--package", "reknit-sim", "--bin", PROGRAM], &PROFILE[..]].concat())?;
+    Ok(workspace().join("target/checked").join(PROGRAM))
+}
+
+/// Compiles the patched program `reknit`, without optimization and without assertions. Returns its path.
+///
+/// # Errors
+/// As for [`build`].
+pub fn build_node() -> Result<PathBuf> {
+    compile(&["--bin", NODE_PROGRAM, "--config", "profile.dev.package.reknit.debug-assertions=false"])?;
+    Ok(workspace().join("target/debug").join(NODE_PROGRAM))
+}
+
+fn compile(arguments: &[&str]) -> Result<()> {
     let (root, copy) = (workspace(), workspace().join("target/mutants"));
     let mut files = files(root)?;
     for (path, source) in patches::apply(root, &ALL).map_err(anyhow::Error::msg)? {
@@ -52,10 +67,12 @@ pub fn build() -> Result<PathBuf> {
     let manifest = files.get_mut(Path::new("sim/Cargo.toml")).context("sim/Cargo.toml does not exist")?;
     *manifest =
         String::from_utf8_lossy(manifest).replace("name = \"sim\"", &format!("name = \"{PROGRAM}\"")).into();
+    let manifest = files.get_mut(Path::new("Cargo.toml")).context("Cargo.toml does not exist")?;
+    manifest.extend(format!("\n[[bin]]\nname = \"{NODE_PROGRAM}\"\npath = \"src/bin/reknit.rs\"\nrequired-features = [\"server\"]\n").bytes());
     write(&copy, &files)?;
 
     let mut cargo = Command::new("cargo");
-    cargo.args(["build", "--quiet", "--package", "reknit-sim", "--bin", PROGRAM]).args(PROFILE);
+    cargo.args(["build", "--quiet"]).args(arguments);
     let output =
         cargo.current_dir(&copy).env("CARGO_TARGET_DIR", root.join("target")).stdin(Stdio::null()).output();
     let output = output.context("cannot start cargo")?;
@@ -63,7 +80,7 @@ pub fn build() -> Result<PathBuf> {
         let text = String::from_utf8_lossy(&output.stderr);
         bail!("the source with all mutants does not compile; correct the patches in sim/mutants/:\n{text}");
     }
-    Ok(root.join("target/checked").join(PROGRAM))
+    Ok(())
 }
 
 /// The patched simulator with a mutant switched on, or with none.

@@ -20,6 +20,7 @@ mod meaning;
 mod members;
 pub(crate) mod shares;
 mod sides;
+pub(crate) mod sightings;
 mod state;
 pub(crate) mod tap;
 mod votes;

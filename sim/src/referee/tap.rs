@@ -14,6 +14,7 @@ use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
 use super::collections::DiskView;
 use super::members::KnownMembers;
+use super::sightings::Sightings;
 use super::state::{Referee, RequestName, SharedReferee};
 use super::work::TurnWork;
 use crate::check::dump::dump;
@@ -33,6 +34,8 @@ pub(crate) struct TurnTap {
     rules: Placement,
     pub disk_size: Option<u32>,
     pub turn_rows: Option<u32>,
+    /// Set if somebody may ask about the run.
+    pub sightings: Option<Sightings>,
     has_collections: bool,
     notes: Arc<Mutex<Vec<TurnNote>>>,
 }
@@ -58,13 +61,23 @@ enum TurnNote {
 impl TurnTap {
     pub fn new(referee: SharedReferee, node: usize, rules: Placement, disk_size: Option<u32>) -> TurnTap {
         let has_collections = referee.lock().calls.are_used;
-        TurnTap { referee, node, has_collections, rules, disk_size, turn_rows: None, notes: Arc::default() }
+        TurnTap {
+            referee,
+            node,
+            has_collections,
+            rules,
+            disk_size,
+            turn_rows: None,
+            sightings: None,
+            notes: Arc::default(),
+        }
     }
 
     /// The process has opened its disk.
     pub fn opened(&self, disk: &impl Read) -> Result<(), StorageError> {
         self.referee.lock().started(self.node, self.rules.clone(), &dump(disk)?);
         self.referee.lock().hiding(self.node, removed_rows(disk)?, true);
+        self.sightings.iter().for_each(Sightings::restarted);
         Ok(())
     }
 
@@ -82,6 +95,7 @@ impl TurnTap {
 
     /// Notes an input, and returns it.
     pub fn input(&self, input: Input) -> Input {
+        self.sightings.iter().for_each(|sightings| sightings.heard(&input));
         if self.has_collections && reads_rows(&input) {
             self.notes().push(TurnNote::Began(None));
         }
@@ -187,6 +201,7 @@ impl TurnTap {
     pub fn flushed(&self, now: Now, disk: &impl Read, outputs: &[Output]) {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
         self.turn_began(&mut referee, now, &notes);
+        self.sightings.iter().for_each(|sightings| sightings.flushed(outputs));
         referee.losses.count_members(|| Some(KnownMembers::read(disk, PartitionId::UNPLACED)?.all.len()));
         let mut changed = Vec::new();
         let mut notes = notes.into_iter();
@@ -235,6 +250,7 @@ impl TurnTap {
                     referee.judge_sides(self.node, &key, &row);
                     referee.judge_past_values(self.node, &key, &row);
                     referee.stored(self.node, &key, &row);
+                    self.sightings.iter().for_each(|sightings| sightings.stored(&key, &row));
                     changed.push(key);
                 }
             }

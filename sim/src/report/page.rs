@@ -82,6 +82,7 @@ fn data<'a>(outcome: &'a RunOutcome, about: &'a str, recording: &'a Recording) -
         cuts: recording.cuts.iter().map(|(at, cuts)| (micros(*at), cut(cuts))).collect(),
         has_keys: true,
         contents: Vec::new(),
+        answers: super::answers::answers(outcome, recording),
         left_out: recording.left_out + more + others as u64,
     }
 }

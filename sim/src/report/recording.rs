@@ -9,11 +9,12 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Dot, EditKind, Key, Stamp, Version, key};
+use reknit::model::{Dot, EditKind, Key, Origin, Policies, Stamp, Version, key};
 use xxhash_rust::xxh3::xxh3_64;
 
+use super::key_log::KeyLog;
 use crate::check::Dump;
-use crate::trace::{TraceDetail, TraceEvent, TraceObserver};
+use crate::trace::{IdleFilter, TraceDetail, TraceEvent, TraceObserver};
 
 pub use reknit_actor_sim::parts::page::{Delivery, micros};
 
@@ -138,6 +139,11 @@ pub struct Recording {
     pub cuts: Vec<(Duration, BTreeSet<(usize, usize)>)>,
     /// Number of messages, requests, events and data changes that exceeded a maximum and were not recorded.
     pub left_out: u64,
+    pub(crate) log: KeyLog,
+    pub(crate) policies: Policies,
+    idle: IdleFilter,
+    /// Whether the last message goes unless it turns out to have keys.
+    is_last_idle: bool,
     key_indexes: BTreeMap<Key, usize>,
     version_indexes: BTreeMap<(Stamp, Dot, u64), usize>,
     open_requests: BTreeMap<u64, usize>,
@@ -148,6 +154,7 @@ pub struct Recording {
 #[derive(Clone, Debug, Default)]
 struct NodeTrack {
     has_power: bool,
+    has_stopped: bool,
     /// Times at which the node started and went down.
     powers: Vec<(Duration, bool)>,
     holds: BTreeMap<usize, Vec<usize>>,
@@ -164,7 +171,8 @@ impl Recorder {
     pub fn new(names: Vec<String>) -> Recorder {
         let now = vec![NodeTrack::default(); names.len()];
         let differing_keys = vec![(Duration::ZERO, 0)];
-        Recorder(Arc::new(Mutex::new(Recording { names, now, differing_keys, ..Recording::default() })))
+        let log = KeyLog::new(&names);
+        Recorder(Arc::new(Mutex::new(Recording { names, now, log, differing_keys, ..Recording::default() })))
     }
 
     /// The record so far.
@@ -189,6 +197,9 @@ impl TraceObserver for Recorder {
 
 impl Recording {
     fn on_event(&mut self, at: Duration, node: Option<usize>, event: &TraceEvent<'_>) {
+        if std::mem::replace(&mut self.is_last_idle, self.idle.is_idle(at, event)) {
+            self.left_out += u64::from(self.messages.pop_if(|last| last.keys.is_empty()).is_some());
+        }
         match *event {
             TraceEvent::Send { to, kind, bytes, sum: _, arrives } => {
                 let message = SentMessage {
@@ -216,11 +227,7 @@ impl Recording {
                 };
                 self.request(request);
             }
-            TraceEvent::Answer { id, status, stamp: _, dot: _ } => {
-                if let Some(index) = self.open_requests.get(&id) {
-                    self.requests[*index].answered = Some((at, status));
-                }
-            }
+            TraceEvent::Answer { id, status, stamp: _, dot } => self.answered(at, id, status, dot),
             TraceEvent::NoAnswer { id } => drop(self.open_requests.remove(&id)),
             TraceEvent::Start { start } => {
                 self.power(at, node, true);
@@ -229,7 +236,8 @@ impl Recording {
             }
             TraceEvent::Crash { boundary } => {
                 self.power(at, node, false);
-                self.record(at, node, "crash", format!("loses power ({})", boundary.replace('-', " ")));
+                let has_stopped = node.is_some_and(|node| std::mem::take(&mut self.now[node].has_stopped));
+                self.record(at, node, "crash", crash_text(boundary, has_stopped));
             }
             TraceEvent::Left => {
                 self.power(at, node, false);
@@ -237,7 +245,7 @@ impl Recording {
             }
             TraceEvent::Pause => self.record(at, node, "pause", "is paused".to_owned()),
             TraceEvent::Resume => self.record(at, node, "resume", "resumes".to_owned()),
-            TraceEvent::Disk { action } => self.record(at, node, "disk", format!("disk: {action}")),
+            TraceEvent::Disk { action } => self.record(at, node, "disk", disk_text(action)),
             TraceEvent::Clock { action, millis } => {
                 let by = if millis == 0 { String::new() } else { format!(" {millis:+} ms") };
                 self.record(at, node, "clock", format!("wall clock: {action}{by}"));
@@ -261,6 +269,7 @@ impl Recording {
     }
 
     fn on_detail(&mut self, at: Duration, node: Option<usize>, fact: &TraceDetail<'_>) {
+        let node = node.unwrap_or_default();
         match *fact {
             TraceDetail::FrameContents { keys, is_damaged } => {
                 let keys = keys.iter().take(KEYS_OF_MESSAGE_MAX).map(|key| self.key(key)).collect();
@@ -278,9 +287,24 @@ impl Recording {
                     self.requests[index].answer = text.to_owned();
                 }
             }
-            TraceDetail::Records(records) => self.holds(at, node.unwrap_or_default(), records),
+            TraceDetail::Operands { id, text } => {
+                if let Some(index) = self.open_requests.get(&id) {
+                    self.requests[*index].value = excerpt(text.as_bytes());
+                }
+            }
+            TraceDetail::Records(records) => {
+                self.holds(at, node, records);
+                self.log.dumped(at, node, records);
+            }
+            TraceDetail::Arrived { from, kind, entry } => self.log.arrived(at, node, from, kind, entry),
+            TraceDetail::Stored(key, versions) => self.log.stored(at, node, key, versions),
+            TraceDetail::Counted(key, poll) => self.log.counted(key, poll),
+            TraceDetail::Partitions(rules, held) => self.log.holds_partitions(at, node, rules, held),
+            TraceDetail::Policies(policies) => self.policies = policies.clone(),
+            TraceDetail::HasStopped => self.now[node].has_stopped = true,
+            TraceDetail::InStep(_) => {}
             TraceDetail::ClockOffset(millis) => {
-                let node = node.unwrap_or_default();
+                self.log.set_lead(node, millis);
                 let known = self.now[node].offset;
                 if known.is_none_or(|known| (millis - known).abs() >= OFFSET_STEP_MILLIS) {
                     self.now[node].offset = Some(millis);
@@ -289,6 +313,22 @@ impl Recording {
             }
             TraceDetail::CutLinks(ref cuts) => self.cuts.push((at, cuts.clone())),
         }
+    }
+
+    fn answered(&mut self, at: Duration, id: u64, status: u16, dot: Option<(u64, u64)>) {
+        let Some(request) = self.open_requests.get(&id).map(|index| &mut self.requests[*index]) else {
+            return;
+        };
+        request.answered = Some((at, status));
+        if let Some((origin, seq)) = dot.filter(|_| request.verb != "get") {
+            self.log.written(request.at, request.node, Dot { origin: Origin(origin), seq });
+        }
+    }
+
+    /// By how many milliseconds the clock of a node is ahead at that time.
+    pub(crate) fn lead_at(&self, node: usize, at: Duration) -> i64 {
+        let earlier = &self.offsets[..self.offsets.partition_point(|(since, ..)| *since <= at)];
+        earlier.iter().rfind(|(_, of, _)| *of == node).map_or(0, |(.., millis)| *millis)
     }
 
     fn send(&mut self, message: SentMessage) {
@@ -401,7 +441,12 @@ impl Recording {
         }
         self.key_indexes.insert(key.clone(), self.keys.len());
         self.keys.push(key.clone());
-        self.keys.len() - 1
+        let index = self.keys.len() - 1;
+        // Questions are about the key of a collection.
+        if let Some(owner) = key.owner() {
+            self.key(&owner);
+        }
+        index
     }
 
     fn version(&mut self, version: &Version) -> usize {
@@ -456,6 +501,27 @@ impl Recording {
         let powers = &self.now[node].powers;
         let last = powers.partition_point(|(since, _)| *since <= at);
         last > 0 && powers[last - 1].1
+    }
+}
+
+/// The end of a process.
+pub(super) fn crash_text(boundary: &str, has_stopped: bool) -> String {
+    if has_stopped {
+        "has stopped in order".to_owned()
+    } else {
+        format!("loses power ({})", boundary.replace('-', " "))
+    }
+}
+
+/// A step at one machine. The trace files all of these under its disk.
+pub(super) fn disk_text(action: &str) -> String {
+    match action {
+        "stop" => "is asked to stop".to_owned(),
+        "reload" => "reloads its settings".to_owned(),
+        "configure" => "gets a setting for its next start".to_owned(),
+        "upgrade" | "downgrade" => format!("release: {action}"),
+        "quick" => "is no longer slow".to_owned(),
+        _ => format!("disk: {action}"),
     }
 }
 

@@ -26,7 +26,7 @@ fn recorded(world: WorldKind) -> (Recording, u64) {
     let harness = Harness::new(&scenario, 7, None, trace);
     let played = match world {
         WorldKind::Fast => fast::run(harness),
-        WorldKind::Full => full::run(harness),
+        WorldKind::Full | WorldKind::Real => full::run(harness),
     };
     let ending = played.harness.finish(played.at).unwrap();
     assert!(ending.violations.is_empty(), "{:?}", ending.violations);

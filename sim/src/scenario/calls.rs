@@ -273,6 +273,17 @@ fn option<T>(
 
 /// Takes the next word if it is this keyword.
 /// The operands that follow the node, each after a blank.
+impl CallKind {
+    /// The words of a step after its verb and its key, if it has any.
+    pub(crate) fn operands(&self) -> Option<String> {
+        match self {
+            CallKind::Increment(_, amount) => Some(amount.to_string()),
+            CallKind::Read(_) | CallKind::Import => None,
+            _ => Some(StoreCall { kind: self.clone(), expected: None }.to_string().trim_start().to_owned()),
+        }
+    }
+}
+
 impl fmt::Display for StoreCall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let show_limit =

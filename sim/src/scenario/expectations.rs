@@ -117,7 +117,7 @@ fn read_event(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
 fn read_redis(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
     let (place, word) = (read_place(line)?, line.take("a Redis command")?);
     let mut command = vec![word.text.to_uppercase()];
-    if !READING_COMMANDS.split(' ').any(|name| name == command[0]) {
+    if !is_read(&command[0]) {
         return Err(word.unknown("reading command", READING_COMMANDS.split(' ')));
     }
     while line.peek().is_some_and(|word| !word.is("is")) {
@@ -129,6 +129,11 @@ fn read_redis(line: &mut LineReader<'_>) -> Result<Expectation, SyntaxError> {
     }
     line.take_word("is")?;
     Ok(Expectation::Redis { place, command, is: line.take("an answer")?.text.clone() })
+}
+
+/// Whether the Redis command of this name, in capitals, only reads.
+pub(crate) fn is_read(name: &str) -> bool {
+    READING_COMMANDS.split(' ').any(|known| known == name)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 //! run completely.
 
 pub mod calls;
-mod expectations;
+pub(crate) mod expectations;
 mod faults;
 pub mod fields;
 pub mod figures;

@@ -152,7 +152,16 @@ pub fn parse(file: &str, source: &str) -> Result<Scenario, ScenarioError> {
     let text = SourceText { file, source };
     let root = tree::read(source).map_err(|error| {
         let line = error.location().unwrap_or(Location::UNKNOWN);
-        text.error(line, 0, plain_message(&error.without_snippet().to_string()))
+        let content =
+            source.lines().nth((line.line() as usize).saturating_sub(1)).unwrap_or_default().trim_start();
+        let is_step =
+            content.strip_prefix("- ").is_some_and(|step| step.starts_with(|c: char| c.is_ascii_digit()));
+        let hint = if is_step && content.contains(": ") {
+            "; a line that contains ': ' needs single quotes"
+        } else {
+            ""
+        };
+        text.error(line, 0, plain_message(&error.without_snippet().to_string()) + hint)
     })?;
     let stem = Path::new(file).file_stem().and_then(|stem| stem.to_str()).unwrap_or("scenario");
     let mut scenario = Scenario::quiet(stem, Vec::new());

@@ -94,6 +94,9 @@ impl PowerStates {
                 self.need(from, &[On, Paused, Off, Left], "its disk cannot be copied")?;
                 self.need(to, &[Off, Left, Later], "only a powered-off disk can be replaced")
             }
+            Step::Join(node) if self.power(node) == Off => {
+                Err(format!("{node} is powered off, and is still a member; write 'restart {node}'"))
+            }
             Step::Join(node) => self.turn(node, &[Later, Left], On, "it cannot join"),
             Step::Leave(node) => self.turn(node, &[On], Left, "it cannot leave"),
             Step::Remove(node) => self.need(node, &[On, Paused, Off, Left], "it cannot be removed"),

@@ -387,6 +387,11 @@ pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, S
     if verb.is_none() && CHECKS.iter().any(|check| word.is(check.word) && check.word != "replicas") {
         return Err(word.error(format!("'{0}' is a check; as a step, write 'expect {0} …'", word.text)));
     }
+    if verb.is_none() && ["rejoin", "start", "boot", "return", "recover"].iter().any(|guess| word.is(guess)) {
+        let advice =
+            "write 'restart' for a node that is off, 'heal' for one that is cut off, or 'join' for a new one";
+        return Err(word.error(format!("unknown verb '{}'; {advice}", word.text)));
+    }
     let verb = verb.ok_or_else(|| word.unknown("verb", VERBS.iter().map(|verb| verb.word)))?;
     let steps = match FAULT_VERBS.iter().find(|fault| fault.word == verb.word) {
         Some(fault) => (fault.read)(&mut line.operands).and_then(|fault| Ok(vec![step_of(fault, word)?])),

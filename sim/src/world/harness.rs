@@ -29,10 +29,10 @@ mod refereeing;
 mod refusals;
 mod refused_steps;
 mod repairs;
-mod script;
+pub(super) mod script;
 mod sites;
 mod steps;
-mod witness;
+pub(super) mod witness;
 
 pub(crate) use repairs::RepairedDisk;
 use std::collections::VecDeque;
@@ -55,7 +55,7 @@ use crate::oracle::groups::Groups;
 use crate::referee::SharedReferee;
 use crate::referee::collections::NodeHistories;
 use crate::scenario::{CheckedNodes, OnCrash, Scenario};
-use crate::trace::{Trace, TraceEvent};
+use crate::trace::{Trace, TraceDetail, TraceEvent};
 use monitors::{
     Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, PartitionMonitors, Traffic,
 };
@@ -134,11 +134,12 @@ struct RunLimits {
 impl Harness {
     /// Prepares a run of `scenario` with all random draws from `seed`. With `until`, the run ends at that
     /// virtual time.
-    pub fn new(scenario: &Scenario, seed: u64, until: Option<Duration>, trace: Trace) -> Harness {
+    pub fn new(scenario: &Scenario, seed: u64, until: Option<Duration>, mut trace: Trace) -> Harness {
         let names: Vec<String> = scenario.all_nodes().cloned().collect();
         let settings = settings::settings(scenario);
         let bounds = clock_bounds::clock_bounds(scenario, &settings);
         let policies = scenario.last_policies();
+        trace.record_detail(Duration::ZERO, None, &TraceDetail::Policies(&policies));
         let oracle = Groups::new(&scenario.placements().collect::<Vec<_>>(), &policies, bounds);
         let witness = witness::RunWitness::of(scenario, &settings[0]);
         let nodes = names.iter().zip(settings);

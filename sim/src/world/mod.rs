@@ -4,6 +4,8 @@
 //! The [`Harness`] is common to both. It knows the scenario, draws the faults and judges what it observes; a
 //! world only knows how to run nodes. The world asks for the next [`Order`], carries it out, and reports
 //! everything that a node does. So both worlds have the same faults and the same checks.
+//!
+//! A third world, [`real`], plays a scenario on processes. It cannot look into them, so it has a conductor of its own.
 
 pub mod order;
 pub mod result;
@@ -14,6 +16,7 @@ mod node;
 mod cables;
 pub mod fast;
 pub mod full;
+pub mod real;
 
 use std::time::Duration;
 

@@ -8,6 +8,7 @@ use reknit::model::{Ack, Condition, Key, Lifetime, MemberState, MemberView, Refu
 use crate::check::promises::{ALIVE, EXPECT, SERVED};
 use crate::scenario::write::show_member_state;
 use crate::scenario::{Found, WriteOptions};
+use crate::trace::{Trace, TraceDetail};
 
 /// Time that a client waits for `ack=N` and `read=N`.
 const ACK_TIMEOUT: Duration = Duration::from_secs(5);
@@ -85,6 +86,23 @@ pub fn get(key: Key, asked: Ack) -> Request {
         Ack::Local => Request::Get { key },
         Ack::Nodes(_) | Ack::Majority => Request::Read { key, asked, timeout: ACK_TIMEOUT },
     }
+}
+
+/// Tells the observers of a trace the value of a write. One without a whole value is described in words.
+pub(crate) fn show_written(trace: &mut Trace, at: Duration, node: usize, id: u64, request: &Request) {
+    let text = match request {
+        _ if !trace.wants_details() => return,
+        Request::Put { value, .. } => {
+            return trace.record_detail(at, Some(node), &TraceDetail::WrittenValue { id, value });
+        }
+        Request::Add { delta, .. } => format!("an increment of {delta}"),
+        Request::Patch { offset, value, .. } => {
+            format!("a patch at byte {offset} with {}", reknit::explain::value_text(value))
+        }
+        Request::Expire { .. } => "a change of the deadline".to_owned(),
+        _ => return,
+    };
+    trace.record_detail(at, Some(node), &TraceDetail::Operands { id, text: &text });
 }
 
 /// The HTTP status that the API returns for a reply.
@@ -228,7 +246,7 @@ fn state_in(table: &[MemberView], member: &str) -> Option<MemberState> {
     table.iter().find(|row| row.member.id.as_str() == member).map(|row| row.member.state)
 }
 
-fn describe_found(found: &Found) -> String {
+pub(crate) fn describe_found(found: &Found) -> String {
     match found {
         Found::Value(value) => format!("`{value}`"),
         Found::Found => "a value".to_owned(),

@@ -10,7 +10,7 @@ const KNOWN = { push: '#1e88e5', step: '#00897b', 'step-end': '#26a69a', pull: '
   table: '#b0a08a', ping: '#9aa5b1', pong: '#b9c2cb', refuse: '#e53935', sync: '#5e35b1' };
 const QUIET = D.has_keys ? ['ping', 'pong', 'table', 'ping-req', 'ack', 'gossip', 'unknown'] : [];
 const FAULTS = ['crash', 'start', 'pause', 'resume', 'left', 'disk', 'clock', 'links', 'broken', 'agree', 'phase'];
-const view = { from: 0, to: END, key: -1, text: '', off: new Set(), nodesOff: new Set(), pick: null, hover: null, nth: -1 };
+const view = { from: 0, to: END, key: -1, text: '', off: new Set(), nodesOff: new Set(), pick: null, hover: null, nth: -1, question: null };
 const escape = text => String(text).replace(/[&<>"]/g, c => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }[c]));
 // Shortens long words, such as large values.
 const short = text => text.replace(/(\S{28})\S{12,}/g, '$1…');
@@ -146,7 +146,7 @@ function paint() {
   if (view.key >= 0) paintKey(pen, ink);
   paintBroken(pen, ink); paintPick(pen, ink); paintMap(ink); list();
   $('note').textContent = note; root.dataset.paint = (performance.now() - began).toFixed(1); root.dataset.arrows = drawn.filter(d => d.item.type === 'message').length;
-  try { history.replaceState(null, '', `#from=${(view.from / 1e6).toFixed(3)}&to=${(view.to / 1e6).toFixed(3)}${view.key >= 0 ? '&key=' + encodeURIComponent(D.keys[view.key]) : ''}`); } catch (_) { /* not allowed in an embedded page */ }
+  try { history.replaceState(null, '', `#from=${(view.from / 1e6).toFixed(3)}&to=${(view.to / 1e6).toFixed(3)}${view.key >= 0 ? '&key=' + encodeURIComponent(D.keys[view.key]) : ''}${view.question ? `&node=${encodeURIComponent(D.nodes[view.question.node])}&at=${view.question.t / 1e6}` : ''}`); } catch (_) { /* not allowed in an embedded page */ }
 }
 function paintBands(pen, ink) {
   for (const [a, b, side] of bands) {
@@ -368,14 +368,26 @@ function show(from, to) {
   view.from = from; view.to = from + span; redraw();
 }
 function zoom(factor, at = (view.from + view.to) / 2) { show(at - (at - view.from) * factor, at + (view.to - at) * factor); }
-function setKey(key) { view.key = key; $('key').value = key >= 0 ? D.keys[key] : ''; refilter(); }
+function setKey(key) { view.key = key; view.question = null; $('key').value = key >= 0 ? D.keys[key] : ''; refilter(); tell(); }
+function ask(node, t) { view.question = { node, t: Math.max(0, Math.min(D.end, Math.round(t))) }; tell(); redraw(); }
+// Draws the story of the chosen violation or key, and answers the question. Without one, it is about the end of the story.
+function tell() {
+  const v = [D.violations[view.nth], ...D.violations].find(it => it?.key === view.key) ?? (view.key >= 0 ? { key: view.key, at: D.end, node: -1 } : null);
+  $('sequence').hidden = !v; $('why').hidden = view.key < 0; $('story').hidden = !v?.code;
+  if (!v) return;
+  const rows = D.answers.rows.filter(row => row[2] === view.key), latest = rows.reduce((best, row) => row[4] > best[4] ? row : best, [0, 0, 0, [], -1]);
+  const { node, t } = view.question ?? { node: v.node >= 0 ? v.node : latest[1], t: v.at }, found = rows.findLast(row => row[1] === node && row[0] <= t);
+  $('sequence').innerHTML = sequenceDiagram(D, v, found && { node, t: found[4] }, $('sequence').clientWidth - 22, { escape, seconds, name, brief, millis });
+  if (v.code) $('story').innerHTML = `<h2>${escape(v.promise)}${v.story.length ? ' Events before it:' : ''}</h2><ol>${v.story.map(([t, text]) => `<li data-t="${t}"><span>${seconds(t)}</span> ${escape(short(text))}</li>`).join('')}</ol>`;
+  if (view.key < 0) return;
+  const [value, ...reasons] = found?.[3].map(line => D.answers.lines[line]) ?? [], quoted = D.keys[view.key].replace(/^.*[^\w/:.%-].*$/, key => `'${key.replaceAll("'", "%27")}'`);
+  const head = found ? `At ${D.nodes[node]} at ${seconds(t)}, ${name(view.key)} is ${value}.` : 'The page has no room for the answers about this key. This command gives them:';
+  $('why').innerHTML = `<b>${escape(head)}</b>${escape(reasons.map(line => '\n' + line).join(''))}\n<code>${escape(`${D.answers.ask} ${D.nodes[node]} ${quoted} at=${Math.min(Math.ceil(t / 1000), Math.floor(D.end / 1000))}ms`)}</code>`;
+}
 function violation(nth) {
   if (!D.violations.length) return;
   view.nth = nth % D.violations.length; const v = D.violations[view.nth];
   document.querySelectorAll('#verdict tr').forEach((tr, i) => tr.classList.toggle('on', i === view.nth));
-  $('sequence').hidden = false; $('sequence').innerHTML = sequenceDiagram(D, v, $('sequence').clientWidth - 22, { escape, seconds, name, brief });
-  $('story').hidden = false;
-  $('story').innerHTML = `<h2>${escape(v.promise)}${v.story.length ? ' Events before it:' : ''}</h2><ol>${v.story.map(([t, text]) => `<li data-t="${t}"><span>${seconds(t)}</span> ${escape(short(text))}</li>`).join('')}</ol>`;
   setKey(v.key); let from = D.has_keys ? v.at - 4e6 : 0;
   if (v.key >= 0) { const touches = [...D.requests.filter(a => a[3] === v.key && a[0] <= v.at).map(a => a[0]), ...D.held.filter(h => h[2] === v.key && h[0] <= v.at).map(h => h[0])]; if (touches.length) from = Math.min(...touches); }
   const pad = Math.max(3e5, (v.at - from) * .06); show(from - pad, v.at + pad);
@@ -425,7 +437,11 @@ chart.addEventListener('pointermove', e => {
 chart.addEventListener('pointerup', e => {
   const drag = view.drag; view.drag = null; if (!drag) return;
   const [x, y] = spot(e);
-  if (drag.zoom && drag.moved) { const a = T(Math.min(drag.x, x)), b = T(Math.max(drag.x, x)); show(a, b); } else if (!drag.moved) { const item = near(x, y); if (item) pick(item, false); else pick(null); }
+  if (drag.zoom && drag.moved) { const a = T(Math.min(drag.x, x)), b = T(Math.max(drag.x, x)); show(a, b); } else if (!drag.moved) { 
+    const item = near(x, y), node = lanes[Math.floor(y < bottom ? (y - AXIS) / laneHigh : (y - keyTop - CAP) / 24)];
+    pick(item, false);
+    if (view.key >= 0 && node !== undefined) { ask(node, T(x)); $('detail').textContent = `${item ? whole(item) + '\n\n' : ''}${$('why').textContent}`; }
+  }
 });
 chart.addEventListener('dblclick', e => { const item = near(...spot(e)); if (!item) return; const key = item.type === 'message' ? (D.messages[item.i][8][0] ?? -1) : keyOf(item); if (key >= 0) setKey(key); });
 chart.addEventListener('wheel', e => { e.preventDefault(); const [x] = spot(e); if (Math.abs(e.deltaX) > Math.abs(e.deltaY)) { const by = e.deltaX / wide * (view.to - view.from); show(view.from + by, view.to + by); } else zoom(Math.exp(Math.max(-120, Math.min(120, e.deltaY)) * .003), T(x)); }, { passive: false });
@@ -435,12 +451,12 @@ map.addEventListener('pointerdown', e => { mapping = true; map.setPointerCapture
 $('rows').addEventListener('scroll', list);
 $('rows').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) pick(shown[+row.dataset.i], true); });
 $('verdict').addEventListener('click', e => { const row = e.target.closest('tr'); if (row) violation(+row.dataset.i); });
-$('sequence').addEventListener('click', e => { const row = e.target.closest('[data-t]'); if (row) { show(row.dataset.t - 3e4, +row.dataset.t + 3e4); $('diagram').scrollIntoView(); } });
+$('sequence').addEventListener('click', e => { const row = e.target.closest('[data-t]'); const node = document.elementsFromPoint(e.clientX, e.clientY).concat(e.target).find(it => it.dataset?.node)?.dataset.node; if (row && node) ask(+node, +row.dataset.t); else if (row) { show(row.dataset.t - 3e4, +row.dataset.t + 3e4); $('diagram').scrollIntoView(); } });
 $('story').addEventListener('click', e => { const line = e.target.closest('li'); if (line) show(line.dataset.t - 5e5, +line.dataset.t + 5e5); });
 $('kinds').addEventListener('click', e => { const chip = e.target.closest('.kind'); if (!chip) return; const k = +chip.dataset.k; view.off.has(k) ? view.off.delete(k) : view.off.add(k); kinds(); refilter(); });
 $('kinds').addEventListener('keydown', e => { if (e.key === 'Enter' || e.key === ' ') { e.preventDefault(); e.target.click(); } });
 $('lanes').addEventListener('click', e => { if (e.target.closest('#nodes-on')) { view.nodesOff.clear(); refilter(); return; } const lane = e.target.closest('.lane'); if (lane && lanes.length > 1) { view.nodesOff.add(+lane.dataset.node); refilter(); } });
-$('key').addEventListener('input', () => { view.key = D.keys.indexOf($('key').value); refilter(); });
+$('key').addEventListener('input', () => { view.key = D.keys.indexOf($('key').value); view.question = null; refilter(); tell(); });
 $('find').addEventListener('input', () => { view.text = $('find').value.toLowerCase(); refilter(); });
 $('copy').addEventListener('click', async () => { try { await navigator.clipboard.writeText(D.again); } catch (_) { const range = document.createRange(); range.selectNodeContents($('again')); getSelection().removeAllRanges(); getSelection().addRange(range); document.execCommand('copy'); } $('copy').textContent = 'copied'; setTimeout(() => { $('copy').textContent = 'copy'; }, 1200); });
 $('in').addEventListener('click', () => zoom(.5)); $('out').addEventListener('click', () => zoom(2)); $('all').addEventListener('click', () => show(0, END));
@@ -468,7 +484,10 @@ addEventListener('resize', redraw);
 const dark = matchMedia('(prefers-color-scheme: dark)'); root.dataset.theme = dark.matches ? 'dark' : 'light'; dark.addEventListener('change', () => theme(dark.matches ? 'dark' : 'light'));
 const asked = new URLSearchParams(location.hash.slice(1)), number = name => parseFloat(asked.get(name));
 refilter();
-if (!Number.isNaN(number('from')) && !Number.isNaN(number('to'))) { if (asked.get('key')) setKey(D.keys.indexOf(asked.get('key'))); show(number('from') * 1e6, number('to') * 1e6); } else if (D.violations.length) violation(0);
+if (D.violations.length) violation(0); else setKey(D.answers.first_key ?? -1);
+if (asked.has('key') || asked.has('from')) setKey(D.keys.indexOf(asked.get('key')));
+if (!Number.isNaN(number('from')) && !Number.isNaN(number('to'))) show(number('from') * 1e6, number('to') * 1e6);
+if (view.key >= 0 && D.nodes.includes(asked.get('node')) && !Number.isNaN(number('at'))) ask(D.nodes.indexOf(asked.get('node')), number('at') * 1e6);
 if (asked.get('theme')) theme(asked.get('theme'));
 paint(); root.dataset.ready = 'yes';
 })();

@@ -52,6 +52,21 @@ pub struct PageData<'a> {
     pub has_keys: bool,
     /// The text of each message, if there is one.
     pub contents: Vec<&'a str>,
+    pub answers: PageAnswers,
+}
+
+/// The answers to the question why a node shows a value.
+#[derive(Default, Serialize)]
+pub struct PageAnswers {
+    /// The command that asks, without the node and the key.
+    pub ask: String,
+    /// The key whose story a page without a violation begins with.
+    pub first_key: Option<usize>,
+    /// Time, sender, receiver, kind of message, key: a version that was new to the receiver.
+    pub arrivals: Vec<(u64, usize, usize, &'static str, usize)>,
+    /// Time from which it holds, node, key, lines, time of the arrival that has brought the value or -1. The first line is the value.
+    pub rows: Vec<(u64, usize, usize, Vec<usize>, i64)>,
+    pub lines: Vec<String>,
 }
 
 /// Time, sender, receiver, kind, bytes, arrival of both copies or -1, delivery, keys.

@@ -1,8 +1,9 @@
 'use strict';
 // Log events that can remove versions of any key.
 const CAUSES = /^\w+ (resync|garbage-collected|history-truncated|member-left|member-forgotten|replica-dropped)/;
-// The sequence diagram of a violation: the few messages and events that probably led to it, one per row, in their order.
-function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
+// The sequence diagram of a violation or of a key: the few messages and events that probably led to the end, one per row, in their order.
+// The story of a key is a `violation` without a code. `deciding` is the arrival that has brought the value which is asked about.
+function sequenceDiagram(D, violation, deciding, room, { escape, seconds, name, brief, millis }) {
   const MESSAGES_MAX = 14, HARMED_MAX = 6, NOTES_MAX = 8, WRITES_MAX = 8, ROW = 25, LEFT = 64, CHAR = 7, CLIENT = -1;
   // In microseconds: an effect follows its cause within SOON.
   const SOON = 2e4, end = violation.at, hasKey = violation.key >= 0;
@@ -16,6 +17,8 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
     return what === 'start' ? wasDown.has(n) || t > D.nodes.length * 1e5 : ['crash', 'pause', 'resume', 'left', 'disk', 'clock', 'links'].includes(what);
   };
   const faults = last(D.events.filter(isFault).map(([t, at, , text]) => ({ t, at, text, tone: 'fault', rank: at < 0 ? 0 : 5 })), NOTES_MAX);
+  const isWrong = ([t, n, ms], i) => Math.abs(ms) >= 200 && D.offsets.findIndex(o => o[1] === n) === i && !faults.some(f => f.at === n && f.t === t && /clock/.test(f.text));
+  const clocks = D.offsets.filter(isWrong).map(([t, at, ms]) => ({ t, at, text: `clock ${millis(ms)}`, tone: 'fault', rank: 5 }));
   // Reads show a failure and writes cause it, so reads never displace writes.
   const asked = D.requests.map(a => ({ t: a[0], a })), own = asked.filter(({ a }) => !hasKey || a[3] === violation.key);
   const isRead = ({ a }) => ['get', 'read', 'list', 'members'].includes(a[2]);
@@ -44,14 +47,16 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
   const flights = D.messages.filter(m => m[5] >= 0).map(m => m[5] - m[0]).sort((a, b) => a - b);
   const slow = Math.max(SOON, 3 * (flights[flights.length >> 1] ?? 0)), said = new Set();
   const named = D.events.filter(e => e[2] === 'links').map(e => /(?:drop|delay|duplicate) (?:\S+ )?(\S+ \S+ -> \S+)/.exec(e[3])?.[1]).filter(Boolean);
+  const arrivals = D.answers.arrivals.filter(a => a[4] === violation.key && a[0] <= end);
   const anchors = [...faults, ...calls, { t: end }];
   const messages = D.messages.map((m, i) => {
     const [t, from, to, kind, , first, second, delivery, keys] = m, link = `${D.nodes[from]} -> ${D.nodes[to]}`;
-    const text = D.contents[i] ?? [D.kinds[kind], ...keys.slice(0, 3).map(name)].join(' ');
+    const text = D.contents[i] ?? [D.kinds[kind], ...(keys.includes(violation.key) ? [violation.key] : keys.slice(0, 3)).map(name)].join(' ');
     const isHarmed = delivery !== 0 || second >= 0 || first - t > slow;
     const identity = `${link} ${isHarmed} ${text}`, isNew = !said.has(identity) && !!said.add(identity);
     const isNamed = isHarmed && (named.includes(`${D.kinds[kind]} ${link}`) || named.includes(`message ${link}`));
-    const isAbout = !D.has_keys || (hasKey ? keys.includes(violation.key) : keys.length > 0);
+    // The arrivals tell which messages have brought a key. Of the others, only those that a fault has hit matter.
+    const isAbout = !D.has_keys || (hasKey ? keys.includes(violation.key) && (isHarmed || !arrivals.length) : keys.length > 0);
     const hasEffect = !delivery && isAbout && changes.some(change => change.at === to && [first, second].some(at => at >= 0 && change.t >= at && change.t - at < SOON));
     const distance = Math.min(...anchors.map(anchor => Math.abs(anchor.t - t)));
     const isNews = isAbout && (isNew || D.has_keys), isLast = !hasKey && end - t < SOON;
@@ -68,8 +73,12 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
     return m.second < 0 ? rows : [...rows, arrival(m.second, 'copy')];
   }).filter(row => row.t <= end);
 
-  const rows = [...faults, ...calls, ...causes, ...changes, ...arrows].sort((a, b) => a.t - b.t || a.rank - b.rank);
-  rows.push({ t: end, at: violation.node, text: `✗ ${violation.code}: ${violation.text}`, tone: 'bad' });
+  const decides = ([t, , to]) => t === deciding?.t && to === deciding.node;
+  const brought = arrivals.filter((a, i) => decides(a) || i >= arrivals.length - MESSAGES_MAX).filter((a, i, all) => !i || `${a}` !== `${all[i - 1]}`)
+    .map(a => ({ t: a[0], from: a[1], to: a[2], text: `${a[3]} ${name(a[4])}`, rank: 2, ...(decides(a) && { tone: 'deciding', remark: 'decides' }) }));
+
+  const rows = [...faults, ...clocks, ...calls, ...causes, ...changes, ...arrows, ...brought].sort((a, b) => a.t - b.t || a.rank - b.rank);
+  if (violation.code) rows.push({ t: end, at: violation.node, text: `✗ ${violation.code}: ${violation.text}`, tone: 'bad' });
   const columns = [...new Set(rows.flatMap(row => row.at === undefined ? [row.from, row.to] : row.at < 0 ? [] : [row.at]))].sort((a, b) => a - b);
   const gap = Math.max(150, (room - LEFT) / Math.max(1, columns.length)), width = LEFT + gap * Math.max(1, columns.length), height = (rows.length + 1.7) * ROW;
   const X = node => LEFT + (columns.indexOf(node) + .5) * gap;
@@ -84,11 +93,14 @@ function sequenceDiagram(D, violation, room, { escape, seconds, name, brief }) {
     return `<path d="M${from} ${y + 5}H${tip}"${row.stop || row.isDashed ? ' stroke-dasharray="5 3"' : ''}/>${head}`
       + label(cut(row.text, 70) + (row.remark ? ` (${row.remark})` : ''), (from + to) / 2, y);
   };
+  const spot = (node, y) => node < 0 || !hasKey ? '' : `<rect class="spot" data-node="${node}" x="${X(node) - gap / 2}" y="${y - 15}" width="${gap}" height="${ROW}"/>`;
   const drawn = rows.map((row, i) => {
     const y = (i + 2) * ROW, shape = row.at === undefined ? arrow(row, y) : label(cut(row.text, 110), row.at < 0 ? (LEFT + width) / 2 : X(row.at), y + 2, true);
-    return `<g class="${row.tone ?? ''}" data-t="${row.t}"><title>${escape(row.text)}</title><text class="dim" x="28" y="${y + 2}">${seconds(row.t)}</text>${shape}</g>`;
+    return `<g class="${row.tone ?? ''}" data-t="${row.t}"><title>${escape(row.text)}</title>${columns.map(node => spot(node, y)).join('')}<text class="dim" x="28" y="${y + 2}">${seconds(row.t)}</text>${shape}</g>`;
   });
   const heads = columns.map(node => `<path class="life" d="M${X(node)} 24V${height}"/><text class="head" x="${X(node)}" y="16">${escape(D.nodes[node] ?? 'clients')}</text>`);
-  return `<h2>The way to the failure: ${chosen.length} of ${messages.length} messages. Click a row to see it in the whole run.</h2>`
+  const title = violation.code ? 'The way to the failure' : `The story of ${escape(name(violation.key))}`;
+  const hint = hasKey ? 'Click a node in a row to ask why it shows its value then, or a time to see it in the whole run.' : 'Click a row to see it in the whole run.';
+  return `<h2>${title}: ${chosen.length + brought.length} of ${messages.length} messages. ${hint}</h2>`
     + `<svg width="${width}" height="${height}" role="img" aria-label="Sequence diagram">${heads.join('')}${drawn.join('')}</svg>`;
 }

@@ -94,10 +94,8 @@ impl Harness {
         self.clients.requests += 1;
         let (id, key) = (self.clients.requests, call.kind.key().and_then(|key| Key::new(key.to_vec()).ok()));
         self.trace.record(at, Some(node), &TraceEvent::Ask { id, verb: call.kind.verb(), key: key.as_ref() });
-        if self.details.is_some() && call.kind.key().is_none() {
-            let operands = call.to_string();
-            let detail = TraceDetail::WrittenValue { id, value: operands.trim_start().as_bytes() };
-            self.trace.record_detail(at, Some(node), &detail);
+        if let Some(text) = self.details.as_ref().and_then(|_| call.kind.operands()) {
+            self.trace.record_detail(at, Some(node), &TraceDetail::Operands { id, text: &text });
         }
         self.expect_service(at, id, Needs::of_call(&call.kind));
         let open = OpenCall { node, call: call.clone(), is_final, start: None };

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use reknit::model::{Condition, Dot, Key, Refusal, Reply, Request, Stamp};
 
 use super::Harness;
@@ -34,17 +33,6 @@ impl ClientRequest<'_> {
     }
 }
 
-/// The value of a write as reports show it. A write without a whole value is described in words.
-fn written_value(request: &Request) -> Option<Bytes> {
-    match request {
-        Request::Put { value, .. } => Some(value.clone()),
-        Request::Add { delta, .. } => Some(format!("an increment of {delta}").into()),
-        Request::Patch { offset, .. } => Some(format!("a patch at byte {offset}").into()),
-        Request::Expire { .. } => Some("a change of the deadline".into()),
-        _ => None,
-    }
-}
-
 impl Harness {
     /// Sends a request to a node. It fails at once if the node is off.
     pub(super) fn send_request(&mut self, at: Duration, node: usize, client_request: ClientRequest<'_>) {
@@ -52,9 +40,7 @@ impl Harness {
         self.clients.requests += 1;
         let id = self.clients.requests;
         self.trace.record(at, Some(node), &TraceEvent::Ask { id, verb, key: key.as_ref() });
-        if let Some(value) = written_value(&request) {
-            self.trace.record_detail(at, Some(node), &TraceDetail::WrittenValue { id, value: &value });
-        }
+        requests::show_written(&mut self.trace, at, node, id, &request);
         if self.is_on(node) {
             self.oracle.invoked(at, OpId(id), &self.nodes[node].name, &request);
             self.version_names.invoked(at, id, &self.nodes[node].name, &request);

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::{Harness, Transmission};
 use crate::check::Dump;
 use crate::clocks::START_MILLIS;
+use crate::referee::sightings::Sighting;
 use crate::report::contents;
 use crate::trace::TraceDetail;
 
@@ -29,12 +30,38 @@ impl Harness {
         let wall = self.now(node, at).wall.0 as i64;
         let offset = wall - START_MILLIS as i64 - at.as_millis() as i64;
         self.trace.record_detail(at, Some(node), &TraceDetail::ClockOffset(offset));
+        self.show_sightings(at, node);
         wants_records
+    }
+
+    fn show_sightings(&mut self, at: Duration, node: usize) {
+        let sightings = self.details.as_ref().map(|details| details.sightings[node].take());
+        for sighting in sightings.into_iter().flatten() {
+            let detail = match &sighting {
+                Sighting::Arrived { from, kind, entry } => {
+                    let Some(from) = self.node_called(from.as_str()) else { continue };
+                    TraceDetail::Arrived { from, kind, entry }
+                }
+                Sighting::Stored(key, versions) => TraceDetail::Stored(key, versions),
+                Sighting::Counted(key, poll) => TraceDetail::Counted(key, poll),
+            };
+            self.trace.record_detail(at, Some(node), &detail);
+        }
+    }
+
+    /// Marks the requests that `send` sends as those of the scenario.
+    pub(super) fn as_step(&mut self, at: Duration, send: impl FnOnce(&mut Harness)) {
+        self.trace.record_detail(at, None, &TraceDetail::InStep(true));
+        send(self);
+        self.trace.record_detail(at, None, &TraceDetail::InStep(false));
     }
 
     /// Shows the durable records of a node to the observers.
     pub fn show_records(&mut self, at: Duration, node: usize, records: &Dump) {
         if let Some(details) = &mut self.details {
+            if let Some((rules, held)) = records.partitions() {
+                self.trace.record_detail(at, Some(node), &TraceDetail::Partitions(rules, &held));
+            }
             let records = &*records.with_partitions();
             let pause = if self.nodes.len() > MANY_NODES {
                 PAUSE_MAX

@@ -8,6 +8,7 @@ use reknit::protocol::wire::codec::Assembler;
 
 use crate::check::membership::{MembershipClaims, MembershipViews, StoredMembers};
 use crate::links::FrameCopy;
+use crate::referee::sightings::Sightings;
 use crate::world::requests::ExpectedReply;
 
 /// Counts of messages and frames.
@@ -221,11 +222,14 @@ pub struct DetailMonitor {
     pub assemblers: BTreeMap<(usize, usize), Assembler>,
     /// For each node, the earliest time at which its records are shown again.
     pub next_dump: Vec<Duration>,
+    /// By node.
+    pub(crate) sightings: Vec<Sightings>,
 }
 
 impl DetailMonitor {
     pub fn new(nodes: usize) -> DetailMonitor {
-        DetailMonitor { assemblers: BTreeMap::new(), next_dump: vec![Duration::ZERO; nodes] }
+        let sightings = (0..nodes).map(|_| Sightings::default()).collect();
+        DetailMonitor { assemblers: BTreeMap::new(), next_dump: vec![Duration::ZERO; nodes], sightings }
     }
 }
 

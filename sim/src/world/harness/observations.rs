@@ -409,6 +409,9 @@ impl Harness {
     pub fn crashed(&mut self, at: Duration, node: usize, boundary: Boundary, remaining: &Dump) {
         // The last turn is judged by what this process could reach, not the next one.
         self.report_rulings(at);
+        if self.outages.stopped.contains(&node) {
+            self.trace.record_detail(at, Some(node), &crate::trace::TraceDetail::HasStopped);
+        }
         self.note_end_of_process(node);
         self.witness(at, node, reknit_judge::Event::Stopped(node));
         let sim_node = &mut self.nodes[node];

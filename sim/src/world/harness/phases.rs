@@ -464,7 +464,7 @@ impl Harness {
         self.read_from_all(at);
         self.begin_final_calls(at);
         for expectation in self.scenario.check.clone() {
-            self.expect(at, &expectation);
+            self.as_step(at, |harness| harness.expect(at, &expectation));
         }
     }
 

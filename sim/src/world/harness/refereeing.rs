@@ -31,6 +31,7 @@ impl Harness {
             .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
         let mut tap = TurnTap::new(self.referee.clone(), node, rules, size);
         tap.turn_rows = config.turn_rows;
+        tap.sightings = self.details.as_ref().map(|details| details.sightings[node].clone());
         self.nodes[node].copy.is_none().then_some(tap)
     }
 

@@ -81,7 +81,10 @@ impl Harness {
     /// Executes a step, and follows the request that it sends.
     pub(super) fn execute_and_follow(&mut self, at: Duration, step: Step) {
         let (id, unreachable) = (self.clients.requests + 1, self.clients.unreachable);
-        self.execute(at, &step);
+        match step.is_of_client() {
+            true => self.as_step(at, |harness| harness.execute(at, &step)),
+            false => self.execute(at, &step),
+        }
         if !self.refused_steps.is_written || !is_meant_to_succeed(&step) {
             return;
         }

@@ -1,7 +1,7 @@
 //! Writes down what clients and operators see, and passes it to [`reknit_judge`] at the end of a run.
 
-mod answers;
-mod pace;
+pub(in crate::world) mod answers;
+pub(in crate::world) mod pace;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -315,7 +315,7 @@ impl Harness {
     }
 }
 
-fn placed_prefixes(placement: &Placement, nodes: usize) -> Vec<Event> {
+pub(in crate::world) fn placed_prefixes(placement: &Placement, nodes: usize) -> Vec<Event> {
     let event = |rule: &reknit::model::PlacementRule| Event::Placed {
         prefix: rule.prefix.clone().into(),
         is_everywhere: rule.on.is_none()

@@ -7,6 +7,7 @@ use reknit::StoreErrorKind;
 use reknit::model::{Dot, Key, PartitionId, Version};
 
 use crate::calls::WorldDisks;
+use crate::check::answers::plain;
 use crate::check::answers::{AtomicGroup, CallAnswer, GuardedKey, JudgedCall, Shown};
 use crate::check::census::{CallScope, Census};
 use crate::check::promises::EXPECT;
@@ -345,15 +346,6 @@ impl Harness {
                 && (has_all || group.is_written == Some(false))
         };
         facts.groups[..start.groups].iter().filter(is_due).find_map(|ended| ended.group.judge(listing))
-    }
-}
-
-/// The short form of a Redis reply: the items of a list with blanks between them, or the first word of an error.
-fn plain(reply: &str) -> String {
-    match reply.strip_prefix("(error) ") {
-        Some(error) => error.split(' ').take(1).collect(),
-        None if reply.starts_with('[') => reply.replace(['[', ']', '"', ','], ""),
-        None => reply.to_owned(),
     }
 }
 

@@ -18,12 +18,12 @@ use crate::scenario::calls::{ApplyPart, CallKind, ITEM, PartAction, without_scri
 /// The outcome of a write whose answer names neither a timestamp nor copies.
 const STORED: Outcome = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
 
-pub(super) fn bytes_of(key: &Key) -> Bytes {
+pub(in crate::world) fn bytes_of(key: &Key) -> Bytes {
     Bytes::copy_from_slice(key.as_bytes())
 }
 
 /// The keys that an action may have given a string.
-pub(super) fn written_keys(action: &Action) -> Vec<&Bytes> {
+pub(in crate::world) fn written_keys(action: &Action) -> Vec<&Bytes> {
     match action {
         Action::Write { key, .. } => vec![key],
         Action::Redis { commands, .. } => {
@@ -39,7 +39,7 @@ pub(super) fn written_keys(action: &Action) -> Vec<&Bytes> {
 }
 
 /// The siblings that a request replaces. `contexts` has the last read of each key.
-pub(super) fn context_of(request: &Request, contexts: &BTreeMap<Key, usize>) -> Context {
+pub(in crate::world) fn context_of(request: &Request, contexts: &BTreeMap<Key, usize>) -> Context {
     match request {
         Request::Put { key, condition: Condition::Saw(_), .. }
         | Request::Delete { key, condition: Condition::Saw(_), .. } => {
@@ -51,7 +51,7 @@ pub(super) fn context_of(request: &Request, contexts: &BTreeMap<Key, usize>) -> 
 }
 
 /// The actions of a request. `reply` is `None` if it got none.
-pub(super) fn of_request(request: Request, context: Context, reply: Option<&Reply>) -> Vec<Action> {
+pub(in crate::world) fn of_request(request: Request, context: Context, reply: Option<&Reply>) -> Vec<Action> {
     let (key, change, ack) = match request {
         Request::Get { key } => return Vec::from_iter(read(&key, false, reply)),
         Request::Read { key, asked: Ack::Majority, .. } => return Vec::from_iter(read(&key, true, reply)),
@@ -160,7 +160,11 @@ fn eviction(write: &Request) -> Option<Action> {
 }
 
 /// The actions of a call. `replies` are those to its Redis commands.
-pub(super) fn of_call(call: &CallKind, answer: &CallAnswer, replies: Vec<RedisReply>) -> Vec<Action> {
+pub(in crate::world) fn of_call(
+    call: &CallKind,
+    answer: &CallAnswer,
+    replies: Vec<RedisReply>,
+) -> Vec<Action> {
     let outcome = match answer {
         CallAnswer::Done(_) => Some(STORED),
         CallAnswer::Error { kind: StoreErrorKind::Invalid | StoreErrorKind::ConditionFailed, .. } => None,

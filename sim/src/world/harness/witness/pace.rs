@@ -26,7 +26,7 @@ const STEP_BYTES: usize = 300;
 /// From this number of process starts on, a cluster has retired origins.
 const STARTS_KEPT: u32 = 1_000;
 
-pub(super) fn settings_of(scenario: &Scenario, node: &reknit::node::Settings) -> Settings {
+pub(in crate::world) fn settings_of(scenario: &Scenario, node: &reknit::node::Settings) -> Settings {
     let config = &scenario.config;
     let (recovery_time, delivery_time) = if scenario.sites.are_used() { SITE_PACE } else { FAST_PACE };
     let bytes: usize = scenario.timeline.iter().map(|timed| bytes_of(&timed.step)).sum();

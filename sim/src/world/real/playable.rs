@@ -1,0 +1,113 @@
+//! The parts of the scenario language that real processes cannot play, each with its reason.
+
+use crate::scenario::calls::{CallKind, PartAction, uses_item};
+use crate::scenario::power::{PowerState, PowerStates};
+use crate::scenario::{Boundary, NetworkModel, ProcessStep, Scenario, SharedStep, Step};
+
+const MESSAGES: &str = "TCP loses, repeats and reorders no message, and a relay sees only encrypted bytes";
+const TURNS: &str = "only the simulator can stop a node within a turn, or slow it down";
+const DISKS: &str = "a folder has no faults and no size of its own";
+const INTERNAL: &str = "the program has no such setting";
+const ADDRESSES: &str = "the addresses are those of the relays";
+
+/// The fields and steps of a scenario that cannot be played, each as one line.
+pub fn obstacles(scenario: &Scenario) -> Vec<String> {
+    let Scenario { config, network, disks, clocks, sites, .. } = scenario;
+    let drifts = [&clocks.all]
+        .into_iter()
+        .chain(clocks.nodes.iter().map(|(_, model)| model))
+        .any(|it| it.drift_ppm != 0);
+    let fields = [
+        (
+            network.loss + network.duplicate + network.corrupt + network.tail > 0.0,
+            "faults of `network`",
+            MESSAGES,
+        ),
+        (disks.spikes > 0.0 || disks.past_starts > 0, "`spikes` and `past_starts`", DISKS),
+        (config.disk_size.is_some(), "`disk_size`", DISKS),
+        (
+            config.stream_credit.is_some() || config.turn_rows.is_some(),
+            "`stream_credit` and `turn_rows`",
+            INTERNAL,
+        ),
+        (!config.buggify.is_empty(), "`buggify`", INTERNAL),
+        (
+            config.bootstrap_window.is_some_and(|it| it.as_millis() % 3_600_000 != 0),
+            "`bootstrap_window`",
+            "the program takes whole hours",
+        ),
+        (drifts, "`drift`", "timers run on the clock of the machine"),
+        (
+            !sites.private.is_empty() || scenario.sets("advertise_address"),
+            "`private` and `advertise_address`",
+            ADDRESSES,
+        ),
+        (
+            sites.links.iter().any(|link| link.online.is_some()),
+            "`online=`",
+            "write `isolate` and `heal` instead",
+        ),
+    ];
+    let mut lines =
+        Vec::from_iter(fields.iter().filter(|it| it.0).map(|(_, what, why)| format!("{what}: {why}")));
+    let mut power = PowerStates::of(scenario);
+    for timed in &scenario.timeline {
+        lines.extend(obstacle(&timed.step, &power).map(|why| format!("`{timed}`: {why}")));
+        drop(power.play(&timed.step));
+    }
+    lines
+}
+
+fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
+    Some(match step {
+        Step::Crash { boundary: Boundary::Damage | Boundary::IoError | Boundary::DiskFull, .. }
+        | Step::Corrupt(..) => DISKS,
+        Step::Shared(SharedStep::SlowDisk(..)) => DISKS,
+        Step::Crash { boundary: Boundary::BetweenTurns, .. } | Step::Shared(SharedStep::Wait) => return None,
+        Step::Crash { .. } | Step::Slow(..) | Step::IsolateOn(..) => TURNS,
+        Step::SetLoss(_) | Step::SetDuplicate(_) | Step::Shared(_) => MESSAGES,
+        Step::Cut { .. } => "a TCP connection needs both directions; write `partition`",
+        Step::Copy { .. } => ADDRESSES,
+        Step::ImportSparse { .. } => "no client can write such versions",
+        Step::Backup(node) if power.power(node) != PowerState::On => {
+            "only a running node gives a backup; write `snapshot`"
+        }
+        Step::Call { call, .. } => match &call.kind {
+            CallKind::Apply(parts) if parts.iter().any(|it| matches!(it.action, PartAction::Add(_))) => {
+                "a batch has no increments"
+            }
+            CallKind::Redis(commands) if commands[0][0] == "SENTINEL" => ADDRESSES,
+            CallKind::Redis(commands) if uses_item(commands) => "the commands are sent at once",
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
+/// A drawn plan without its obstacles. A crash within a turn becomes a kill, and a cut an isolation.
+pub fn without_obstacles(mut plan: Scenario) -> Scenario {
+    let Scenario { config, network, disks, clocks, sites, .. } = &mut plan;
+    *network = NetworkModel { delay: network.delay.clone(), ..NetworkModel::default() };
+    (disks.spikes, disks.past_starts, config.buggify) = (0.0, 0, Vec::new());
+    (config.disk_size, config.small_disk, config.stream_credit, config.turn_rows, config.bootstrap_window) =
+        Default::default();
+    [&mut clocks.all]
+        .into_iter()
+        .chain(clocks.nodes.iter_mut().map(|(_, model)| model))
+        .for_each(|it| it.drift_ppm = 0);
+    sites.private.clear();
+    sites.links.iter_mut().for_each(|link| link.online = None);
+    let mut power = PowerStates::of(&plan);
+    plan.timeline.retain_mut(|timed| {
+        match &mut timed.step {
+            Step::Crash { boundary, .. } => *boundary = Boundary::BetweenTurns,
+            Step::Cut { from: node, .. } | Step::IsolateOn(node, _) => {
+                timed.step = Step::Isolate(node.clone())
+            }
+            Step::Process(_, ProcessStep::Set(key, _)) if key == "advertise_address" => return false,
+            _ => {}
+        }
+        obstacle(&timed.step, &power).is_none() && power.play(&timed.step).is_ok()
+    });
+    plan
+}
