@@ -255,6 +255,8 @@ pub enum ClientCommand {
         #[arg(default_value = "", value_parser = keys::parse_prefix())]
         prefix: KeyPrefix,
     },
+    /// List the last events of the node, such as members that went down, and conflicts
+    Events,
     /// List the writes that have not left this node yet
     Unsent,
     /// Show the versions of a key on every member, and say why each member shows its value

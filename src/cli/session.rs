@@ -89,6 +89,7 @@ impl ClientSession {
                 let answer = client.read("/conflicts", &[("prefix", prefix.0.clone())])?;
                 show(output, &answer, conflicts_table)
             }
+            ClientCommand::Events => show(output, &client.read("/events", &[])?, show::events_table),
             ClientCommand::Unsent => super::unsent::unsent(client, output),
             ClientCommand::Explain(arguments) => explain::explain(client, output, arguments),
             ClientCommand::Sync { peer, prefix, dry_run } => {

@@ -78,7 +78,7 @@ pub fn partitions_table(partitions: &Json) -> Result<(), CliFailure> {
     })
 }
 
-/// Prints one row per key in conflict, with all details in the second column.
+/// Prints one row per key in conflict.
 pub fn conflicts_table(conflicts: &Json) -> Result<(), CliFailure> {
     let items = conflicts.get("items").or_else(|| conflicts.get("conflicts")).unwrap_or(conflicts);
     let mut rows = items
@@ -90,10 +90,34 @@ pub fn conflicts_table(conflicts: &Json) -> Result<(), CliFailure> {
         row["kind"] = "orphaned".into();
         rows.push(row);
     }
-    print_table(&["KEY", "DETAILS"], &rows, |row| {
-        let mut details = row.clone();
-        details.as_object_mut().map(|fields| fields.remove("key"));
-        vec![api_to_text(&text(row, "key")), details.to_string()]
+    print_table(&["KEY", "KIND", "POLICY", "DETAILS"], &rows, |row| {
+        let policy = [text(row, "policy"), text(row, "strategy")].join(":");
+        let key = api_to_text(&text(row, "key"));
+        vec![key, text(row, "kind"), policy.trim_end_matches(':').to_owned(), conflict_text(row)]
+    })
+}
+
+/// Such as `2 versions, written 2027-01-05T09:00:00Z, reads fail`.
+fn conflict_text(row: &Json) -> String {
+    // An orphaned version is its own row.
+    let versions = row["versions"].as_array().map_or(std::slice::from_ref(row), Vec::as_slice);
+    let last = versions.iter().filter_map(|version| version["timestamp"].as_u64()).max();
+    let parts = [
+        (versions.len() > 1).then(|| format!("{} versions", versions.len())),
+        last.map(|millis| format!("written {}", time_text(Some(millis)))),
+        row["discarded"].as_u64().map(|edits| format!("{edits} discarded")),
+        (row["deleted"] == true).then(|| "a delete".to_owned()),
+        (row["open"] == true).then(|| "reads fail".to_owned()),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+}
+
+/// Prints one row per event.
+pub fn events_table(answer: &Json) -> Result<(), CliFailure> {
+    let rows =
+        answer["events"].as_array().ok_or_else(|| ClientError::Answer("expected a list of events".into()))?;
+    print_table(&["TIME", "LEVEL", "EVENT", "TEXT"], rows, |row| {
+        vec![time_text(row["timestamp"].as_u64()), text(row, "level"), text(row, "event"), text(row, "text")]
     })
 }
 

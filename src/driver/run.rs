@@ -318,6 +318,9 @@ fn is_upkeep(input: &Input) -> bool {
 }
 
 fn log(node: &NodeId, Event { level, name, text }: &Event) {
+    // The text of such an event only names the member.
+    let text =
+        name.strip_prefix("member-").map_or_else(|| text.clone(), |change| format!("{text}: {change}"));
     match level {
         Level::Info => tracing::info!(%node, event = name, "{text}"),
         Level::Warn => tracing::warn!(%node, event = name, "{text}"),

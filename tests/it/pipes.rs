@@ -63,6 +63,7 @@ fn a_backup_is_restored_from_a_pipe() {
     for name in ["-", "/dev/stdin"] {
         client.ok(&["del", "color"]);
         assert!(!client.run_with(&["restore", name], &backup[..backup.len() - 1]).status.success());
+        assert_eq!(client.run_with(&["restore", name, "--dry-run"], &backup).stdout, b"color\n");
         assert_eq!(client.code(&["get", "color"]), 3);
         assert!(client.run_with(&["restore", name], &backup).status.success());
         assert_eq!(client.ok(&["get", "color"]), "red");

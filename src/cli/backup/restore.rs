@@ -13,7 +13,7 @@ use crate::cli::input::InputFile;
 use crate::cli::keys::{self, KeyPrefix};
 use crate::cli::options::OutputFormat;
 use crate::cli::progress::ProgressLine;
-use crate::cli::show::{show, status_table, warn};
+use crate::cli::show::{print, show, status_table, warn};
 use crate::client::HttpClient;
 use crate::storage::backup::{BackupReader, BackupRecords};
 
@@ -35,6 +35,9 @@ pub struct RestoreArguments {
     /// Also replace the values of keys that have one now
     #[arg(long)]
     overwrite: bool,
+    /// Check the file and list the keys that it has, but write nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 impl RestoreArguments {
@@ -51,6 +54,9 @@ impl RestoreArguments {
         }
         if let Some(damage) = &records.damage {
             warn(&format!("warning: {damage}"));
+        }
+        if self.dry_run {
+            return self.list(output, &file, &mut records);
         }
         let mut summary = RestoreSummary::default();
         self.write(client, &file, &mut records, &mut summary).map_err(|why| {
@@ -70,6 +76,31 @@ impl RestoreArguments {
             warn(&format!("note: the backup has no keys that start with \"{}\"", keys::to_text(prefix)));
         }
         show(output, &serde_json::to_vec(&summary).expect("our structs serialize"), status_table)
+    }
+
+    /// Prints the name of each key that has a sound version other than a delete.
+    fn list(
+        &self,
+        output: OutputFormat,
+        file: &InputFile,
+        records: &mut BackupRecords,
+    ) -> Result<(), CliFailure> {
+        let failed = |error| failure(&self.file, error);
+        let mut reader = BackupReader::open(BufReader::new(file)).map_err(failed)?;
+        let mut last = None;
+        while let Some(row) = reader.next_row().map_err(failed)? {
+            let Some((key, record)) = records.record(row).map_err(failed)? else { continue };
+            let owner = key.owner().unwrap_or(key);
+            let has_value = record.is_sound() && record.versions().iter().any(|version| !version.tombstone);
+            if has_value && last.replace(owner.clone()).as_ref() != Some(&owner) {
+                let line = match output {
+                    OutputFormat::Json => serde_json::json!({ "key": owner.to_string() }).to_string(),
+                    OutputFormat::Table | OutputFormat::Raw => keys::to_text(owner.as_bytes()),
+                };
+                print(format!("{line}\n").as_bytes())?;
+            }
+        }
+        Ok(())
     }
 
     fn write(

@@ -66,8 +66,8 @@ impl Inquiry<'_> {
             return Vec::new();
         }
         let mut row = log.row_facts(key, node, at);
-        let known =
-            order::greatest(&row.held).map(|winner| self.known_to_author(key, winner)).unwrap_or_default();
+        let Some(winner) = order::greatest(&row.held) else { return Vec::new() };
+        let known = self.known_to_author(key, winner);
         // A write that replaces what its node had is no conflict.
         row.met.retain(|version| !known.iter().any(|it| write_id(it) == write_id(version)));
         let policy = if key.owner().is_some() { Policy::Lww } else { self.policies.of(key) };

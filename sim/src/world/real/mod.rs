@@ -53,6 +53,9 @@ pub(crate) fn run(
             obstacles.join("\n  ")
         ));
     }
+    for field in playable::ignored_fields(scenario) {
+        eprintln!("note: real processes play {} without `{field}`", scenario.name);
+    }
     let play = || conductor::Conductor::new(scenario, seed, program()?, options, trace)?.play();
     play().map_err(|error| format!("{error:#}"))
 }

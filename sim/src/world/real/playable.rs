@@ -2,35 +2,23 @@
 
 use crate::scenario::calls::{CallKind, PartAction, uses_item};
 use crate::scenario::power::{PowerState, PowerStates};
-use crate::scenario::{Boundary, NetworkModel, ProcessStep, Scenario, SharedStep, Step};
+use crate::scenario::{Boundary, ProcessStep, Scenario, SharedStep, Step};
 
-const MESSAGES: &str = "TCP loses, repeats and reorders no message, and a relay sees only encrypted bytes";
+const MESSAGES: &str = "a relay cannot tell one message from another";
 const TURNS: &str = "only the simulator can stop a node within a turn, or slow it down";
 const DISKS: &str = "a folder has no faults and no size of its own";
-const INTERNAL: &str = "the program has no such setting";
 const ADDRESSES: &str = "the addresses are those of the relays";
 
 /// The fields and steps of a scenario that cannot be played, each as one line.
 pub fn obstacles(scenario: &Scenario) -> Vec<String> {
-    let Scenario { config, network, disks, clocks, sites, .. } = scenario;
+    let Scenario { config, disks, clocks, sites, .. } = scenario;
     let drifts = [&clocks.all]
         .into_iter()
         .chain(clocks.nodes.iter().map(|(_, model)| model))
         .any(|it| it.drift_ppm != 0);
     let fields = [
-        (
-            network.loss + network.duplicate + network.corrupt + network.tail > 0.0,
-            "faults of `network`",
-            MESSAGES,
-        ),
         (disks.spikes > 0.0 || disks.past_starts > 0, "`spikes` and `past_starts`", DISKS),
         (config.disk_size.is_some(), "`disk_size`", DISKS),
-        (
-            config.stream_credit.is_some() || config.turn_rows.is_some(),
-            "`stream_credit` and `turn_rows`",
-            INTERNAL,
-        ),
-        (!config.buggify.is_empty(), "`buggify`", INTERNAL),
         (
             config.bootstrap_window.is_some_and(|it| it.as_millis() % 3_600_000 != 0),
             "`bootstrap_window`",
@@ -58,14 +46,24 @@ pub fn obstacles(scenario: &Scenario) -> Vec<String> {
     lines
 }
 
+/// The fields that only make a simulated node take smaller or rarer paths. The program has no such settings, and plays without them.
+pub fn ignored_fields(Scenario { config, .. }: &Scenario) -> Vec<&'static str> {
+    let fields = [
+        ("stream_credit", config.stream_credit.is_some()),
+        ("turn_rows", config.turn_rows.is_some()),
+        ("buggify", !config.buggify.is_empty()),
+    ];
+    fields.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect()
+}
+
 fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
     Some(match step {
         Step::Crash { boundary: Boundary::Damage | Boundary::IoError | Boundary::DiskFull, .. }
         | Step::Corrupt(..) => DISKS,
         Step::Shared(SharedStep::SlowDisk(..)) => DISKS,
-        Step::Crash { boundary: Boundary::BetweenTurns, .. } | Step::Shared(SharedStep::Wait) => return None,
+        Step::Crash { boundary: Boundary::BetweenTurns, .. } => return None,
         Step::Crash { .. } | Step::Slow(..) | Step::IsolateOn(..) => TURNS,
-        Step::SetLoss(_) | Step::SetDuplicate(_) | Step::Shared(_) => MESSAGES,
+        Step::Shared(SharedStep::Message(_)) => MESSAGES,
         Step::Cut { .. } => "a TCP connection needs both directions; write `partition`",
         Step::Copy { .. } => ADDRESSES,
         Step::ImportSparse { .. } => "no client can write such versions",
@@ -86,8 +84,7 @@ fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
 
 /// A drawn plan without its obstacles. A crash within a turn becomes a kill, and a cut an isolation.
 pub fn without_obstacles(mut plan: Scenario) -> Scenario {
-    let Scenario { config, network, disks, clocks, sites, .. } = &mut plan;
-    *network = NetworkModel { delay: network.delay.clone(), ..NetworkModel::default() };
+    let Scenario { config, disks, clocks, sites, .. } = &mut plan;
     (disks.spikes, disks.past_starts, config.buggify) = (0.0, 0, Vec::new());
     (config.disk_size, config.small_disk, config.stream_credit, config.turn_rows, config.bootstrap_window) =
         Default::default();

@@ -1,6 +1,7 @@
 //! The network between real nodes. Each node advertises the port of its relay, and dials from a loopback address of its own.
 //!
 //! A cut holds the bytes back, as a cable that is pulled out does to TCP. The nodes find out by their own timers.
+//! TCP also hides the other faults of a network: it sends a lost or corrupt packet again, and discards a duplicate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write};
@@ -11,16 +12,25 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
+use reknit_actor_sim::parts::random::MomentRng;
 
 /// A relay holds this many pieces of one direction, and then stops reading.
 const PIECES_MAX: usize = 64;
 const PIECE_BYTES: usize = 16 << 10;
+/// Linux waits at least this long before it sends a packet again.
+const RETRANSMISSION: Duration = Duration::from_millis(200);
+/// The further delay of a late packet.
+const LATENESS: Duration = Duration::from_secs(1);
 
 /// One direction of a link.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct LinePace {
     pub delay: Duration,
     pub bytes_per_second: Option<u64>,
+    /// The shares of packets that are lost, corrupt, and late.
+    pub loss: f64,
+    pub corrupt: f64,
+    pub late: f64,
 }
 
 #[derive(Default)]
@@ -100,6 +110,18 @@ impl SharedWiring {
         wiring.lines.get(&(from, to)).copied().filter(|_| !wiring.is_over)
     }
 
+    /// Waits until an attempt to send a packet succeeds. The first one arrives at `due`.
+    fn await_arrival(&self, line: (usize, usize), mut due: Instant, chance: &mut MomentRng) -> Option<()> {
+        loop {
+            thread::sleep(due.saturating_duration_since(Instant::now()));
+            let pace = self.await_line(line)?;
+            if !chance.happens(pace.loss) && !chance.happens(pace.corrupt) {
+                return Some(());
+            }
+            due += RETRANSMISSION;
+        }
+    }
+
     fn connect(&self, caller: &TcpStream, line: (usize, usize), port: u16) -> Option<()> {
         self.await_line(line)?;
         let callee = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok()?;
@@ -122,12 +144,15 @@ impl SharedWiring {
                 {}
             });
             let mut free_at = Instant::now();
+            let mut chance =
+                MomentRng::new(source.peer_addr().map_or(0, |it| it.port().into()), Duration::ZERO, 0);
             for (sent, bytes) in pieces {
                 let Some(pace) = self.await_line(line) else { break };
                 let time = pace.bytes_per_second.map_or(0.0, |rate| bytes.len() as f64 / rate as f64);
                 free_at = free_at.max(sent) + Duration::from_secs_f64(time);
-                thread::sleep((free_at + pace.delay).saturating_duration_since(Instant::now()));
-                if target.write_all(&bytes).is_err() {
+                let due =
+                    free_at + pace.delay + if chance.happens(pace.late) { LATENESS } else { Duration::ZERO };
+                if self.await_arrival(line, due, &mut chance).is_none() || target.write_all(&bytes).is_err() {
                     break;
                 }
             }

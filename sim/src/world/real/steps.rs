@@ -17,7 +17,7 @@ use super::machine::Power;
 use super::relays::LinePace;
 use crate::scenario::calls::CallKind;
 use crate::scenario::figures::show_policies;
-use crate::scenario::{Expectation, PlacementStep, ProcessStep, Step};
+use crate::scenario::{Expectation, PlacementStep, ProcessStep, SharedStep, Step};
 use crate::trace::{TraceDetail, TraceEvent};
 use crate::world::harness::witness::placed_prefixes;
 use crate::world::settings;
@@ -75,6 +75,9 @@ impl Conductor {
         let pace = LinePace {
             delay: scenario.network.delay.greatest() / 2,
             bytes_per_second: scenario.network.bandwidth,
+            loss: scenario.network.loss,
+            corrupt: scenario.network.corrupt,
+            late: scenario.network.tail,
         };
         let nodes = 0..self.machines.len();
         let mut lines = std::collections::BTreeMap::from_iter(
@@ -83,7 +86,8 @@ impl Conductor {
         lines.retain(|_, _| !scenario.sites.are_used());
         for link in &scenario.sites.links {
             let [from, to] = [0, 1].map(|end| self.number(&link.ends[end]));
-            let pace = LinePace { delay: link.round_trip / 2, bytes_per_second: Some(link.kbit * 125) };
+            let pace =
+                LinePace { delay: link.round_trip / 2, bytes_per_second: Some(link.kbit * 125), ..pace };
             lines
                 .extend([((from, to), pace)].into_iter().chain(link.is_mutual.then_some(((to, from), pace))));
         }
@@ -336,6 +340,9 @@ impl Conductor {
                 self.machines[node].is_clogged = matches!(step, Step::Clog(_));
             }
             Step::SetDelay(delay) => pace_all(&|pace| pace.delay = delay.greatest() / 2),
+            Step::SetLoss(share) => pace_all(&|pace| pace.loss = *share),
+            Step::Shared(SharedStep::Late(share)) => pace_all(&|pace| pace.late = *share),
+            Step::SetDuplicate(_) => {}
             Step::SetBandwidth(rate) => pace_all(&|pace| pace.bytes_per_second = *rate),
             _ => return,
         }
