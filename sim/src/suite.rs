@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{ControlFlow, Range};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
@@ -25,7 +25,7 @@ use reknit_sim::world::real;
 const FOLDERS: [&str; 4] =
     ["scenarios", "scenarios/collections", "scenarios/placement", "scenarios/regressions"];
 /// Real processes play this many runs at once, and none with a longer timeline unless it is the only one.
-const REAL_RUNS_AT_ONCE: usize = 6;
+const REAL_RUNS_AT_ONCE: usize = 4;
 const REAL_TIME_MAX: Duration = Duration::from_secs(300);
 const VARIATIONS: &str = "variations=";
 /// Number of scenarios in the table of the slowest.
@@ -80,11 +80,12 @@ pub(crate) fn play(words: impl Iterator<Item = String>) -> Result<(String, bool)
         }
         ensure!(plays.len() as u64 <= args::SEEDS_MAX, "these are more than {} runs", args::SEEDS_MAX);
     }
-    let done = AtomicUsize::new(0);
+    // Real processes and their folders must be removed after Ctrl-C.
+    let (done, stop) = (AtomicUsize::new(0), is_real.then(crate::stop_on_signal).transpose()?);
     let play = |at: u64| {
-        let result = plays[at as usize].run();
+        let result = plays[at as usize].run(stop.as_ref());
         let done = done.fetch_add(1, Ordering::Relaxed) + 1;
-        if !options.quiet && done.is_multiple_of((plays.len() / 10).max(50)) {
+        if !options.quiet && (is_real || done.is_multiple_of((plays.len() / 10).max(50))) {
             eprintln!("{done} of {} runs", plays.len());
         }
         result
@@ -152,13 +153,19 @@ fn load_all(places: Vec<String>) -> Result<Vec<(String, Scenario)>> {
 }
 
 impl SuitePlay<'_> {
-    fn run(&self) -> Result<PlayResult> {
+    fn run(&self, stop: Option<&Arc<AtomicBool>>) -> Result<PlayResult> {
+        let goes_on = || stop.is_none_or(|stop| !stop.load(Ordering::Relaxed));
+        ensure!(goes_on(), "interrupted");
         let SuitePlay { file, scenario, seed, world, is_varied } = *self;
         let name = if is_varied { format!("{}{file}", plan::VARIATION_OF) } else { file.to_owned() };
         let again = format!("just sim seed={seed} scenario={name} world={world}");
         let play = |writes_files| {
-            let options =
-                RunOptions { scenario_arg: Some(name.clone()), writes_files, ..RunOptions::default() };
+            let options = RunOptions {
+                scenario_arg: Some(name.clone()),
+                writes_files,
+                stop: stop.cloned(),
+                ..RunOptions::default()
+            };
             let story = if is_varied {
                 plan::variation(file, scenario, seed)
             } else {
@@ -168,6 +175,7 @@ impl SuitePlay<'_> {
         };
         let outcome = catch_unwind(AssertUnwindSafe(|| play(world == WorldKind::Real)))
             .map_err(|_| anyhow!("the simulator itself failed; again: {again}"))??;
+        ensure!(goes_on(), "interrupted");
         let failure = outcome.violations.first().map(|first| {
             format!("{name}: {}\n    {}\n    {again}\n", first.signature(), printable(first.to_string()))
         });

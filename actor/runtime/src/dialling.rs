@@ -14,8 +14,9 @@ pub const BACKOFF_MAX: Duration = Duration::from_secs(5);
 pub const DUPLICATE_WINDOW: Duration = Duration::from_secs(15);
 
 /// Maximum time for TLS and the authentication. They take three round trips, and a slow link may repeat some.
+/// A proxy answers TCP's handshake itself, as on many satellite links. So three of the longest round trips always fit.
 pub fn authentication_max(round_trip: Duration) -> Duration {
-    CONNECT_MAX + round_trip * 8
+    (CONNECT_MAX + round_trip * 8).max(CONNECT_MAX * 3)
 }
 
 /// The wait that follows this one.

@@ -32,7 +32,10 @@ function sequenceDiagram(D, violation, deciding, room, { escape, seconds, name, 
     { t: a[5], from: a[1], to: CLIENT, text: a[7] || `status ${a[6]}`, tone: 'client', rank: 4, isDashed: true },
   ]).filter(row => row.t >= 0 && row.t <= end);
   const hasState = new Set(), isChange = e => e[2] === 'state' && (hasState.has(e[1]) || !hasState.add(e[1]));
-  const states = D.events.filter(isChange).map(e => [e[0], e[1], e[3]]).concat(D.held.filter(h => h[2] === violation.key).map(h => [h[0], h[1], 'holds ' + brief(h[3])]));
+  // Side notes are the bookkeeping of a fork, and no values.
+  const holds = new Map(), isNewState = ([, n, text]) => holds.get(n) !== text && !!holds.set(n, text);
+  const holdings = D.held.filter(h => h[2] === violation.key).map(h => [h[0], h[1], 'holds ' + brief(h[3].filter(v => D.versions[v][2] !== 'a side note'))]);
+  const states = D.events.filter(isChange).map(e => [e[0], e[1], e[3]]).concat(holdings.filter(isNewState));
   const changes = last(states.map(([t, at, text]) => ({ t, at, text, tone: 'dim', rank: 3 })), hasKey ? 2 * NOTES_MAX : NOTES_MAX);
 
   // Logged decisions about the key, such as a vote, and the events that can remove its versions. A repeated one is shown once.
@@ -68,14 +71,14 @@ function sequenceDiagram(D, violation, deciding, room, { escape, seconds, name, 
     .filter(m => !m.isHarmed || ++harmed <= HARMED_MAX).slice(0, MESSAGES_MAX).sort((a, b) => a.i - b.i);
   const arrows = chosen.flatMap(m => {
     const arrival = (t, what) => ({ ...m, t, remark: `${what}, sent at ${seconds(m.t)}`, tone: 'bad', rank: 2 });
-    const rows = m.delivery ? [{ ...m, remark: D.deliveries[m.delivery], tone: 'bad', stop: '✕', rank: 4 }]
+    const rows = m.delivery ? [{ ...m, remark: D.deliveries[m.delivery], tone: 'fault', stop: '✕', rank: 4 }]
       : m.first - m.t > slow ? [{ ...m, remark: 'delayed', tone: 'bad', stop: '…', rank: 4 }, arrival(m.first, 'late')] : [{ ...m, rank: 4 }];
     return m.second < 0 ? rows : [...rows, arrival(m.second, 'copy')];
   }).filter(row => row.t <= end);
 
   const decides = ([t, , to]) => t === deciding?.t && to === deciding.node;
   const brought = arrivals.filter((a, i) => decides(a) || i >= arrivals.length - MESSAGES_MAX).filter((a, i, all) => !i || `${a}` !== `${all[i - 1]}`)
-    .map(a => ({ t: a[0], from: a[1], to: a[2], text: `${a[3]} ${name(a[4])}`, rank: 2, ...(decides(a) && { tone: 'deciding', remark: 'decides' }) }));
+    .map(a => ({ t: a[0], from: a[1], to: a[2], text: `${a[3]}${a[3].includes(' ') ? ' with' : ''} ${name(a[4])}`, rank: 2, ...(decides(a) && { tone: 'deciding', remark: 'decides' }) }));
 
   const rows = [...faults, ...clocks, ...calls, ...causes, ...changes, ...arrows, ...brought].sort((a, b) => a.t - b.t || a.rank - b.rank);
   if (violation.code) rows.push({ t: end, at: violation.node, text: `✗ ${violation.code}: ${violation.text}`, tone: 'bad' });

@@ -15,6 +15,9 @@ use crate::calls::client::{as_answer, filled, word_of};
 use crate::check::answers::{CallAnswer, Shown, ShownState, ShownValue};
 use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction};
 
+/// The most keys that `/kv` and `/changes` both put on a page.
+const PAGE_MAX: usize = 500;
+
 /// What the clients of a run remember between their calls.
 #[derive(Clone, Default)]
 pub(super) struct CallerMemory(Arc<Mutex<Remembered>>);
@@ -126,7 +129,7 @@ impl Caller {
         let first = format!(
             "/kv?prefix={}&limit={}&reverse={is_reverse}",
             key::encode(prefix),
-            limit.unwrap_or(1000)
+            limit.unwrap_or(PAGE_MAX).min(PAGE_MAX)
         );
         let (mut path, mut listed) = (first.clone(), Vec::new());
         loop {
@@ -153,7 +156,7 @@ impl Caller {
             let page = succeeded(self.client.get(&format!(
                 "/changes?prefix={}&limit={}{since}",
                 key::encode(prefix),
-                limit.unwrap_or(1000)
+                limit.unwrap_or(PAGE_MAX).min(PAGE_MAX)
             )))?
             .json();
             if page["reset"] == true {

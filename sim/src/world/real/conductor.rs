@@ -193,6 +193,7 @@ impl Conductor {
         if at > self.clock.now() {
             self.wait_for(ANSWER_TIME, |conductor| !conductor.open.values().any(|is_awaited| *is_awaited));
             self.open.values_mut().for_each(|is_awaited| *is_awaited = false);
+            self.relays.change(|wiring| wiring.starting.clear());
             self.clock.run_until(self.options.until.map_or(at, |until| at.min(until)))?;
             self.wait_for(Duration::MAX, |conductor| conductor.clock.now() >= at);
         }

@@ -1,9 +1,13 @@
 //! The parts of the scenario language that real processes cannot play, each with its reason.
 
+use std::time::Duration;
+
 use crate::scenario::calls::{CallKind, PartAction, uses_item};
 use crate::scenario::power::{PowerState, PowerStates};
 use crate::scenario::{Boundary, ProcessStep, Scenario, SharedStep, Step};
 
+const FORGET_AFTER_MIN: Duration = Duration::from_secs(60);
+const GRACE_MIN: Duration = Duration::from_secs(1);
 const MESSAGES: &str = "a relay cannot tell one message from another";
 const TURNS: &str = "only the simulator can stop a node within a turn, or slow it down";
 const DISKS: &str = "a folder has no faults and no size of its own";
@@ -23,6 +27,16 @@ pub fn obstacles(scenario: &Scenario) -> Vec<String> {
             config.bootstrap_window.is_some_and(|it| it.as_millis() % 3_600_000 != 0),
             "`bootstrap_window`",
             "the program takes whole hours",
+        ),
+        (
+            config.forget_after.is_some_and(|it| it < FORGET_AFTER_MIN),
+            "`forget_after`",
+            "the program takes a minute at least",
+        ),
+        (
+            config.tombstone_grace.is_some_and(|it| it < GRACE_MIN),
+            "`tombstone_grace`",
+            "the program takes a second at least",
         ),
         (drifts, "`drift`", "timers run on the clock of the machine"),
         (
@@ -64,7 +78,6 @@ fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
         Step::Crash { boundary: Boundary::BetweenTurns, .. } => return None,
         Step::Crash { .. } | Step::Slow(..) | Step::IsolateOn(..) => TURNS,
         Step::Shared(SharedStep::Message(_)) => MESSAGES,
-        Step::Cut { .. } => "a TCP connection needs both directions; write `partition`",
         Step::Copy { .. } => ADDRESSES,
         Step::ImportSparse { .. } => "no client can write such versions",
         Step::Backup(node) if power.power(node) != PowerState::On => {
@@ -82,7 +95,7 @@ fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
     })
 }
 
-/// A drawn plan without its obstacles. A crash within a turn becomes a kill, and a cut an isolation.
+/// A drawn plan without its obstacles. A fault that waits for a turn or a message happens at once.
 pub fn without_obstacles(mut plan: Scenario) -> Scenario {
     let Scenario { config, disks, clocks, sites, .. } = &mut plan;
     (disks.spikes, disks.past_starts, config.buggify) = (0.0, 0, Vec::new());
@@ -92,15 +105,15 @@ pub fn without_obstacles(mut plan: Scenario) -> Scenario {
         .into_iter()
         .chain(clocks.nodes.iter_mut().map(|(_, model)| model))
         .for_each(|it| it.drift_ppm = 0);
+    config.forget_after = config.forget_after.map(|it| it.max(FORGET_AFTER_MIN));
+    config.tombstone_grace = config.tombstone_grace.map(|it| it.max(GRACE_MIN));
     sites.private.clear();
     sites.links.iter_mut().for_each(|link| link.online = None);
     let mut power = PowerStates::of(&plan);
     plan.timeline.retain_mut(|timed| {
         match &mut timed.step {
             Step::Crash { boundary, .. } => *boundary = Boundary::BetweenTurns,
-            Step::Cut { from: node, .. } | Step::IsolateOn(node, _) => {
-                timed.step = Step::Isolate(node.clone())
-            }
+            Step::IsolateOn(node, _) => timed.step = Step::Isolate(node.clone()),
             Step::Process(_, ProcessStep::Set(key, _)) if key == "advertise_address" => return false,
             _ => {}
         }

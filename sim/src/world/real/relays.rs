@@ -22,7 +22,7 @@ const RETRANSMISSION: Duration = Duration::from_millis(200);
 /// The further delay of a late packet.
 const LATENESS: Duration = Duration::from_secs(1);
 
-/// One direction of a link.
+/// The speed and the faults of a link.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct LinePace {
     pub delay: Duration,
@@ -33,12 +33,23 @@ pub(super) struct LinePace {
     pub late: f64,
 }
 
+/// One half of a connection.
+#[derive(Clone, Copy)]
+struct Direction {
+    /// The node that has dialled, and the other one.
+    line: (usize, usize),
+    from: usize,
+    to: usize,
+}
+
 #[derive(Default)]
 pub(super) struct Wiring {
     /// By the node that dials, and the one that it dials. No other pair can connect.
     pub lines: BTreeMap<(usize, usize), LinePace>,
     /// Pairs of sender and receiver.
     pub cuts: BTreeSet<(usize, usize)>,
+    /// Nodes that have restarted at the current moment of the story. Its other steps come before their first message.
+    pub starting: BTreeSet<usize>,
     is_over: bool,
 }
 
@@ -102,16 +113,18 @@ impl SharedWiring {
         self.wiring.lock().expect("no panic with the lock held")
     }
 
-    /// Waits until a line carries bytes. TCP needs both directions for that. `None` if it never will.
-    fn await_line(&self, (from, to): (usize, usize)) -> Option<LinePace> {
-        let is_cut =
-            |it: &mut Wiring| !it.is_over && (it.cuts.contains(&(from, to)) || it.cuts.contains(&(to, from)));
-        let wiring = self.changed.wait_while(self.lock(), is_cut).expect("no panic with the lock held");
-        wiring.lines.get(&(from, to)).copied().filter(|_| !wiring.is_over)
+    /// Waits until a direction carries bytes. `None` if it never will.
+    fn await_line(&self, Direction { line, from, to }: Direction) -> Option<LinePace> {
+        let is_held = |it: &mut Wiring| {
+            let is_starting = it.starting.contains(&from) || it.starting.contains(&to);
+            !it.is_over && (is_starting || it.cuts.contains(&(from, to)))
+        };
+        let wiring = self.changed.wait_while(self.lock(), is_held).expect("no panic with the lock held");
+        wiring.lines.get(&line).copied().filter(|_| !wiring.is_over)
     }
 
     /// Waits until an attempt to send a packet succeeds. The first one arrives at `due`.
-    fn await_arrival(&self, line: (usize, usize), mut due: Instant, chance: &mut MomentRng) -> Option<()> {
+    fn await_arrival(&self, line: Direction, mut due: Instant, chance: &mut MomentRng) -> Option<()> {
         loop {
             thread::sleep(due.saturating_duration_since(Instant::now()));
             let pace = self.await_line(line)?;
@@ -123,16 +136,18 @@ impl SharedWiring {
     }
 
     fn connect(&self, caller: &TcpStream, line: (usize, usize), port: u16) -> Option<()> {
-        self.await_line(line)?;
+        let (there, back) =
+            (Direction { line, from: line.0, to: line.1 }, Direction { line, from: line.1, to: line.0 });
+        self.await_line(there)?;
         let callee = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok()?;
         thread::scope(|scope| {
-            scope.spawn(|| self.carry(caller, &callee, line));
-            self.carry(&callee, caller, line);
+            scope.spawn(|| self.carry(caller, &callee, there));
+            self.carry(&callee, caller, back);
         });
         Some(())
     }
 
-    fn carry(&self, mut source: &TcpStream, mut target: &TcpStream, line: (usize, usize)) {
+    fn carry(&self, mut source: &TcpStream, mut target: &TcpStream, line: Direction) {
         let (sender, pieces) = sync_channel::<(Instant, Vec<u8>)>(PIECES_MAX);
         let ends = [source, target];
         drop(target.set_nodelay(true));

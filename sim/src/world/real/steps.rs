@@ -119,6 +119,9 @@ impl Conductor {
         self.kill(node);
         let machine = &mut self.machines[node];
         let is_founder = !machine.data().exists() && machine.settings["seed_nodes"].is_empty();
+        if machine.starts > 0 {
+            self.relays.change(|wiring| wiring.starting.insert(node));
+        }
         machine.start(node, &self.launcher)?;
         let (start, level) =
             (machine.starts, machine.settings.get("max_cluster_level").and_then(|it| it.parse().ok()));
@@ -334,6 +337,9 @@ impl Conductor {
                 LinkStep::Partition(sides.iter().map(numbers).collect()).apply(&mut self.links);
             }
             Step::Isolate(node) => drop(LinkStep::Isolate(self.number(node)).apply(&mut self.links)),
+            Step::Cut { from, to } => {
+                LinkStep::Cut(self.number(from), self.number(to)).apply(&mut self.links);
+            }
             Step::Heal => drop(LinkStep::Heal.apply(&mut self.links)),
             Step::Clog(node) | Step::Unclog(node) => {
                 let node = self.number(node);
