@@ -203,6 +203,10 @@ pub enum TraceDetail<'a> {
     CutLinks(BTreeSet<(usize, usize)>),
     /// The policies of the run.
     Policies(&'a Policies),
+    /// The `max_clock_drift` of the run.
+    DriftMax(Duration),
+    /// A real process has said when its node joined, and which origin it has. Nobody sees which node has a version first.
+    Introduced(reknit::model::WallTime, Option<reknit::model::Origin>),
     /// Whether the following requests are those of a step of the scenario.
     InStep(bool),
     /// The words after the verb and the key of the request that was just sent, if it has no whole value.

@@ -83,6 +83,12 @@ impl Cast {
         format!("{} at {}", self.author(version), (self.time)(millis))
     }
 
+    /// Like [`Cast::whence`], for a version of an element. A removal has the timestamp of the write that it removes.
+    pub(super) fn whence_of_element(&self, version: &Version) -> String {
+        let has_no_time = version.tombstone && !self.writes.contains_key(&write_id(version));
+        if has_no_time { self.author(version) } else { self.whence(version) }
+    }
+
     /// Such as `blue`, `a delete`, or `the patch ow at byte 1`.
     pub(super) fn content(&self, version: &Version, is_past: bool) -> String {
         let value = (self.knows_past_values || !is_past).then(|| value_text(&version.value));
@@ -95,7 +101,7 @@ impl Cast {
     }
 
     /// Such as `blue (c at 3 s)`.
-    pub(super) fn name(&self, version: &Version, is_past: bool) -> String {
+    pub fn name(&self, version: &Version, is_past: bool) -> String {
         format!("{} ({})", self.content(version, is_past), self.whence(version))
     }
 

@@ -107,7 +107,7 @@ impl<'a> StoredCollection<'a> {
                 format!(
                     "{name}{}, by {}",
                     value.map(|it| format!(" = {it}")).unwrap_or_default(),
-                    cast.whence(version)
+                    cast.whence_of_element(version)
                 ),
             );
             account.sources.push(version.dot);
@@ -142,6 +142,16 @@ impl<'a> StoredCollection<'a> {
         };
         // The deadline of an element is that of its collection.
         let mut account = of_row(Policy::Lww, &with_names(kind, key, row), 0, cast);
+        if let Some(removal) = order::greatest(&row.held).filter(|version| version.tombstone) {
+            let mut removed = Account { lines: Vec::new(), decisions: Vec::new(), ..account };
+            removed.say("removed", format!("by {}", cast.whence_of_element(removal)));
+            let time = (cast.time)(removal.stamp.millis);
+            removed.say(
+                "beats",
+                format!("the writes up to the timestamp {time}, which it has seen; a later one wins"),
+            );
+            return removed;
+        }
         if account.shown == ABSENT {
             return account;
         }

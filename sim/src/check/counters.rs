@@ -31,17 +31,17 @@ pub struct CounterChecker {
 struct Increment {
     node: String,
     key: Key,
-    delta: i64,
+    delta: i128,
 }
 
 #[derive(Debug, Default)]
 struct CounterFacts {
     /// The sum of the increments that each node has acknowledged.
-    acked: BTreeMap<String, i64>,
+    acked: BTreeMap<String, i128>,
     /// The sum of the acknowledged increments that were lost with disks.
-    lost: i64,
+    lost: i128,
     /// The sum of all increments that may have been carried out.
-    submitted: i64,
+    submitted: i128,
     /// Whether a client has written or deleted the whole value.
     is_reset: bool,
 }
@@ -61,8 +61,9 @@ impl CounterChecker {
     pub fn submitted(&mut self, op: u64, node: &str, request: &Request) {
         match request {
             Request::Add { key, delta, .. } => {
-                self.keys.entry(key.clone()).or_default().submitted += delta;
-                let increment = Increment { node: node.to_owned(), key: key.clone(), delta: *delta };
+                self.keys.entry(key.clone()).or_default().submitted += i128::from(*delta);
+                let increment =
+                    Increment { node: node.to_owned(), key: key.clone(), delta: i128::from(*delta) };
                 self.open.insert(op, increment);
             }
             Request::Put { key, .. } | Request::Delete { key, .. } => {
@@ -92,7 +93,7 @@ impl CounterChecker {
     fn count_lost<'a>(&mut self, disks: &(impl Iterator<Item = &'a Dump> + Clone)) {
         for (key, facts) in &mut self.keys {
             let found = value(key, disks.clone());
-            let acked: i64 = facts.acked.values().sum();
+            let acked: i128 = facts.acked.values().sum();
             let unanswered = facts.submitted - acked;
             facts.lost = facts.lost.max(acked - (found - unanswered));
         }
@@ -121,7 +122,7 @@ impl CounterChecker {
         for (key, facts) in self.keys.iter().filter(|(_, facts)| !facts.is_reset) {
             let acked =
                 facts.acked.iter().filter(|(node, _)| *node == HANDED_OFF || running.contains_key(*node));
-            let acked = acked.map(|(_, sum)| sum).sum::<i64>();
+            let acked = acked.map(|(_, sum)| sum).sum::<i128>();
             // A resync may have orphaned increments that only a stale member had.
             let has_orphans =
                 running.values().flat_map(|disk| &disk.orphans).any(|(orphaned, _)| orphaned == key);
@@ -139,7 +140,7 @@ impl CounterChecker {
 }
 
 /// The value of a counter, from the versions on these disks.
-fn value<'a>(key: &Key, disks: impl Iterator<Item = &'a Dump>) -> i64 {
+fn value<'a>(key: &Key, disks: impl Iterator<Item = &'a Dump>) -> i128 {
     let versions: Vec<_> = disks.filter_map(|disk| disk.get(key)).flatten().cloned().collect();
     let shown = view::shown(Policy::Counter, &versions, 0);
     shown.and_then(|version| std::str::from_utf8(&version.value).ok()?.parse().ok()).unwrap_or(0)

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::explain::{Cast, KeyFacts, RowFacts, TrueWrite, write_id};
-use reknit::model::{Decision, Dot, Entry, Key, PartitionId, Placement, Policy, Stamp, Version};
+use reknit::model::{
+    Decision, Dot, Entry, Key, Origin, PartitionId, Placement, Policy, Stamp, Version, WallTime,
+};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::check::Dump;
@@ -29,6 +31,11 @@ pub(crate) struct KeyLog {
     partitions: Vec<Vec<(Duration, Placement, BTreeSet<PartitionId>)>>,
     /// By node, the lead of its clock now, in milliseconds.
     leads: Vec<i64>,
+    /// By node, the times at which it has stored a timestamp that was ahead of its clock, with that version.
+    pulls: Vec<Vec<(Duration, usize)>>,
+    pub drift_max: Duration,
+    /// Whether the nodes are real processes, which are only looked at from time to time.
+    is_sampled: bool,
     pub cast: Cast,
     entries: usize,
     /// The time at which the log was full.
@@ -79,6 +86,9 @@ impl KeyLog {
             polls,
             partitions,
             leads,
+            pulls: vec![Vec::new(); count],
+            drift_max: Duration::ZERO,
+            is_sampled: false,
             cast,
             entries: 0,
             ends_at: None,
@@ -86,13 +96,26 @@ impl KeyLog {
         }
     }
 
-    /// The first node that has or sends a version has written it.
+    pub fn introduced(&mut self, node: usize, joined: WallTime, origin: Option<Origin>) {
+        self.is_sampled = true;
+        self.cast.add_member(&self.names[node], joined, origin);
+    }
+
+    /// The first node that has or sends a version has written it, unless the nodes are only sampled.
     fn number(&mut self, at: Duration, node: usize, version: &Version) -> usize {
         let next = self.versions.len();
         let number =
             *self.numbers.entry((version.stamp, version.dot, xxh3_64(&version.value))).or_insert(next);
         if number == next {
             self.versions.push(version.clone());
+            let author =
+                self.names.iter().position(|name| self.is_sampled && *name == self.cast.author(version));
+            let (at, node) = author.map_or((at, node), |author| {
+                let millis = version.stamp.millis.saturating_add_signed(-self.leads[author]);
+                let by_stamp = Duration::from_millis(millis.saturating_sub(START_MILLIS));
+                // The removal of an element keeps the timestamp of the write.
+                (if version.tombstone { at } else { at.min(by_stamp) }, author)
+            });
             let author =
                 self.cast.origins.entry(version.dot.origin).or_insert_with(|| self.names[node].clone());
             if version.votes == 0 {
@@ -126,7 +149,16 @@ impl KeyLog {
         if last.iter().map(|number| &self.versions[*number]).eq(versions) || !self.has_room(at) {
             return;
         }
-        let numbers = versions.iter().map(|version| self.number(at, node, version)).collect();
+        let numbers = Vec::from_iter(versions.iter().map(|version| self.number(at, node, version)));
+        let wall = wall_millis(at, self.leads[node]);
+        for number in &numbers {
+            let time = self.pull(node, at, wall).map_or(wall, |version| version.stamp.millis);
+            if (time + 1..=wall + self.drift_max.as_millis() as u64)
+                .contains(&self.versions[*number].stamp.millis)
+            {
+                self.pulls[node].push((at, *number));
+            }
+        }
         self.rows.entry(key.clone()).or_default().entry(node).or_default().changes.push((at, numbers));
         match versions.is_empty() {
             true => self.keys[node].remove(key),
@@ -215,7 +247,11 @@ impl KeyLog {
         let Some(row) = self.row(key, node) else { return RowFacts::default() };
         let changes = &row.changes[..row.changes.partition_point(|(since, _)| *since <= at)];
         let held = changes.last().map_or(&[][..], |(_, held)| held);
+        // A version that the node has neither stored nor outdone was refused, as by a full disk.
+        let latest =
+            changes.iter().flat_map(|(_, held)| held).map(|number| self.version(*number).stamp).max();
         let arrived = row.arrivals.iter().take_while(|it| it.at <= at).map(|it| &it.version);
+        let arrived = arrived.filter(|number| Some(self.version(**number).stamp) <= latest);
         let mut met = BTreeSet::from_iter(changes.iter().flat_map(|(_, held)| held).chain(arrived));
         met.retain(|number| !held.contains(number));
         // Only a node that has the result knows the outcome of a poll.
@@ -232,7 +268,20 @@ impl KeyLog {
     /// The same for a whole key. `lead` is that of the node's clock.
     pub fn facts(&self, key: &Key, policy: Policy, node: usize, at: Duration, lead: i64) -> KeyFacts {
         let rows = self.family(key).map(|(row, _)| (row.clone(), self.row_facts(row, node, at))).collect();
-        let millis = (START_MILLIS + at.as_millis() as u64).saturating_add_signed(lead);
+        let wall = wall_millis(at, lead);
+        let millis = self.pull(node, at, wall).map_or(wall, |version| version.stamp.millis);
         KeyFacts { key: key.clone(), policy, millis, rows }
     }
+
+    /// The version whose timestamp is the time of a node, because it is ahead of the `wall` clock by less than `max_clock_drift`.
+    pub fn pull(&self, node: usize, at: Duration, wall: u64) -> Option<&Version> {
+        let pulls = &self.pulls[node][..self.pulls[node].partition_point(|(since, _)| *since <= at)];
+        let is_near =
+            |it: &&Version| (wall + 1..=wall + self.drift_max.as_millis() as u64).contains(&it.stamp.millis);
+        pulls.last().map(|(_, number)| self.version(*number)).filter(is_near)
+    }
+}
+
+pub(super) fn wall_millis(at: Duration, lead: i64) -> u64 {
+    (START_MILLIS + at.as_millis() as u64).saturating_add_signed(lead)
 }

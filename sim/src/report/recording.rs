@@ -301,6 +301,8 @@ impl Recording {
             TraceDetail::Counted(key, poll) => self.log.counted(key, poll),
             TraceDetail::Partitions(rules, held) => self.log.holds_partitions(at, node, rules, held),
             TraceDetail::Policies(policies) => self.policies = policies.clone(),
+            TraceDetail::DriftMax(drift) => self.log.drift_max = drift,
+            TraceDetail::Introduced(joined, origin) => self.log.introduced(node, joined, origin),
             TraceDetail::HasStopped => self.now[node].has_stopped = true,
             TraceDetail::InStep(_) => {}
             TraceDetail::ClockOffset(millis) => {

@@ -140,6 +140,7 @@ impl Harness {
         let bounds = clock_bounds::clock_bounds(scenario, &settings);
         let policies = scenario.last_policies();
         trace.record_detail(Duration::ZERO, None, &TraceDetail::Policies(&policies));
+        trace.record_detail(Duration::ZERO, None, &TraceDetail::DriftMax(settings[0].clock_drift_max));
         let oracle = Groups::new(&scenario.placements().collect::<Vec<_>>(), &policies, bounds);
         let witness = witness::RunWitness::of(scenario, &settings[0]);
         let nodes = names.iter().zip(settings);

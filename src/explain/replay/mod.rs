@@ -51,9 +51,15 @@ pub struct ReplayOptions {
 /// The text of a scenario for the [`merged`] facts of a key, with the members of `cast`.
 ///
 /// # Errors
-/// The facts have no version, or they are those of a whole collection.
+/// The facts have no version, or they are those of a whole collection, or of an element that its collection hides.
 pub fn scenario(facts: &KeyFacts, cast: &Cast, options: &ReplayOptions) -> Result<String, String> {
     let account = explain(facts, options.element.as_deref(), cast);
+    if options.element.is_some() && account.rules.iter().any(|rule| ["type", "deadline"].contains(rule)) {
+        return Err(
+            "the element has expired, or another type hides it; a story of one element cannot show that"
+                .to_owned(),
+        );
+    }
     let mut story = Story::new(cast, options);
     let (policy, row) = subject(facts, options.element.as_deref(), &mut story)?;
     let ending = match policy {

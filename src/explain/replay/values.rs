@@ -28,7 +28,9 @@ pub(super) fn tell_last_write(story: &mut Story<'_>, policy: Policy, row: &RowFa
             expire(story, author, SHORT_LIFE);
         }
     }
-    if !added.is_empty() && !all.tombstone {
+    if !added.is_empty() && !all.tombstone && !is_number {
+        story.admit("The text hides increments that were made beside it. They are left out, and so is the rule `sum`.");
+    } else if !added.is_empty() && !all.tombstone {
         story.split(Vec::new());
         let mut sum = Amount::default();
         for (origin, amount) in added {

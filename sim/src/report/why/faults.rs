@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use reknit::explain::{Account, Lack};
-use reknit::model::Key;
+use reknit::model::{Key, Version};
 
 use super::{Inquiry, time};
 use crate::report::recording::{Delivery, RecordedEvent};
@@ -23,12 +23,21 @@ impl Inquiry<'_> {
         at: Duration,
     ) {
         let outage = self.outage(node, at);
-        let has_lost = account.lines.iter().any(|line| line.label == "had");
+        let row = self.recording.log.row_facts(key, node, at);
+        let is_later =
+            |version: &&Version| !row.held.is_empty() && row.held.iter().all(|it| it.stamp < version.stamp);
+        let later = row.met.iter().filter(is_later).max_by_key(|version| version.stamp);
         let is_loss = |event: &RecordedEvent| {
             event.node == Some(node) && LOSSES.iter().any(|it| event.text.contains(it))
         };
-        if let Some(loss) = self.last_event(at, is_loss).filter(|_| has_lost) {
-            account.say("because", format!("at {}: {}", time(loss.at), loss.text));
+        if let Some(loss) = self.last_event(at, is_loss) {
+            if let Some(version) = later {
+                account
+                    .say("had", format!("{}, which is later", self.recording.log.cast.name(version, true)));
+            }
+            if account.lines.iter().any(|line| line.label == "had") {
+                account.say("because", format!("at {}: {}", time(loss.at), loss.text));
+            }
         }
         let Some(lack) = lack else {
             return outage
@@ -39,6 +48,13 @@ impl Inquiry<'_> {
         let holders = Vec::from_iter((0..names.len()).filter(|other| lack.holders.contains(&names[*other])));
         let reason =
             outage.or_else(|| self.separation(node, &holders, at)).or_else(|| self.loss(node, key, at));
+        // With links between sites, the way may lead through another node.
+        let elsewhere = || {
+            (0..names.len())
+                .filter_map(|other| self.outage(other, at))
+                .find(|text| !text.ends_with("not started"))
+        };
+        let reason = reason.or_else(|| elsewhere().map(|outage| format!("it has not arrived, and {outage}")));
         account.say(
             "because",
             reason.unwrap_or_else(|| {
@@ -46,9 +62,13 @@ impl Inquiry<'_> {
             }),
         );
         let log = &self.recording.log;
-        let arrivals = log.row(&lack.key, node).into_iter().flat_map(|row| &row.arrivals);
+        let Some(row) = log.row(&lack.key, node) else { return };
+        let is_it = |number: &usize| log.version(*number).stamp >= lack.version.stamp;
+        // A full disk refuses what arrives.
+        let stored =
+            row.changes.iter().find(|(since, held)| *since > at && held.iter().any(is_it)).map(|it| it.0);
         if let Some(next) =
-            arrivals.into_iter().find(|it| it.at > at && log.version(it.version).stamp >= lack.version.stamp)
+            row.arrivals.iter().rfind(|it| it.at > at && Some(it.at) <= stored && is_it(&it.version))
         {
             account.say(
                 "arrives",
@@ -81,7 +101,7 @@ impl Inquiry<'_> {
     }
 
     /// Why none of the `holders` can send to a node.
-    fn separation(&self, node: usize, holders: &[usize], at: Duration) -> Option<String> {
+    pub(super) fn separation(&self, node: usize, holders: &[usize], at: Duration) -> Option<String> {
         let cuts = &self.recording.cuts[..self.recording.cuts.partition_point(|(since, _)| *since <= at)];
         let reason = |holder: &usize| {
             let is_cut = |cut: &&(Duration, std::collections::BTreeSet<(usize, usize)>)| {

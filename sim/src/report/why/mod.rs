@@ -12,7 +12,7 @@ use std::time::Duration;
 use reknit::explain::{self, Account, KeyFacts};
 use reknit::model::{Key, Policies};
 
-use super::key_log::Arrival;
+use super::key_log::{Arrival, wall_millis};
 use super::recording::Recording;
 use crate::check::version_names::seconds;
 pub(crate) use decisions::DecisionTeller;
@@ -89,10 +89,23 @@ impl<'a> Inquiry<'a> {
     pub fn account(&self, asked: usize, key: &Key, element: Option<&[u8]>, at: Duration) -> Account {
         let (log, names) = (&self.recording.log, &self.recording.names);
         let holders = Vec::from_iter((0..names.len()).filter(|node| log.is_holder(key, *node, at)));
-        let running = holders.iter().find(|node| self.recording.has_power(**node, at));
+        let running = holders.iter().find(|node| self.separation(asked, &[**node], at).is_none());
+        if let Some(reason) = self.separation(asked, &holders, at).filter(|_| !holders.contains(&asked)) {
+            let mut account = Account { shown: "unavailable".to_owned(), ..Account::default() };
+            account.say("because", format!("it has no replica of the key, and {reason}"));
+            return account;
+        }
         let node = if holders.contains(&asked) { asked } else { running.copied().unwrap_or(asked) };
         let facts = self.facts(node, key, at);
         let mut account = explain::explain(&facts, element, &log.cast);
+        let wall = wall_millis(at, self.recording.lead_at(node, at));
+        if let Some(ahead) = log.pull(node, at, wall).filter(|_| account.rules.contains(&"deadline")) {
+            let (author, time) = (log.cast.author(ahead), (log.cast.time)(ahead.stamp.millis));
+            account.say(
+                "clock",
+                format!("a timestamp of {author} has moved the time of this node on to {time}"),
+            );
+        }
         for (arrival, _) in self.deliveries(node, key, &account, at).into_iter().take(MESSAGES_MAX) {
             let text = format!("by a {} from {} at {}", arrival.kind, names[arrival.from], time(arrival.at));
             account.say("brought", text);

@@ -149,3 +149,31 @@ fn siblings_counters_elements_and_deadlines_have_answers() {
     played.assert_says("b", None, Some(4000), &["k is red."]);
     played.assert_says("b", None, Some(6000), &["k is absent.", "deadline"]);
 }
+
+#[test]
+fn a_timestamp_from_ahead_is_named_as_the_end_of_a_life() {
+    let played =
+        story("a b", "lww", "2s skew b +30s, 3s put a k v ttl=20s, 5s put b other x, 6s get a k is absent");
+    played.assert_says(
+        "a",
+        None,
+        Some(6000),
+        &["k is absent.", "a timestamp of b has moved the time of this node on to 35"],
+    );
+}
+
+#[test]
+fn a_removal_a_restore_and_a_missing_replica_are_named() {
+    let played = story("a b", "lww", "2s redis b HSET k f 1 g 2, 5s redis a HDEL k f, 7s wait");
+    played.assert_says("b", Some("f"), Some(6000), &["f in k is absent.", "removed  by a at 5"]);
+
+    let steps = "1s put a k red, 2s snapshot b, 3s put a k blue, 4s isolate b, 4s crash b, 5s restore b, 6s restart b, 9s heal";
+    story("a b", "lww", steps).assert_says("b", None, Some(7000), &["k is red.", "had      blue", "restore"]);
+
+    let played = play(
+        "cluster: { nodes: a b, labels: { a: site=x, b: site=y }, config: { placement: [k=1@site=x] } }
+timeline: [ 4s put b k one, 8s isolate b, 12s heal ]",
+    );
+    played.assert_says("b", None, Some(7000), &["k is one.", "the answer of a"]);
+    played.assert_says("b", None, Some(9000), &["k is unavailable.", "`isolate b`"]);
+}

@@ -7,7 +7,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
-use reknit::model::{Key, Policies};
+use reknit::model::{Key, Origin, Policies, WallTime};
 use reknit::storage::backup;
 use reknit::storage::memory::Memory;
 use reknit_judge::Event;
@@ -308,12 +308,26 @@ impl Conductor {
             return false;
         };
         self.show_clock(node);
+        self.show_members(node);
         if let Some((rules, held)) = dump.partitions() {
             self.detail(Some(node), &TraceDetail::Partitions(rules, &held));
         }
         self.detail(Some(node), &TraceDetail::Records(&dump.with_partitions()));
         self.data[node] = Some((disk, dump));
         true
+    }
+
+    /// Tells whose versions are whose, as far as this node knows its members.
+    fn show_members(&mut self, asked: usize) {
+        let members =
+            self.machines[asked].client.get("/members/").map(|answer| answer.json()).unwrap_or_default();
+        for member in members.as_array().into_iter().flatten() {
+            let node = self.machines.iter().position(|machine| member["id"] == *machine.name);
+            let origin = member["origin"].as_str().and_then(|hex| u64::from_str_radix(hex, 16).ok());
+            if let Some((node, joined)) = node.zip(member["joined_timestamp"].as_u64()) {
+                self.detail(Some(node), &TraceDetail::Introduced(WallTime(joined), origin.map(Origin)));
+            }
+        }
     }
 
     pub fn show_clock(&mut self, node: usize) {

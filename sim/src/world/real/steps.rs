@@ -50,6 +50,7 @@ impl Conductor {
                 ("max_clock_drift", simulated.clock_drift_max),
             ];
             times.into_iter().for_each(|(key, time)| machine.set(key, millis(time)));
+            self.trace.record_detail(Duration::ZERO, None, &TraceDetail::DriftMax(simulated.clock_drift_max));
             machine.set("node_id", machine.name.clone());
             machine.set("port", machine.client.port);
             machine.set(
