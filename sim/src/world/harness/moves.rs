@@ -189,6 +189,7 @@ impl Harness {
         let running: BTreeMap<String, Dump> =
             disks.map(|(node, disk)| (self.nodes[node].name.clone(), disk)).collect();
         let is_complete = self.remove_absent_members(at, &running);
+        self.remove_absent_laggards(at);
         let in_sync = is_complete && self.unsettled(&running).is_none() && self.oracle.agree(&running);
         self.compared(at, in_sync && self.unanswered().is_none());
     }
@@ -210,6 +211,19 @@ impl Harness {
             );
         }
         false
+    }
+
+    /// Removes members that will not return at the nodes that wait for new rules, as `docs/sites.md` tells the operator.
+    fn remove_absent_laggards(&mut self, at: Duration) {
+        let mut waiting = self.judged_nodes();
+        waiting.retain(|node| self.nodes[*node].settings.next_rules.is_some());
+        if waiting.is_empty() || at < self.partitions.next_removal {
+            return;
+        }
+        self.partitions.next_removal = at + REMOVAL_INTERVAL;
+        for node in waiting {
+            self.remove_missed_departures(at, node);
+        }
     }
 
     /// A move or a departure that has not ended. A partition that no node can own stays where it is.

@@ -254,22 +254,34 @@ impl Harness {
         if self.oracle.has_rules() {
             return;
         }
-        let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
         // A restored node that is left alone may wait for the rest of its resync, and has nobody to tell it of a departure.
         let is_alone = self.judged_nodes().len() == 1;
         let waits = |node: &SimNode| node.is_bootstrapping || is_alone && node.was_disk_replaced;
         let waiting = self.judged_nodes().into_iter().filter(|node| waits(&self.nodes[*node]));
         for node in waiting.collect::<Vec<_>>() {
-            for member in 0..self.nodes.len() {
-                // A node logs nothing if it learns of a member that is down already, or from a restored disk.
-                let may_be_known = self.collections.gone.get(&(node, member)).is_none_or(Option::is_some)
-                    || self.nodes[node].was_disk_replaced;
-                if may_be_known && is_absent(&self.nodes[member]) {
-                    let request = Request::Remove { id: self.nodes[member].settings.id.clone(), force: true };
-                    self.send_request(at, node, ClientRequest::operator("remove", request));
-                }
-            }
+            self.remove_missed_departures(at, node);
         }
+    }
+
+    /// Asks a node to remove the members of whose departure it may not have heard.
+    pub(super) fn remove_missed_departures(&mut self, at: Duration, node: usize) {
+        for member in self.missed_departures(node) {
+            let request = Request::Remove { id: self.nodes[member].settings.id.clone(), force: true };
+            self.send_request(at, node, ClientRequest::operator("remove", request));
+        }
+    }
+
+    /// The nodes that have left or were removed, and that this one may still count as members.
+    fn missed_departures(&self, node: usize) -> Vec<usize> {
+        let is_absent = |node: &SimNode| node.power == NodePower::Left || node.is_removed;
+        // A node logs nothing if it learns of a member that is down already, or from a restored disk.
+        let may_be_known = |member: usize| {
+            self.collections.gone.get(&(node, member)).is_none_or(Option::is_some)
+                || self.nodes[node].was_disk_replaced
+        };
+        (0..self.nodes.len())
+            .filter(|member| may_be_known(*member) && is_absent(&self.nodes[*member]))
+            .collect()
     }
 
     /// A garbage collection has joined the concurrent versions of `keys` keys. These are writes, and every node may make them, so the
