@@ -235,6 +235,10 @@ impl Harness {
                 // A sync session may have brought the rows. The first copy still has to read the whole log.
                 until += self.copy_time(self.clients.requests);
             }
+            if self.judged_nodes().into_iter().any(|node| !self.missed_departures(node).is_empty()) {
+                // A departure that a node has missed looks like a crash, and its suspicion has to run out.
+                until = until.max(since + membership::calm_after(&self.slowest_timing()));
+            }
             self.progress = RunState::InSync { phase, until };
         } else if at >= limit {
             if self.scenario.sites.are_used() {
