@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use reknit::model::Labels;
 
 use crate::referee::losses::CLOCK_ERROR_MAX;
+use crate::scenario::calls::CallKind;
 use crate::scenario::{Boundary, PlacementStep, Scenario, Step, Timed};
 
 /// Whether the cluster has a member at all times, and ends connected, with an owner for each placement rule.
@@ -15,8 +16,11 @@ use crate::scenario::{Boundary, PlacementStep, Scenario, Step, Timed};
 pub(super) fn has_way_out(story: &Scenario) -> bool {
     let mut members: BTreeSet<&String> = story.nodes.iter().collect();
     let mut labels: BTreeMap<&String, &Labels> = BTreeMap::new();
+    // New labels apply only from the next start of their node on. Until then, it has these.
+    let mut former_labels: BTreeMap<&String, Option<&Labels>> = BTreeMap::new();
     let mut wiped = BTreeSet::new();
     let mut copies = BTreeSet::new();
+    let mut has_copy_exported = false;
     let (mut crashed, mut was_cut) = (BTreeSet::new(), false);
     for timed in &story.timeline {
         match &timed.step {
@@ -36,9 +40,23 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
             Step::Copy { to, .. } => copies.extend(to),
             // A clone takes the identity of a cluster along, so the two clusters would rightly merge.
             Step::Clone { from, to } if copies.contains(from) != copies.contains(to) => return false,
-            Step::Join(node) | Step::Restart(node) => _ = members.insert(node),
+            Step::Call { node, call } => match call.kind {
+                CallKind::Export(_) => has_copy_exported |= copies.contains(node),
+                // The checks follow only the clients of the original, so they would not know these writes.
+                CallKind::Import if has_copy_exported && !copies.contains(node) => return false,
+                _ => {}
+            },
+            Step::Join(node) | Step::Restart(node) => {
+                members.insert(node);
+                former_labels.remove(node);
+            }
             Step::Leave(node) | Step::Remove(node) => _ = members.remove(node),
-            Step::Placement(PlacementStep::Labels(node, own)) => _ = labels.insert(node, own),
+            Step::Placement(PlacementStep::Labels(node, own)) => {
+                let former = labels.insert(node, own);
+                if !timed.at.is_zero() && !crashed.contains(node) {
+                    former_labels.entry(node).or_insert(former);
+                }
+            }
             _ => {}
         }
         if members.is_empty() {
@@ -46,7 +64,10 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
         }
     }
     let has_owner = |(name, value): &(String, String)| {
-        members.iter().filter_map(|node| labels.get(node)).any(|own| own.get(name) == Some(value))
+        let has_label = |own: Option<&Labels>| own.is_some_and(|own| own.get(name) == Some(value));
+        members.iter().any(|node| {
+            has_label(labels.get(node).copied()) && former_labels.get(node).is_none_or(|own| has_label(*own))
+        })
     };
     let rules = story.placements().last().map_or(&[][..], |placement| placement.rules());
     let waits_for_good = !rules.is_empty() && members.len() == 1 && members.is_subset(&wiped);
