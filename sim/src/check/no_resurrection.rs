@@ -22,7 +22,8 @@ pub fn follows_wrong_clock(facts: &Facts, found: VersionNo, other: VersionNo) ->
 }
 
 /// Whether `other` only keeps a write expired after a clock was set back, and `found` beats that write. Such a version is no
-/// delete: it ranks with the write that it names. A real delete with the same timestamp may hide behind it, so there must be none.
+/// delete: it ranks with the write that it names. A real delete with the same timestamp may hide behind it, so `found`
+/// must be that delete, or beat it.
 pub(super) fn beats_expired_write(facts: &Facts, key: KeyNo, found: VersionNo, other: VersionNo) -> bool {
     let expired_write = |number: VersionNo| {
         let content = facts.version(number).content.as_ref();
@@ -32,7 +33,8 @@ pub(super) fn beats_expired_write(facts: &Facts, key: KeyNo, found: VersionNo, o
     };
     let is_hidden_delete = |&number: &VersionNo| {
         let rank = facts.rank(number);
-        rank.tombstone && rank.stamp == facts.rank(other).stamp && expired_write(number).is_none()
+        let is_kept = number == found || rank.loses_to(facts.rank(found));
+        rank.tombstone && rank.stamp == facts.rank(other).stamp && expired_write(number).is_none() && !is_kept
     };
     // No message may have shown the write itself, but such a version keeps its author.
     let rank_of = |write: VersionNo| VersionRank {
