@@ -24,7 +24,16 @@ impl<'a> Case<'a> {
         let has_passed = |start: u64| latest >= start.saturating_add(ttl.as_millis() as u64);
         // A timestamp follows the earlier writes, but a deadline follows the clock of the node that has carried out the write.
         let Moment { node, began, ended, .. } = write.at;
-        let writer_clock = || match self.is_placed(write.at) || write.is_routed {
+        // A node that catches up sends the commands on a collection to its keeper.
+        let may_catch_up = || {
+            let mut peers = (0..self.cluster.nodes.len()).filter(|peer| *peer != node);
+            !self.subject.facts.elements.is_empty()
+                && peers.any(|peer| {
+                    self.cluster.nodes[peer].has_started_by(ended)
+                        && !self.cluster.network.were_steady([node, peer], began, ended)
+                })
+        };
+        let writer_clock = || match self.is_placed(write.at) || write.is_routed || may_catch_up() {
             true => clocks.slowest(began, ended),
             false => clocks.range(node, began, ended).0,
         };
