@@ -1,5 +1,6 @@
 //! ANSWER: a reply follows from a row that its node held during the request.
 
+use std::cell::LazyCell;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -213,7 +214,7 @@ impl AnswerCase<'_> {
     }
 
     fn overlooked(&self, row: &RowMoment) -> Option<String> {
-        let missing = self.ledger.version(row.missing?);
+        let missing = self.ledger.version(*row.missing.first()?);
         // The node may have asked a peer that has the delete.
         self.ledger.lasts_from(missing.stamp).then(|| {
             format!(
@@ -274,9 +275,13 @@ impl AnswerCase<'_> {
         let is_beaten =
             |lost: &Version| matches!(write, Request::Delete { .. }) && lost.causality == Causality::None;
         let is_blind = matches!(write, Request::Put { .. }) && !is_conditional(self.part);
-        if let Some(missing) =
-            known.base.missing.filter(|dot| !is_blind && !is_beaten(self.ledger.version(*dot)))
-        {
+        // A write does not read the old edits of a history, and succeeds if only these are corrupt. It still descends from them.
+        let ancestors = LazyCell::new(|| self.ledger.ancestors(new));
+        let is_overlooked = |dot: &&Dot| {
+            let lost = self.ledger.version(**dot);
+            !is_blind && !is_beaten(lost) && !ancestors.contains(*dot)
+        };
+        if let Some(missing) = known.base.missing.iter().find(is_overlooked) {
             return Some(Err(format!(
                 "changed a corrupt record without {missing}, which another member has"
             )));

@@ -44,8 +44,8 @@ pub(super) struct LedgerVersion {
 #[derive(Clone, Debug, Default)]
 pub(super) struct RowMoment {
     pub dots: Vec<Dot>,
-    /// A version that the node must not overlook, although its disk lacks it.
-    pub missing: Option<Dot>,
+    /// The versions that the node must not overlook, although its disk lacks them.
+    pub missing: Vec<Dot>,
 }
 
 #[derive(Debug, Default)]
@@ -109,8 +109,22 @@ impl KeyLedger {
             disk.dots.is_empty() || self.disks.iter().all(|(peer, row)| *peer == node || row.has_sound(dot))
         };
         let missing =
-            disk.corrupt.iter().copied().chain(owed).find(|dot| self.misses(node, *dot) && is_due(*dot));
-        RowMoment { dots: disk.dots.clone(), missing }
+            disk.corrupt.iter().copied().chain(owed).filter(|dot| self.misses(node, *dot) && is_due(*dot));
+        RowMoment { dots: disk.dots.clone(), missing: missing.collect() }
+    }
+
+    /// The transactions from which a version of a history descends.
+    pub fn ancestors(&self, version: &Version) -> BTreeSet<Dot> {
+        let mut found = BTreeSet::new();
+        let mut todo = vec![version];
+        while let Some(version) = todo.pop() {
+            for parent in version.causality.edit().into_iter().flat_map(|edit| &edit.parents) {
+                if found.insert(parent.dot) {
+                    todo.extend(self.versions.get(&parent.dot).map(|known| &known.version));
+                }
+            }
+        }
+        found
     }
 
     /// A disk now has these versions. Returns a sibling that is back after its replacement.
