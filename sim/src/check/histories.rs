@@ -335,7 +335,7 @@ impl HistoryFacts {
             return Some(format!("{dot} is hidden although no transaction is missing"));
         }
         let may_not_truncate = !self.was_disk_replaced && !self.was_resynced && is_complete;
-        if let Some(text) = concurrent_with_truncated(&dag).filter(|_| may_not_truncate) {
+        if let Some(text) = concurrent_with_truncated(&dag, self).filter(|_| may_not_truncate) {
             return Some(text);
         }
         let mut origins = BTreeSet::new();
@@ -396,12 +396,25 @@ fn stored_ancestors(dag: &Dag, at: usize) -> BTreeSet<usize> {
 }
 
 /// Finds a write that is concurrent with a transaction whose ancestors were truncated.
-fn concurrent_with_truncated(dag: &Dag) -> Option<String> {
+fn concurrent_with_truncated(dag: &Dag, facts: &HistoryFacts) -> Option<String> {
     let lacks_parent =
         |at: &usize| dag.transaction(*at).parents.iter().any(|parent| dag.place(parent.dot).is_none());
     let bottom = dag.shown().iter().copied().find(lacks_parent)?;
     let past = dag.past(bottom);
-    let other = dag.shown().iter().find(|at| !past.contains(at) && !dag.is_above(**at, bottom))?;
+    // A node that has removed a deleted history begins anew, while a peer may still write on top of that delete.
+    let follows_removed = |root: usize| {
+        let first = dag.transaction(root);
+        let is_earlier_delete = |dot: Dot| facts.deletes().any(|it| it.dot == dot && it.stamp < first.stamp);
+        let mut parents = dag.transaction(bottom).parents.iter().map(|parent| parent.dot);
+        first.parents.is_empty()
+            && first.vector.is_some()
+            && parents.all(|dot| dag.place(dot).is_some() || is_earlier_delete(dot))
+    };
+    let begins_anew =
+        |at: usize| follows_removed(at) || dag.past(at).iter().any(|root| follows_removed(*root));
+    let is_concurrent =
+        |at: &&usize| !past.contains(*at) && !dag.is_above(**at, bottom) && !begins_anew(**at);
+    let other = dag.shown().iter().find(is_concurrent)?;
     let (bottom, other) = (dag.transaction(bottom).dot, dag.transaction(*other).dot);
     Some(format!("the ancestors of {bottom} were truncated, but {other} was written concurrently"))
 }
