@@ -562,6 +562,7 @@ impl<'a> KeyTransaction<'a> {
         let values = match (self.local_row(key, part)?, self.fetched.get(key)) {
             (Some(row), _) => row.into_values()?,
             (None, Some(fetched)) if fetched.is_corrupt => return Err(self.fail(StoreError::corrupt(key))),
+            (None, Some(fetched)) if fetched.values.is_empty() => self.written_since_fetch(key)?,
             (None, Some(fetched)) => fetched.values.clone(),
             (None, None) => {
                 self.leave_part_to_turn(key)?;
@@ -606,14 +607,28 @@ impl<'a> KeyTransaction<'a> {
             }
         };
         let record = if record.is_some() { record } else { self.partial_record(key)? };
-        Ok(record.map(|record| {
-            let millis = match self.clock_ahead() {
-                _ if !KeyRow::may_expire(&record) => 0,
-                Some(clock) => clock.millis_for(record.versions()),
-                None => self.now().0,
-            };
-            KeyRow::new(key.clone(), record, &store.0.policies, millis)
-        }))
+        Ok(record.map(|record| self.row_of(key, record)))
+    }
+
+    /// The value that this node has for a key which was fetched as absent. A value with a deadline stays in doubt while the node
+    /// catches up, and no condition would keep a command from writing elements behind it.
+    fn written_since_fetch(&self, key: &Key) -> Result<Vec<Version>, StoreError> {
+        if !matches!(self.source, TransactionSource::Turn(_)) || self.store.policy(key).keeps_concurrent() {
+            return Ok(Vec::new());
+        }
+        match self.with_rows(key, |disk| rows::record(disk, key))?.filter(Record::is_sound) {
+            Some(record) => self.row_of(key, record).into_values(),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    fn row_of(&self, key: &Key, record: Record) -> KeyRow {
+        let millis = match self.clock_ahead() {
+            _ if !KeyRow::may_expire(&record) => 0,
+            Some(clock) => clock.millis_for(record.versions()),
+            None => self.now().0,
+        };
+        KeyRow::new(key.clone(), record, &self.store.0.policies, millis)
     }
 
     fn count_read(&mut self, bytes: usize) -> Result<(), StoreError> {
