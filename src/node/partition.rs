@@ -16,6 +16,8 @@ pub(crate) struct HostState {
     level: crate::model::ClusterLevel,
     awaits_evidence: bool,
     awaits_former_members: bool,
+    /// Whether it has seed nodes, but knows no other member yet.
+    seeks_cluster: bool,
 }
 
 impl<S: Storage> Node<S> {
@@ -118,12 +120,14 @@ impl<S: Storage> Node<S> {
             level: self.cluster_level(),
             awaits_evidence: self.awaits_evidence(),
             awaits_former_members: self.cx.membership.awaits_former_members(),
+            seeks_cluster: !self.settings.seeds.is_empty() && self.cx.membership.count() == 1,
         }
     }
 
     pub(crate) fn follow_host_state(&mut self, now: Now, host: HostState) -> Result<(), StorageError> {
         self.set_host_awaits_evidence(host.awaits_evidence);
         self.cx.membership.set_host_awaits_former_members(host.awaits_former_members);
+        self.cx.replica.set_host_seeks_cluster(host.seeks_cluster);
         self.follow_level(now, host.level)
     }
 

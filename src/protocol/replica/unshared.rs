@@ -25,11 +25,18 @@ pub(super) struct Unshared {
     /// Whether this process has opened a handshake.
     has_met: bool,
     is_saved: bool,
+    /// For the replica of a partition, whether its node has yet to meet its seed nodes. It is then not alone on purpose.
+    host_seeks_cluster: bool,
 }
 
 impl Unshared {
     pub(super) fn load(store: &impl Read) -> Result<Unshared, StorageError> {
-        Ok(Unshared { origins: rows::unshared_origins(store)?, has_met: false, is_saved: true })
+        Ok(Unshared {
+            origins: rows::unshared_origins(store)?,
+            has_met: false,
+            is_saved: true,
+            host_seeks_cluster: false,
+        })
     }
 
     /// Notes an increment or a change of a deadline.
@@ -51,10 +58,16 @@ impl Replica {
         self.unshared.is_saved &= std::mem::take(&mut self.unshared.origins).is_empty();
     }
 
+    pub(crate) fn set_host_seeks_cluster(&mut self, seeks: bool) {
+        self.unshared.host_seeks_cluster = seeks;
+    }
+
     /// Adds the unshared origins to `batch` if they have changed. A node that runs alone on purpose stores none: its
     /// backups would call them unshared long after its cluster has grown.
     pub(crate) fn save_unshared(&mut self, batch: &mut Batch, is_standalone: impl FnOnce() -> bool) {
-        if !self.unshared.is_saved && (self.unshared.origins.is_empty() || !is_standalone()) {
+        let may_save =
+            || self.unshared.origins.is_empty() || self.unshared.host_seeks_cluster || !is_standalone();
+        if !self.unshared.is_saved && may_save() {
             rows::put_unshared_origins(batch, &self.unshared.origins);
             self.unshared.is_saved = true;
         }
