@@ -332,9 +332,13 @@ impl Sessions {
         let peers: Vec<NodeId> = self.by_peer.keys().cloned().collect();
         for peer in peers {
             let session = self.by_peer.get_mut(&peer).expect("just listed");
-            if cx.out.links.is_under_way(&peer, session.sent_at) {
+            let is_under_way = cx.out.links.is_under_way(&peer, session.sent_at);
+            // A peer sends entries only after `fetch_delay`, so the link does not take them for an answer.
+            if is_under_way || cx.out.links.has_backlog(&peer) {
                 session.silent_at =
                     now.mono + self.timing.session_silence_max() + cx.out.links.patience(&peer);
+            }
+            if is_under_way {
                 session.ends_at = session.ends_at.max(session.silent_at);
             }
             if session.send_at.is_some_and(|at| at <= now.mono) {
