@@ -9,7 +9,7 @@ use crate::protocol::context::Context;
 use crate::protocol::gc::collector::{self, Collector};
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::histories;
-use crate::protocol::gc::resync::Resync;
+use crate::protocol::gc::resync::{CorruptPage, Resync};
 use crate::protocol::gc::retirement::Retirement;
 use crate::protocol::wire::message::Handshake;
 use crate::storage::{DiskRoom, Storage, StorageError};
@@ -109,6 +109,10 @@ impl<S: Storage> Node<S> {
             Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,
             Message::ResyncVerdicts(part) => resync.on_resync_verdicts(cx, handshakes, from, part)?,
             _ => unreachable!("the table of kinds gives other messages to other parts"),
+        }
+        while let Some(CorruptPage { first, keys }) = self.deletes.resync.take_corrupt_page() {
+            keys.iter().try_for_each(|key| self.quarantine(key))?;
+            self.deletes.resync.ask_from(&mut self.cx, &mut self.handshakes, first)?;
         }
         Ok(())
     }

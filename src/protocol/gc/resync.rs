@@ -112,6 +112,17 @@ struct Running {
     unknown: u64,
     /// Whether the resync is logged. It is not logged if this node has no versions to check.
     is_told: bool,
+    /// The keys whose records were found corrupt. Each interrupts the questions only once.
+    corrupt: BTreeSet<Key>,
+    corrupt_page: Option<CorruptPage>,
+}
+
+/// The next versions to ask about, if some of their records are corrupt. These have to move to quarantine first. That saves their
+/// readable versions, which would otherwise get no verdict.
+#[derive(Debug)]
+pub(crate) struct CorruptPage {
+    pub first: Dot,
+    pub keys: Vec<Key>,
 }
 
 #[derive(Debug)]
@@ -258,6 +269,8 @@ impl Resync {
             copied: None,
             unknown: 0,
             is_told,
+            corrupt: BTreeSet::new(),
+            corrupt_page: None,
         };
         running.ask(&mut cx.out);
         self.running = Some(running);
@@ -413,8 +426,13 @@ impl Resync {
         self.ask_from(cx, handshakes, next.unwrap_or(LAST))
     }
 
+    /// The records for which the resync waits. The caller moves them to quarantine, and continues with [`Resync::ask_from`].
+    pub(crate) fn take_corrupt_page(&mut self) -> Option<CorruptPage> {
+        self.running.as_mut()?.corrupt_page.take()
+    }
+
     /// Sends the next versions from `first` on to the peer. Makes the verdicts binding if there are none.
-    fn ask_from(
+    pub(crate) fn ask_from(
         &mut self,
         cx: &mut Context<impl Storage>,
         handshakes: &mut Handshakes,
@@ -429,12 +447,17 @@ impl Resync {
         }
         let mut held = Vec::new();
         let (mut first, mut bytes) = (Some(first), 0);
-        // Corrupt records are skipped, so a page may contain no versions.
+        // Records that stay corrupt are skipped, so a page may contain no versions.
         while let Some(from) = first.filter(|_| held.is_empty()) {
             let page = rows::dots(&cx.store, from, LAST, QUESTION_VERSIONS_MAX)?;
             first = page.last().and_then(|(dot, _)| after(*dot));
+            let mut corrupt = Vec::new();
             for (dot, key) in page {
                 let record = rows::record(&cx.store, &key)?;
+                if !record.is_sound() && running.corrupt.insert(key.clone()) {
+                    corrupt.push(key);
+                    continue;
+                }
                 let Some(version) = record.versions().iter().find(|version| version.dot == dot) else {
                     continue;
                 };
@@ -445,6 +468,10 @@ impl Resync {
                 }
                 let (stamp, tombstone) = (version.stamp, version.tombstone);
                 held.push(HeldVersion { dot, key, stamp, tombstone, replaces });
+            }
+            if !corrupt.is_empty() {
+                running.corrupt_page = Some(CorruptPage { first: from, keys: corrupt });
+                return Ok(());
             }
         }
         if held.is_empty() {
