@@ -11,6 +11,7 @@ use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::histories;
 use crate::protocol::gc::resync::{CorruptPage, Resync};
 use crate::protocol::gc::retirement::Retirement;
+use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::wire::message::Handshake;
 use crate::storage::{DiskRoom, Storage, StorageError};
 
@@ -182,7 +183,8 @@ impl<S: Storage> Node<S> {
         // A collection ends all handshakes, so the data in the pipes would have to cross again.
         let has_bulk = !is_urgent && self.links().has_any_bulk();
         let awaits_evidence = !is_urgent && self.awaits_evidence();
-        let must_wait = is_reference || has_bulk || awaits_evidence || !is_urgent && self.awaits_branch();
+        let awaits_session = !is_urgent && (self.awaits_branch() || self.spreads_late_delete());
+        let must_wait = is_reference || has_bulk || awaits_evidence || awaits_session;
         self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
     }
 
@@ -192,6 +194,20 @@ impl<S: Storage> Node<S> {
             self.cx.replica.branch_missed_at = None;
         }
         self.cx.replica.branch_missed_at.is_some()
+    }
+
+    /// Whether a peer may lack a late delete. It would keep the value for good if this node collected that delete.
+    fn spreads_late_delete(&mut self) -> bool {
+        let Some(since) = self.cx.replica.late_delete_at else { return false };
+        // A hub waits for the members behind it.
+        let may_lack =
+            |peer: &NodeId| hub_of(&self.cx, peer).is_none() && !self.has_compared_with(peer, since);
+        if !self.cx.membership.counted().iter().any(may_lack) {
+            self.cx.replica.late_delete_at = None;
+            // Cursors seem to contain the delete, so a client would not notice that it has missed it.
+            self.cx.replica.recall_cursors(&mut self.cx.rng);
+        }
+        self.cx.replica.late_delete_at.is_some()
     }
 
     /// Whether the cluster level is about to allow evidence of deletes. The seed node for which it waits may have older values of

@@ -94,11 +94,13 @@ impl<S: Storage> Node<S> {
 
     /// Whether a sync session has run to its end since then. It has fetched all rows that its peer has.
     pub(in crate::node) fn has_compared_since(&self, at: Instant) -> bool {
-        let has_ended = |peer: &NodeId| {
-            let (_, last) = self.sync.sessions().status(peer);
-            last.is_some_and(|last| last.at > at && matches!(last.report.ended, "equal" | "repaired"))
-        };
-        self.cx.membership.counted().iter().any(has_ended)
+        self.cx.membership.counted().iter().any(|peer| self.has_compared_with(peer, at))
+    }
+
+    /// The same for one peer.
+    pub(in crate::node) fn has_compared_with(&self, peer: &NodeId, since: Instant) -> bool {
+        let (_, last) = self.sync.sessions().status(peer);
+        last.is_some_and(|last| last.at > since && matches!(last.report.ended, "equal" | "repaired"))
     }
 
     pub(crate) fn follow_missing_rows(&mut self) {

@@ -187,6 +187,9 @@ pub struct Replica {
     pub(crate) histories_with_deletes: BTreeSet<Key>,
     /// The time at which a merge last showed that a part of a fork is not here. Only a sync session brings it.
     pub(crate) branch_missed_at: Option<crate::model::Instant>,
+    /// The time at which this node last got the delete of a history from a retired origin. All peers seem to have seen it, but
+    /// only sync sessions copy it.
+    pub(crate) late_delete_at: Option<crate::model::Instant>,
     /// Whether a merge has shown that the base of a fork is not here, or has brought one back.
     pub(crate) has_fork_base_changed: bool,
     /// Whether the format allows records with a shelf.
@@ -263,6 +266,7 @@ impl Replica {
             owed_notes: Vec::new(),
             histories_with_deletes: BTreeSet::new(),
             branch_missed_at: None,
+            late_delete_at: None,
             has_fork_base_changed: false,
             has_shelves: false,
             notices: Vec::new(),

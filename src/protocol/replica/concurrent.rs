@@ -75,6 +75,13 @@ impl Replica {
             if lacks_base && !lacked_base || self.misses_branch(&versions, &merged) {
                 self.branch_missed_at = Some(now.mono);
             }
+            let retired = self.seen.retired().below;
+            let is_late_delete =
+                |new: &Version| new.deletes_history() && new.dot.origin.generation() < retired;
+            if arrival == Arrival::Repaired && versions.iter().any(is_late_delete) {
+                self.late_delete_at = Some(now.mono);
+                self.has_fork_base_changed = true;
+            }
         }
         let merged = self.add_concurrent(store, policy, key, held, &versions)?;
         for (entry, result) in entries.iter().zip(&mut results).filter(|(_, result)| **result == Merged::Won)

@@ -90,6 +90,9 @@ impl Removal {
                     // Only a sync session copies it, and all peers seem to have seen it. The collector must wait for that session.
                     cx.replica.branch_missed_at = Some(cx.now.mono);
                     cx.replica.has_fork_base_changed = true;
+                    if version.deletes_history() {
+                        cx.replica.late_delete_at = Some(cx.now.mono);
+                    }
                 }
                 return cx.replica.reissue(&mut cx.store, &mut cx.rng, &key, dot);
             }
