@@ -20,7 +20,7 @@ jobs:
       matrix:
         include:
           - { name: tests, parts: lint tests programs clients operations }
-          - { name: simulator, parts: simulator determinism random stories regressions scenarios searches fuzz pages }
+          - { name: simulator, parts: simulator determinism random stories regressions scenarios processes searches fuzz pages }
     steps:
       - uses: actions/checkout@v4
       - name: Install micromamba, for the programs from conda-forge

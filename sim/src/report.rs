@@ -281,7 +281,7 @@ pub fn verdict(outcome: &RunOutcome) -> String {
     lines.push(format!("{word} {scenario} seed={seed} world={world}: {took:.1} s simulated{agreed}"));
     if outcome.verdict == RunVerdict::Stopped {
         lines.extend(states(outcome));
-        lines.extend(outcome.holdings.iter().map(|line| printable(line)));
+        lines.extend(outcome.holdings.iter().map(printable));
     }
     lines.push(format!("trace {} over {} events", hex(outcome.trace_hash), outcome.events));
     if let Some(files) = &outcome.files {

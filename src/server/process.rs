@@ -73,10 +73,7 @@ impl NodeProcess {
         listener: TcpListener,
         redis_listener: Option<TcpListener>,
     ) -> Result<NodeProcess, ServerError> {
-        let tokens = match &config.tokens_file {
-            Some(path) => Tokens::read(path).map_err(|error| ServerError::start("read the tokens", error))?,
-            None => Tokens::default(),
-        };
+        let tokens = read_tokens(config)?;
         let tls = config.read_tls().map_err(|error| ServerError::start("read the certificates", error))?;
         let secrets = config.cluster_secrets();
         let secrets = secrets.map_err(|error| ServerError::start("read the cluster secret", error))?;
@@ -153,15 +150,8 @@ impl NodeProcess {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
         });
         let credentials = NodeCredentials { peers, tokens, tls };
-        Ok(NodeProcess {
-            running,
-            store,
-            services,
-            credentials,
-            has_next_rules: config.has_next_rules(),
-            serving,
-            stop,
-        })
+        let has_next_rules = config.has_next_rules();
+        Ok(NodeProcess { running, store, services, credentials, has_next_rules, serving, stop })
     }
 
     /// Runs until `stop` is cancelled or the loop ends. Then it cancels `stopping`, and shuts down.
@@ -234,6 +224,13 @@ impl NodeCredentials {
             }
         }
         tracing::info!(event = "reloaded", "reloaded tokens, secrets and certificates");
+    }
+}
+
+fn read_tokens(config: &Config) -> Result<Tokens, ServerError> {
+    match &config.tokens_file {
+        Some(path) => Tokens::read(path).map_err(|error| ServerError::start("read the tokens", error)),
+        None => Ok(Tokens::default()),
     }
 }
 

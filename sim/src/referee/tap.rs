@@ -242,15 +242,7 @@ impl TurnTap {
                     }
                 }
                 TurnNote::Stored(key, row) => {
-                    if self.has_collections {
-                        referee.storing(self.node, &key, &row);
-                    }
-                    referee.judge_mistimed_write(self.node, &key, &row);
-                    referee.judge_loss(self.node, &key, &row);
-                    referee.judge_sides(self.node, &key, &row);
-                    referee.judge_past_values(self.node, &key, &row);
-                    referee.stored(self.node, &key, &row);
-                    self.sightings.iter().for_each(|sightings| sightings.stored(&key, &row));
+                    self.row_stored(&mut referee, &key, &row);
                     changed.push(key);
                 }
             }
@@ -283,6 +275,18 @@ impl TurnTap {
                 Output::Event(_) | Output::Stop => {}
             }
         }
+    }
+
+    fn row_stored(&self, referee: &mut Referee, key: &Key, row: &[Version]) {
+        if self.has_collections {
+            referee.storing(self.node, key, row);
+        }
+        referee.judge_mistimed_write(self.node, key, row);
+        referee.judge_loss(self.node, key, row);
+        referee.judge_sides(self.node, key, row);
+        referee.judge_past_values(self.node, key, row);
+        referee.stored(self.node, key, row);
+        self.sightings.iter().for_each(|sightings| sightings.stored(key, row));
     }
 
     /// Notes the clocks of a turn, and what its inputs tell about the process.

@@ -234,9 +234,10 @@ impl Drop for Machine {
 }
 
 fn remove(folder: &Path) -> Result<()> {
-    Ok(if folder.exists() {
-        fs::remove_dir_all(folder)?
-    })
+    if folder.exists() {
+        fs::remove_dir_all(folder)?;
+    }
+    Ok(())
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<()> {
