@@ -54,7 +54,7 @@ pub enum ClientError {
     Refused(ProblemResponse),
     /// The key has several concurrent values.
     #[error(
-        "the key has {count} concurrent values: `-o json` prints them; `reknit resolve`, or a write with --if-match {tag}, replaces them"
+        "the key has {count} concurrent values: `-o json` prints them, and `reknit resolve` or a write with --if-match {tag} replaces them"
     )]
     Siblings {
         /// Number of values.

@@ -208,7 +208,9 @@ impl ExpectedReply {
 
     fn is_met_by(&self, reply: &Reply) -> bool {
         match (self, reply) {
-            (ExpectedReply::Any, _) | (ExpectedReply::Alive, Reply::Value(_)) => true,
+            (ExpectedReply::Any, _) | (ExpectedReply::Alive, Reply::Value(_) | Reply::Siblings { .. }) => {
+                true
+            }
             (ExpectedReply::Alive, _) => false,
             (ExpectedReply::Served, reply) => matches!(status(reply), 200 | 404 | 409),
             // The API returns 204 for a successful delete and 200 for everything else that succeeds.

@@ -113,7 +113,15 @@ fn a_wrong_clock_is_named_beside_the_timestamp() {
         "a",
         None,
         None,
-        &["k is blue.", "by c at 3", "red", "by timestamp", "clock", "5 s ahead", " from "],
+        &[
+            "k is blue.",
+            "by c at 3",
+            "red",
+            "by timestamp",
+            "clock",
+            "the clock of c was 4.997 s ahead",
+            " from ",
+        ],
     );
     played.assert_says("a", None, Some(5000), &["k is red.", "lacks", "blue", "partition a b | c"]);
     played.assert_replays();
@@ -124,8 +132,10 @@ fn a_stale_node_names_what_it_lacks_and_why() {
     let played = story("a b c", "lww", "1s put a k red, 2s crash c, 3s delete b k, 9s restart c");
     played.assert_says("c", None, Some(500), &["k is absent."]);
     played.assert_says("c", None, Some(5000), &["k is red.", "lacks", "delete", "since 2"]);
-    played.assert_says("c", None, None, &["k is absent.", "deleted  by b at 3", "brought"]);
-    played.assert_replays();
+    played.assert_says("c", None, Some(11_000), &["k is absent.", "deleted  by b at 3", "brought"]);
+    played.assert_says("c", None, None, &["k is absent.", "deleted  by b at 3", "has left the disk"]);
+    let gone = replay::scenario(&played.ending().0, &played.recording.log.cast, &ReplayOptions::default());
+    assert_eq!(gone.unwrap_err(), "no member has a version of this key");
     assert!(played.ask("d", None, None).unwrap_err().starts_with("unknown node 'd'"));
     assert!(played.ask("c", None, Some(99_999_000)).unwrap_err().starts_with("the run ends at"));
 }
