@@ -24,9 +24,11 @@ async fn explain_lists_every_version_with_its_fate() {
     assert_eq!(log["versions"][1]["fate"], json!("kept"));
     let plain = explain("plain").await.json();
     assert_eq!((&plain["policy"], &plain["decisions"]), (&json!("lww"), &json!([])));
-    let author = &plain["node"];
-    assert_eq!((&plain["shown"], &plain["versions"][0]["author_name"]), (&json!("4"), author));
-    let written = format!("4, by {} at ", author.as_str().unwrap());
+    // A partition has an origin of its own, and the members of a placed bed join in the same millisecond.
+    let author = plain["versions"][0]["author_name"].as_str().unwrap();
+    assert!(author.split(" or ").any(|name| plain["node"] == name), "{plain}");
+    assert_eq!(plain["shown"], "4");
+    let written = format!("4, by {author} at ");
     assert!(plain["why"][0]["text"].as_str().unwrap().starts_with(&written), "{plain}");
     assert_eq!(explain("gone").await.json()["versions"][0]["fate"], json!("deleted"));
     assert_eq!(explain("nothing").await.json()["versions"], json!([]));

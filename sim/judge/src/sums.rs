@@ -27,11 +27,13 @@ impl<'a> Case<'a> {
             may_restart || self.unexplained_put(slot, owed).is_none() || self.may_lose_base(slot);
         let is_unbeaten = |put: &&'a Write| self.winner_over(slot, owed, put).is_none();
         let mut bases = self.possible(&slot.register.puts).filter(is_unbeaten).filter_map(Write::value);
-        let is_right = match found.map(|value| (value, number(value))) {
+        // Concurrent increments can pass the range of 64 bits.
+        let sum_of = |value: &Bytes| std::str::from_utf8(value).ok()?.parse::<i128>().ok();
+        let is_right = match found.map(|value| (value, sum_of(value))) {
             None => may_start_at_zero && (increments.certain.is_none() || self.may_hide_increments(slot)),
             Some((_, Some(sum))) => {
-                let rest = i128::from(sum) - increments.certain.unwrap_or(0);
-                let fits = |base: i64| self.is_sum_of(rest - i128::from(base), &increments.optional);
+                let rest = sum.saturating_sub(increments.certain.unwrap_or(0));
+                let fits = |base: i64| self.is_sum_of(rest.saturating_sub(base.into()), &increments.optional);
                 may_start_at_zero && fits(0) || bases.filter_map(|base| number(base)).any(fits)
             }
             Some((text, None)) => {
